@@ -25,6 +25,7 @@ import type { BrokerParts, RequestContext } from './handlers/context.ts'
 import { type Route, ROUTES } from './handlers/registry.ts'
 import { throttled } from './handlers/support/throttling.ts'
 import type { Metrics, RequestOutcome } from './runtime/metrics.ts'
+import { ANONYMOUS, FULL_ACCESS } from './security/access.ts'
 
 /** Array elements that are decoded or encoded in one turn of the event loop. They take about a millisecond. */
 const ELEMENTS_AT_ONCE = 2000
@@ -83,7 +84,19 @@ function contextOf(
   apiVersion: number,
   clientId: string,
 ): RequestContext {
-  return { ...parts, apiVersion, clientId, clientHost, listener, signal, mute, lend, responseBytesLeft }
+  return {
+    ...parts,
+    apiVersion,
+    clientId,
+    identity: ANONYMOUS,
+    access: FULL_ACCESS,
+    clientHost,
+    listener,
+    signal,
+    mute,
+    lend,
+    responseBytesLeft,
+  }
 }
 
 type Prefix = Omit<RequestHeader, 'clientId'>

@@ -16,6 +16,7 @@ import type { ReplicaManager } from '../replication/replica-manager.ts'
 import type { ReplicationThrottles } from '../replication/replication-throttle.ts'
 import type { BrokerClock } from '../runtime/broker-clock.ts'
 import type { Logger } from '../runtime/logger.ts'
+import type { Access, Identity } from '../security/access.ts'
 import type { DepartedBrokers } from '../metadata/departed-brokers.ts'
 import type { FetchSessions } from './support/fetch-sessions.ts'
 import type { ProducerIds } from '../metadata/producer-ids.ts'
@@ -48,6 +49,8 @@ export interface RequestContext extends BrokerParts, ConnectionInfo {
   readonly apiVersion: number
   /** Empty if the client sent none. */
   readonly clientId: string
+  readonly identity: Identity
+  readonly access: Access
 }
 
 export type Handler<A extends AnyApi> = (

@@ -17,7 +17,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 import { FRAME_PREFIX_BYTES } from '../protocol/frame.ts'
 import { KafkaError } from '../protocol/errors.ts'
-import type { ConnectionInfo } from '../protocol/connection-info.ts'
+import type { ConnectionInfo, TlsInfo } from '../protocol/connection-info.ts'
 import { MalformedFrameError } from '../protocol/reader.ts'
 import type { Part, StoredBytes } from '../protocol/writer.ts'
 import type { AcceptFairness } from './accept-fairness.ts'
@@ -60,6 +60,7 @@ export interface ConnectionOptions {
   readonly socket: Duplex
   readonly clientHost: string
   readonly listener: string
+  readonly tls?: TlsInfo | undefined
   readonly serve: Serve
   /** Default: requests never overlap. */
   readonly overlaps?: Overlaps
@@ -117,6 +118,7 @@ export class Connection {
     this.#info = {
       clientHost,
       listener,
+      tls: options.tls,
       signal: this.#gone.signal,
       lend: (sizeBytes) => this.#lend(sizeBytes),
       responseBytesLeft: () => options.memory.responseBytesLeft,

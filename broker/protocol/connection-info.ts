@@ -1,9 +1,21 @@
+import type { X509Certificate } from 'node:crypto'
+
+/** The result of a TLS handshake. */
+export interface TlsInfo {
+  /** The client's certificate, which the listener has verified. Undefined if the client has shown none. */
+  readonly certificate: X509Certificate | undefined
+  /** The certificate belongs to a broker of this cluster. */
+  readonly isBroker: boolean
+}
+
 /** The connection, as request handlers see it. */
 export interface ConnectionInfo {
   /** The client's address. */
   readonly clientHost: string
   /** Name of the listener that accepted the connection. */
   readonly listener: string
+  /** Undefined for a connection in plain text. */
+  readonly tls?: TlsInfo | undefined
   /** Aborted when the connection is closed. */
   readonly signal: AbortSignal
   /**

@@ -27,6 +27,7 @@ import { replicationThrottles } from '../../broker/replication/replication-throt
 import { BrokerClock } from '../../broker/runtime/broker-clock.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { silentLogger } from '../../broker/runtime/logger.ts'
+import { ANONYMOUS, FULL_ACCESS } from '../../broker/security/access.ts'
 import type { Files } from '../../broker/storage/files.ts'
 import { LogManager } from '../../broker/storage/directories/log-manager.ts'
 import { waitUntil } from './wait-until.ts'
@@ -168,6 +169,8 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
         signal: gone.signal,
         mute: () => {},
         lend: (sizeBytes) => Buffer.alloc(sizeBytes),
+        identity: ANONYMOUS,
+        access: FULL_ACCESS,
         responseBytesLeft: () => Infinity,
         ...common,
         ...more,
