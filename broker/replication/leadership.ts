@@ -276,13 +276,16 @@ export class Leadership {
 
   async #propose(state: PartitionImage, isr: readonly number[]): Promise<void> {
     const { logger, metadata } = this.#options
-    const { topic } = this.#options.log()
+    const log = this.#options.log()
     const fields = { from: state.isr, to: isr, leaderEpoch: state.leaderEpoch }
     this.#proposedFor = state
     this.#isProposing = true
     for (const id of isr) this.#maximalIsr.add(id)
     try {
-      const committed = await metadata.changeIsr(topic, state, isr)
+      // The leader's log will be the only copy that counts. Records that other replicas had must survive a power cut.
+      if (isr.length === 1 && log.recoveryPoint < log.logEndOffset) await log.flush()
+      if (this.#isOver) return
+      const committed = await metadata.changeIsr(log.topic, state, isr)
       if (committed) logger.info(fields, 'changed the in-sync replicas')
       else logger.debug(fields, 'another change to the partition came before the in-sync replicas')
     } catch (error) {

@@ -176,6 +176,7 @@ describe('a leader', () => {
     for (const id of [2, 3]) scene.fetchAs(id, 0)
     scene.clock.advance(10 * LAG_MAX_MS)
     await scene.partition.append(batchOf(1), one)
+    await scene.partition.log.flush()
     scene.partition.reviewIsrAnew()
     scene.clock.advance(LAG_MAX_MS)
     scene.partition.reviewIsrAnew()
@@ -261,6 +262,22 @@ describe('the in-sync replicas of a leader', () => {
     scene.fetchAs(3, 1)
     partition.reviewIsrAnew()
   }
+
+  test('a leader flushes its log before it becomes the only in-sync replica', async () => {
+    const { partition, quorum, clock } = scene
+    await partition.append(batchOf(5), one)
+    for (const id of [2, 3]) scene.fetchAs(id, 5)
+    await partition.append(batchOf(1), one)
+    clock.advance(LAG_MAX_MS + 1)
+    const proposed = new Promise((resolve) => {
+      quorum.changeIsr = async (_topic, _expected, isr) => {
+        resolve({ isr, flushedUpTo: partition.log.recoveryPoint })
+        return true
+      }
+    })
+    partition.reviewIsrAnew()
+    expect(await proposed).toEqual({ isr: [1], flushedUpTo: 6 })
+  })
 
   test('a lagging follower counts until the quorum has removed it from the ISR', async () => {
     await broker2Lags()
