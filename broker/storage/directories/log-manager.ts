@@ -22,7 +22,7 @@ import { type Disuse, partitionDirectoryName, type TopicPartition } from '../fil
 import { pooledFiles } from '../file-pool.ts'
 import { type Files, nodeFiles } from '../files.ts'
 import { type LogToOpen, LogMoves, type OpenAt } from './log-moves.ts'
-import { takeOverDirectories, unlessOffline } from './log-directories.ts'
+import { claimDefaultDirectory, takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { PartitionLog } from '../log/partition-log.ts'
@@ -121,7 +121,9 @@ export class LogManager {
   }
 
   async #open(): Promise<void> {
-    const { dirs, clusterId, nodeId, knowsTopic, soleReplicas, lock } = this.#o
+    const { dirs, config, clusterId, nodeId, knowsTopic, soleReplicas, lock } = this.#o
+    const isDefault = !config.isSet('log.dir') && (config.get('log.dirs') ?? []).length === 0
+    if (isDefault && this.#o.files === undefined) dirs.forEach(claimDefaultDirectory)
     const { healths, directories } = await takeOverDirectories({
       dirs,
       clusterId,
