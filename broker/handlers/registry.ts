@@ -1,7 +1,8 @@
 /**
- * Lists every API that the broker serves: its table of fields, its handler, and its response to a request that failed
- * as a whole. ApiVersions, the dispatch and the labels of metrics use this list.
+ * Lists every API that the broker serves: its table of fields, the right that it needs, its handler, and its response
+ * to a request that failed as a whole. ApiVersions, the dispatch and the labels of metrics use this list.
  */
+import type { Operation } from '../protocol/acl-codes.ts'
 import { AddOffsetsToTxn } from '../protocol/apis/add-offsets-to-txn.ts'
 import { AddPartitionsToTxn } from '../protocol/apis/add-partitions-to-txn.ts'
 import { AlterClientQuotas } from '../protocol/apis/alter-client-quotas.ts'
@@ -55,7 +56,7 @@ import { TxnOffsetCommit } from '../protocol/apis/txn-offset-commit.ts'
 import { UpdateFeatures } from '../protocol/apis/update-features.ts'
 import { WriteTxnMarkers } from '../protocol/apis/write-txn-markers.ts'
 import type { KafkaError } from '../protocol/errors.ts'
-import type { AnyApi, RequestOf } from '../protocol/schema.ts'
+import type { AnyApi, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import {
   createAcls,
   createAclsFailed,
@@ -115,6 +116,8 @@ import { offsetFetch, offsetFetchFailed } from './offset-fetch.ts'
 import { offsetForLeaderEpoch, offsetForLeaderEpochFailed } from './offset-for-leader-epoch.ts'
 import { OVERLAPS_UP_TO_BYTES, produce, produceFailed } from './produce.ts'
 import { saslAuthenticate, saslAuthenticateFailed, saslHandshake, saslHandshakeFailed } from './sasl.ts'
+import * as audits from './support/audit-summaries.ts'
+import { demandOnCluster } from './support/rights.ts'
 import { syncGroup, syncGroupFailed } from './sync-group.ts'
 import { txnOffsetCommit, txnOffsetCommitFailed } from './txn-offset-commit.ts'
 import { updateFeatures, updateFeaturesFailed } from './update-features.ts'
@@ -123,6 +126,11 @@ import { writeTxnMarkers, writeTxnMarkersFailed } from './write-txn-markers.ts'
 /** One API without its TypeScript types, for the dispatch. */
 export interface Route {
   readonly api: AnyApi
+  /**
+   * The right that a client needs. `handle` checks a right on the cluster before the handler runs. Other rights depend
+   * on the request, so the handler asks for them (support/rights.ts).
+   */
+  readonly access: { readonly cluster: Operation } | 'in handler' | 'everybody'
   /** The lowest version that ApiVersions names. */
   readonly advertisedMin: number
   /**
@@ -132,78 +140,118 @@ export interface Route {
   readonly overlapsUpToBytes: number
   readonly handle: (request: unknown, context: RequestContext) => unknown
   readonly fail: (request: unknown, error: KafkaError) => unknown
+  /** For administrative APIs: returns what has changed, without secrets, or undefined if nothing has changed. */
+  readonly audit?: (request: unknown, response: unknown) => object | undefined
 }
 
 function handle<A extends AnyApi>(
   api: A,
+  access: Route['access'],
   handler: Handler<A>,
   errorResponse: ErrorResponse<A>,
-  options: { readonly advertisedMin?: number; readonly overlapsUpToBytes?: number } = {},
+  options: {
+    readonly advertisedMin?: number
+    readonly overlapsUpToBytes?: number
+    readonly audit?: audits.Audit<A>
+  } = {},
 ): Route {
+  const { audit } = options
   return {
     api,
+    access,
     advertisedMin: options.advertisedMin ?? api.versions.min,
     overlapsUpToBytes: options.overlapsUpToBytes ?? 0,
-    handle: (request, context) => handler(request as RequestOf<A>, context),
+    handle: (request, context) => {
+      if (typeof access === 'object') demandOnCluster(context, access.cluster)
+      return handler(request as RequestOf<A>, context)
+    },
     fail: (request, error) => errorResponse(request as RequestOf<A>, error),
+    ...(audit && { audit: (request, response) => audit(request as RequestOf<A>, response as ResponseOf<A>) }),
   }
 }
 
 const routes: readonly Route[] = [
   // Versions 0 to 2 are not served. They are named because a client library stops compressing if it does not see
   // version 0.
-  handle(Produce, produce, produceFailed, { advertisedMin: 0, overlapsUpToBytes: OVERLAPS_UP_TO_BYTES }),
-  handle(Fetch, fetch, fetchFailed),
-  handle(ListOffsets, listOffsets, listOffsetsFailed),
-  handle(Metadata, metadata, metadataFailed),
-  handle(ApiVersions, apiVersions(servedApis), apiVersionsFailed),
-  handle(SaslHandshake, saslHandshake, saslHandshakeFailed),
-  handle(SaslAuthenticate, saslAuthenticate, saslAuthenticateFailed),
-  handle(DescribeAcls, describeAcls, describeAclsFailed),
-  handle(CreateAcls, createAcls, createAclsFailed),
-  handle(DeleteAcls, deleteAcls, deleteAclsFailed),
-  handle(UpdateFeatures, updateFeatures, updateFeaturesFailed),
-  handle(CreateTopics, createTopics, createTopicsFailed),
-  handle(DeleteTopics, deleteTopics, deleteTopicsFailed),
-  handle(DeleteRecords, deleteRecords, deleteRecordsFailed),
-  handle(InitProducerId, initProducerId, initProducerIdFailed),
-  handle(FindCoordinator, findCoordinator, findCoordinatorFailed),
-  handle(JoinGroup, joinGroup, joinGroupFailed),
-  handle(SyncGroup, syncGroup, syncGroupFailed),
-  handle(Heartbeat, heartbeat, heartbeatFailed),
-  handle(LeaveGroup, leaveGroup, leaveGroupFailed),
-  handle(ConsumerGroupHeartbeat, consumerGroupHeartbeat, consumerGroupHeartbeatFailed),
-  handle(ConsumerGroupDescribe, consumerGroupDescribe, consumerGroupDescribeFailed),
-  handle(DescribeGroups, describeGroups, describeGroupsFailed),
-  handle(ListGroups, listGroups, listGroupsFailed),
-  handle(DeleteGroups, deleteGroups, deleteGroupsFailed),
-  handle(OffsetCommit, offsetCommit, offsetCommitFailed),
-  handle(OffsetFetch, offsetFetch, offsetFetchFailed),
-  handle(TxnOffsetCommit, txnOffsetCommit, txnOffsetCommitFailed),
-  handle(OffsetDelete, offsetDelete, offsetDeleteFailed),
-  handle(OffsetForLeaderEpoch, offsetForLeaderEpoch, offsetForLeaderEpochFailed),
-  handle(WriteTxnMarkers, writeTxnMarkers, writeTxnMarkersFailed),
-  handle(DescribeConfigs, describeConfigs, describeConfigsFailed),
-  handle(AlterConfigs, alterConfigs, alterConfigsFailed),
-  handle(IncrementalAlterConfigs, incrementalAlterConfigs, incrementalAlterConfigsFailed),
-  handle(ListConfigResources, listConfigResources, listConfigResourcesFailed),
-  handle(CreatePartitions, createPartitions, createPartitionsFailed),
-  handle(DescribeClientQuotas, describeClientQuotas, describeClientQuotasFailed),
-  handle(AlterClientQuotas, alterClientQuotas, alterClientQuotasFailed),
-  handle(DescribeCluster, describeCluster, describeClusterFailed),
-  handle(DescribeQuorum, describeQuorum, describeQuorumFailed),
-  handle(ElectLeaders, electLeaders, electLeadersFailed),
-  handle(AlterPartitionReassignments, alterPartitionReassignments, alterPartitionReassignmentsFailed),
-  handle(ListPartitionReassignments, listPartitionReassignments, listPartitionReassignmentsFailed),
-  handle(AlterReplicaLogDirs, alterReplicaLogDirs, alterReplicaLogDirsFailed),
-  handle(DescribeLogDirs, describeLogDirs, describeLogDirsFailed),
-  handle(DescribeProducers, describeProducers, describeProducersFailed),
-  handle(DescribeTopicPartitions, describeTopicPartitions, describeTopicPartitionsFailed),
-  handle(AddPartitionsToTxn, addPartitionsToTxn, addPartitionsToTxnFailed),
-  handle(AddOffsetsToTxn, addOffsetsToTxn, addOffsetsToTxnFailed),
-  handle(EndTxn, endTxn, endTxnFailed),
-  handle(DescribeTransactions, describeTransactions, describeTransactionsFailed),
-  handle(ListTransactions, listTransactions, listTransactionsFailed),
+  handle(Produce, 'in handler', produce, produceFailed, {
+    advertisedMin: 0,
+    overlapsUpToBytes: OVERLAPS_UP_TO_BYTES,
+  }),
+  handle(Fetch, 'in handler', fetch, fetchFailed),
+  handle(ListOffsets, 'in handler', listOffsets, listOffsetsFailed),
+  handle(Metadata, 'in handler', metadata, metadataFailed),
+  handle(ApiVersions, 'everybody', apiVersions(servedApis), apiVersionsFailed),
+  handle(SaslHandshake, 'everybody', saslHandshake, saslHandshakeFailed),
+  handle(SaslAuthenticate, 'everybody', saslAuthenticate, saslAuthenticateFailed),
+  handle(DescribeAcls, { cluster: 'describe' }, describeAcls, describeAclsFailed),
+  handle(CreateAcls, { cluster: 'alter' }, createAcls, createAclsFailed),
+  handle(DeleteAcls, { cluster: 'alter' }, deleteAcls, deleteAclsFailed),
+  handle(UpdateFeatures, { cluster: 'alter' }, updateFeatures, updateFeaturesFailed),
+  handle(CreateTopics, 'in handler', createTopics, createTopicsFailed, { audit: audits.createdTopics }),
+  handle(DeleteTopics, 'in handler', deleteTopics, deleteTopicsFailed, { audit: audits.deletedTopics }),
+  handle(DeleteRecords, 'in handler', deleteRecords, deleteRecordsFailed, { audit: audits.deletedRecords }),
+  handle(InitProducerId, 'in handler', initProducerId, initProducerIdFailed),
+  handle(FindCoordinator, 'in handler', findCoordinator, findCoordinatorFailed),
+  handle(JoinGroup, 'in handler', joinGroup, joinGroupFailed),
+  handle(SyncGroup, 'in handler', syncGroup, syncGroupFailed),
+  handle(Heartbeat, 'in handler', heartbeat, heartbeatFailed),
+  handle(LeaveGroup, 'in handler', leaveGroup, leaveGroupFailed),
+  handle(ConsumerGroupHeartbeat, 'in handler', consumerGroupHeartbeat, consumerGroupHeartbeatFailed),
+  handle(ConsumerGroupDescribe, 'in handler', consumerGroupDescribe, consumerGroupDescribeFailed),
+  handle(DescribeGroups, 'in handler', describeGroups, describeGroupsFailed),
+  handle(ListGroups, 'in handler', listGroups, listGroupsFailed),
+  handle(DeleteGroups, 'in handler', deleteGroups, deleteGroupsFailed, { audit: audits.deletedGroups }),
+  handle(OffsetCommit, 'in handler', offsetCommit, offsetCommitFailed),
+  handle(OffsetFetch, 'in handler', offsetFetch, offsetFetchFailed),
+  handle(TxnOffsetCommit, 'in handler', txnOffsetCommit, txnOffsetCommitFailed),
+  handle(OffsetDelete, 'in handler', offsetDelete, offsetDeleteFailed, { audit: audits.deletedOffsets }),
+  handle(OffsetForLeaderEpoch, 'in handler', offsetForLeaderEpoch, offsetForLeaderEpochFailed),
+  handle(WriteTxnMarkers, 'in handler', writeTxnMarkers, writeTxnMarkersFailed),
+  handle(DescribeConfigs, 'in handler', describeConfigs, describeConfigsFailed),
+  handle(AlterConfigs, 'in handler', alterConfigs, alterConfigsFailed, { audit: audits.replacedSettings }),
+  handle(IncrementalAlterConfigs, 'in handler', incrementalAlterConfigs, incrementalAlterConfigsFailed, {
+    audit: audits.alteredSettings,
+  }),
+  handle(ListConfigResources, { cluster: 'describeConfigs' }, listConfigResources, listConfigResourcesFailed),
+  handle(CreatePartitions, 'in handler', createPartitions, createPartitionsFailed, {
+    audit: audits.createdPartitions,
+  }),
+  handle(
+    DescribeClientQuotas,
+    { cluster: 'describeConfigs' },
+    describeClientQuotas,
+    describeClientQuotasFailed,
+  ),
+  handle(AlterClientQuotas, { cluster: 'alterConfigs' }, alterClientQuotas, alterClientQuotasFailed),
+  handle(DescribeCluster, 'everybody', describeCluster, describeClusterFailed),
+  handle(DescribeQuorum, { cluster: 'describe' }, describeQuorum, describeQuorumFailed),
+  handle(ElectLeaders, { cluster: 'alter' }, electLeaders, electLeadersFailed, {
+    audit: audits.electedLeaders,
+  }),
+  handle(
+    AlterPartitionReassignments,
+    { cluster: 'alter' },
+    alterPartitionReassignments,
+    alterPartitionReassignmentsFailed,
+    { audit: audits.reassignedPartitions },
+  ),
+  handle(
+    ListPartitionReassignments,
+    { cluster: 'describe' },
+    listPartitionReassignments,
+    listPartitionReassignmentsFailed,
+  ),
+  handle(AlterReplicaLogDirs, { cluster: 'alter' }, alterReplicaLogDirs, alterReplicaLogDirsFailed, {
+    audit: audits.movedReplicas,
+  }),
+  handle(DescribeLogDirs, { cluster: 'describe' }, describeLogDirs, describeLogDirsFailed),
+  handle(DescribeProducers, 'in handler', describeProducers, describeProducersFailed),
+  handle(DescribeTopicPartitions, 'in handler', describeTopicPartitions, describeTopicPartitionsFailed),
+  handle(AddPartitionsToTxn, 'in handler', addPartitionsToTxn, addPartitionsToTxnFailed),
+  handle(AddOffsetsToTxn, 'in handler', addOffsetsToTxn, addOffsetsToTxnFailed),
+  handle(EndTxn, 'in handler', endTxn, endTxnFailed),
+  handle(DescribeTransactions, 'in handler', describeTransactions, describeTransactionsFailed),
+  handle(ListTransactions, 'in handler', listTransactions, listTransactionsFailed),
 ]
 
 /** By API key. */
