@@ -11,6 +11,7 @@ import { ruleMistakes } from './rules.ts'
 import { schemaMistakes } from './schema.ts'
 import { environmentsOf, inEnvironment } from './environments.ts'
 import type { ListenerPlace, ListenerSettings } from './listeners.ts'
+import type { OauthSettings, SecurityLevel, TopicSettings, UserSettings } from './security.ts'
 import { parseYaml, type Mistake } from './yaml-source.ts'
 
 /** A checked cluster.yaml, with defaults filled in and files as absolute paths. */
@@ -25,6 +26,11 @@ export interface ClusterFile {
   readonly nodes: readonly ClusterNode[]
   /** Listeners beside the one on 9092, by name. */
   readonly listeners: Readonly<Record<string, ListenerSettings>>
+  /** By default, hosts keep what they have, and a new cluster gets `required`. */
+  readonly security?: SecurityLevel
+  readonly users?: Readonly<Record<string, UserSettings>>
+  readonly topics?: Readonly<Record<string, TopicSettings>>
+  readonly oauth?: OauthSettings
   readonly ssh: {
     /** By default, user, port and identity file come from ~/.ssh/config. */
     readonly user?: string
@@ -60,6 +66,8 @@ export interface ClusterNode {
   /** "ssh-ed25519 AAAA…". By default, the keys in ssh.knownHosts. */
   readonly hostKeys?: readonly string[]
   readonly dataDevice?: string
+  /** Whether the data device is encrypted. By default, an empty device is, and a device with data stays as it is. */
+  readonly encrypt?: boolean
 }
 
 export interface AwsSettings {

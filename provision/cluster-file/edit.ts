@@ -1,13 +1,14 @@
 /**
- * Changes `broker.settings` and `release` in the text of a cluster.yaml. All other lines stay as they are. The result is
+ * Changes settings, `release`, `security` and users in the text of a cluster.yaml. All other lines stay as they are. The result is
  * compared with the document as YAML reads it. So if this code does not understand a layout, it refuses the change and never
  * damages the file.
  */
 import { isDeepStrictEqual } from 'node:util'
 
-import { isMap, isNode, isScalar, parseDocument, type Document, type Pair, type YAMLMap } from 'yaml'
+import { isMap, isScalar, parseDocument, type Document, type Pair, type YAMLMap } from 'yaml'
 
-import { placeOfOverride } from './environments.ts'
+import { othersAt, placeInText, placeOfOverride } from './environments.ts'
+import type { SecurityLevel, UserSettings } from './security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import {
   changedAt,
@@ -57,13 +58,79 @@ export function withSettings(
 
 /** Returns the text with this release, whether it named one before or not. Throws ProvisionError. */
 export function withRelease(text: string, release: string, file: string, environment?: string): string {
+  return withTopValue(text, 'release', release, file, environment)
+}
+
+/** Returns the text with this level of security. Throws ProvisionError. */
+export function withSecurity(text: string, level: SecurityLevel, file: string, environment?: string): string {
+  return withTopValue(text, 'security', level, file, environment)
+}
+
+function withTopValue(text: string, key: string, value: string, file: string, environment?: string): string {
   const place = environment === undefined ? [] : placeOfOverride(environment, [])
-  const after = edited(text, place, 'release', scalarText(release))
-  const wanted = changedAt(meaningOf(text), [...place, 'release'], () => release)
-  if (after !== undefined && isDeepStrictEqual(meaningOf(after), wanted)) return after
+  const after = withEntry(text, place, key, scalarText(value))
+  if (after !== undefined) return after
   throw new ProvisionError(
-    `${file}: its layout is not one that the release can be changed in by a program; write it there by hand: "release: ${release}"`,
+    `${file}: its layout is not one that the ${key} can be changed in by a program; write it there by hand: "${key}: ${value}"`,
   )
+}
+
+/** Returns the text with a new user. With environments, only this one gets the user. Throws ProvisionError. */
+export function withUser(
+  text: string,
+  name: string,
+  user: UserSettings,
+  file: string,
+  environment?: string,
+): string {
+  const place = environment === undefined ? ['users'] : placeOfOverride(environment, ['users'])
+  const after = withEntry(text, place, name, userText(user))
+  if (after !== undefined) return after
+  throw new ProvisionError(
+    `${file}: a program cannot add a user in its layout. Write "${name}: ${userText(user)}" under ${place.join('.')}, and run this again`,
+  )
+}
+
+/** Returns the text without a user's entry. Throws ProvisionError. */
+export function withoutUser(text: string, name: string, file: string, environment?: string): string {
+  const sharing = othersAt(meaningOf(text), environment, ['users', name])
+  const place = placeInText(meaningOf(text), environment, ['users', name]).slice(0, -1).map(String)
+  if (!parseDocument(text).hasIn([...place, name])) return text
+  if (sharing.length > 0) {
+    throw new ProvisionError(
+      `${file}: ${name} is also a user of ${sharing.join(', ')}. Move the entry into the environments that keep the user, and run this again`,
+    )
+  }
+  const after = withEntry(text, place, name, undefined)
+  // An environment's entry may have hidden a common one.
+  if (after !== undefined) return withoutUser(after, name, file, environment)
+  throw new ProvisionError(
+    `${file}: a program cannot remove a user in its layout. Delete ${name} under ${place.join('.')}, and run this again`,
+  )
+}
+
+/** A user's entry as YAML on one line: `{ write: [orders], read: ["payments-*"] }`. */
+export function userText(user: UserSettings): string {
+  const fields = Object.entries({ ...user }).map(
+    ([key, value]) =>
+      `${key}: ${typeof value === 'object' ? `[${value.map(scalarText).join(', ')}]` : value}`,
+  )
+  return fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`
+}
+
+/** Sets a key to `yaml`, or removes it. Returns undefined unless the new text means exactly that. */
+function withEntry(
+  text: string,
+  place: readonly string[],
+  key: string,
+  yaml: string | undefined,
+): string | undefined {
+  const after = edited(text, place, key, yaml)
+  const wanted = changedAt(meaningOf(text), place, (mapping) => {
+    const { [key]: _former, ...others } = (mapping ?? {}) as Record<string, unknown>
+    return yaml === undefined ? others : { ...others, [key]: meaningOf(yaml) }
+  })
+  return after !== undefined && isDeepStrictEqual(meaningOf(after), wanted) ? after : undefined
 }
 
 /** Returns the values of the document, with the change if there is one. Missing settings count as an empty mapping. */
@@ -138,17 +205,18 @@ function withoutPair(
   settings: YAMLMap,
   { key, value }: Pair,
 ): string | undefined {
-  if (!isNode(key) || !isNode(value) || key.range == null || value.range == null) return undefined
+  const [keyStart, valueEnd] = [startOf(key), endOf(value)]
+  if (keyStart === undefined || valueEnd === undefined) return undefined
   if (settings.items.length === 1 && settings.range != null) {
     const empty = document.createNode({}).toString()
-    const start = settings.flow === true ? settings.range[0] : text.lastIndexOf(':', key.range[0]) + 1
+    const start = settings.flow === true ? settings.range[0] : text.lastIndexOf(':', keyStart) + 1
     const gap = settings.flow === true ? '' : ' '
-    const end = settings.flow === true ? settings.range[1] : lineEnd(text, value.range[1])
+    const end = settings.flow === true ? settings.range[1] : lineEnd(text, valueEnd)
     return `${text.slice(0, start)}${gap}${empty.trim()}${text.slice(end)}`
   }
   return settings.flow === true
-    ? withoutFlowItem(text, settings, key.range[0], value.range[1])
-    : withoutLines(text, key.range[0], value.range[1])
+    ? withoutFlowItem(text, settings, keyStart, valueEnd)
+    : withoutLines(text, keyStart, valueEnd)
 }
 
 /** Converts a value to the type that cluster.yaml would have: numbers, booleans, or text. */

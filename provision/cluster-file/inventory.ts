@@ -11,7 +11,7 @@ import path from 'node:path'
 import { Ajv } from 'ajv'
 import { decodeText } from '../../broker/runtime/text-file.ts'
 import type { ClusterFile } from './cluster-file.ts'
-import { listenersOf } from './listeners.ts'
+import { listenersOf, type ListenerLogin } from './listeners.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { sshConfigOf } from '../ssh/ssh-config.ts'
 
@@ -26,6 +26,8 @@ export interface PlannedNode {
   readonly rack?: string
   /** A separate block device for the records. */
   readonly dataDevice?: string
+  /** Whether the data device is encrypted. */
+  readonly encrypt?: boolean
 }
 
 /** A listener of one node. */
@@ -35,6 +37,7 @@ export interface NodeListener {
   readonly port: number
   /** The address for clients: "host:port". */
   readonly advertised: string
+  readonly login?: ListenerLogin
 }
 
 export interface Inventory {
@@ -59,6 +62,8 @@ export interface InventoryNode {
   readonly rack?: string
   /** A separate block device for the records. */
   readonly dataDevice?: string
+  /** Whether the data device is encrypted. */
+  readonly encrypt?: boolean
 }
 
 /** The user in Ubuntu's cloud images. */
@@ -92,6 +97,7 @@ const validate = new Ajv({ allErrors: true }).compile<Inventory>({
           hostKeys: { type: 'array', items: text },
           rack: text,
           dataDevice: text,
+          encrypt: { type: 'boolean' },
         },
       },
     },

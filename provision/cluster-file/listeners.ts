@@ -10,9 +10,13 @@ import { hostAndPort, partsOf } from '../operator/host-and-port.ts'
 import type { NodeListener, PlannedNode } from './inventory.ts'
 import type { ValuePath } from './yaml-source.ts'
 
+/** How clients of a secure cluster log in. By default, with a password. `certificate` is mutual TLS. */
+export type ListenerLogin = 'password' | 'certificate'
+
 export interface ListenerSettings {
   /** The port on all nodes. */
   readonly port: number
+  readonly login?: ListenerLogin
 }
 
 /** What differs on one node. */
@@ -40,11 +44,11 @@ export function listenersOf(
   node: Pick<PlannedNode, 'address' | 'hostName'>,
   places: ClusterNode['listeners'] = {},
 ): NodeListener[] {
-  return Object.entries(listeners).map(([name, { port }]) => {
+  return Object.entries(listeners).map(([name, { port, ...rest }]) => {
     const { address = node.address, advertised } = places[name] ?? {}
     const told = advertised ?? (address === node.address ? (node.hostName ?? address) : address)
     const { host, port: toldPort = port } = partsOf(told)
-    return { name, address, port, advertised: hostAndPort(host, toldPort) }
+    return { name, address, port, advertised: hostAndPort(host, toldPort), ...rest }
   })
 }
 

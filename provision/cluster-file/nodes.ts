@@ -24,7 +24,7 @@ import {
 } from './yaml-edit.ts'
 
 /** The fields of a node in cluster.yaml, without its id. */
-export type NodeFields = Partial<Omit<ClusterNode, 'id' | 'listeners'>>
+export type NodeFields = Partial<Omit<ClusterNode, 'id' | 'listeners' | 'encrypt'>>
 
 /** One change, both of the text and of the values that YAML reads from it. */
 interface NodeChange {

@@ -11,6 +11,7 @@ import { USER } from '../commands/host-layout.ts'
 import { cidrProblem, isAnywhere } from './cidr.ts'
 import type { Checked } from './cluster-file.ts'
 import { checkListeners } from './listeners.ts'
+import { checkSecurity, securityProblem } from './security.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'
 
 type Report = (path: ValuePath, message: string) => void
@@ -26,6 +27,7 @@ export function ruleMistakes(file: Checked, source: YamlSource): Mistake[] {
   checkEtcd(file, report)
   checkSettings(file, report)
   checkListeners(file, report)
+  checkSecurity(file, report)
   return mistakes
 }
 
@@ -66,6 +68,9 @@ function checkAddresses({ nodes, aws, ssh, kafkaUser }: Checked, report: Report)
     const path = ['nodes', index]
     if (aws === undefined && node.address === undefined) {
       report(path, 'the node has no address; give its IP address, or an aws section to have machines made')
+    }
+    if (aws === undefined && node.encrypt === true && node.dataDevice === undefined) {
+      report([...path, 'encrypt'], 'only a dataDevice can be encrypted, and the node has none')
     }
     const ownOnAws = aws?.subnetIds === undefined ? ['id'] : ['id', 'address']
     for (const field of aws === undefined ? [] : Object.keys(node).filter((key) => !ownOnAws.includes(key))) {
@@ -198,6 +203,8 @@ export function settingProblem(key: string, value: string): string | undefined {
   if (SETTINGS_OF_LISTENERS.includes(key)) {
     return 'follows from the nodes; for one more listener say, at the top of cluster.yaml, listeners: { EXTERNAL: { port: 9094 } }'
   }
+  const harm = securityProblem(key, value)
+  if (harm !== undefined) return harm
   const reason = whyWithoutEffect(key)
   if (reason !== undefined) return `has no effect: ${reason}`
   if (!isBrokerKey(key)) {

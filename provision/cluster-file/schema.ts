@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { Ajv, type ErrorObject } from 'ajv'
 import { nearestKey } from '../../broker/config/nearest-key.ts'
+import { NO_PASSWORDS } from './security.ts'
 import { missingSpaceIn, slipIn } from './yaml-slips.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'
 
@@ -76,6 +77,9 @@ function resolved(part: ObjectSchema): ObjectSchema {
 }
 
 function unknownKey(path: ValuePath, parent: ObjectSchema): string {
+  // Without a space after the colon, the password is a part of the key.
+  if (path[0] === 'users' && /^(pass|pwd|secret)/i.test(String(path[2])))
+    return `${pathText(path.slice(0, 2))}: ${NO_PASSWORDS}`
   const slip = slipIn(String(path.at(-1)))?.message ?? missingSpaceIn(String(path.at(-1)))
   if (slip !== undefined) return `${pathText(path)}: ${slip}`
   const known = Object.keys(parent.properties ?? {})
@@ -91,6 +95,9 @@ function wrongValue(
   params: Readonly<Record<string, unknown>>,
 ): string {
   const where = path.length === 0 ? 'the file' : pathText(path)
+  // The value is not shown, because it may be a password.
+  if (path[0] === 'users' && path.length <= 2 && error.keyword === 'type')
+    return `${where}: must be a mapping without passwords, as users: { shop: { write: [orders] } }`
   const slip = typeof error.data === 'string' ? slipOf(error.data, params['type']) : undefined
   if (slip !== undefined) return `${where}: ${slip}`
   if (path.length === 0 && error.data === null)

@@ -1,0 +1,144 @@
+/** The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics` and `oauth`. */
+import { checkTopicConfigs } from '../../broker/config/topic-config.ts'
+import { checkNewTopicName, plainName } from '../../broker/metadata/topic-names.ts'
+import type { Checked } from './cluster-file.ts'
+import type { ValuePath } from './yaml-source.ts'
+
+/** `optional` also lets in clients without TLS or without a login, while the clients of a running cluster change over. */
+export type SecurityLevel = 'required' | 'optional' | 'none'
+
+export const LOGINS = ['password', 'certificate', 'oauth'] as const
+export type Login = (typeof LOGINS)[number]
+
+/** In the lists, a name that ends in `*` is a prefix. */
+export interface UserSettings {
+  /** Topics. */
+  readonly write?: readonly string[]
+  /** Topics. */
+  readonly read?: readonly string[]
+  /** Consumer groups. By default, a user with `read` has the group that is named like the user. */
+  readonly groups?: readonly string[]
+  /** Transactional ids. */
+  readonly transactions?: readonly string[]
+  readonly admin?: boolean
+  /** By default, password. */
+  readonly login?: Login
+}
+
+/** The brokers' defaults apply to what is left out. */
+export interface TopicSettings {
+  readonly partitions?: number
+  readonly replicas?: number
+  readonly settings?: Readonly<Record<string, string | number | boolean>>
+}
+
+export interface OauthSettings {
+  readonly issuer: string
+  readonly audience: string
+  readonly jwksUrl: string
+}
+
+export const NO_PASSWORDS =
+  'passwords do not belong in this file. Remove it, and set the password with: npm run provision -- reset-password NAME --password-stdin'
+
+const NOT_ANONYMOUS =
+  'ANONYMOUS stands for every client that does not log in, so all of them would get these rights. ' +
+  'To let such clients in while they change over: npm run provision -- secure --allow-plain'
+
+/** Settings that provisioning derives from `security`. */
+const SETTINGS_OF_SECURITY = [
+  'authorizer.class.name',
+  'inter.broker.certificate.name',
+  'listener.former.names',
+  'security.inter.broker.protocol',
+  'security.optional.listeners',
+]
+
+const SECRET_SETTING = /(^|\.)(ssl\.\w+\.password|ssl\.keystore\.key|sasl\.jaas\.config|token\.secret\.key)$/
+
+type Report = (path: ValuePath, message: string) => void
+
+/** Checks the rules that a schema cannot express. */
+export function checkSecurity(file: Checked, report: Report): void {
+  checkUsers(file, report)
+  checkTopics(file, report)
+  const { security, listeners, oauth, broker } = file
+  if ((security ?? 'none') !== 'none' && String(broker.settings['metrics.listener']).endsWith(':9091')) {
+    report(
+      ['broker', 'settings', 'metrics.listener'],
+      '9091 is for the brokers among themselves in a secure cluster; take another port',
+    )
+  }
+  if (oauth !== undefined && !isSafeUrl(oauth.jwksUrl)) {
+    report(
+      ['oauth', 'jwksUrl'],
+      'must be an https:// URL without a password, because brokers trust the keys that they find there',
+    )
+  }
+  for (const [name, { login }] of Object.entries(listeners)) {
+    if (security === 'none' && login !== undefined)
+      report(['listeners', name, 'login'], 'with security: none, no client logs in; leave one of them out')
+  }
+}
+
+function checkUsers({ users = {}, listeners, oauth }: Checked, report: Report): void {
+  const takesCertificates = Object.values(listeners).some(({ login }) => login === 'certificate')
+  for (const [name, { login }] of Object.entries(users)) {
+    if (name === 'ANONYMOUS') report(['users', name], NOT_ANONYMOUS)
+    if (login === 'certificate' && !takesCertificates) {
+      report(
+        ['users', name, 'login'],
+        'no listener takes certificates; add one at the top: listeners: { MTLS: { port: 9095, login: certificate } }',
+      )
+    }
+    if (login === 'oauth' && oauth === undefined) {
+      report(
+        ['users', name, 'login'],
+        'brokers cannot check tokens yet; add at the top: oauth: { issuer: …, audience: …, jwksUrl: … }',
+      )
+    }
+  }
+}
+
+function checkTopics({ topics = {}, nodes }: Checked, report: Report): void {
+  const seen = new Map<string, string>()
+  const check = (path: ValuePath, rule: () => void): void => {
+    try {
+      rule()
+    } catch (error) {
+      report(path, (error as Error).message)
+    }
+  }
+  for (const [name, { replicas = 1, settings = {} }] of Object.entries(topics)) {
+    check(['topics', name], () => checkNewTopicName(name))
+    if (name.startsWith('__'))
+      report(['topics', name], "names that begin with __ are for the brokers' own topics")
+    const twin = seen.get(plainName(name))
+    if (twin !== undefined)
+      report(['topics', name], `collides with ${twin}: Kafka takes . and _ for the same`)
+    seen.set(plainName(name), name)
+    if (replicas > nodes.length)
+      report(['topics', name, 'replicas'], `${replicas} is more than the number of nodes, ${nodes.length}`)
+    for (const [key, value] of Object.entries(settings))
+      check(['topics', name, 'settings', key], () => checkTopicConfigs([[key, String(value)]]))
+  }
+}
+
+/** Plain HTTP is safe only if it does not leave the broker's machine. */
+function isSafeUrl(text: string): boolean {
+  const url = URL.parse(text)
+  if (url === null || url.password !== '') return false
+  const isLoopback = ['127.0.0.1', '[::1]', 'localhost'].includes(url.hostname)
+  return url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback)
+}
+
+/** Returns why this setting of the brokers would harm security, as the end of a sentence about the key. */
+export function securityProblem(key: string, value: string): string | undefined {
+  if (SETTINGS_OF_SECURITY.includes(key))
+    return 'follows from security, at the top of cluster.yaml; npm run provision -- secure changes that'
+  if (key === 'super.users' && value.split(/[;,]/).some((user) => user.trim() === 'User:ANONYMOUS'))
+    return `must not have User:ANONYMOUS. ${NOT_ANONYMOUS}`
+  if (SECRET_SETTING.test(key) && !/^\$\{[^}]+\}$/.test(value))
+    return 'is a secret, which does not belong in cluster.yaml. Keep it in a file on the hosts, and write ${file:PATH:KEY} here'
+  return undefined
+}
