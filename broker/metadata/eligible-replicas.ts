@@ -26,18 +26,18 @@ export interface EligibleOptions {
   /** The replicas that the partition has with the next state. */
   readonly replicas: readonly number[]
   readonly minInSyncReplicas: () => number
-  /** Whether the broker came back from a power cut. Other brokers may have lost power too, and only seem to be in sync. */
-  readonly lostPower: (id: number) => boolean
+  /** A broker came back from a power cut. The other brokers may have lost power too, and only seem to be in sync. */
+  readonly afterPowerCut: boolean
 }
 
 /** Returns the eligible replicas for `next`, the state that follows `before`. */
 export function eligibleAfter(
   before: PartitionImage,
   next: PartitionState,
-  { replicas, minInSyncReplicas, lostPower }: EligibleOptions,
+  { replicas, minInSyncReplicas, afterPowerCut }: EligibleOptions,
 ): EligibleReplicas {
   const left = [...holdersOf(before)].filter(([id]) => !next.isr.includes(id) && replicas.includes(id))
   if (left.length === 0) return NONE_ELIGIBLE
   const mayGoOn = next.leader !== -1 && next.isr.length >= minInSyncReplicas()
-  return new Map(mayGoOn ? left.filter(([id]) => lostPower(id)) : left)
+  return mayGoOn && !afterPowerCut ? NONE_ELIGIBLE : new Map(left)
 }

@@ -116,7 +116,7 @@ function withEligible(
     minInSyncReplicas: () =>
       Math.min(minInSyncReplicas(image.topics.get(name)!), replicas.length - addingReplicas.length),
     // A leader that writes the state is alive, and has every record that is acknowledged from now on.
-    lostPower: (id) => !isOfLeader && image.brokers.get(id)?.logEnds !== undefined,
+    afterPowerCut: !isOfLeader && image.brokers.values().some(({ logEnds }) => logEnds !== undefined),
   })
   return { eligible, ...next }
 }

@@ -9,14 +9,6 @@ import { quorumFaults } from './quorum-faults.ts'
 import { between, pick } from './random.ts'
 import { Spell } from './spell.ts'
 
-/**
- * Faults that brokers do not survive yet. A run makes them only if they are named.
- *
- *   power cut everywhere  the leases of the dead brokers end one after another, so the last broker counts as the only one
- *                         in sync. With min.insync.replicas=1 only that broker may lead, even if another disk has more
- */
-export const AWAITED: readonly string[] = ['power cut everywhere']
-
 const PAUSE_BETWEEN_MS = { least: 100, most: 2_500 }
 
 export interface FaultsOptions extends Ground {

@@ -29,6 +29,15 @@ test(
 )
 
 test(
+  'a power cut of all machines loses no record that one disk has, also with min.insync.replicas=1',
+  async () => {
+    const report = await simulate('records', '--seed', '1', '--runs', '4', '--faults', 'power cut everywhere')
+    expect(report.match(/: ok, /g)).toHaveLength(4)
+  },
+  TIMEOUT_MS,
+)
+
+test(
   'a seed repeats its run exactly, and another seed does not',
   async () => {
     const digest = async (seed: number): Promise<string> =>

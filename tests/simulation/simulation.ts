@@ -7,7 +7,7 @@ import { disuseOf, parseFutureDirectory } from '../../broker/storage/file-names.
 import { Cluster, START_LIMIT_MS } from './cluster.ts'
 import { DAY_MS } from './clock-faults.ts'
 import { decodeImage } from './image-of-quorum.ts'
-import { AWAITED, Faults } from './faults.ts'
+import { Faults } from './faults.ts'
 import { GroupReaders } from './groups/group-readers.ts'
 import { Operator } from './operator.ts'
 import { furthest, segmentsOn, wholeEnd } from './logs-on-disk.ts'
@@ -101,10 +101,7 @@ export class Simulation extends Cluster {
       holdsAlone: ({ id }) => this.#holdsAlone(id),
       powerWentEverywhere: () => this.#forgetWhatNoDiskHas(),
       only: this.#options.faults,
-      without: [
-        ...AWAITED,
-        ...(this.#work.has('groups') || this.#work.has('copies') ? ['power cut everywhere'] : []),
-      ],
+      without: this.#work.has('groups') || this.#work.has('copies') ? ['power cut everywhere'] : [],
     })
     const onStray = (error: unknown): void => {
       if (!(error instanceof DeadProcessError))

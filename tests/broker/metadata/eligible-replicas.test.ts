@@ -14,10 +14,10 @@ const state = (isr: readonly number[], eligible: readonly [number, number][] = [
   eligible: new Map(eligible),
 })
 
-const options = (min: number, ...lostPower: number[]): EligibleOptions => ({
+const options = (min: number, afterPowerCut = false): EligibleOptions => ({
   replicas: [1, 2, 3],
   minInSyncReplicas: () => min,
-  lostPower: (id) => lostPower.includes(id),
+  afterPowerCut,
 })
 
 test.each([
@@ -71,8 +71,8 @@ test('a replica that is removed from the partition is no longer eligible', () =>
   ])
 })
 
-test('a replica that lost power stays eligible until the leader writes a state itself', () => {
+test('after a power cut, a removed replica stays eligible until the leader writes a state itself', () => {
   const next = { leader: 1, leaderEpoch: 5, isr: [1, 2] }
-  expect([...eligibleAfter(state([1, 2, 3]), next, options(2, 3))]).toEqual([[3, 90]])
+  expect([...eligibleAfter(state([1, 2, 3]), next, options(2, true))]).toEqual([[3, 90]])
   expect([...eligibleAfter(state([1, 2], [[3, 90]]), next, options(2))]).toEqual([])
 })
