@@ -66,7 +66,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/server.ts',
     'broker/storage/**',
   ],
-  tools: ['broker/protocol', 'broker/runtime', 'broker/security'],
+  tools: ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/security'],
   docs: ['broker/runtime', 'broker/config', 'provision/cluster-file'],
   ...inOrder(
     'provision',

@@ -24,6 +24,7 @@ import { ElectLeaders } from '../broker/protocol/apis/elect-leaders.ts'
 import { IncrementalAlterConfigs } from '../broker/protocol/apis/incremental-alter-configs.ts'
 import { errorName } from '../broker/protocol/errors.ts'
 import { requestOfAny } from './broker-request.ts'
+import { routeTo, type Route } from './broker-route.ts'
 
 /** Settings by key; null removes a setting. */
 export type Settings = Readonly<Record<string, string | null>>
@@ -69,7 +70,7 @@ program
   .action((_options, command: Command) =>
     report(async () => {
       const partitions = JSON.parse(await text(process.stdin)) as Record<string, number[]>
-      await electPreferred(bootstrapOf(command), partitions)
+      await electPreferred(await routeOf(command), partitions)
     }),
   )
 
@@ -78,7 +79,7 @@ program
   .description('changes a setting of all brokers while they run; the value is read from stdin')
   .requiredOption('--key <key>', 'the setting')
   .action((options: { key: string }, command: Command) =>
-    report(async () => alter(bootstrapOf(command), ALL_BROKERS, options.key, await text(process.stdin))),
+    report(async () => alter(await routeOf(command), ALL_BROKERS, options.key, await text(process.stdin))),
   )
 
 program
@@ -87,7 +88,7 @@ program
   .requiredOption('--key <key>', 'the setting')
   .option('--broker <id>', 'only of this broker (default: of all)', ALL_BROKERS)
   .action((options: { key: string; broker: string }, command: Command) =>
-    report(() => alter(bootstrapOf(command), options.broker, options.key, null)),
+    report(async () => alter(await routeOf(command), options.broker, options.key, null)),
   )
 
 program
@@ -95,7 +96,7 @@ program
   .description('changes settings of all brokers and of topics, while they run')
   .action((_options, command: Command) =>
     report(async () =>
-      alterMany(bootstrapOf(command), JSON.parse(await text(process.stdin)) as SettingsToAlter),
+      alterMany(await routeOf(command), JSON.parse(await text(process.stdin)) as SettingsToAlter),
     ),
   )
 
@@ -103,26 +104,26 @@ program
   .command('reassign')
   .description('moves partitions to other replicas; answers once the move has begun')
   .action((_options, command: Command) =>
-    report(async () => reassign(bootstrapOf(command), JSON.parse(await text(process.stdin)) as Replicas)),
+    report(async () => reassign(await routeOf(command), JSON.parse(await text(process.stdin)) as Replicas)),
   )
 
 program
   .command('disk-use')
   .description('shows the size of the replicas on these brokers, and the free space')
   .action((_options, command: Command) =>
-    report(async () => ({ brokers: await Promise.all(bootstrapOf(command).map(diskUse)) })),
+    report(async () => {
+      const { bootstrap, tls } = await routeOf(command)
+      return { brokers: await Promise.all(bootstrap.map((one) => diskUse({ bootstrap: [one], tls }))) }
+    }),
   )
 
-async function electPreferred(
-  bootstrap: readonly string[],
-  partitions: Readonly<Record<string, number[]>>,
-): Promise<void> {
+async function electPreferred(route: Route, partitions: Readonly<Record<string, number[]>>): Promise<void> {
   const topicPartitions = Object.entries(partitions).map(([topic, indexes]) => ({
     topic,
     partitions: indexes,
   }))
   const request = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
-  const { replicaElectionResults } = await requestOfAny(bootstrap, ElectLeaders, 2, request, TIMEOUT_MS)
+  const { replicaElectionResults } = await requestOfAny(route, ElectLeaders, 2, request, TIMEOUT_MS)
   for (const { topic, partitionResult } of replicaElectionResults) {
     for (const { partitionId, errorCode, errorMessage } of partitionResult) {
       if (NOT_FAILURES.has(errorName(errorCode))) continue
@@ -132,22 +133,17 @@ async function electPreferred(
 }
 
 /** `value`: null removes the setting. */
-async function alter(
-  bootstrap: readonly string[],
-  broker: string,
-  key: string,
-  value: string | null,
-): Promise<void> {
+async function alter(route: Route, broker: string, key: string, value: string | null): Promise<void> {
   const configs = [{ name: key, configOperation: value === null ? DELETE : SET, value }]
   const resources = [{ resourceType: BROKER_RESOURCE, resourceName: broker, configs }]
   const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(bootstrap, IncrementalAlterConfigs, 1, request, TIMEOUT_MS)
+  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, 1, request, TIMEOUT_MS)
   const { errorCode, errorMessage } = responses[0]!
   if (errorCode !== 0) throw new Error(`${key}: ${errorName(errorCode)}: ${errorMessage}`)
 }
 
 /** Sends all changes in one request. Ignores topics that no longer exist. */
-async function alterMany(bootstrap: readonly string[], { brokers, topics }: SettingsToAlter): Promise<void> {
+async function alterMany(route: Route, { brokers, topics }: SettingsToAlter): Promise<void> {
   const resource = (resourceType: number, resourceName: string, settings: Settings) => ({
     resourceType,
     resourceName,
@@ -160,7 +156,7 @@ async function alterMany(bootstrap: readonly string[], { brokers, topics }: Sett
     ...Object.entries(topics).map(([topic, settings]) => resource(TOPIC_RESOURCE, topic, settings)),
   ].filter(({ configs }) => configs.length > 0)
   const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(bootstrap, IncrementalAlterConfigs, 1, request, TIMEOUT_MS)
+  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, 1, request, TIMEOUT_MS)
   for (const { resourceName, errorCode, errorMessage } of responses) {
     if (errorCode === 0 || errorName(errorCode) === 'UNKNOWN_TOPIC_OR_PARTITION') continue
     throw new Error(`settings of ${resourceName || 'all brokers'}: ${errorName(errorCode)}: ${errorMessage}`)
@@ -170,7 +166,7 @@ async function alterMany(bootstrap: readonly string[], { brokers, topics }: Sett
 /** Broker ids by topic and partition, the preferred leader first. */
 type Replicas = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>
 
-async function reassign(bootstrap: readonly string[], replicas: Replicas): Promise<void> {
+async function reassign(route: Route, replicas: Replicas): Promise<void> {
   const topics = Object.entries(replicas).map(([name, partitions]) => ({
     name,
     partitions: Object.entries(partitions).map(([index, ids]) => {
@@ -179,7 +175,7 @@ async function reassign(bootstrap: readonly string[], replicas: Replicas): Promi
   }))
   const request = { timeoutMs: TIMEOUT_MS, topics }
   const { errorCode, errorMessage, responses } = await requestOfAny(
-    bootstrap,
+    route,
     AlterPartitionReassignments,
     0,
     request,
@@ -196,8 +192,8 @@ async function reassign(bootstrap: readonly string[], replicas: Replicas): Promi
   }
 }
 
-async function diskUse(address: string): Promise<DiskUse> {
-  const { results } = await requestOfAny([address], DescribeLogDirs, 4, { topics: null }, TIMEOUT_MS)
+async function diskUse(route: Route): Promise<DiskUse> {
+  const { results } = await requestOfAny(route, DescribeLogDirs, 4, { topics: null }, TIMEOUT_MS)
   const topics = Map.groupBy(
     results.flatMap((directory) => directory.topics),
     ({ name }) => name,
@@ -213,8 +209,8 @@ async function diskUse(address: string): Promise<DiskUse> {
   return { freeBytes, totalBytes, partitions: Object.fromEntries(sizes) }
 }
 
-function bootstrapOf(command: Command): string[] {
-  return command.optsWithGlobals<{ bootstrap: string }>().bootstrap.split(',')
+function routeOf(command: Command): Promise<Route> {
+  return routeTo(command.optsWithGlobals<{ bootstrap: string }>().bootstrap.split(','))
 }
 
 /** Runs `work`, and prints its result if it has one. */

@@ -1,10 +1,12 @@
 /** Sends single requests that the client library does not support, each over its own connection. */
 import { connect } from 'node:net'
+import { connect as connectTls } from 'node:tls'
 
 import { FRAME_PREFIX_BYTES, finishFrame, startFrame } from '../broker/protocol/frame.ts'
 import { decodeResponseHeader, encodeRequestHeader } from '../broker/protocol/headers.ts'
 import { ByteReader } from '../broker/protocol/reader.ts'
 import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/schema.ts'
+import { splitAddress, type ClientTls, type Route } from './broker-route.ts'
 
 const CLIENT_ID = 'brokerkit'
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024
@@ -14,7 +16,7 @@ const MAX_ANSWER_BYTES = 64 * 1024 * 1024
  * throws the error of the last one.
  */
 export async function requestOfAny<A extends AnyApi>(
-  bootstrap: readonly string[],
+  { bootstrap, tls }: Route,
   api: A,
   version: number,
   request: RequestToSend<A>,
@@ -23,7 +25,7 @@ export async function requestOfAny<A extends AnyApi>(
   let failure: unknown = new Error('no broker was named')
   for (const address of bootstrap) {
     try {
-      return await requestOf(address, api, version, request, timeoutMs)
+      return await requestOf(address, tls, api, version, request, timeoutMs)
     } catch (error) {
       failure = error
     }
@@ -33,6 +35,7 @@ export async function requestOfAny<A extends AnyApi>(
 
 async function requestOf<A extends AnyApi>(
   address: string,
+  tls: ClientTls | undefined,
   api: A,
   version: number,
   request: RequestToSend<A>,
@@ -41,17 +44,21 @@ async function requestOf<A extends AnyApi>(
   const writer = startFrame()
   encodeRequestHeader(api, { apiVersion: version, correlationId: 1, clientId: CLIENT_ID }, writer)
   api.request.encode(version, request, writer)
-  const reader = new ByteReader(await exchange(address, Buffer.concat(finishFrame(writer)), timeoutMs))
+  const reader = new ByteReader(await exchange(address, tls, Buffer.concat(finishFrame(writer)), timeoutMs))
   decodeResponseHeader(api, version, reader)
   return api.response.decode(version, reader) as DecodedResponse<A>
 }
 
 /** Sends one frame, and resolves with the frame of the response, without its length field. */
-function exchange(address: string, frame: Buffer, timeoutMs: number): Promise<Buffer> {
-  const colon = address.lastIndexOf(':')
-  const host = address.slice(0, colon).replaceAll(/[[\]]/g, '')
+function exchange(
+  address: string,
+  tls: ClientTls | undefined,
+  frame: Buffer,
+  timeoutMs: number,
+): Promise<Buffer> {
+  const place = splitAddress(address)
   return new Promise((resolve, reject) => {
-    const socket = connect({ host, port: Number(address.slice(colon + 1)) })
+    const socket = tls === undefined ? connect(place) : connectTls({ ...place, ...tls })
     const fail = (reason: string): void => {
       clearTimeout(timer)
       socket.destroy()
@@ -59,8 +66,8 @@ function exchange(address: string, frame: Buffer, timeoutMs: number): Promise<Bu
     }
     const timer = setTimeout(() => fail(`no answer in ${timeoutMs} ms`), timeoutMs)
     let received: Buffer = Buffer.alloc(0)
-    socket.on('connect', () => socket.write(frame))
-    socket.on('error', (error) => fail(error.message))
+    socket.on(tls === undefined ? 'connect' : 'secureConnect', () => socket.write(frame))
+    socket.on('error', (error: Error) => fail(error.message))
     socket.on('close', () => fail('the connection was closed without an answer'))
     socket.on('data', (chunk: Buffer) => {
       received = Buffer.concat([received, chunk])

@@ -19,6 +19,7 @@ import type {
 
 import { explain } from './client-errors.ts'
 import { DeadlineError, withDeadline } from './deadline.ts'
+import type { Route } from './broker-route.ts'
 
 /** The topics' names begin with this. A probe that is killed leaves its topic behind, which may be deleted. */
 export const PROBE_TOPIC_PREFIX = 'brokerkit-probe-'
@@ -28,9 +29,7 @@ const POLL_MS = 50
 const DELETE_TIMEOUT_MS = 2000
 const UNKNOWN_REPLICA = /INVALID_REPLICA_ASSIGNMENT|INVALID_REPLICATION_FACTOR/
 
-export interface ProbeOptions {
-  /** `host:port` of some brokers. The probe finds the others through them. */
-  readonly bootstrap: readonly string[]
+export interface ProbeOptions extends Route {
   /** Waits until this many brokers are registered. Default: probes the brokers that are registered. */
   readonly expectedBrokers?: number
   readonly timeoutMs?: number
@@ -97,6 +96,7 @@ class Probe {
     const base = {
       clientId: 'brokerkit-probe',
       bootstrapBrokers: [...options.bootstrap],
+      ...(options.tls !== undefined && { tls: options.tls }),
       connectTimeout: 2000,
       timeout: 5000,
       retries: 10,

@@ -2,6 +2,7 @@
 import type { metadataV12 } from '@platformatic/kafka'
 
 import { explain } from './client-errors.ts'
+import { splitAddress, type ClientTls } from './broker-route.ts'
 
 export interface BrokerState {
   readonly id: number
@@ -32,11 +33,12 @@ type Partition = Metadata['topics'][number]['partitions'][number] & { readonly n
 export async function readClusterState(
   bootstrap: readonly string[],
   timeoutMs: number,
+  tls?: ClientTls,
 ): Promise<ClusterState> {
   const failures: string[] = []
   for (const address of bootstrap) {
     try {
-      return stateOf(await askForMetadata(address, timeoutMs))
+      return stateOf(await askForMetadata(address, timeoutMs, tls))
     } catch (error) {
       failures.push(`${address}: ${explain(error)}`)
     }
@@ -45,17 +47,17 @@ export async function readClusterState(
 }
 
 /** Uses a low-level call of the library, because its clients leave out internal topics and topics without a leader. */
-async function askForMetadata(address: string, timeoutMs: number): Promise<Metadata> {
+async function askForMetadata(address: string, timeoutMs: number, tls?: ClientTls): Promise<Metadata> {
   // Loading the library takes half a second. This import spares that to callers that do not ask.
   const { Connection, ResponseError, metadataV12 } = await import('@platformatic/kafka')
-  const separator = address.lastIndexOf(':')
-  const host = address.slice(0, separator).replaceAll(/[[\]]/g, '')
+  const { host, port } = splitAddress(address)
   const connection = new Connection('brokerkit-status', {
     connectTimeout: timeoutMs,
     requestTimeout: timeoutMs,
+    ...(tls !== undefined && { tls }),
   })
   try {
-    await connection.connect(host, Number(address.slice(separator + 1)))
+    await connection.connect(host, port)
     return await metadataV12.api.async(connection, null, false, false)
   } catch (error) {
     // If a partition has no leader, the library throws. The error then contains the whole response.

@@ -9,6 +9,7 @@ import { Command, InvalidArgumentError } from 'commander'
 
 import { ProbeError, probeCluster } from './cluster-probe.ts'
 import type { BrokerProbe } from './cluster-probe.ts'
+import { routeTo } from './broker-route.ts'
 
 interface Options {
   bootstrap: string[]
@@ -29,7 +30,7 @@ const command = new Command('probe')
 async function run(options: Options): Promise<void> {
   try {
     const result = await probeCluster({
-      bootstrap: options.bootstrap,
+      ...(await routeTo(options.bootstrap)),
       timeoutMs: options.timeout * 1000,
       ...(options.brokers === undefined ? {} : { expectedBrokers: options.brokers }),
       onBroker: (broker) => options.json ?? print(describe(broker)),

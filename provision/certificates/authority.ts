@@ -6,6 +6,9 @@
  *
  * Hosts get the certificates, never this key. A control machine without the file uses the authorities that the hosts trust. It
  * cannot issue certificates, but everything else works.
+ *
+ * Users' certificates come from a second authority, in users-authority.pem. The quorum gives all rights to every certificate
+ * of the first one.
  */
 import { createHash, X509Certificate } from 'node:crypto'
 import { chmod, mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
@@ -24,7 +27,7 @@ export const LEAF_DAYS = 825
 export const AUTHORITY_DAYS = 3_650
 
 export interface WantedLeaf {
-  /** The common name is the cluster's name followed by this. */
+  /** The common name is the cluster's name followed by this. A user's common name is only this. */
   readonly name: string
   readonly addresses: readonly string[]
   readonly uses: readonly ('server' | 'client')[]
@@ -34,6 +37,8 @@ export interface AuthorityPlace {
   readonly cluster: string
   /** The cluster's folder on the control machine (`clusterFolder`). */
   readonly folder: string
+  /** Set for the authority that issues the users' certificates. */
+  readonly ofUsers?: true
 }
 
 export class Authority {
@@ -61,7 +66,7 @@ export class Authority {
    * Loads the authority from a cluster's folder. Undefined if there is none. Throws ProvisionError if the file cannot be used.
    */
   static async load(place: AuthorityPlace): Promise<Authority | undefined> {
-    const file = fileIn(place.folder)
+    const file = fileIn(place)
     const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined
       throw new ProvisionError(`${file} cannot be read: ${error.message}`)
@@ -84,7 +89,7 @@ export class Authority {
 
   /** Makes a new authority. It is saved only when it issues its first certificate. */
   static async make(place: AuthorityPlace, nowMs: number): Promise<Authority> {
-    const made = await newAuthority(place.cluster, nowMs)
+    const made = await newAuthority(place, nowMs)
     return new Authority(place, made.key, [made.certificate], true)
   }
 
@@ -104,7 +109,7 @@ export class Authority {
 
   /** Where the key is, or would be. */
   get file(): string {
-    return fileIn(this.#place.folder)
+    return fileIn(this.#place)
   }
 
   get certificate(): X509Certificate {
@@ -140,7 +145,7 @@ export class Authority {
     const ends = notBefore.getTime() + LEAF_DAYS * DAY_MS
     const notAfter = new Date(Math.min(ends, this.certificate.validToDate.getTime()))
     const issuer = { key: this.#key, certificate: this.#certificates[0]! }
-    const commonName = `${this.cluster} ${wanted.name}`
+    const commonName = this.#place.ofUsers ? wanted.name : `${this.cluster} ${wanted.name}`
     const leaf = await issueLeaf(issuer, { ...wanted, commonName, notBefore, notAfter })
     return leaf.key + leaf.certificate
   }
@@ -157,7 +162,7 @@ export class Authority {
 
   /** Makes an authority that replaces this one. The certificates in `trusted` (each PEM) stay trusted. */
   async successor(trusted: readonly string[], nowMs: number): Promise<Authority> {
-    const made = await newAuthority(this.cluster, nowMs)
+    const made = await newAuthority(this.#place, nowMs)
     return new Authority(this.#place, made.key, [made.certificate, ...trusted], true)
   }
 
@@ -180,14 +185,14 @@ export function isVouchedFor(certificate: X509Certificate, trust: string): boole
     .some((issuer) => certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey))
 }
 
-function newAuthority(cluster: string, nowMs: number): Promise<KeyAndCertificate> {
+function newAuthority({ cluster, ofUsers }: AuthorityPlace, nowMs: number): Promise<KeyAndCertificate> {
   const notBefore = new Date(nowMs - BACKDATED_MS)
   const notAfter = new Date(notBefore.getTime() + AUTHORITY_DAYS * DAY_MS)
-  return makeAuthority(`authority of ${cluster}`, { notBefore, notAfter })
+  return makeAuthority(`${ofUsers ? 'users' : 'authority'} of ${cluster}`, { notBefore, notAfter })
 }
 
-function fileIn(folder: string): string {
-  return path.join(folder, 'certificates', 'authority.pem')
+function fileIn({ folder, ofUsers }: AuthorityPlace): string {
+  return path.join(folder, 'certificates', ofUsers ? 'users-authority.pem' : 'authority.pem')
 }
 
 /** Writes the file into its own folder, which git ignores. */

@@ -9,12 +9,31 @@ import { Authority, type AuthorityPlace } from './authority.ts'
 import { readHostCertificates } from './host-certificates.ts'
 import { certificatesIn } from '../../broker/runtime/pem.ts'
 
-export async function authorityOf(
-  target: HostsTarget,
+export function authorityOf(target: HostsTarget, nodes: readonly Node[], nowMs: number): Promise<Authority> {
+  return authorityAt(authorityPlace(target), nodes, nowMs)
+}
+
+/** The authority that issues the users' certificates. A cluster on this machine has no `nodes`. */
+export function usersAuthorityOf(
+  place: AuthorityPlace,
   nodes: readonly Node[],
   nowMs: number,
 ): Promise<Authority> {
-  const place = authorityPlace(target)
+  return authorityAt({ ...place, ofUsers: true }, nodes, nowMs)
+}
+
+/** Returns a user's new private key and certificate, as PEM. Throws ProvisionError if the authority's key is not here. */
+export async function issueUserCertificate(
+  place: AuthorityPlace,
+  nodes: readonly Node[],
+  user: string,
+  nowMs: number,
+): Promise<string> {
+  const authority = await usersAuthorityOf(place, nodes, nowMs)
+  return authority.issue({ name: user, addresses: [], uses: ['client'] }, nowMs)
+}
+
+async function authorityAt(place: AuthorityPlace, nodes: readonly Node[], nowMs: number): Promise<Authority> {
   return (
     (await Authority.load(place)) ?? (await authorityOfHosts(place, nodes)) ?? Authority.make(place, nowMs)
   )
@@ -33,6 +52,7 @@ async function authorityOfHosts(
   nodes: readonly Node[],
 ): Promise<Authority | undefined> {
   const found = await Promise.all(nodes.map((node) => readHostCertificates(node)))
-  const trusted = new Set(found.flatMap(({ trust }) => certificatesIn(trust?.text ?? '')))
+  const files = found.map(({ trust, usersTrust }) => (place.ofUsers ? usersTrust : trust))
+  const trusted = new Set(files.flatMap((file) => certificatesIn(file?.text ?? '')))
   return trusted.size === 0 ? undefined : Authority.ofHosts(place, [...trusted].join(''))
 }

@@ -3,7 +3,13 @@ import { isIP } from 'node:net'
 import type { X509Certificate } from 'node:crypto'
 
 import { lookAtCertificates, parseCertificates, type FoundCertificates } from '../commands/certificates.ts'
-import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT, type Unit } from '../commands/host-layout.ts'
+import {
+  BROKER_UNIT,
+  CERTIFICATE_FILES,
+  CLIENT_CERTIFICATE_FILES,
+  QUORUM_UNIT,
+  type Unit,
+} from '../commands/host-layout.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import type { Node } from '../hosts/node.ts'
 import { isVouchedFor, type WantedLeaf } from './authority.ts'
@@ -13,6 +19,8 @@ import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
 export interface HostCertificates {
   readonly trust: FoundCertificates | undefined
   readonly leafs: Readonly<Record<Unit, FoundCertificates | undefined>>
+  readonly usersTrust?: FoundCertificates | undefined
+  readonly forClients?: FoundCertificates | undefined
 }
 
 /** A certificate and the host's file that has it. */
@@ -24,10 +32,13 @@ export interface PlacedCertificate {
 }
 
 export async function readHostCertificates({ host }: Pick<Node, 'host'>): Promise<HostCertificates> {
-  const { stdout } = await host.run(lookAtCertificates(...Object.values(CERTIFICATE_FILES)))
+  const paths = Object.values({ ...CERTIFICATE_FILES, ...CLIENT_CERTIFICATE_FILES })
+  const { stdout } = await host.run(lookAtCertificates(...paths))
   const found = parseCertificates(stdout)
   return {
     trust: found.get(CERTIFICATE_FILES.trust),
+    usersTrust: found.get(CLIENT_CERTIFICATE_FILES.usersTrust),
+    forClients: found.get(CLIENT_CERTIFICATE_FILES.forClients),
     leafs: {
       [QUORUM_UNIT]: found.get(CERTIFICATE_FILES[QUORUM_UNIT]),
       [BROKER_UNIT]: found.get(CERTIFICATE_FILES[BROKER_UNIT]),
@@ -36,11 +47,18 @@ export async function readHostCertificates({ host }: Pick<Node, 'host'>): Promis
 }
 
 /** Returns all readable certificates. Unreadable ones are reported when the host is compared with its plan. */
-export function certificatesOf({ trust, leafs }: HostCertificates): PlacedCertificate[] {
+export function certificatesOf({
+  trust,
+  leafs,
+  usersTrust,
+  forClients,
+}: HostCertificates): PlacedCertificate[] {
   const files = [
     { use: 'the authority', path: CERTIFICATE_FILES.trust, found: trust },
     { use: "the quorum's member", path: CERTIFICATE_FILES[QUORUM_UNIT], found: leafs[QUORUM_UNIT] },
     { use: 'the broker', path: CERTIFICATE_FILES[BROKER_UNIT], found: leafs[BROKER_UNIT] },
+    { use: "the users' authority", path: CLIENT_CERTIFICATE_FILES.usersTrust, found: usersTrust },
+    { use: 'the listeners for clients', path: CLIENT_CERTIFICATE_FILES.forClients, found: forClients },
   ]
   return files.flatMap(({ use, path, found }) =>
     certificatesIn(found?.text ?? '').flatMap((pem) => {

@@ -58,6 +58,7 @@ export async function issueLeaf(
   { commonName, addresses, uses, notBefore, notAfter }: LeafRequest,
 ): Promise<KeyAndCertificate> {
   const keys = await webcrypto.subtle.generateKey(KEY, true, ['sign', 'verify'])
+  const names = addresses.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const)
   const issuer = new x509.X509Certificate(authority.certificate)
   const certificate = await x509.X509CertificateGenerator.create({
     notBefore,
@@ -71,9 +72,8 @@ export async function issueLeaf(
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension(uses.map((use) => USES[use])),
-      new x509.SubjectAlternativeNameExtension(
-        addresses.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
-      ),
+      // RFC 5280 forbids an empty list of names.
+      ...(names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(names)]),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
       await x509.AuthorityKeyIdentifierExtension.create(issuer),
     ],

@@ -2,7 +2,7 @@
  * Sends requests to the cluster's brokers with the release's tool on a host, because this machine may not reach the
  * brokers.
  */
-import { brokerAdmin } from '../commands/on-host.ts'
+import { tool } from '../commands/on-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import type { DiskUse, SettingsToAlter } from '../../tools/broker-admin.ts'
@@ -60,14 +60,15 @@ export async function diskUse(nodes: readonly Node[]): Promise<ReadonlyMap<numbe
   return new Map(nodes.map(({ inventory }, index) => [inventory.id, brokers[index]!]))
 }
 
-async function ask<Found extends object>(
+/** Runs a command of tools/broker-admin.ts on a host, and returns its answer. */
+export async function ask<Found extends object>(
   { host }: Node,
   nodes: readonly Node[],
   words: readonly string[],
   stdin = '',
 ): Promise<Found> {
   const bootstrap = nodes.map(({ inventory }) => hostAndPort(inventory.address, 9092))
-  const output = await host.attempt(brokerAdmin(HOME, USER, bootstrap, ...words), { stdin })
+  const output = await host.attempt(tool(HOME, USER, 'broker-admin', bootstrap, ...words), { stdin })
   const answer = parseAnswer(output.stdout)
   if (answer?.ok === true) return answer as Answer & Found
   if (output.exitCode === WRONG_WORDS) {

@@ -43,6 +43,13 @@ export const CERTIFICATE_FILES = {
   [QUORUM_UNIT]: `${CERTIFICATES_FOLDER}/quorum.pem`,
   [BROKER_UNIT]: `${CERTIFICATES_FOLDER}/broker.pem`,
 } as const
+/** PEM files that only some secure clusters have: the users' authority, and the operator's own certificate with its key. */
+export const CLIENT_CERTIFICATE_FILES = {
+  usersTrust: `${CERTIFICATES_FOLDER}/users-ca.pem`,
+  forClients: `${CERTIFICATES_FOLDER}/for-clients.pem`,
+} as const
+/** The port of the listener BROKERS, which only secure clusters have. */
+export const BROKERS_PORT = 9091
 export const PORTS = { [BROKER_UNIT]: [9092], [QUORUM_UNIT]: [2379, 2380] } as const
 
 export type Unit = typeof QUORUM_UNIT | typeof BROKER_UNIT

@@ -1,4 +1,5 @@
 /** Runs our programs on a host with the release's Node. */
+import { PROPERTIES_VARIABLE } from '../../tools/broker-route.ts'
 import { compiledIn } from './release.ts'
 import { asUser, command, script, type Command } from './shell.ts'
 
@@ -7,7 +8,11 @@ import { asUser, command, script, type Command } from './shell.ts'
  * compiling.
  */
 function node(home: string, user: string, ...words: readonly string[]): Command {
-  return asUser(user, command('env', ...compiledIn(`${home}/current`), `${home}/current/bin/node`, ...words))
+  const variables = [
+    ...compiledIn(`${home}/current`),
+    `${PROPERTIES_VARIABLE}=${home}/config/server.properties`,
+  ]
+  return asUser(user, command('env', ...variables, `${home}/current/bin/node`, ...words))
 }
 
 /** Runs the TypeScript program on stdin. It can import only Node's own modules. */
@@ -31,39 +36,13 @@ export function planProgram(home: string, user: string, id: string): Command {
   return asUser(user, script(text, `${home}/releases/${id}`))
 }
 
-/** Runs the release's `tools/broker-admin.ts` with these arguments. */
-export function brokerAdmin(
+/** Runs a program of the release's tools/. It chooses the listener by the settings of the host's broker. */
+export function tool(
   home: string,
   user: string,
+  name: string,
   bootstrap: readonly string[],
   ...words: readonly string[]
 ): Command {
-  return node(
-    home,
-    user,
-    `${home}/current/tools/broker-admin.ts`,
-    '--bootstrap',
-    bootstrap.join(','),
-    ...words,
-  )
-}
-
-/** Writes and reads a record through each broker, with the release's own probe. */
-export function probe(
-  home: string,
-  user: string,
-  bootstrap: readonly string[],
-  brokers: number,
-  timeoutSeconds: number,
-): Command {
-  const asked = ['--bootstrap', bootstrap.join(','), '--brokers', String(brokers)]
-  return node(
-    home,
-    user,
-    `${home}/current/tools/probe.ts`,
-    ...asked,
-    '--timeout',
-    String(timeoutSeconds),
-    '--json',
-  )
+  return node(home, user, `${home}/current/tools/${name}.ts`, '--bootstrap', bootstrap.join(','), ...words)
 }

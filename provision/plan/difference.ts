@@ -21,6 +21,8 @@ export type DifferenceKind =
   | 'member'
   /** A broker's setting that is changed while the broker runs. */
   | 'setting'
+  | 'acl'
+  | 'topic'
 
 /** What a look found. `before` and `after` are a file's text or a description, with secrets masked. */
 export interface Found {

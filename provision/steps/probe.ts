@@ -2,7 +2,7 @@
  * Writes and reads a record through each broker, with the release's probe on a host. This proves that the cluster
  * works.
  */
-import { probe } from '../commands/on-host.ts'
+import { tool } from '../commands/on-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -18,7 +18,8 @@ export interface ProbeResult {
 export async function probeBrokers(hosts: readonly PlannedHost[]): Promise<ProbeResult> {
   const bootstrap = hosts.map(({ plan }) => hostAndPort(plan.node.address, 9092))
   const { host } = hosts[0]!
-  const output = await host.attempt(probe(HOME, USER, bootstrap, hosts.length, TIMEOUT_SECONDS), {
+  const words = ['--brokers', String(hosts.length), '--timeout', String(TIMEOUT_SECONDS), '--json']
+  const output = await host.attempt(tool(HOME, USER, 'probe', bootstrap, ...words), {
     timeoutMs: (TIMEOUT_SECONDS + 30) * 1_000,
   })
   const answer = parseAnswer(output.stdout)

@@ -25,13 +25,7 @@ import { lookAtEtcds } from '../../provision/commands/etcd.ts'
 import * as files from '../../provision/commands/files.ts'
 import { askLastWords } from '../../provision/commands/last-words.ts'
 import { lookAtKernel, setKernelValue } from '../../provision/commands/kernel.ts'
-import {
-  brokerAdmin,
-  planProgram,
-  probe,
-  releaseProgram,
-  runProgram,
-} from '../../provision/commands/on-host.ts'
+import { planProgram, releaseProgram, runProgram, tool } from '../../provision/commands/on-host.ts'
 import * as releases from '../../provision/commands/release.ts'
 import { commandLine, type Command } from '../../provision/commands/shell.ts'
 import * as units from '../../provision/commands/units.ts'
@@ -242,7 +236,7 @@ export class MachineInMemory implements Host {
     if (same(command, units.verifyUnits([]))) return ''
     if (starts(command, runProgram(HOME, USER))) return JSON.stringify(this.#quorumView(urlsIn(command)))
     if (starts(command, takeBackup())) return JSON.stringify({ path: '/home/kafka/backups/one' })
-    if (starts(command, probe(HOME, USER, [], 0, 0)))
+    if (starts(command, tool(HOME, USER, 'probe', [])))
       return JSON.stringify({ ok: true, clusterId: 'c', brokers: [] })
     return undefined
   }
@@ -282,7 +276,7 @@ export class MachineInMemory implements Host {
       [units.stopUnit(''), () => this.processes.delete(command.argv.at(-1)!)],
       [appendAudit(), () => this.#append(`${first}/audit.log`, input)],
       [
-        brokerAdmin(HOME, USER, []),
+        tool(HOME, USER, 'broker-admin', []),
         () => this.#fate.askBrokers(command.argv.slice(PROGRAM_WORDS + 2), input),
       ],
     ]
@@ -490,8 +484,8 @@ export class MachineInMemory implements Host {
 }
 
 const STARTED = 'Tue 2026-11-24 01:02:03 UTC'
-/** `runuser --user kafka -- env NODE_COMPILE_CACHE=… NODE_COMPILE_CACHE_PORTABLE=1 node PROGRAM`. */
-const PROGRAM_WORDS = 9
+/** `runuser --user kafka -- env VARIABLE=… node PROGRAM`. */
+const PROGRAM_WORDS = runProgram(HOME, USER).argv.length - 1
 /** `runuser --user kafka -- sh -euc SCRIPT sh`. */
 const SCRIPT_WORDS = 8
 const OLDEST_ETCD = '3.6.14'

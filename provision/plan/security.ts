@@ -1,0 +1,99 @@
+/**
+ * Computes the security settings of a broker, and reads the security mode back from them. The functions are pure.
+ *
+ * A secure broker has the listener CLIENTS with TLS and logins, and the listener BROKERS with mutual TLS. The modes `optional`
+ * and `required` differ in no setting that needs a restart.
+ */
+
+/** From the most open to the strictest. With `optional`, the listeners for clients also take plain text without a login. */
+export const SECURITY_MODES = ['none', 'optional', 'required'] as const
+export type SecurityMode = (typeof SECURITY_MODES)[number]
+
+export const CLIENTS = 'CLIENTS'
+export const BROKERS = 'BROKERS'
+export const OPTIONAL_LISTENERS = 'security.optional.listeners'
+/** Lets secure and plain brokers find each other. It has no effect once all brokers are secure. */
+export const FORMER_NAMES = 'listener.former.names'
+export const TOKEN_SECRET = 'delegation.token.secret.key'
+export const PROTOCOL_MAP = 'listener.security.protocol.map'
+
+type Properties = ReadonlyMap<string, string>
+type Setting = readonly [key: string, value: string]
+
+export interface SecuritySettings {
+  readonly mode: Exclude<SecurityMode, 'none'>
+  /** How users log in on each further listener, by its name. */
+  readonly logins: Readonly<Record<string, 'password' | 'certificate'>>
+  readonly oauth?: Readonly<Record<'issuer' | 'audience' | 'jwksUrl', string>> | undefined
+  /** All brokers must have the same one. Without it, there are no delegation tokens. */
+  readonly tokenSecret?: string
+  readonly files: SecurityFiles
+}
+
+/** Paths of PEM files. */
+export interface SecurityFiles {
+  /** The cluster's authority. */
+  readonly trust: string
+  /** The broker's private key, and its certificate with the name "CLUSTER broker N". */
+  readonly broker: string
+  /** The users' authority. Only a listener with logins by certificate reads it. */
+  readonly usersTrust: string
+  /** The operator's own private key and certificate, which clients see instead of the broker's. */
+  readonly forClients?: string
+}
+
+/** The security lines of server.properties. `listeners` must have CLIENTS, BROKERS and the names in `logins`. */
+export function securityProperties(cluster: string, security: SecuritySettings): Map<string, string> {
+  const { mode, oauth, tokenSecret, files } = security
+  const logins = Object.entries({ [CLIENTS]: 'password', ...security.logins })
+  const protocols = logins.map(([name, login]) => `${name}:${login === 'password' ? 'SASL_SSL' : 'SSL'}`)
+  const isOptional = mode === 'optional'
+  return new Map([
+    ...settings('', {
+      [PROTOCOL_MAP]: [...protocols, `${BROKERS}:SSL`].join(','),
+      'inter.broker.listener.name': BROKERS,
+      'inter.broker.certificate.name': `${cluster} broker *`,
+      'listener.name.brokers.ssl.client.auth': 'required',
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.location': files.broker,
+      'ssl.truststore.type': 'PEM',
+      'ssl.truststore.location': files.trust,
+      'sasl.enabled.mechanisms': `SCRAM-SHA-512,SCRAM-SHA-256,PLAIN${oauth === undefined ? '' : ',OAUTHBEARER'}`,
+      'sasl.oauthbearer.jwks.endpoint.url': oauth?.jwksUrl,
+      'sasl.oauthbearer.expected.issuer': oauth?.issuer,
+      'sasl.oauthbearer.expected.audience': oauth?.audience,
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      [TOKEN_SECRET]: tokenSecret,
+      // The empty value is written, too. So `plan` reports a value that was set while brokers ran.
+      [OPTIONAL_LISTENERS]: isOptional ? logins.map(([name]) => name).join(',') : '',
+      [FORMER_NAMES]: isOptional ? `${CLIENTS}:PLAINTEXT,${BROKERS}:PLAINTEXT` : undefined,
+    }),
+    ...logins.flatMap(([name, login]) =>
+      settings(`listener.name.${name.toLowerCase()}.`, {
+        'ssl.keystore.location': files.forClients,
+        ...(login === 'certificate' && {
+          'ssl.client.auth': 'required',
+          'ssl.truststore.location': files.usersTrust,
+          'ssl.principal.mapping.rules': 'RULE:^CN=(.+)$/$1/',
+        }),
+      }),
+    ),
+  ])
+}
+
+/** The mode of a server.properties that the kit has written. */
+export function securityModeOf(properties: Properties): SecurityMode {
+  if (properties.get('inter.broker.listener.name') !== BROKERS) return 'none'
+  return (properties.get(OPTIONAL_LISTENERS) ?? '') === '' ? 'required' : 'optional'
+}
+
+/** The mode of a cluster is the strictest mode of its nodes. Undefined if there is none. */
+export function strictest(modes: readonly (SecurityMode | undefined)[]): SecurityMode | undefined {
+  return SECURITY_MODES.findLast((mode) => modes.includes(mode))
+}
+
+function settings(prefix: string, values: Readonly<Record<string, string | undefined>>): Setting[] {
+  return Object.entries(values).flatMap(([key, value]): Setting[] =>
+    value === undefined ? [] : [[prefix + key, value]],
+  )
+}
