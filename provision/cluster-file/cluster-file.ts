@@ -11,7 +11,7 @@ import { ruleMistakes } from './rules.ts'
 import { schemaMistakes } from './schema.ts'
 import { environmentsOf, inEnvironment } from './environments.ts'
 import type { ListenerPlace, ListenerSettings } from './listeners.ts'
-import type { OauthSettings, SecurityLevel, TopicSettings, UserSettings } from './security.ts'
+import type { OauthSettings, SecurityLevel, TlsFiles, TopicSettings, UserSettings } from './security.ts'
 import { parseYaml, type Mistake } from './yaml-source.ts'
 
 /** A checked cluster.yaml, with defaults filled in and files as absolute paths. */
@@ -31,6 +31,7 @@ export interface ClusterFile {
   readonly users?: Readonly<Record<string, UserSettings>>
   readonly topics?: Readonly<Record<string, TopicSettings>>
   readonly oauth?: OauthSettings
+  readonly tls?: TlsFiles
   readonly ssh: {
     /** By default, user, port and identity file come from ~/.ssh/config. */
     readonly user?: string
@@ -195,7 +196,7 @@ export type Checked = Omit<ClusterFile, 'path' | 'broker' | 'aws'> & {
 }
 
 function withPaths(checked: Checked, file: string): ClusterFile {
-  const { aws, ssh, broker, quorum, ...rest } = checked
+  const { aws, ssh, broker, quorum, tls, ...rest } = checked
   const absolute = (name: string): string =>
     path.resolve(path.dirname(file), name.replace(/^~(?=\/|$)/, os.homedir()))
   const identityFile = ssh.identityFile === undefined ? undefined : absolute(ssh.identityFile)
@@ -210,6 +211,13 @@ function withPaths(checked: Checked, file: string): ClusterFile {
       knownHosts: absolute(ssh.knownHosts),
       ...(identityFile !== undefined && { identityFile }),
     },
+    ...(tls && {
+      tls: {
+        certificate: absolute(tls.certificate),
+        key: absolute(tls.key),
+        ...(tls.authority !== undefined && { authority: absolute(tls.authority) }),
+      },
+    }),
     ...(aws && { aws: { ...aws, publicKeyFile: absolute(publicKeyFile) } }),
     broker: {
       ...broker,

@@ -1,4 +1,4 @@
-/** The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics` and `oauth`. */
+/** The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics`, `oauth`, `tls`. */
 import { checkTopicConfigs } from '../../broker/config/topic-config.ts'
 import { checkNewTopicName, plainName } from '../../broker/metadata/topic-names.ts'
 import type { Checked } from './cluster-file.ts'
@@ -38,6 +38,14 @@ export interface OauthSettings {
   readonly jwksUrl: string
 }
 
+/** The operator's own certificate for the clients' listeners, as paths of PEM files. */
+export interface TlsFiles {
+  readonly certificate: string
+  readonly key: string
+  /** Left out if clients trust the authority already. */
+  readonly authority?: string
+}
+
 export const NO_PASSWORDS =
   'passwords do not belong in this file. Remove it, and set the password with: npm run provision -- reset-password NAME --password-stdin'
 
@@ -62,7 +70,11 @@ type Report = (path: ValuePath, message: string) => void
 export function checkSecurity(file: Checked, report: Report): void {
   checkUsers(file, report)
   checkTopics(file, report)
-  const { security, listeners, oauth, broker } = file
+  const { security, listeners, oauth, broker, tls } = file
+  for (const [field, value] of Object.entries({ ...tls })) {
+    if (value.includes('-----BEGIN'))
+      report(['tls', field], 'must be the path of a PEM file, not its content')
+  }
   if ((security ?? 'none') !== 'none' && String(broker.settings['metrics.listener']).endsWith(':9091')) {
     report(
       ['broker', 'settings', 'metrics.listener'],
