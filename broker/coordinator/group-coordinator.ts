@@ -19,7 +19,7 @@ import { ClusterTopics } from './groups/cluster-topics.ts'
 import { groupSettings, searchTopics } from './groups/group-settings.ts'
 import { GroupShard, type ListedGroup } from './groups/group-shard.ts'
 import type { GroupRequest } from './groups/live-group.ts'
-import type { CommitMessage, Replies, Request } from './groups/messages.ts'
+import type { CommitMessage, Replies, Request, TopicFilter } from './groups/messages.ts'
 import type { OffsetToCommit } from './groups/offset-store.ts'
 import type { CommittedOffsets, TopicPartition } from './groups/offsets.ts'
 import { InternalTopic, type InternalTopicSpec } from './internal-topic.ts'
@@ -320,7 +320,8 @@ function createShards(
 ): StateTopic<GroupShard> {
   const { config, replicas, metadata, clock, newUuid } = options
   const settings = groupSettings(config, metadata, topics, newUuid)
-  const findTopics = (regexes: readonly string[]) => searchTopics(metadata, regexes)
+  const findTopics = (regexes: readonly string[], mayDescribe: TopicFilter) =>
+    searchTopics(metadata, regexes, mayDescribe)
   return new StateTopic({
     topic: OFFSETS_TOPIC,
     replicas,

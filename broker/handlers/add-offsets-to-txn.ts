@@ -7,10 +7,13 @@ import type { AddOffsetsToTxn } from '../protocol/apis/add-offsets-to-txn.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_FENCED = 2
 
 export const addOffsetsToTxn: Handler<typeof AddOffsetsToTxn> = async (request, context) => {
+  demand(context, 'write', 'TransactionalId', request.transactionalId)
+  demand(context, 'read', 'Group', request.groupId)
   const { groupId, ...producer } = request
   const partitions = [{ topic: OFFSETS_TOPIC, partition: context.groups.partitionOf(groupId) }]
   await fencedAs(context.apiVersion >= FIRST_VERSION_WITH_FENCED, async () => {

@@ -6,11 +6,13 @@
  * or add them, which is transaction version 2 (KIP-890). Clients know PRODUCER_FENCED from v2 on.
  */
 import type { TopicPartition } from '../coordinator/transactions/requests.ts'
+import { isInternalTopic } from '../metadata/topic-names.ts'
 import type { AddPartitionsToTxn } from '../protocol/apis/add-partitions-to-txn.ts'
 import { errorCode, type ErrorName } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { demand, demandOnCluster } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_FENCED = 2
 const FIRST_VERSION_OF_BROKERS = 4
@@ -21,8 +23,10 @@ type TopicResults = NonNullable<ResponseOf<typeof AddPartitionsToTxn>['resultsBy
 
 export const addPartitionsToTxn: Handler<typeof AddPartitionsToTxn> = async (request, context) => {
   if (context.apiVersion < FIRST_VERSION_OF_BROKERS) {
+    demand(context, 'write', 'TransactionalId', request.v3AndBelowTransactionalId)
     return { throttleTimeMs: 0, resultsByTopicV3AndBelow: await add(ofProducer(request), context) }
   }
+  demandOnCluster(context, 'clusterAction')
   const results = request.transactions.map(async (transaction) => ({
     transactionalId: transaction.transactionalId,
     topicResults: await add(transaction, context),
@@ -45,7 +49,7 @@ async function add(transaction: Transaction, context: RequestContext): Promise<T
   const partitions = topics.flatMap(({ name, partitions: indexes }) =>
     indexes.map((partition) => ({ topic: name, partition })),
   )
-  const errors = unknownPartitions(partitions, context) ?? (await ask(asked, partitions, context))
+  const errors = refusedPartitions(partitions, context) ?? (await ask(asked, partitions, context))
   let next = 0
   return topics.map(({ name, partitions: indexes }) => ({
     name,
@@ -57,17 +61,22 @@ async function add(transaction: Transaction, context: RequestContext): Promise<T
 }
 
 /**
- * If any partition does not exist, none is added, and this returns the error of each partition. Returns undefined if
- * all exist.
+ * If any partition is forbidden or does not exist, none is added, and this returns the error of each partition.
+ * A broker has already checked the rights of the producer for which it asks.
  */
-function unknownPartitions(
+function refusedPartitions(
   partitions: readonly TopicPartition[],
-  { metadata }: RequestContext,
+  { metadata, access, apiVersion }: RequestContext,
 ): ErrorName[] | undefined {
-  const exists = ({ topic, partition }: TopicPartition): boolean =>
-    metadata.image.topics.get(topic)?.partitions[partition] !== undefined
-  if (partitions.every(exists)) return undefined
-  return partitions.map((each) => (exists(each) ? 'OPERATION_NOT_ATTEMPTED' : 'UNKNOWN_TOPIC_OR_PARTITION'))
+  const mayAdd = (topic: string): boolean =>
+    apiVersion >= FIRST_VERSION_OF_BROKERS ||
+    (!isInternalTopic(topic) && access.allows('write', 'Topic', topic))
+  const errors = partitions.map(({ topic, partition }): ErrorName => {
+    if (!mayAdd(topic)) return 'TOPIC_AUTHORIZATION_FAILED'
+    const exists = metadata.image.topics.get(topic)?.partitions[partition] !== undefined
+    return exists ? 'OPERATION_NOT_ATTEMPTED' : 'UNKNOWN_TOPIC_OR_PARTITION'
+  })
+  return errors.every((error) => error === 'OPERATION_NOT_ATTEMPTED') ? undefined : errors
 }
 
 async function ask(

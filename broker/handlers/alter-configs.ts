@@ -3,7 +3,6 @@
  * their defaults.
  */
 import type { AlterConfigs } from '../protocol/apis/alter-configs.ts'
-import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import { alterResources, type ResourceChange } from './support/config-resources.ts'
 import { failedResources } from './support/config-resources.ts'
@@ -21,13 +20,8 @@ function replacement({ resourceType, resourceName, configs }: Resource): Resourc
     resourceType,
     resourceName,
     keys: configs.map(({ name }) => name),
-    apply: () =>
-      new Map(
-        configs.map(({ name, value }) => {
-          if (value === null) throw new KafkaError('INVALID_REQUEST', `${name} has no value`)
-          return [name, value]
-        }),
-      ),
+    keyWithoutValue: configs.find(({ value }) => value === null)?.name,
+    apply: () => new Map(configs.map(({ name, value }) => [name, value!])),
   }
 }
 

@@ -6,9 +6,9 @@ import type { DescribedAssignment } from '../coordinator/groups/consumer/descrip
 import type { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
-import { GROUP_OPERATIONS, NOT_ASKED } from './support/authorized-operations.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { authorizedOperations, demand, NOT_ASKED } from './support/rights.ts'
 
 type Group = ResponseOf<typeof ConsumerGroupDescribe>['groups'][number]
 
@@ -22,8 +22,10 @@ export const consumerGroupDescribe: Handler<typeof ConsumerGroupDescribe> = (req
 
 function describe(groupId: string, tellsOperations: boolean, context: RequestContext): Group {
   try {
+    demand(context, 'describe', 'Group', groupId)
     if (groupId === '') throw new KafkaError('INVALID_GROUP_ID', 'the group id is empty')
     const { state, epoch, targetEpoch, assignor, members } = context.groups.describeConsumers(groupId)
+    for (const { assigned, target } of members) checkTopics([...assigned, ...target], context)
     return {
       errorCode: 0,
       groupId,
@@ -44,12 +46,21 @@ function describe(groupId: string, tellsOperations: boolean, context: RequestCon
         targetAssignment: toAnswer(target),
         memberType: member.classic === null ? MEMBER_TYPE.consumer : MEMBER_TYPE.classic,
       })),
-      authorizedOperations: tellsOperations ? GROUP_OPERATIONS : NOT_ASKED,
+      authorizedOperations: tellsOperations ? authorizedOperations(context, 'Group', groupId) : NOT_ASKED,
     }
   } catch (error) {
     const { error: name, code, detail } = toKafkaError(error, context.logger, { group: groupId })
     return { ...nothingOf(groupId), errorCode: code, errorMessage: detail ?? name }
   }
+}
+
+/** The error does not name the topic, because the client may not know of it. */
+function checkTopics(assignment: DescribedAssignment, { access, identity }: RequestContext): void {
+  if (assignment.every(({ topicName }) => access.allows('describe', 'Topic', topicName))) return
+  throw new KafkaError(
+    'TOPIC_AUTHORIZATION_FAILED',
+    `the group reads a topic that User:${identity.user} may not describe`,
+  )
 }
 
 function toAnswer(assignment: DescribedAssignment) {

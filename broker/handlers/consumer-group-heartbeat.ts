@@ -9,11 +9,14 @@ import type { ConsumerGroupHeartbeat } from '../protocol/apis/consumer-group-hea
 import { errorCode, KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_MEMBER_ID = 1
 
 export const consumerGroupHeartbeat: Handler<typeof ConsumerGroupHeartbeat> = async (request, context) => {
   const { groupId } = request
+  demand(context, 'read', 'Group', groupId)
+  request.subscribedTopicNames?.forEach((topic) => demand(context, 'describe', 'Topic', topic))
   if (groupId.trim() === '') throw new KafkaError('INVALID_REQUEST', "GroupId can't be empty.")
   const reply = await context.groups.ask<'consumer-heartbeat'>(
     groupId,
@@ -29,6 +32,7 @@ export const consumerGroupHeartbeat: Handler<typeof ConsumerGroupHeartbeat> = as
       rebalanceTimeoutMs: request.rebalanceTimeoutMs,
       topicNames: request.subscribedTopicNames,
       topicRegex: request.subscribedTopicRegex,
+      mayDescribe: (topic) => context.access.has('describe', 'Topic', topic),
       serverAssignor: request.serverAssignor,
       owned: request.topicPartitions,
       bringsMemberId: context.apiVersion >= FIRST_VERSION_WITH_MEMBER_ID,

@@ -13,6 +13,7 @@ import { toKafkaError } from './support/each-partition.ts'
 import { checkReplicas } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
+import { demand } from './support/rights.ts'
 
 type Request = RequestOf<typeof CreatePartitions>
 type Topic = Request['topics'][number]
@@ -31,7 +32,7 @@ export const createPartitions: Handler<typeof CreatePartitions> = async (request
   const results = await Promise.all(
     [...byName.values()].map((topics) => growTopic(topics, request.validateOnly, deadline, context)),
   )
-  return { throttleTimeMs: context.quotas.mutationDebtMs(context.clientId), results }
+  return { throttleTimeMs: context.quotas.mutationDebtMs(context), results }
 }
 
 async function growTopic(
@@ -43,12 +44,13 @@ async function growTopic(
   const { name, count } = topic!
   try {
     if (others.length > 0) throw new KafkaError('INVALID_REQUEST', `topic "${name}" is named more than once`)
+    demand(context, 'alter', 'Topic', name)
     for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
       const { image, added } = additionOf(topic!, context)
       if (validateOnly) return { name, errorCode: 0 }
       if (attempt === 0) {
         const strict = context.apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR
-        context.quotas.mutate(context.clientId, added.length, strict)
+        context.quotas.mutate(context, added.length, strict)
       }
       if (await quorumErrors(() => context.metadata.addPartitions(image, added), deadline)) {
         context.logger.info(

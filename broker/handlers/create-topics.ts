@@ -9,7 +9,7 @@ import { checkTopicConfigs, checkTopicConfigsTogether } from '../config/topic-co
 import type { CreateTopics } from '../protocol/apis/create-topics.ts'
 import { newUuid } from '../metadata/new-uuid.ts'
 import { atOnce } from '../runtime/at-once.ts'
-import { KafkaError } from '../protocol/errors.ts'
+import { errorCode, KafkaError } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import { topicEntries } from './support/config-entries.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -17,6 +17,7 @@ import { toKafkaError } from './support/each-partition.ts'
 import { manualAssignment } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { checkCollision, checkNewTopicName, plainName } from '../metadata/topic-names.ts'
+import { demand, hasOnCluster } from './support/rights.ts'
 
 type Topic = RequestOf<typeof CreateTopics>['topics'][number]
 type TopicResponse = ResponseOf<typeof CreateTopics>['topics'][number]
@@ -46,7 +47,7 @@ export const createTopics: Handler<typeof CreateTopics> = async (request, contex
       made.set(topic, await createTopic(topic, request.validateOnly, deadline, context))
   })
   topics.push(...once.map((topic) => made.get(topic)!))
-  return { throttleTimeMs: context.quotas.mutationDebtMs(context.clientId), topics }
+  return { throttleTimeMs: context.quotas.mutationDebtMs(context), topics }
 }
 
 function repeatedNames(topics: readonly Topic[]): ReadonlySet<string> {
@@ -79,12 +80,13 @@ async function createTopic(
 ): Promise<TopicResponse> {
   const { name } = topic
   try {
+    if (!hasOnCluster(context, 'create')) demand(context, 'create', 'Topic', name)
     const configs = checkTopic(topic, context)
     const assignment = assignmentOf(topic, context)
     // As in Apache Kafka, the response has a random topic id, which shows that the topic could be created.
     if (validateOnly) return created(name, newUuid(), assignment, configs, context)
     const strict = context.apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR
-    context.quotas.mutate(context.clientId, assignment.length, strict)
+    context.quotas.mutate(context, assignment.length, strict)
     const image = await quorumErrors(
       () => context.metadata.createTopic({ name, assignment, configs }),
       deadline,
@@ -136,11 +138,12 @@ function created(
   configs: ReadonlyMap<string, string>,
   context: RequestContext,
 ): TopicResponse {
+  const topic = { name, topicId, errorCode: 0, errorMessage: null }
+  if (!context.access.has('describeConfigs', 'Topic', name)) {
+    return { ...topic, topicConfigErrorCode: errorCode('TOPIC_AUTHORIZATION_FAILED'), configs: [] }
+  }
   return {
-    name,
-    topicId,
-    errorCode: 0,
-    errorMessage: null,
+    ...topic,
     numPartitions: assignment.length,
     replicationFactor: assignment[0]?.length ?? 0,
     configs: topicEntries(context.config, context.config.topic(configs)),

@@ -2,6 +2,7 @@
 import type { DeleteGroups } from '../protocol/apis/delete-groups.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { demand } from './support/rights.ts'
 
 export const deleteGroups: Handler<typeof DeleteGroups> = async ({ groupsNames }, context) => ({
   throttleTimeMs: 0,
@@ -13,8 +14,10 @@ export const deleteGroups: Handler<typeof DeleteGroups> = async ({ groupsNames }
   ),
 })
 
-async function deleteGroup(groupId: string, { groups, logger }: RequestContext): Promise<number> {
+async function deleteGroup(groupId: string, context: RequestContext): Promise<number> {
+  const { groups, logger } = context
   try {
+    demand(context, 'delete', 'Group', groupId)
     await groups.delete(groupId)
     logger.info({ group: groupId }, 'group deleted')
     return 0

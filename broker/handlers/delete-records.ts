@@ -9,6 +9,7 @@ import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition, byPartition } from './support/each-partition.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
+import { demand } from './support/rights.ts'
 
 type PartitionResponse = ResponseOf<typeof DeleteRecords>['topics'][number]['partitions'][number]
 
@@ -37,6 +38,7 @@ function deleteOf(
 ): Promise<PartitionResponse> {
   return answerPartition(
     async () => {
+      demand(context, 'delete', 'Topic', topic)
       const partition = context.replicas.leader(topic, partitionIndex)
       if (isInternalTopic(topic)) {
         throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${topic} is the brokers' own: its records stay`)

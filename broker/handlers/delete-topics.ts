@@ -11,6 +11,7 @@ import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.t
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
+import { demand, hasOnCluster, refusal } from './support/rights.ts'
 
 type TopicResponse = ResponseOf<typeof DeleteTopics>['responses'][number]
 
@@ -38,7 +39,7 @@ export const deleteTopics: Handler<typeof DeleteTopics> = async (request, contex
       deleteTopic(distinctTarget(targets, context), targets.length > 1, deadline, context),
     ),
   )
-  return { throttleTimeMs: context.quotas.mutationDebtMs(context.clientId), responses }
+  return { throttleTimeMs: context.quotas.mutationDebtMs(context), responses }
 }
 
 function targetsOf(request: RequestOf<typeof DeleteTopics>): Target[] {
@@ -56,9 +57,20 @@ function distinctTarget(targets: readonly Target[], context: RequestContext): Ta
   return topic === undefined ? target : { name: topic.name, topicId: topic.id }
 }
 
-/** Returns one identity for a topic, whether the request uses its name or its id. */
+/**
+ * Returns one identity for a topic, whether the request uses its name or its id. A client without rights must not
+ * learn from this that a name and an id belong together.
+ */
 function identityOf(target: Target, context: RequestContext): string {
-  return lookup(target, context)?.id ?? `${target.name} ${target.topicId}`
+  const topic = lookup(target, context)
+  const isPermitted =
+    topic !== undefined && may('describe', topic.name, context) && may('delete', topic.name, context)
+  return isPermitted ? topic.id : `${target.name} ${target.topicId}`
+}
+
+/** The right to delete on the cluster covers all topics. */
+function may(operation: 'describe' | 'delete', topic: string, context: RequestContext): boolean {
+  return hasOnCluster(context, 'delete') || context.access.has(operation, 'Topic', topic)
 }
 
 function lookup({ name, topicId }: Target, context: RequestContext): TopicImage | undefined {
@@ -74,10 +86,14 @@ async function deleteTopic(
 ): Promise<TopicResponse> {
   try {
     checkTarget(target, repeated)
+    const deletesAll = hasOnCluster(context, 'delete')
+    if (!deletesAll && target.name !== null) demand(context, 'describe', 'Topic', target.name)
     const topic = lookup(target, context)
     if (topic === undefined) throw unknownTopic(target)
+    if (!deletesAll && !context.access.allows('delete', 'Topic', topic.name))
+      return forbidden(target, topic, context)
     const strict = context.apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR
-    context.quotas.mutate(context.clientId, topic.partitions.length, strict)
+    context.quotas.mutate(context, topic.partitions.length, strict)
     await quorumErrors(() => context.metadata.deleteTopic(topic.name, topic.id), deadline)
     context.logger.info({ topic: topic.name, topicId: topic.id, clientId: context.clientId }, 'topic deleted')
     return { name: topic.name, topicId: topic.id, errorCode: 0 }
@@ -85,6 +101,13 @@ async function deleteTopic(
     const { code, detail } = toKafkaError(error, context.logger, { topic: target.name ?? target.topicId })
     return { name: target.name, topicId: target.topicId, errorCode: code, errorMessage: detail ?? null }
   }
+}
+
+/** A client that names the topic by id learns the name only if it may describe the topic. */
+function forbidden({ topicId }: Target, topic: TopicImage, context: RequestContext): TopicResponse {
+  const name = may('describe', topic.name, context) ? topic.name : null
+  const { code, text } = refusal(context, 'delete', 'Topic', name ?? topicId)
+  return { name, topicId, errorCode: code, errorMessage: text }
 }
 
 function checkTarget({ name, topicId }: Target, repeated: boolean): void {

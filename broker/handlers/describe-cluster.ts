@@ -4,9 +4,9 @@
  */
 import type { DescribeCluster } from '../protocol/apis/describe-cluster.ts'
 import { KafkaError } from '../protocol/errors.ts'
-import { CLUSTER_OPERATIONS, NOT_ASKED } from './support/authorized-operations.ts'
 import { brokersOf, controllerOf } from './support/cluster-view.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { authorizedOnCluster, NOT_ASKED } from './support/rights.ts'
 
 const BROKERS = 1
 const CONTROLLERS = 2
@@ -22,7 +22,9 @@ export const describeCluster: Handler<typeof DescribeCluster> = (request, contex
     clusterId: context.clusterId,
     controllerId: controllerOf(image, brokers),
     brokers: brokers.map(({ id, host, port, rack }) => ({ brokerId: id, host, port, rack, isFenced: false })),
-    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? CLUSTER_OPERATIONS : NOT_ASKED,
+    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
+      ? authorizedOnCluster(context)
+      : NOT_ASKED,
   }
 }
 

@@ -13,7 +13,13 @@ import {
   groupEntries,
   topicEntries,
 } from './support/config-entries.ts'
-import { checkGroupName, ownBrokerId, RESOURCE, unknownType } from './support/config-resources.ts'
+import {
+  checkGroupName,
+  demandOnResource,
+  ownBrokerId,
+  RESOURCE,
+  unknownType,
+} from './support/config-resources.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { checkTopicName } from '../metadata/topic-names.ts'
@@ -37,6 +43,7 @@ export const describeConfigs: Handler<typeof DescribeConfigs> = async (request, 
 function describeResource(resource: Resource, request: Request, context: RequestContext): Result {
   const { resourceType, resourceName, configurationKeys } = resource
   try {
+    demandOnResource(context, 'describeConfigs', resource)
     const wanted =
       configurationKeys === null || configurationKeys.length === 0 ? undefined : new Set(configurationKeys)
     const configs = entriesOf(resource, context)

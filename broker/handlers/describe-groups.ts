@@ -5,9 +5,9 @@
  */
 import type { DescribeGroups } from '../protocol/apis/describe-groups.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
-import { GROUP_OPERATIONS, NOT_ASKED } from './support/authorized-operations.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { authorizedOperations, demand, NOT_ASKED } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 6
 
@@ -19,6 +19,7 @@ export const describeGroups: Handler<typeof DescribeGroups> = (request, context)
 
 function describe(groupId: string, tellsOperations: boolean, context: RequestContext): Group {
   try {
+    demand(context, 'describe', 'Group', groupId)
     const { state, protocolType, protocolName, members } = context.groups.describeClassic(groupId)
     return {
       ...nothing(groupId),
@@ -33,7 +34,7 @@ function describe(groupId: string, tellsOperations: boolean, context: RequestCon
         memberMetadata: metadata,
         memberAssignment: assignment,
       })),
-      authorizedOperations: tellsOperations ? GROUP_OPERATIONS : NOT_ASKED,
+      authorizedOperations: tellsOperations ? authorizedOperations(context, 'Group', groupId) : NOT_ASKED,
     }
   } catch (error) {
     const { error: name, code, detail } = toKafkaError(error, context.logger, { group: groupId })
@@ -42,7 +43,10 @@ function describe(groupId: string, tellsOperations: boolean, context: RequestCon
     if (context.apiVersion >= FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND) {
       return { ...dead, errorCode: code, errorMessage: detail ?? name }
     }
-    return { ...dead, authorizedOperations: tellsOperations ? GROUP_OPERATIONS : NOT_ASKED }
+    return {
+      ...dead,
+      authorizedOperations: tellsOperations ? authorizedOperations(context, 'Group', groupId) : NOT_ASKED,
+    }
   }
 }
 

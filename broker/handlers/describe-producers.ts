@@ -10,6 +10,7 @@ import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
 import { checkTopicName } from '../metadata/topic-names.ts'
+import { demand } from './support/rights.ts'
 
 type PartitionResponse = ResponseOf<typeof DescribeProducers>['topics'][number]['partitions'][number]
 
@@ -41,12 +42,10 @@ export const describeProducers: Handler<typeof DescribeProducers> = async (reque
   ),
 })
 
-function logHere(
-  topic: string,
-  index: number,
-  { metadata, replicas, brokerId }: RequestContext,
-): PartitionLog {
+function logHere(topic: string, index: number, context: RequestContext): PartitionLog {
+  const { metadata, replicas, brokerId } = context
   checkTopicName(topic)
+  demand(context, 'read', 'Topic', topic)
   findPartition(metadata.image, topic, index)
   const partition = replicas.partition(topic, index)
   if (partition !== undefined) return partition.log

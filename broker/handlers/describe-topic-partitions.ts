@@ -8,10 +8,10 @@ import type { DescribeTopicPartitions } from '../protocol/apis/describe-topic-pa
 import { errorCode, KafkaError } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { TopicImage } from '../metadata/image.ts'
-import { TOPIC_OPERATIONS } from './support/authorized-operations.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { checkTopicName, isInternalTopic } from '../metadata/topic-names.ts'
+import { authorizedOperations } from './support/rights.ts'
 
 type Request = RequestOf<typeof DescribeTopicPartitions>
 type Response = ResponseOf<typeof DescribeTopicPartitions>
@@ -19,13 +19,18 @@ type TopicResponse = Response['topics'][number]
 
 export const describeTopicPartitions: Handler<typeof DescribeTopicPartitions> = (request, context) => {
   const { cursor } = request
-  const topics: TopicResponse[] = []
+  const { access } = context
+  const names = namesFrom(request, context)
+  // A forbidden topic is in the response only if the request names it.
+  const named = request.topics.length === 0 ? [] : names
+  const topics = named.filter((name) => !access.allows('describe', 'Topic', name)).map(forbidden)
   let left = pageSize(request, context)
-  for (const name of namesFrom(request, context)) {
+  for (const name of names) {
+    if (!access.has('describe', 'Topic', name)) continue
     if (left === 0) return { throttleTimeMs: 0, topics, nextCursor: { topicName: name, partitionIndex: 0 } }
     const topic = context.metadata.image.topics.get(name)
     if (topic === undefined) {
-      topics.push(missing(name))
+      topics.push(missing(name, context))
       continue
     }
     const start = cursor?.topicName === name ? cursor.partitionIndex : 0
@@ -74,18 +79,22 @@ function describe(topic: TopicImage, start: number, end: number, context: Reques
       eligibleLeaderReplicas: [...(partition.eligible?.keys() ?? [])],
       lastKnownElr: [],
     })),
-    topicAuthorizedOperations: TOPIC_OPERATIONS,
+    topicAuthorizedOperations: authorizedOperations(context, 'Topic', topic.name),
   }
 }
 
-function missing(name: string): TopicResponse {
+function forbidden(name: string): TopicResponse {
+  return { errorCode: errorCode('TOPIC_AUTHORIZATION_FAILED'), name, topicId: ZERO_UUID, partitions: [] }
+}
+
+function missing(name: string, context: RequestContext): TopicResponse {
   return {
     errorCode: missingError(name),
     name,
     topicId: ZERO_UUID,
     isInternal: isInternalTopic(name),
     partitions: [],
-    topicAuthorizedOperations: TOPIC_OPERATIONS,
+    topicAuthorizedOperations: authorizedOperations(context, 'Topic', name),
   }
 }
 

@@ -5,6 +5,7 @@ import type { DescribeTransactions } from '../protocol/apis/describe-transaction
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { demand } from './support/rights.ts'
 
 type Described = ResponseOf<typeof DescribeTransactions>['transactionStates'][number]
 
@@ -13,11 +14,10 @@ export const describeTransactions: Handler<typeof DescribeTransactions> = async 
   transactionStates: await Promise.all(request.transactionalIds.map((id) => describe(id, context))),
 })
 
-async function describe(
-  transactionalId: string,
-  { transactions, logger }: RequestContext,
-): Promise<Described> {
+async function describe(transactionalId: string, context: RequestContext): Promise<Described> {
+  const { transactions, access, logger } = context
   try {
+    demand(context, 'describe', 'TransactionalId', transactionalId)
     const metadata = await transactions.describe(transactionalId)
     return {
       errorCode: 0,
@@ -27,7 +27,9 @@ async function describe(
       transactionStartTimeMs: metadata.startMs,
       producerId: metadata.producerId,
       producerEpoch: metadata.producerEpoch,
-      topics: [...metadata.partitions].map(([topic, partitions]) => ({ topic, partitions: [...partitions] })),
+      topics: [...metadata.partitions]
+        .filter(([topic]) => access.has('describe', 'Topic', topic))
+        .map(([topic, partitions]) => ({ topic, partitions: [...partitions] })),
     }
   } catch (error) {
     return notDescribed(transactionalId, toKafkaError(error, logger, { transactionalId }).code)

@@ -8,11 +8,14 @@
 import type { EndTxn } from '../protocol/apis/end-txn.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_FENCED = 2
 const FIRST_VERSION_THAT_BUMPS = 5
 
-export const endTxn: Handler<typeof EndTxn> = async (request, { apiVersion, transactions }) => {
+export const endTxn: Handler<typeof EndTxn> = async (request, context) => {
+  demand(context, 'write', 'TransactionalId', request.transactionalId)
+  const { apiVersion, transactions } = context
   const version = apiVersion >= FIRST_VERSION_THAT_BUMPS ? 2 : 0
   const next = await fencedAs(apiVersion >= FIRST_VERSION_WITH_FENCED, () =>
     transactions.endTransaction({ ...request, version }),

@@ -13,8 +13,9 @@
  * (KIP-595). v13 names topics by id (KIP-516). v16 says where the leader is (KIP-951).
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { CLUSTER_NAME } from '../protocol/acl-codes.ts'
 import type { Fetch } from '../protocol/apis/fetch.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
+import { errorCode, type ErrorName, KafkaError } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { FetchingReplica } from '../replication/leadership.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -54,6 +55,8 @@ export const fetch: Handler<typeof Fetch> = async (request, context) => {
     const round = context.fetchSessions.begin(request, {
       byId: context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS,
       isFollower: reader.replica !== undefined,
+      owner: context.identity,
+      accessRevision: context.access.revision,
     })
     // If the fetch may wait, first find out only how much there is. Records that are read now would take up memory
     // during the wait.
@@ -63,10 +66,8 @@ export const fetch: Handler<typeof Fetch> = async (request, context) => {
     // The first log that is written to ends the wait. A follower also wants the records that other logs get in this
     // turn.
     if (hasChanged && reader.replica !== undefined) await nextTurn()
-    if (hasChanged || sizeOnly) {
-      const maxBytes = maxBytesOf(request, reader.replica, context)
-      looked = await lookAt(round, { ...reader, maxBytes }, context)
-    }
+    // The reader's rights and quota may have changed during the wait.
+    if (hasChanged || sizeOnly) looked = await lookAt(round, readerOf(request, context), context)
     const throttleTimeMs = throttleTime(looked.outcomes, reader, context)
     if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 0, sessionId: round.putOff(), responses: [] }
     countThrottled(looked.targets, looked.outcomes, reader, context)
@@ -91,9 +92,12 @@ async function lookAt(
 
 function readerOf(request: Request, context: RequestContext): FetchReader {
   const readCommitted = isReadCommitted(request.isolationLevel)
-  const replica = fetchingReplica(request)
+  const claimed = fetchingReplica(request)
+  const isRefused = claimed !== undefined && !context.access.allows('clusterAction', 'Cluster', CLUSTER_NAME)
+  const replica = isRefused ? undefined : claimed
   return {
     replica,
+    isRefused,
     readCommitted: readCommitted && replica === undefined,
     readsFollowers: replica === undefined && context.apiVersion >= FIRST_VERSION_WITH_RACKS,
     rackId: request.rackId,
@@ -102,24 +106,22 @@ function readerOf(request: Request, context: RequestContext): FetchReader {
 }
 
 /** Quotas limit consumers, but not followers. */
-function maxBytesOf(
-  request: Request,
-  replica: FetchingReplica | undefined,
-  { config, quotas, clientId }: RequestContext,
-): number {
+function maxBytesOf(request: Request, replica: FetchingReplica | undefined, context: RequestContext): number {
+  const { config, quotas } = context
   const limit = Math.min(request.maxBytes, config.get('fetch.max.bytes'))
-  return replica === undefined ? Math.min(limit, quotas.maxFetchBytes(clientId)) : limit
+  return replica === undefined ? Math.min(limit, quotas.maxFetchBytes(context)) : limit
 }
 
 /** How long a consumer beyond its quota must wait for these records, in ms. Followers have no quota. */
 function throttleTime(
   outcomes: readonly FetchOutcome[],
   { replica }: FetchReader,
-  { quotas, clientId }: RequestContext,
+  context: RequestContext,
 ): number {
+  const { quotas } = context
   if (!quotas.active || replica !== undefined) return 0
   const bytes = outcomes.reduce((sum, outcome) => sum + ('read' in outcome ? outcome.read.sizeBytes : 0), 0)
-  return quotas.fetched(clientId, bytes)
+  return quotas.fetched(context, bytes)
 }
 
 /** The follower that sends the request; undefined for a consumer. */
@@ -221,15 +223,20 @@ function asKnownTo(apiVersion: number, error: KafkaError): KafkaError {
   return isKnown ? error : new KafkaError('NOT_LEADER_OR_FOLLOWER', error.detail)
 }
 
-/** For unknown topics and partitions, Apache Kafka returns an empty list of aborted transactions instead of null. */
+/** With these errors, Apache Kafka returns an empty list of aborted transactions instead of null. */
+const WITH_EMPTY_LIST: ReadonlySet<ErrorName> = new Set([
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'UNKNOWN_TOPIC_ID',
+  'TOPIC_AUTHORIZATION_FAILED',
+])
+
 function refused(partitionIndex: number, error: KafkaError, hint: LeaderHint | undefined): PartitionResponse {
-  const isUnknown = error.error === 'UNKNOWN_TOPIC_OR_PARTITION' || error.error === 'UNKNOWN_TOPIC_ID'
   return {
     partitionIndex,
     errorCode: error.code,
     highWatermark: -1,
     currentLeader: hint,
-    abortedTransactions: isUnknown ? [] : null,
+    abortedTransactions: WITH_EMPTY_LIST.has(error.error) ? [] : null,
     records: NO_RECORDS,
   }
 }

@@ -12,6 +12,7 @@ import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { demand } from './support/rights.ts'
 
 const GROUP = 0
 const TRANSACTION = 1
@@ -57,10 +58,16 @@ async function locate(
 async function coordinatorOf(
   key: string,
   keyType: number,
-  { groups, transactions }: RequestContext,
+  context: RequestContext,
 ): Promise<BrokerRegistration> {
-  if (keyType === GROUP) return await groups.coordinatorOf(key)
-  if (keyType === TRANSACTION) return await transactions.coordinatorOf(key)
+  if (keyType === GROUP) {
+    demand(context, 'describe', 'Group', key)
+    return await context.groups.coordinatorOf(key)
+  }
+  if (keyType === TRANSACTION) {
+    demand(context, 'describe', 'TransactionalId', key)
+    return await context.transactions.coordinatorOf(key)
+  }
   throw new KafkaError(
     'INVALID_REQUEST',
     `the key type ${keyType} is neither ${GROUP} (group) nor ${TRANSACTION} (transaction)`,

@@ -7,8 +7,10 @@
 import type { Heartbeat } from '../protocol/apis/heartbeat.ts'
 import { errorCode, KafkaError } from '../protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { demand } from './support/rights.ts'
 
 export const heartbeat: Handler<typeof Heartbeat> = async (request, context) => {
+  demand(context, 'read', 'Group', request.groupId)
   const { groupId, generationId, memberId, groupInstanceId } = request
   const message = { kind: 'heartbeat', memberId, instanceId: groupInstanceId, generationId } as const
   try {

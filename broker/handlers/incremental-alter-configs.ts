@@ -30,6 +30,9 @@ function increment({ resourceType, resourceName, configs }: Resource): ResourceC
     resourceType,
     resourceName,
     keys: configs.map(({ name }) => name),
+    keyWithoutValue: configs.find(
+      ({ configOperation, value }) => value === null && configOperation !== DELETE,
+    )?.name,
     apply: (current, rowOf) => {
       const next = new Map(current)
       for (const operation of configs) {
@@ -48,8 +51,7 @@ function valueAfter(
   current: Settings,
   row: KeyRow | undefined,
 ): string | undefined {
-  if (configOperation === DELETE) return undefined
-  if (value === null) throw new KafkaError('INVALID_REQUEST', `${name} has no value`)
+  if (configOperation === DELETE || value === null) return undefined
   if (configOperation === SET) return value
   if (configOperation !== APPEND && configOperation !== SUBTRACT) {
     throw new KafkaError(

@@ -12,11 +12,14 @@ import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
+import { demand, demandOnCluster } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_FENCED = 4
 
 export const initProducerId: Handler<typeof InitProducerId> = async (request, context) => {
-  const { producerId, producerEpoch } = request
+  const { transactionalId, producerId, producerEpoch } = request
+  if (transactionalId !== null) demand(context, 'write', 'TransactionalId', transactionalId)
+  else if (!context.access.allowsAny('write', 'Topic')) demandOnCluster(context, 'idempotentWrite')
   if ((producerId === -1) !== (producerEpoch === -1)) {
     throw new KafkaError('INVALID_REQUEST', `producer id ${producerId} with producer epoch ${producerEpoch}`)
   }

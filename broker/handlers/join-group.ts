@@ -9,12 +9,14 @@ import type { JoinGroup } from '../protocol/apis/join-group.ts'
 import { errorCode } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_MEMBER_ID_FIRST = 4
 const FIRST_VERSION_WITH_NULL_PROTOCOL = 7
 const FIRST_VERSION_WITH_SKIP_ASSIGNMENT = 9
 
 export const joinGroup: Handler<typeof JoinGroup> = async (request, context) => {
+  demand(context, 'read', 'Group', request.groupId)
   const message = toMessage(request, context)
   const reply = await context.groups.ask<'join'>(request.groupId, message, context.signal)
   return toResponse(reply, context.apiVersion)
@@ -38,6 +40,7 @@ function toMessage(
     protocolType: request.protocolType,
     // Copied, because the group needs the metadata longer than the request's frame exists.
     protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
+    mayDescribe: (topic) => context.access.has('describe', 'Topic', topic),
     needsMemberIdFirst: apiVersion >= FIRST_VERSION_WITH_MEMBER_ID_FIRST,
     canSkipAssignment: apiVersion >= FIRST_VERSION_WITH_SKIP_ASSIGNMENT,
   }

@@ -6,10 +6,12 @@
 import type { LeaveGroup } from '../protocol/apis/leave-group.ts'
 import { errorCode } from '../protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_BATCHES = 3
 
 export const leaveGroup: Handler<typeof LeaveGroup> = async (request, context) => {
+  demand(context, 'read', 'Group', request.groupId)
   const isBatch = context.apiVersion >= FIRST_VERSION_WITH_BATCHES
   const leaving = isBatch ? request.members : [{ memberId: request.memberId, groupInstanceId: null }]
   const { members } = await context.groups.ask<'leave'>(request.groupId, {

@@ -9,8 +9,11 @@ import type { ListedGroup } from '../coordinator/groups/group-shard.ts'
 import type { ListGroups } from '../protocol/apis/list-groups.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { hasOnCluster } from './support/rights.ts'
 
-export const listGroups: Handler<typeof ListGroups> = async ({ statesFilter, typesFilter }, { groups }) => {
+export const listGroups: Handler<typeof ListGroups> = async ({ statesFilter, typesFilter }, context) => {
+  const { groups, access } = context
+  const seesAll = hasOnCluster(context, 'describe')
   const states = new Set(statesFilter.map((state) => state.trim().toLowerCase()))
   const types = new Set(typesFilter.map((type) => type.toLowerCase()))
   const isAsked = ({ state, kind }: ListedGroup): boolean =>
@@ -18,7 +21,7 @@ export const listGroups: Handler<typeof ListGroups> = async ({ statesFilter, typ
     (types.size === 0 || types.has(kind.toLowerCase()))
   const told: ResponseOf<typeof ListGroups>['groups'][number][] = []
   await groups.list((group) => {
-    if (!isAsked(group)) return
+    if (!isAsked(group) || !(seesAll || access.has('describe', 'Group', group.id))) return
     const { id, kind, state, protocolType } = group
     told.push({
       groupId: id,

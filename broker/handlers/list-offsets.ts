@@ -19,6 +19,7 @@ import type { Partition } from '../replication/partition.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition, byPartition } from './support/each-partition.ts'
 import { isReadCommitted } from './support/isolation-level.ts'
+import { demand } from './support/rights.ts'
 
 type Request = RequestOf<typeof ListOffsets>
 type AskedPartition = Request['topics'][number]['partitions'][number]
@@ -87,6 +88,7 @@ function listOne(
   context: RequestContext,
 ): PartitionResponse {
   const { partitionIndex, timestamp, currentLeaderEpoch } = asked!
+  demand(context, 'describe', 'Topic', name)
   if (more.length > 0) {
     throw new KafkaError('INVALID_REQUEST', `the request names ${name}-${partitionIndex} more than once`)
   }

@@ -37,7 +37,7 @@ function isState(name: string): name is TransactionState {
 }
 
 /** An empty filter matches everything, and so does a negative duration. Throws INVALID_REGULAR_EXPRESSION. */
-function filterOf(request: Request, { clock }: RequestContext): Filter {
+function filterOf(request: Request, { clock, access }: RequestContext): Filter {
   const { durationFilter, transactionalIdPattern } = request
   const matches = transactionalIdPattern
     ? compilePattern(transactionalIdPattern, 'transactionalIdPattern')
@@ -49,7 +49,8 @@ function filterOf(request: Request, { clock }: RequestContext): Filter {
     (states.size === 0 || states.has(state)) &&
     (producerIds.size === 0 || producerIds.has(producerId)) &&
     (durationFilter < 0 || nowMs - startMs > durationFilter) &&
-    matches(transactionalId)
+    matches(transactionalId) &&
+    access.has('describe', 'TransactionalId', transactionalId)
 }
 
 export const listTransactionsFailed: ErrorResponse<typeof ListTransactions> = (_request, error) => ({

@@ -16,12 +16,18 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/imag
 import { errorCode, KafkaError } from '../protocol/errors.ts'
 import { inTurns } from '../runtime/event-loop.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
-import { CLUSTER_OPERATIONS, NOT_ASKED, TOPIC_OPERATIONS } from './support/authorized-operations.ts'
 import { type BrokerView, brokersOf, controllerOf } from './support/cluster-view.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { untilLeadersAreSettled } from './support/settled-leaders.ts'
 import { checkTopicName, isInternalTopic } from '../metadata/topic-names.ts'
+import {
+  authorizedOnCluster,
+  authorizedOperations,
+  demand,
+  hasOnCluster,
+  NOT_ASKED,
+} from './support/rights.ts'
 
 type Request = RequestOf<typeof Metadata>
 type AskedTopic = NonNullable<Request['topics']>[number]
@@ -29,6 +35,7 @@ type TopicResponse = ResponseOf<typeof Metadata>['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 
 const LISTENER_NOT_FOUND = errorCode('LISTENER_NOT_FOUND')
+const FORBIDDEN = errorCode('TOPIC_AUTHORIZATION_FAILED')
 const FIRST_VERSION_WITH_NULL = 1
 const FIRST_VERSION_WITH_LISTENER_ERROR = 6
 const FIRST_VERSION_BY_ID = 12
@@ -57,7 +64,9 @@ export const metadata: Handler<typeof Metadata> = async (request, context) => {
     clusterId: context.clusterId,
     controllerId: controllerOf(image, live),
     topics: await describeTopics(request, context),
-    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations ? CLUSTER_OPERATIONS : NOT_ASKED,
+    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
+      ? authorizedOnCluster(context)
+      : NOT_ASKED,
     errorCode: 0,
   }
 }
@@ -71,17 +80,21 @@ function brokersFor(request: Request, { metadata, departed, listener }: RequestC
   return brokersOf(isAtWork(request) ? [...live, ...departed.recent()] : live, listener)
 }
 
-function describeTopics(request: Request, context: RequestContext): Promise<TopicResponse[]> {
+async function describeTopics(request: Request, context: RequestContext): Promise<TopicResponse[]> {
   const { topics } = request
   if (topics === null || (topics.length === 0 && context.apiVersion < FIRST_VERSION_WITH_NULL)) {
-    return inTurns(
+    const described = await inTurns(
       [...context.metadata.image.topics.values()],
       WEIGHT_PER_TURN,
-      (topic) => describeTopic(topic, request, context),
+      (topic) =>
+        context.access.has('describe', 'Topic', topic.name)
+          ? describeTopic(topic, request, context)
+          : undefined,
       weightOf,
     )
+    return described.filter((topic) => topic !== undefined)
   }
-  return describeAsked(topics, request, context)
+  return await describeAsked(topics, request, context)
 }
 
 /** A topic that the request repeats is described once. */
@@ -118,19 +131,25 @@ function weightOf(topic: TopicImage | undefined): number {
 
 function describeByName(name: string | null, request: Request, context: RequestContext): TopicResponse {
   if (name === null) throw new KafkaError('INVALID_REQUEST', 'a topic has neither a name nor an id')
+  const asked = { name, topicId: ZERO_UUID }
+  if (!context.access.allows('describe', 'Topic', name))
+    return { ...missing(asked, FORBIDDEN), isInternal: false }
   const topic = context.metadata.image.topics.get(name)
   if (topic !== undefined) return describeTopic(topic, request, context)
+  const creates = request.allowAutoTopicCreation && context.config.get('auto.create.topics.enable')
   try {
+    if (creates && !hasOnCluster(context, 'create')) demand(context, 'create', 'Topic', name)
     checkTopicName(name)
   } catch (error) {
-    if (error instanceof KafkaError) return missing({ name, topicId: ZERO_UUID }, error.code)
+    if (error instanceof KafkaError) return missing(asked, error.code)
     throw error
   }
-  if (request.allowAutoTopicCreation && context.config.get('auto.create.topics.enable')) {
-    // Each internal topic is created by the part of the broker that uses it, with special settings.
-    if (!isInternalTopic(name)) context.topics.createAutomatically(name)
+  // Each internal topic is created by the part of the broker that uses it, with special settings.
+  if (creates && !isInternalTopic(name)) context.topics.createAutomatically(name)
+  return {
+    ...missing(asked, errorCode('UNKNOWN_TOPIC_OR_PARTITION')),
+    topicAuthorizedOperations: operationsOn(name, request, context),
   }
-  return missing({ name, topicId: ZERO_UUID }, errorCode('UNKNOWN_TOPIC_OR_PARTITION'))
 }
 
 function describeById(topicId: string, request: Request, context: RequestContext): TopicResponse {
@@ -139,8 +158,10 @@ function describeById(topicId: string, request: Request, context: RequestContext
   }
   const { image } = context.metadata
   const topic = image.topics.get(image.topicNames.get(topicId) ?? '')
-  if (topic !== undefined) return describeTopic(topic, request, context)
-  return missing({ name: null, topicId }, errorCode('UNKNOWN_TOPIC_ID'))
+  if (topic === undefined) return missing({ name: null, topicId }, errorCode('UNKNOWN_TOPIC_ID'))
+  if (!context.access.allows('describe', 'Topic', topic.name))
+    return missing({ name: null, topicId }, FORBIDDEN)
+  return describeTopic(topic, request, context)
 }
 
 function missing(topic: { name: string | null; topicId: string }, code: number): TopicResponse {
@@ -154,8 +175,12 @@ function describeTopic(topic: TopicImage, request: Request, context: RequestCont
     topicId: topic.id,
     isInternal: isInternalTopic(topic.name),
     partitions: topic.partitions.map((partition) => describePartition(topic.id, partition, context)),
-    topicAuthorizedOperations: request.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : NOT_ASKED,
+    topicAuthorizedOperations: operationsOn(topic.name, request, context),
   }
+}
+
+function operationsOn(topic: string, request: Request, context: RequestContext): number {
+  return request.includeTopicAuthorizedOperations ? authorizedOperations(context, 'Topic', topic) : NOT_ASKED
 }
 
 function describePartition(

@@ -6,13 +6,13 @@
  * for groups that do not exist (KIP-848), v10 topic ids (KIP-848).
  */
 import type { OffsetToCommit } from '../coordinator/groups/offset-store.ts'
-import type { TopicImage } from '../metadata/image.ts'
 import type { OffsetCommit } from '../protocol/apis/offset-commit.ts'
 import type { ErrorName } from '../protocol/errors.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answers, checkOffsets } from './support/offsets-to-commit.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 9
 const FIRST_VERSION_WITH_TOPIC_IDS = 10
@@ -21,8 +21,9 @@ type Request = RequestOf<typeof OffsetCommit>
 type Topic = Request['topics'][number]
 
 export const offsetCommit: Handler<typeof OffsetCommit> = async (request, context) => {
+  demand(context, 'read', 'Group', request.groupId)
   const { topics, retentionTimeMs } = request
-  const { good, errors } = checkOffsets(topics, (topic) => topicOf(topic, context), retentionTimeMs, context)
+  const { good, errors } = checkOffsets(topics, (topic) => nameOf(topic, context), retentionTimeMs, context)
   const outcome = good.length === 0 ? 'NONE' : await commit(good, request, context)
   return {
     topics: topics.map((topic, index) => {
@@ -49,11 +50,8 @@ async function commit(
   }
 }
 
-function topicOf(topic: Topic, { metadata: { image }, apiVersion }: RequestContext): TopicImage | ErrorName {
-  const byId = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS
-  const name = byId ? image.topicNames.get(topic.topicId) : topic.name
-  const found = name === undefined ? undefined : image.topics.get(name)
-  return found ?? (byId ? 'UNKNOWN_TOPIC_ID' : 'UNKNOWN_TOPIC_OR_PARTITION')
+function nameOf({ name, topicId }: Topic, { metadata, apiVersion }: RequestContext): string | undefined {
+  return apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS ? metadata.image.topicNames.get(topicId) : name
 }
 
 export const offsetCommitFailed: ErrorResponse<typeof OffsetCommit> = (request, error) => ({

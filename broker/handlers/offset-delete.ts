@@ -5,15 +5,20 @@
 import type { OffsetDelete } from '../protocol/apis/offset-delete.ts'
 import { type ErrorName, errorCode } from '../protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { demand } from './support/rights.ts'
 
 export const offsetDelete: Handler<typeof OffsetDelete> = async ({ groupId, topics }, context) => {
+  demand(context, 'delete', 'Group', groupId)
   const { image } = context.metadata
   const exists = (topic: string, partition: number): boolean =>
     image.topics.get(topic)?.partitions[partition] !== undefined
   const asked = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
   )
-  const known = asked.filter(({ topic, partition }) => exists(topic, partition))
+  const forbidden = new Set(
+    topics.map(({ name }) => name).filter((name) => !context.access.allows('read', 'Topic', name)),
+  )
+  const known = asked.filter(({ topic, partition }) => !forbidden.has(topic) && exists(topic, partition))
   const outcomes = await context.groups.deleteOffsets(groupId, known)
   const errors = new Map<string, ErrorName>()
   for (const [index, { topic, partition }] of known.entries()) {
@@ -26,7 +31,11 @@ export const offsetDelete: Handler<typeof OffsetDelete> = async ({ groupId, topi
       name,
       partitions: partitions.map(({ partitionIndex }) => ({
         partitionIndex,
-        errorCode: errorCode(errors.get(`${partitionIndex}/${name}`) ?? 'UNKNOWN_TOPIC_OR_PARTITION'),
+        errorCode: errorCode(
+          forbidden.has(name)
+            ? 'TOPIC_AUTHORIZATION_FAILED'
+            : (errors.get(`${partitionIndex}/${name}`) ?? 'UNKNOWN_TOPIC_OR_PARTITION'),
+        ),
       })),
     })),
   }

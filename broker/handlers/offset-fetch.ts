@@ -15,6 +15,7 @@ import { type ErrorName, errorCode } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ERROR = 2
 const FIRST_VERSION_WITH_GROUPS = 8
@@ -73,6 +74,7 @@ function answerGroup(
   context: RequestContext,
 ): GroupAnswer & { topics: TopicAnswer[] } {
   try {
+    demand(context, 'describe', 'Group', groupId)
     const offsets = context.groups.offsetsOf(groupId, reader)
     const topics = (asked ?? everything(offsets, context)).map((topic) =>
       answerTopic(topic, offsets, requireStable, context),
@@ -87,11 +89,16 @@ function answerGroup(
 }
 
 /**
- * Every partition for which the group has a commit. If the version names topics by id, deleted topics are left out.
+ * Every partition for which the group has a commit, of the topics that the client may describe. If the version names
+ * topics by id, deleted topics are left out.
  */
-function everything(offsets: CommittedOffsets, { apiVersion, metadata }: RequestContext): AskedTopic[] {
+function everything(
+  offsets: CommittedOffsets,
+  { apiVersion, metadata, access }: RequestContext,
+): AskedTopic[] {
   return offsets
     .topics()
+    .filter((name) => access.has('describe', 'Topic', name))
     .map((name) => {
       const topicId = metadata.image.topics.get(name)?.id
       const partitionIndexes = offsets
@@ -109,10 +116,12 @@ function answerTopic(
   topic: AskedTopic,
   offsets: CommittedOffsets,
   requireStable: boolean,
-  { metadata }: RequestContext,
+  { metadata, access }: RequestContext,
 ): TopicAnswer {
   const { name } = topic
   if (name === undefined) return eachPartition(topic, () => withoutCommit('UNKNOWN_TOPIC_ID'))
+  if (!access.allows('describe', 'Topic', name))
+    return eachPartition(topic, () => withoutCommit('TOPIC_AUTHORIZATION_FAILED'))
   const topicId = metadata.image.topics.get(name)?.id
   return eachPartition(topic, (index) => {
     if (requireStable && offsets.pending.has(name, index)) return withoutCommit('UNSTABLE_OFFSET_COMMIT')

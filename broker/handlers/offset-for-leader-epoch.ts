@@ -6,10 +6,12 @@ import type { OffsetForLeaderEpoch } from '../protocol/apis/offset-for-leader-ep
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
+import { demand, hasOnCluster } from './support/rights.ts'
 
 type PartitionResponse = ResponseOf<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
 
 export const offsetForLeaderEpoch: Handler<typeof OffsetForLeaderEpoch> = async (request, context) => {
+  const seesAll = hasOnCluster(context, 'clusterAction')
   const topics = await Promise.all(
     request.topics.map(async ({ topic, partitions }) => ({
       topic,
@@ -17,6 +19,7 @@ export const offsetForLeaderEpoch: Handler<typeof OffsetForLeaderEpoch> = async 
         partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) =>
           answerPartition<PartitionResponse>(
             () => {
+              if (!seesAll) demand(context, 'describe', 'Topic', topic)
               const { log } = context.replicas.leader(topic, partition, currentLeaderEpoch)
               const end = log.endOffsetForEpoch(leaderEpoch)
               return { partition, errorCode: 0, leaderEpoch: end.epoch, endOffset: end.endOffset }

@@ -24,6 +24,7 @@ import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { leaderEndpoints, leaderHint } from './support/leader-hint.ts'
 import { COORDINATOR_CANNOT_TELL, transactionGuard } from './support/transaction-guard.ts'
+import { demand, refusal } from './support/rights.ts'
 
 type Request = RequestOf<typeof Produce>
 type Topics = Request['topicData']
@@ -69,11 +70,13 @@ interface Append {
   readonly name: string | undefined
   readonly index: number
   readonly records: Buffer | null
+  /** null unless the batch is transactional. */
+  readonly transactionalId: string | null
 }
 
 export const produce: Handler<typeof Produce> = async (request, context) => {
   const topics = eachOnce(request.topicData)
-  const appends = appendsOf(topics, context)
+  const appends = appendsOf(topics, request, context)
   let sizeBytes = 0
   for (const { records } of appends) sizeBytes += records?.length ?? 0
   const answer = (append: Append): Promise<PartitionResponse> => answerAppend(append, request, context)
@@ -115,14 +118,30 @@ function hasRepeats<T>(items: readonly T[], identity: (item: T) => unknown): boo
   return items.length > 1 && new Set(items.map(identity)).size < items.length
 }
 
-function appendsOf(topics: Topics, { apiVersion, metadata }: RequestContext): Append[] {
+function appendsOf(topics: Topics, request: Request, context: RequestContext): Append[] {
+  const { apiVersion, metadata } = context
   const byId = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS
   const appends: Append[] = []
   for (const topic of topics) {
     const name = byId ? metadata.image.topicNames.get(topic.topicId) : topic.name
-    for (const { index, records } of topic.partitionData) appends.push({ topic, name, index, records })
+    for (const { index, records } of topic.partitionData) {
+      const transactionalId = isTransactional(records) ? permittedTransaction(request, context) : null
+      appends.push({ topic, name, index, records, transactionalId })
+    }
   }
   return appends
+}
+
+/** Returns the transactional id. If the client may not use it, the whole request fails before anything is appended. */
+function permittedTransaction({ transactionalId }: Request, context: RequestContext): string {
+  if (transactionalId === null) {
+    throw new KafkaError(
+      'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+      'the batch is transactional, and the request has no transactional id',
+    )
+  }
+  demand(context, 'write', 'TransactionalId', transactionalId)
+  return transactionalId
 }
 
 /** Groups the results by topic, in the order of the request. Topics without partitions are left out. */
@@ -150,7 +169,7 @@ function acknowledgeNothing(answers: readonly PartitionResponse[]): null {
 
 /** Never rejects. */
 async function answerAppend(
-  { topic, name, index, records }: Append,
+  { topic, name, index, records, transactionalId }: Append,
   request: Request,
   context: RequestContext,
 ): Promise<PartitionResponse> {
@@ -160,6 +179,7 @@ async function answerAppend(
     if (name === undefined) {
       throw new KafkaError('UNKNOWN_TOPIC_ID', `the cluster has no topic with the id ${topic.topicId}`)
     }
+    if (!context.access.allows('write', 'Topic', name)) throw forbidden(name, topic, context)
     if (INTERNAL_TOPICS.has(name) && context.metadata.image.topics.has(name)) {
       throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${name} is written by the brokers only`)
     }
@@ -167,9 +187,10 @@ async function answerAppend(
     const batch = checkBatch(records, context.apiVersion)
     const plain = appendOptions(request)
     // Other batches are passed to the log without a wait.
-    const options = isTransactional(batch)
-      ? await transactionalOptions(batch, partition, request.transactionalId, plain, context)
-      : plain
+    const options =
+      transactionalId === null
+        ? plain
+        : await transactionalOptions(batch, partition, transactionalId, plain, context)
     asked = partition
     const { baseOffset, logAppendTimeMs, logStartOffset } = await partition.append(batch, options)
     return { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
@@ -179,6 +200,12 @@ async function answerAppend(
     if (asked === undefined || records === null || !tellsLogStart(error, records)) return response
     return { ...response, logStartOffset: asked.log.logStartOffset }
   }
+}
+
+/** A client that names the topic by id learns the name only if it may describe the topic. */
+function forbidden(name: string, asked: Topics[number], context: RequestContext): KafkaError {
+  const knowsName = asked.name === name || context.access.has('describe', 'Topic', name)
+  return refusal(context, 'write', 'Topic', knowsName ? name : asked.topicId)
 }
 
 function tellsLogStart(error: unknown, records: Buffer): boolean {
@@ -208,23 +235,17 @@ function appendOptions({ acks, timeoutMs }: Request): AppendOptions {
   return { acks, timeoutMs, origin: 'client' }
 }
 
-function isTransactional(records: Buffer): boolean {
-  return records.length >= BATCH_HEADER_BYTES && new BatchView(records).isTransactional
+function isTransactional(records: Buffer | null): boolean {
+  return records !== null && records.length >= BATCH_HEADER_BYTES && new BatchView(records).isTransactional
 }
 
 async function transactionalOptions(
   records: Buffer,
   partition: Partition,
-  transactionalId: string | null,
+  transactionalId: string,
   options: AppendOptions,
   context: RequestContext,
 ): Promise<AppendOptions> {
-  if (transactionalId === null) {
-    throw new KafkaError(
-      'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
-      'the batch is transactional, and the request has no transactional id',
-    )
-  }
   const guard = await verifyTransaction(new BatchView(records), partition, transactionalId, context)
   return guard === undefined ? options : { ...options, guard }
 }

@@ -5,6 +5,7 @@
 import type { SyncGroup } from '../protocol/apis/sync-group.ts'
 import { errorCode, KafkaError } from '../protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_PROTOCOL = 5
 
@@ -13,6 +14,7 @@ export const syncGroup: Handler<typeof SyncGroup> = async (request, context) => 
   if (context.apiVersion >= FIRST_VERSION_WITH_PROTOCOL && (protocolType === null || protocolName === null)) {
     throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL', 'protocolType and protocolName may not be null')
   }
+  demand(context, 'read', 'Group', groupId)
   // Copied, because the group needs the assignments longer than the request's frame exists.
   const assignments = new Map(
     request.assignments.map((each) => [each.memberId, Buffer.from(each.assignment)]),

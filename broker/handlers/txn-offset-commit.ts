@@ -15,6 +15,7 @@ import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answers, checkOffsets } from './support/offsets-to-commit.ts'
 import { transactionGuard } from './support/transaction-guard.ts'
+import { demand } from './support/rights.ts'
 
 /** Producers with earlier versions may fail for good after COORDINATOR_LOAD_IN_PROGRESS. */
 const FIRST_VERSION_WITH_LOADING = 2
@@ -27,13 +28,9 @@ const KEPT_AS_OTHERS = -1
 type Request = RequestOf<typeof TxnOffsetCommit>
 
 export const txnOffsetCommit: Handler<typeof TxnOffsetCommit> = async (request, context) => {
-  const { topics } = context.metadata.image
-  const { good, errors } = checkOffsets(
-    request.topics,
-    ({ name }) => topics.get(name) ?? 'UNKNOWN_TOPIC_OR_PARTITION',
-    KEPT_AS_OTHERS,
-    context,
-  )
+  demand(context, 'write', 'TransactionalId', request.transactionalId)
+  demand(context, 'read', 'Group', request.groupId)
+  const { good, errors } = checkOffsets(request.topics, ({ name }) => name, KEPT_AS_OTHERS, context)
   const outcome = good.length === 0 ? 'NONE' : await commit(good, request, context)
   return {
     throttleTimeMs: 0,

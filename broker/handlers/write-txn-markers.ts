@@ -13,15 +13,18 @@ import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
+import { demandOnCluster, hasOnCluster } from './support/rights.ts'
 
 type Marker = RequestOf<typeof WriteTxnMarkers>['markers'][number]
 
 /** How long the in-sync replicas may take. Coordinators wait longer. */
 const TIMEOUT_MS = 10_000
 
-export const writeTxnMarkers: Handler<typeof WriteTxnMarkers> = async (request, context) => ({
-  markers: await Promise.all(request.markers.map((marker) => writeEverywhere(marker, context))),
-})
+export const writeTxnMarkers: Handler<typeof WriteTxnMarkers> = async (request, context) => {
+  // Administrators use this request to abort a hanging transaction.
+  if (!hasOnCluster(context, 'alter')) demandOnCluster(context, 'clusterAction')
+  return { markers: await Promise.all(request.markers.map((marker) => writeEverywhere(marker, context))) }
+}
 
 async function writeEverywhere(marker: Marker, context: RequestContext) {
   const topics = marker.topics.map(async ({ name, partitionIndexes }) => ({

@@ -8,6 +8,7 @@ import { rangeAssignor } from './consumer/assignors/range-assignor.ts'
 import { uniformAssignor } from './consumer/assignors/uniform-assignor.ts'
 import type { ConsumerGroupSettings, MixedGroupSettings } from './consumer/settings.ts'
 import { checkTopicRegex, findTopics, type FoundTopics } from './consumer/topic-regexes.ts'
+import type { TopicFilter } from './messages.ts'
 
 const ASSIGNORS = {
   uniform: uniformAssignor,
@@ -55,7 +56,11 @@ function consumerSettings(config: Config, metadata: Metadata, topics: ClusterTop
 }
 
 /** Finds the topics of the current metadata that match these regular expressions. */
-export async function searchTopics(metadata: Metadata, regexes: readonly string[]): Promise<FoundTopics> {
+export async function searchTopics(
+  metadata: Metadata,
+  regexes: readonly string[],
+  mayDescribe: TopicFilter,
+): Promise<FoundTopics> {
   const { revision, topics } = metadata.image
-  return { resolved: await findTopics(regexes, [...topics.keys()]), version: revision }
+  return { resolved: await findTopics(regexes, [...topics.keys()], mayDescribe), version: revision }
 }

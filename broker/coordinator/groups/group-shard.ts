@@ -14,12 +14,11 @@ import { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { OffsetReader } from './consumer/commit-rules.ts'
 import type { ConsumerGroupDescription } from './consumer/description.ts'
 import type { MixedGroupSettings } from './consumer/settings.ts'
-import type { FoundTopics } from './consumer/topic-regexes.ts'
 import type { ClassicDescription } from './description.ts'
 import { Group } from './group.ts'
 import { decodeGroupRecord, groupRecord } from './group-records.ts'
 import type { GroupMachine } from './group-machine.ts'
-import { type GroupRequest, LiveGroup } from './live-group.ts'
+import { type GroupRequest, LiveGroup, type LiveGroupOptions } from './live-group.ts'
 import type { Replies, Request } from './messages.ts'
 import { expiredOffsets, type ExpiryView } from './offset-expiry.ts'
 import { OffsetStore, type OffsetToCommit } from './offset-store.ts'
@@ -37,7 +36,7 @@ export interface GroupShardOptions {
   readonly settings: MixedGroupSettings
   readonly append: AppendState
   /** Finds the topics that match these regular expressions. Does not reject. */
-  readonly findTopics: (regexes: readonly string[]) => Promise<FoundTopics>
+  readonly findTopics: LiveGroupOptions['findTopics']
   readonly clock: Clock
   readonly logger: Logger
 }

@@ -10,7 +10,7 @@ import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { FoundTopics } from './consumer/topic-regexes.ts'
 import type { Group } from './group.ts'
 import { GroupTimers } from './group-timers.ts'
-import type { Action, Message, Replies, Request, Ticket } from './messages.ts'
+import type { Action, Message, Replies, Request, Ticket, TopicFilter } from './messages.ts'
 import type { GroupStateRecord } from './state-records.ts'
 
 /** A request as the handlers make it. LiveGroup adds the ticket. */
@@ -27,7 +27,7 @@ export interface LiveGroupOptions {
   /** Appends records of the group to the log. Rejects with a KafkaError that can be sent to members. */
   readonly store: (records: readonly GroupStateRecord[]) => Promise<unknown>
   /** Finds the topics that match these regular expressions. Does not reject. */
-  readonly findTopics: (regexes: readonly string[]) => Promise<FoundTopics>
+  readonly findTopics: (regexes: readonly string[], mayDescribe: TopicFilter) => Promise<FoundTopics>
   /**
    * Called when the group holds no state, except perhaps offsets, that would be lost if it were removed from memory.
    */
@@ -135,7 +135,7 @@ export class LiveGroup {
   #run(message: Message): void {
     const { clock } = this.#options
     const before = this.machine.state
-    for (const action of this.#group.step(message, clock.now())) this.#carryOut(action)
+    for (const action of this.#group.step(message, clock.now())) this.#carryOut(action, message)
     this.#logTransition(before)
   }
 
@@ -148,7 +148,7 @@ export class LiveGroup {
     )
   }
 
-  #carryOut(action: Action): void {
+  #carryOut(action: Action, cause: Message): void {
     switch (action.kind) {
       case 'reply':
         this.#waiting.get(action.ticket)?.answer(action.reply)
@@ -161,15 +161,16 @@ export class LiveGroup {
       case 'cancel-timers':
         return this.#timers.cancelAll()
       case 'resolve-regexes':
-        void this.#resolve(action.regexes)
+        void this.#resolve(action.regexes, cause)
         return
       case 'store':
         void this.#store(action.store, action.records)
     }
   }
 
-  async #resolve(regexes: readonly string[]): Promise<void> {
-    const found = await this.#options.findTopics(regexes)
+  async #resolve(regexes: readonly string[], cause: Message): Promise<void> {
+    const mayDescribe = 'mayDescribe' in cause ? cause.mayDescribe : () => false
+    const found = await this.#options.findTopics(regexes, mayDescribe)
     this.#run({ kind: 'regexes-resolved', ...found })
   }
 

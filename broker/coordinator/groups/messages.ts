@@ -23,7 +23,7 @@ export interface MemberIdentity {
   readonly instanceId: string | null
 }
 
-export interface JoinMessage extends MemberIdentity {
+export interface JoinMessage extends MemberIdentity, Subscriber {
   readonly kind: 'join'
   readonly ticket: Ticket
   readonly clientId: string
@@ -78,8 +78,16 @@ export interface CommitMessage extends MemberIdentity {
   }[]
 }
 
+/** A member whose request may start a search for the topics of regular expressions. */
+interface Subscriber {
+  /** The search finds only topics that this member may describe. Without the function it finds none. */
+  readonly mayDescribe?: TopicFilter
+}
+
+export type TopicFilter = (topic: string) => boolean
+
 /** Consumer-protocol members (KIP-848) join, stay, change their subscription and leave with this request. */
-export interface ConsumerHeartbeatMessage extends MemberIdentity {
+export interface ConsumerHeartbeatMessage extends MemberIdentity, Subscriber {
   readonly kind: 'consumer-heartbeat'
   readonly ticket: Ticket
   /** 0: joins. -1: leaves. -2: a static member leaves and will return. */

@@ -154,8 +154,10 @@ function all({ partitions }: PartitionsToVerify, error: ErrorName): readonly Err
   return partitions.map(() => error)
 }
 
-/** The broker's registration ended after it was looked up, so it no longer coordinates anything. */
 function toCoordinatorError(error: ErrorName): ErrorName {
+  // This broker lacks the right, and not the producer.
+  if (error === 'CLUSTER_AUTHORIZATION_FAILED') return 'INVALID_TXN_STATE'
+  // The broker's registration ended after it was looked up, so it no longer coordinates anything.
   return error === 'BROKER_NOT_AVAILABLE' ? 'COORDINATOR_NOT_AVAILABLE' : error
 }
 

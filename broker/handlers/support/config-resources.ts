@@ -17,6 +17,7 @@ import type { RequestContext } from '../context.ts'
 import { toKafkaError } from './each-partition.ts'
 import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
+import { demand, demandOnCluster } from './rights.ts'
 
 /** The protocol's codes for resource types. */
 export const RESOURCE = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32 } as const
@@ -26,6 +27,8 @@ export interface ResourceChange {
   readonly resourceName: string
   /** The keys in the request, including repeated keys. */
   readonly keys: readonly string[]
+  /** A key that needs a value and has none. The change is then refused before `apply`. */
+  readonly keyWithoutValue: string | undefined
   /** Returns the new settings. `rowOf` returns the table row of a key of this resource. Throws KafkaError. */
   readonly apply: (current: Settings, rowOf: (key: string) => KeyRow | undefined) => Settings
 }
@@ -68,6 +71,8 @@ async function alterResource(
       throw invalid(`the resource "${resourceName}" is named ${timesNamed} times in one request`)
     const repeated = change.keys.find((key, index) => change.keys.indexOf(key) !== index)
     if (repeated !== undefined) throw invalid(`${repeated} is named more than once`)
+    if (change.keyWithoutValue !== undefined) throw invalid(`${change.keyWithoutValue} has no value`)
+    demandOnResource(context, 'alterConfigs', change)
     const resource = resourceOf(change, context)
     const next = (current: Settings): Settings => {
       const settings = change.apply(current, resource.rowOf)
@@ -119,6 +124,18 @@ interface Resource {
   readonly check: (changed: readonly [string, string][], all: Settings) => readonly IgnoredSetting[]
   /** Conditions for the commit. Throws if the resource does not exist. */
   readonly guards: () => readonly Condition[]
+}
+
+/** Topics and groups have rights of their own. All other settings belong to the cluster. */
+export function demandOnResource(
+  context: RequestContext,
+  operation: 'describeConfigs' | 'alterConfigs',
+  { resourceType, resourceName }: Pick<ResourceChange, 'resourceType' | 'resourceName'>,
+): void {
+  if (resourceType === RESOURCE.topic) demand(context, operation, 'Topic', resourceName)
+  else if (resourceType === RESOURCE.group) demand(context, operation, 'Group', resourceName)
+  else if (Object.values<number>(RESOURCE).includes(resourceType)) demandOnCluster(context, operation)
+  else throw unknownType(resourceType)
 }
 
 function resourceOf({ resourceType, resourceName }: ResourceChange, context: RequestContext): Resource {

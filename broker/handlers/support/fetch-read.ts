@@ -16,11 +16,14 @@ import type { RequestContext } from '../context.ts'
 import { toKafkaError } from './each-partition.ts'
 import type { FetchTarget } from './fetch-targets.ts'
 import { preferredReplica } from './preferred-replica.ts'
+import { demand } from './rights.ts'
 
 /** The consumer or follower that reads, and its limits. */
 export interface FetchReader {
   /** undefined for a consumer. */
   readonly replica: FetchingReplica | undefined
+  /** The client says that it is a follower, and lacks the right to be one. It gets no partition. */
+  readonly isRefused: boolean
   readonly readCommitted: boolean
   /** Whether this is a consumer that may read from followers (KIP-392). */
   readonly readsFollowers: boolean
@@ -155,7 +158,8 @@ function readOne(
   try {
     partition = partitionOf(target, reader, context)
     target.lookAt(partition)
-    if (asked.wasDamaged) context.replicas.repairs.suspect(partition, asked.fetchOffset)
+    if (asked.wasDamaged && reader.replica !== undefined)
+      context.replicas.repairs.suspect(partition, asked.fetchOffset)
     if (reader.replica === undefined) {
       const preferred = preferredReplica(partition, asked.fetchOffset, reader.rackId, context)
       if (preferred !== undefined)
@@ -242,20 +246,19 @@ export function countThrottled(
   })
 }
 
-/** Finds the partition. In a session, an earlier fetch has usually found it. */
-function partitionOf(
-  target: FetchTarget,
-  reader: FetchReader,
-  { metadata, replicas }: RequestContext,
-): Partition {
+/** Finds the partition, if the reader may read it now. In a session, an earlier fetch has usually found it. */
+function partitionOf(target: FetchTarget, reader: FetchReader, context: RequestContext): Partition {
+  const { metadata, replicas } = context
   const { topicId, asked } = target
-  if (target.partition !== undefined && serves(target.partition, reader)) {
-    target.partition.checkEpoch(asked.currentLeaderEpoch)
-    return target.partition
-  }
+  if (reader.isRefused) throw new KafkaError('TOPIC_AUTHORIZATION_FAILED')
   target.knownName ??= metadata.image.topicNames.get(topicId)
   if (target.knownName === undefined) {
     throw new KafkaError('UNKNOWN_TOPIC_ID', `the cluster has no topic with the id ${topicId}`)
+  }
+  if (reader.replica === undefined) demand(context, 'read', 'Topic', target.knownName)
+  if (target.partition !== undefined && serves(target.partition, reader)) {
+    target.partition.checkEpoch(asked.currentLeaderEpoch)
+    return target.partition
   }
   const found: [string, number, number] = [target.knownName, asked.partition, asked.currentLeaderEpoch]
   const partition = reader.readsFollowers ? replicas.replica(...found) : replicas.leader(...found)

@@ -15,6 +15,8 @@
  * is none, it replaces the smallest session that is older than two minutes, unless this is larger than the new one. A
  * follower's session counts as larger than any consumer's, and also replaces younger sessions of consumers. So
  * clients that come and go cannot evict clients that stay.
+ *
+ * A session belongs to the user who began it. For all other users it does not exist.
  */
 import type { Config } from '../../config/config.ts'
 import type { Fetch } from '../../protocol/apis/fetch.ts'
@@ -22,6 +24,7 @@ import { KafkaError } from '../../protocol/errors.ts'
 import { epochAfter, FULL, FULL_WITHOUT_SESSION, NO_SESSION } from '../../protocol/fetch-session-epochs.ts'
 import type { RequestOf } from '../../protocol/schema.ts'
 import type { Clock } from '../../runtime/clock.ts'
+import type { Identity } from '../../security/access.ts'
 import { type FetchTarget, FetchTargets } from './fetch-targets.ts'
 
 type Request = RequestOf<typeof Fetch>
@@ -73,14 +76,22 @@ export interface FetchSessionOptions {
   readonly random: () => number
 }
 
-interface Session {
-  readonly id: number
-  readonly isFollower: boolean
+export interface FetchClient {
+  /** Whether the request's version names topics by id. */
   readonly byId: boolean
+  readonly isFollower: boolean
+  readonly owner: Identity
+  /** Changes when the client's rights may have changed. */
+  readonly accessRevision: number
+}
+
+interface Session extends FetchClient {
+  readonly id: number
   readonly createdMs: number
   readonly targets: FetchTargets
   /** The broker epoch of the follower's registration; -1 for a consumer. */
   replicaEpoch: number
+  accessRevision: number
   lastUsedMs: number
   /** The epoch that the next request must have. */
   nextEpoch: number
@@ -108,16 +119,15 @@ export class FetchSessions {
   }
 
   /**
-   * Begins a fetch. `byId` says whether the request's version names topics by id. Throws FETCH_SESSION_ID_NOT_FOUND
-   * and INVALID_FETCH_SESSION_EPOCH. Throws FETCH_SESSION_TOPIC_ID_ERROR if the session began with the other way to
-   * name topics.
+   * Begins a fetch. Throws FETCH_SESSION_ID_NOT_FOUND and INVALID_FETCH_SESSION_EPOCH. Throws
+   * FETCH_SESSION_TOPIC_ID_ERROR if the session began with the other way to name topics.
    */
-  begin(request: Request, client: { readonly byId: boolean; readonly isFollower: boolean }): FetchRound {
+  begin(request: Request, client: FetchClient): FetchRound {
     const { sessionId, sessionEpoch } = request
     if (sessionEpoch !== FULL && sessionEpoch !== FULL_WITHOUT_SESSION) {
-      return this.#goOn(this.#sessionAt(sessionId, sessionEpoch, client.byId), request)
+      return this.#goOn(this.#sessionAt(sessionId, sessionEpoch, client), request, client)
     }
-    this.#remove(sessionId)
+    if (this.#sessionOf(client.owner, sessionId) !== undefined) this.#remove(sessionId)
     const targets = new FetchTargets()
     for (const topic of request.topics) targets.ask(topic)
     if (sessionEpoch === FULL_WITHOUT_SESSION) return withoutSession(targets)
@@ -133,8 +143,13 @@ export class FetchSessions {
     }
   }
 
-  #sessionAt(id: number, epoch: number, byId: boolean): Session {
+  #sessionOf({ user, isBroker }: Identity, id: number): Session | undefined {
     const session = this.#sessions.get(id)
+    return session?.owner.user === user && session.owner.isBroker === isBroker ? session : undefined
+  }
+
+  #sessionAt(id: number, epoch: number, { owner, byId }: FetchClient): Session {
+    const session = this.#sessionOf(owner, id)
     if (session === undefined) {
       throw new KafkaError('FETCH_SESSION_ID_NOT_FOUND', `there is no fetch session ${id}`)
     }
@@ -148,7 +163,7 @@ export class FetchSessions {
     return session
   }
 
-  #goOn(session: Session, request: Request): FetchRound {
+  #goOn(session: Session, request: Request, client: FetchClient): FetchRound {
     const { id, targets } = session
     targets.endWait()
     for (const topic of request.topics) targets.ask(topic)
@@ -158,7 +173,7 @@ export class FetchSessions {
       this.#remove(id)
       return withoutSession(targets)
     }
-    this.#noteReplicaEpoch(session, request)
+    this.#noteChanges(session, request, client)
     const epoch = request.sessionEpoch
     const expected = epochAfter(epoch)
     session.nextEpoch = expected
@@ -183,9 +198,17 @@ export class FetchSessions {
     }
   }
 
-  /** After a follower has registered again, every partition must see a fetch with its new broker epoch. */
-  #noteReplicaEpoch(session: Session, { replicaState: { replicaEpoch } }: Request): void {
-    if (session.replicaEpoch === replicaEpoch) return
+  /**
+   * After a follower has registered again, every partition must see a fetch with its new broker epoch. After rights have
+   * changed, idle partitions may be forbidden too.
+   */
+  #noteChanges(
+    session: Session,
+    { replicaState: { replicaEpoch } }: Request,
+    { accessRevision }: FetchClient,
+  ): void {
+    if (session.replicaEpoch === replicaEpoch && session.accessRevision === accessRevision) return
+    session.accessRevision = accessRevision
     session.replicaEpoch = replicaEpoch
     session.targets.allDue()
   }
@@ -209,7 +232,7 @@ export class FetchSessions {
   }
 
   /** Returns the id of the new session, or 0 if there is no room for it. */
-  #create(targets: FetchTargets, client: Pick<Session, 'byId' | 'isFollower' | 'replicaEpoch'>): number {
+  #create(targets: FetchTargets, client: FetchClient & Pick<Session, 'replicaEpoch'>): number {
     const nowMs = this.#options.clock.monotonicMs()
     const { size } = targets
     if (!this.#makeRoom(client.isFollower, size, nowMs)) {

@@ -25,15 +25,16 @@ export interface CheckedOffsets {
 }
 
 /**
- * `topicOf` returns the topic, or the error if there is none. `retentionMs` says how long to keep the offsets. If it
+ * `nameOf` returns undefined if no topic has the requested id. `retentionMs` says how long to keep the offsets. If it
  * is negative, the broker's setting counts.
  */
 export function checkOffsets<Topic extends AskedTopic>(
   topics: readonly Topic[],
-  topicOf: (topic: Topic) => TopicImage | ErrorName,
+  nameOf: (topic: Topic) => string | undefined,
   retentionMs: number,
-  { config, clock }: Pick<RequestContext, 'config' | 'clock'>,
+  context: RequestContext,
 ): CheckedOffsets {
+  const { config, clock } = context
   // Apache Kafka counts characters, although the key says bytes.
   const maxMetadata = config.get('offset.metadata.max.bytes')
   const commitTimestampMs = clock.now()
@@ -56,10 +57,16 @@ export function checkOffsets<Topic extends AskedTopic>(
     return 'NONE'
   }
   const errors = topics.map((asked) => {
-    const topic = topicOf(asked)
+    const topic = topicOf(nameOf(asked), context)
     return asked.partitions.map((partition) => (typeof topic === 'string' ? topic : check(partition, topic)))
   })
   return { good, errors }
+}
+
+function topicOf(name: string | undefined, { access, metadata }: RequestContext): TopicImage | ErrorName {
+  if (name === undefined) return 'UNKNOWN_TOPIC_ID'
+  if (!access.allows('read', 'Topic', name)) return 'TOPIC_AUTHORIZATION_FAILED'
+  return metadata.image.topics.get(name) ?? 'UNKNOWN_TOPIC_OR_PARTITION'
 }
 
 /** The results for the partitions of a topic: their own `errors`, and `outcome` for the valid offsets. */

@@ -8,7 +8,7 @@
  *   user and client   user, any client   user   any user and client   any user, any client   any user   client   any client
  *
  * All clients of a user share the user's quota. With "any", each user or client has a quota of its own. Without
- * authentication every client is the user ANONYMOUS.
+ * authentication every client is the user ANONYMOUS. A client with a broker's certificate has no quotas.
  */
 import type { Config } from '../../config/config.ts'
 import { quotaKey, type QuotaEntityType } from '../../metadata/client-quotas.ts'
@@ -17,8 +17,8 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { throttleMs, TokenBucket, WindowedRate } from '../../runtime/windowed-rate.ts'
+import type { Identity } from '../../security/access.ts'
 
-const USER = 'ANONYMOUS'
 const SECOND_MS = 1000
 /** How many clients are remembered before the broker forgets idle ones. */
 const MAX_REMEMBERED = 1000
@@ -31,13 +31,20 @@ interface Limit {
   readonly sharedBy: string
 }
 
-/** The limits of one client id. */
+export interface QuotaClient {
+  readonly identity: Identity
+  readonly clientId: string
+}
+
+/** The limits of one client id of one user. */
 interface ClientLimits {
   readonly producer_byte_rate?: Limit
   readonly consumer_byte_rate?: Limit
   readonly request_percentage?: Limit
   readonly controller_mutation_rate?: Limit
 }
+
+const NO_LIMITS: ClientLimits = {}
 
 export interface QuotasOptions {
   readonly config: Pick<Config, 'get'>
@@ -50,8 +57,9 @@ export class Quotas {
   /** Keyed by the quota and by the clients that share it. */
   readonly #rates = new Map<string, WindowedRate>()
   readonly #buckets = new Map<string, TokenBucket>()
-  /** Quotas of each client id, from the current metadata image. */
-  readonly #limits = new Map<string, ClientLimits>()
+  /** Quotas by user and client id, from the current metadata image. */
+  readonly #limits = new Map<string, Map<string, ClientLimits>>()
+  #limitCount = 0
   #image: Pick<MetadataImage, 'clientQuotas'> = { clientQuotas: new Map() }
   #forgetAt = MAX_REMEMBERED
 
@@ -60,7 +68,7 @@ export class Quotas {
     options.metadata.subscribe((image, delta) => {
       if (!delta.clientQuotasChanged) return
       this.#image = image
-      this.#limits.clear()
+      this.#forgetLimits()
     })
   }
 
@@ -75,8 +83,8 @@ export class Quotas {
   }
 
   /** Counts bytes that a client has produced. Returns how long the client must pause, in ms. */
-  produced(clientId: string, bytes: number): number {
-    return this.#charge('producer_byte_rate', clientId, bytes)
+  produced(client: QuotaClient, bytes: number): number {
+    return this.#charge('producer_byte_rate', client, bytes)
   }
 
   /**
@@ -86,20 +94,20 @@ export class Quotas {
    * A consumer that got nothing in all windows need not pause. Otherwise a batch that is larger than the quota could
    * never be sent.
    */
-  fetched(clientId: string, bytes: number): number {
-    if (this.#isIdle('consumer_byte_rate', clientId)) {
-      this.#charge('consumer_byte_rate', clientId, bytes)
+  fetched(client: QuotaClient, bytes: number): number {
+    if (this.#isIdle('consumer_byte_rate', client)) {
+      this.#charge('consumer_byte_rate', client, bytes)
       return 0
     }
-    const quietMs = this.#charge('consumer_byte_rate', clientId, bytes)
-    if (quietMs > 0) this.#charge('consumer_byte_rate', clientId, -bytes)
+    const quietMs = this.#charge('consumer_byte_rate', client, bytes)
+    if (quietMs > 0) this.#charge('consumer_byte_rate', client, -bytes)
     return quietMs
   }
 
   /** The most bytes that a response to a consumer may have. The quota could never allow a larger one. */
-  maxFetchBytes(clientId: string): number {
+  maxFetchBytes(client: QuotaClient): number {
     if (!this.active) return Infinity
-    const limit = this.#limitsOf(clientId).consumer_byte_rate
+    const limit = this.#limitsOf(client).consumer_byte_rate
     const { windows, windowMs } = this.#windows()
     return limit === undefined
       ? Infinity
@@ -110,8 +118,8 @@ export class Quotas {
    * Counts the time for which a request has kept other clients waiting. Returns how long its client must pause, in
    * ms. This is one window at most.
    */
-  busy(clientId: string, busyMs: number): number {
-    const quietMs = this.#charge('request_percentage', clientId, (busyMs * 100) / SECOND_MS)
+  busy(client: QuotaClient, busyMs: number): number {
+    const quietMs = this.#charge('request_percentage', client, (busyMs * 100) / SECOND_MS)
     return Math.min(quietMs, this.#windows().windowMs)
   }
 
@@ -119,8 +127,8 @@ export class Quotas {
    * Counts partitions that a client creates or deletes. If the client has exceeded its quota, `strict` throws
    * THROTTLING_QUOTA_EXCEEDED. Older clients do not know this error, and must only pause (`mutationDebtMs`).
    */
-  mutate(clientId: string, partitions: number, strict: boolean): void {
-    const found = this.#bucketOf(clientId)
+  mutate(client: QuotaClient, partitions: number, strict: boolean): void {
+    const found = this.#bucketOf(client)
     if (found === undefined) return
     const { bucket, perSecond } = found
     const nowMs = this.#options.clock.monotonicMs()
@@ -135,8 +143,8 @@ export class Quotas {
   }
 
   /** How long a client must pause because it has created or deleted too many partitions, in ms. */
-  mutationDebtMs(clientId: string): number {
-    const found = this.#bucketOf(clientId)
+  mutationDebtMs(client: QuotaClient): number {
+    const found = this.#bucketOf(client)
     return found === undefined ? 0 : found.bucket.debtMs(found.perSecond, this.#options.clock.monotonicMs())
   }
 
@@ -149,15 +157,15 @@ export class Quotas {
     return limit?.perSecond ?? Infinity
   }
 
-  #isIdle(quota: RateQuota, clientId: string): boolean {
-    const limit = this.#limitsOf(clientId)[quota]
+  #isIdle(quota: RateQuota, client: QuotaClient): boolean {
+    const limit = this.#limitsOf(client)[quota]
     const rate = limit && this.#rates.get(`${quota} ${limit.sharedBy}`)
     return rate === undefined || rate.isIdle(this.#options.clock.monotonicMs())
   }
 
-  #charge(quota: RateQuota, clientId: string, amount: number): number {
+  #charge(quota: RateQuota, client: QuotaClient, amount: number): number {
     if (!this.active) return 0
-    const limit = this.#limitsOf(clientId)[quota]
+    const limit = this.#limitsOf(client)[quota]
     if (limit === undefined) return 0
     const nowMs = this.#options.clock.monotonicMs()
     const rate = this.#rateOf(`${quota} ${limit.sharedBy}`, nowMs)
@@ -181,8 +189,8 @@ export class Quotas {
     this.#forgetAt = Math.max(MAX_REMEMBERED, this.#rates.size * 2)
   }
 
-  #bucketOf(clientId: string): { bucket: TokenBucket; perSecond: number } | undefined {
-    const limit = this.active ? this.#limitsOf(clientId).controller_mutation_rate : undefined
+  #bucketOf(client: QuotaClient): { bucket: TokenBucket; perSecond: number } | undefined {
+    const limit = this.active ? this.#limitsOf(client).controller_mutation_rate : undefined
     if (limit === undefined) return undefined
     const known = this.#buckets.get(limit.sharedBy)
     if (known !== undefined) return { bucket: known, perSecond: limit.perSecond }
@@ -203,27 +211,35 @@ export class Quotas {
     }
   }
 
-  #limitsOf(clientId: string): ClientLimits {
-    const known = this.#limits.get(clientId)
+  #limitsOf({ identity: { user, isBroker }, clientId }: QuotaClient): ClientLimits {
+    if (isBroker) return NO_LIMITS
+    const known = this.#limits.get(user)?.get(clientId)
     if (known !== undefined) return known
-    if (this.#limits.size >= MAX_REMEMBERED) this.#limits.clear()
+    if (this.#limitCount >= MAX_REMEMBERED) this.#forgetLimits()
     const keys = [
       'producer_byte_rate',
       'consumer_byte_rate',
       'request_percentage',
       'controller_mutation_rate',
     ]
-    const entities = entitiesOf(clientId)
+    const entities = entitiesOf(user, clientId)
     const limits: ClientLimits = Object.fromEntries(
       keys.flatMap((key) => {
         const limit = this.#lookup(key, entities)
         if (limit === undefined) return []
-        const names = [limit.entity.has('user') ? USER : '', limit.entity.has('client-id') ? clientId : '']
+        const names = [limit.entity.has('user') ? user : '', limit.entity.has('client-id') ? clientId : '']
         return [[key, { perSecond: limit.perSecond, sharedBy: JSON.stringify(names) }]]
       }),
     )
-    this.#limits.set(clientId, limits)
+    const ofUser = this.#limits.get(user) ?? new Map<string, ClientLimits>()
+    this.#limits.set(user, ofUser.set(clientId, limits))
+    this.#limitCount += 1
     return limits
+  }
+
+  #forgetLimits(): void {
+    this.#limits.clear()
+    this.#limitCount = 0
   }
 
   /** The limit of the first entity that has one. */
@@ -242,7 +258,7 @@ export class Quotas {
 type Entity = ReadonlyMap<QuotaEntityType, string | null>
 
 /** The entities that a client belongs to, in the order in which they count. */
-function entitiesOf(clientId: string): Entity[] {
+function entitiesOf(userName: string, clientId: string): Entity[] {
   const ofUser = (user: string | null): Entity[] => [
     new Map([
       ['user', user],
@@ -255,7 +271,7 @@ function entitiesOf(clientId: string): Entity[] {
     new Map([['user', user]]),
   ]
   return [
-    ...ofUser(USER),
+    ...ofUser(userName),
     ...ofUser(null),
     new Map([['client-id', clientId]]),
     new Map([['client-id', null]]),

@@ -17,7 +17,7 @@ const ERROR_OF: Readonly<Record<ResourceType, ErrorName>> = {
   User: 'DELEGATION_TOKEN_AUTHORIZATION_FAILED',
 }
 
-/** The error for a missing right. The client reads `name`, so it must be a name that the client has sent. */
+/** The error for a missing right. The client reads `name`, so it must be a name that the client may know. */
 export function refusal(
   { identity }: Client,
   operation: Operation,

@@ -2,6 +2,7 @@
 import { Produce } from '../../protocol/apis/produce.ts'
 import type { RequestContext } from '../context.ts'
 import type { Route } from '../registry.ts'
+import { hasOnCluster } from './rights.ts'
 
 /**
  * Counts the request, which has kept all other clients waiting for `busyMs`. If the client exceeds a quota, its
@@ -14,19 +15,20 @@ export function throttled(
   response: unknown,
   sizeBytes: number,
   busyMs: number,
-  { quotas, clientId, mute }: RequestContext,
+  context: RequestContext,
 ): unknown {
-  if (!quotas.active || isFromBroker(request)) return response
+  const { quotas, mute } = context
+  if (!quotas.active || (namesReplica(request) && hasOnCluster(context, 'clusterAction'))) return response
   const asked = (response as { readonly throttleTimeMs?: number } | null)?.throttleTimeMs ?? 0
   const isProduce = route.api.key === Produce.key
-  const produced = isProduce ? quotas.produced(clientId, sizeBytes) : 0
-  const throttleTimeMs = Math.max(asked, produced, quotas.busy(clientId, busyMs))
+  const produced = isProduce ? quotas.produced(context, sizeBytes) : 0
+  const throttleTimeMs = Math.max(asked, produced, quotas.busy(context, busyMs))
   if (throttleTimeMs > 0) mute(throttleTimeMs)
   return response === null ? null : { ...response, throttleTimeMs }
 }
 
-/** Whether the request is from a follower. Followers put their broker id into their requests. */
-function isFromBroker(request: unknown): boolean {
+/** Followers put their broker id into their requests. Any other client can do that too. */
+function namesReplica(request: unknown): boolean {
   const { replicaId = -1, replicaState } = request as {
     readonly replicaId?: number
     readonly replicaState?: { readonly replicaId: number }

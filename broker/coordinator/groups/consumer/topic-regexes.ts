@@ -24,13 +24,14 @@ export function checkTopicRegex(regex: string): void {
 export async function findTopics(
   regexes: readonly string[],
   names: readonly string[],
+  isVisible: (name: string) => boolean = () => true,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const resolved = new Map<string, string[]>()
   for (const regex of regexes) {
     const matches = matcherOf(regex)
     const matched: string[] = []
     for (let index = 0; index < names.length; index += SLICE) {
-      matched.push(...names.slice(index, index + SLICE).filter(matches))
+      matched.push(...names.slice(index, index + SLICE).filter((name) => matches(name) && isVisible(name)))
       await nextTurn()
     }
     resolved.set(regex, matched.toSorted())

@@ -1,12 +1,13 @@
 import { FetchSessions } from '../../../../broker/handlers/support/fetch-sessions.ts'
 import { epochAfter } from '../../../../broker/protocol/fetch-session-epochs.ts'
 import { askedPartition, type FetchRequest, fetchRequest } from '../../../support/fetch-request.ts'
+import { ANONYMOUS } from '../../../../broker/security/access.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'
 
 const TWO_MINUTES_MS = 120_000
 const MAX_INT32 = 2 ** 31 - 1
-const CONSUMER = { byId: false, isFollower: false }
-const FOLLOWER = { byId: false, isFollower: true }
+const CONSUMER = { byId: false, isFollower: false, owner: ANONYMOUS, accessRevision: 0 }
+const FOLLOWER = { byId: false, isFollower: true, owner: ANONYMOUS, accessRevision: 0 }
 
 function request(partitions: number, more: Partial<FetchRequest> = {}): FetchRequest {
   const asked = Array.from({ length: partitions }, (_, index) =>

@@ -7,6 +7,7 @@ import {
 import { EMPTY_IMAGE } from '../../../../broker/metadata/image-fold.ts'
 import type { ImageListener } from '../../../../broker/metadata/cluster-metadata.ts'
 import { loadConfig } from '../../../../broker/config/config.ts'
+import { ANONYMOUS } from '../../../../broker/security/access.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'
 
 type Entity = Partial<Record<QuotaEntityType, string | null>>
@@ -45,18 +46,36 @@ class Scene {
   }
 }
 
+const client = (clientId: string, user = ANONYMOUS.user) => ({ clientId, identity: { ...ANONYMOUS, user } })
 const bytesPerSecond = (limit: number) => ({ producer_byte_rate: limit })
 
 describe('Quotas', () => {
+  test("a user's clients share the user's quota, and each other user has the default for itself", () => {
+    const { quotas } = new Scene().set(
+      [{ user: 'shop' }, bytesPerSecond(100)],
+      [{ user: null }, bytesPerSecond(1000)],
+    )
+    expect(quotas.produced(client('a', 'shop'), 900)).toBe(0)
+    expect(quotas.produced(client('b', 'shop'), 900)).toBeGreaterThan(0)
+    expect(quotas.produced(client('a', 'bank'), 9000)).toBe(0)
+    expect(quotas.produced(client('a', 'post'), 9000)).toBe(0)
+    expect(quotas.produced(client('b', 'post'), 9000)).toBeGreaterThan(0)
+  })
+
+  test("a client with a broker's certificate has no quota", () => {
+    const { quotas } = new Scene().set([{ user: null }, bytesPerSecond(1)])
+    expect(quotas.produced({ clientId: 'a', identity: { ...ANONYMOUS, isBroker: true } }, 1e9)).toBe(0)
+  })
+
   test('limits no client while the cluster has no quota', () => {
     const { quotas } = new Scene()
     expect(quotas.active).toBe(false)
-    expect(quotas.produced('c', 1e12)).toBe(0)
-    expect(quotas.fetched('c', 1e12)).toBe(0)
-    expect(quotas.maxFetchBytes('c')).toBe(Infinity)
+    expect(quotas.produced(client('c'), 1e12)).toBe(0)
+    expect(quotas.fetched(client('c'), 1e12)).toBe(0)
+    expect(quotas.maxFetchBytes(client('c'))).toBe(Infinity)
     expect(quotas.connectionRate('10.0.0.1')).toBe(Infinity)
-    quotas.mutate('c', 1e6, true)
-    expect(quotas.mutationDebtMs('c')).toBe(0)
+    quotas.mutate(client('c'), 1e6, true)
+    expect(quotas.mutationDebtMs(client('c'))).toBe(0)
   })
 
   test.each<[string, [Entity, number][], number | undefined]>([
@@ -125,7 +144,7 @@ describe('Quotas', () => {
         ([entity, limit]) => [entity, { consumer_byte_rate: limit }] as [Entity, Record<string, number>],
       ),
     )
-    expect(quotas.maxFetchBytes('c')).toBe(expected === undefined ? Infinity : expected * 10)
+    expect(quotas.maxFetchBytes(client('c'))).toBe(expected === undefined ? Infinity : expected * 10)
   })
 
   test('skips an entity that does not set the quota in question', () => {
@@ -133,74 +152,74 @@ describe('Quotas', () => {
       [{ user: 'ANONYMOUS' }, { producer_byte_rate: 5 }],
       [{ 'client-id': 'c' }, { consumer_byte_rate: 7 }],
     )
-    expect(quotas.maxFetchBytes('c')).toBe(70)
+    expect(quotas.maxFetchBytes(client('c'))).toBe(70)
   })
 
   test('a producer pauses only for the bytes beyond its rate', () => {
     const scene = new Scene().set([{ 'client-id': 'c' }, bytesPerSecond(100)])
-    expect(scene.quotas.produced('c', 1000)).toBe(0)
-    expect(scene.quotas.produced('c', 100)).toBe(1000)
-    expect(scene.quotas.produced('other', 1e9)).toBe(0)
+    expect(scene.quotas.produced(client('c'), 1000)).toBe(0)
+    expect(scene.quotas.produced(client('c'), 100)).toBe(1000)
+    expect(scene.quotas.produced(client('other'), 1e9)).toBe(0)
     scene.clock.advance(11_000)
-    expect(scene.quotas.produced('c', 100)).toBe(0)
+    expect(scene.quotas.produced(client('c'), 100)).toBe(0)
   })
 
   test("clients of a user share the user's quota, but a default applies to each client", () => {
     const shared = new Scene().set([{ user: 'ANONYMOUS' }, bytesPerSecond(100)])
-    shared.quotas.produced('a', 1000)
-    expect(shared.quotas.produced('b', 100)).toBe(1000)
+    shared.quotas.produced(client('a'), 1000)
+    expect(shared.quotas.produced(client('b'), 100)).toBe(1000)
     const own = new Scene().set([{ 'client-id': null }, bytesPerSecond(100)])
-    own.quotas.produced('a', 1000)
-    expect(own.quotas.produced('b', 100)).toBe(0)
+    own.quotas.produced(client('a'), 1000)
+    expect(own.quotas.produced(client('b'), 100)).toBe(0)
   })
 
   test('a consumer beyond its rate pauses, and the bytes held back do not count', () => {
     const scene = new Scene().set([{ 'client-id': 'c' }, { consumer_byte_rate: 100 }])
-    expect(scene.quotas.fetched('c', 900)).toBe(0)
-    const quietMs = scene.quotas.fetched('c', 300)
+    expect(scene.quotas.fetched(client('c'), 900)).toBe(0)
+    const quietMs = scene.quotas.fetched(client('c'), 300)
     expect(quietMs).toBe(2000)
-    expect(scene.quotas.fetched('c', 300)).toBe(2000)
+    expect(scene.quotas.fetched(client('c'), 300)).toBe(2000)
     scene.clock.advance(quietMs)
-    expect(scene.quotas.fetched('c', 100)).toBe(0)
+    expect(scene.quotas.fetched(client('c'), 100)).toBe(0)
   })
 
   test('a consumer gets a batch larger than its quota after a long pause', () => {
     const scene = new Scene().set([{ 'client-id': 'c' }, { consumer_byte_rate: 100 }])
-    expect(scene.quotas.fetched('c', 5000)).toBe(0)
-    expect(scene.quotas.fetched('c', 5000)).toBeGreaterThan(0)
+    expect(scene.quotas.fetched(client('c'), 5000)).toBe(0)
+    expect(scene.quotas.fetched(client('c'), 5000)).toBeGreaterThan(0)
     scene.clock.advance(11_000)
-    expect(scene.quotas.fetched('c', 5000)).toBe(0)
+    expect(scene.quotas.fetched(client('c'), 5000)).toBe(0)
   })
 
   test('request_percentage limits the time of requests, with pauses of at most one window', () => {
     const scene = new Scene().set([{ 'client-id': 'c' }, { request_percentage: 1 }])
     // 100 ms in 10 s are one percent.
-    expect(scene.quotas.busy('c', 100)).toBe(0)
-    expect(scene.quotas.busy('c', 5)).toBe(500)
-    expect(scene.quotas.busy('c', 500)).toBe(1000)
+    expect(scene.quotas.busy(client('c'), 100)).toBe(0)
+    expect(scene.quotas.busy(client('c'), 5)).toBe(500)
+    expect(scene.quotas.busy(client('c'), 500)).toBe(1000)
   })
 
   test('beyond controller_mutation_rate, new clients get THROTTLING_QUOTA_EXCEEDED and older ones pause', () => {
     const scene = new Scene().set([{ 'client-id': 'c' }, { controller_mutation_rate: 1 }])
-    scene.quotas.mutate('c', 10, true)
-    scene.quotas.mutate('c', 3, true)
-    expect(scene.quotas.mutationDebtMs('c')).toBe(2000)
-    expect(() => scene.quotas.mutate('c', 1, true)).toThrow(
+    scene.quotas.mutate(client('c'), 10, true)
+    scene.quotas.mutate(client('c'), 3, true)
+    expect(scene.quotas.mutationDebtMs(client('c'))).toBe(2000)
+    expect(() => scene.quotas.mutate(client('c'), 1, true)).toThrow(
       expect.objectContaining({ error: 'THROTTLING_QUOTA_EXCEEDED' }),
     )
-    scene.quotas.mutate('c', 1, false)
-    expect(scene.quotas.mutationDebtMs('c')).toBe(3000)
+    scene.quotas.mutate(client('c'), 1, false)
+    expect(scene.quotas.mutationDebtMs(client('c'))).toBe(3000)
     scene.clock.advance(3000)
-    scene.quotas.mutate('c', 1, true)
+    scene.quotas.mutate(client('c'), 1, true)
   })
 
   test('a new limit applies at once, also to bytes that were counted before', () => {
     const scene = new Scene().set([{ 'client-id': 'c' }, bytesPerSecond(1000)])
-    expect(scene.quotas.produced('c', 2000)).toBe(0)
+    expect(scene.quotas.produced(client('c'), 2000)).toBe(0)
     scene.set([{ 'client-id': 'c' }, bytesPerSecond(100)])
-    expect(scene.quotas.produced('c', 0)).toBe(10_000)
+    expect(scene.quotas.produced(client('c'), 0)).toBe(10_000)
     scene.set()
-    expect(scene.quotas.produced('c', 1e9)).toBe(0)
+    expect(scene.quotas.produced(client('c'), 1e9)).toBe(0)
   })
 
   test('an IP address has its own connection rate or the default', () => {
@@ -214,11 +233,11 @@ describe('Quotas', () => {
   test('forgets idle clients', () => {
     const scene = new Scene().set([{ 'client-id': null }, bytesPerSecond(10)])
     for (let index = 0; index < 5000; index += 1) {
-      scene.quotas.produced(`client-${index}`, 1000)
+      scene.quotas.produced(client(`client-${index}`), 1000)
       scene.clock.advance(20)
     }
     // This client was active a moment ago, so its bytes still count.
-    expect(scene.quotas.produced('client-4999', 1)).toBeGreaterThan(0)
+    expect(scene.quotas.produced(client('client-4999'), 1)).toBeGreaterThan(0)
     expect(scene.quotas.remembered).toBeLessThan(2500)
   })
 })
