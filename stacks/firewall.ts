@@ -6,11 +6,12 @@ import { Construct } from 'constructs'
 import { SecurityGroup } from '@cdktf/provider-aws/lib/security-group/index.js'
 import { VpcSecurityGroupEgressRule } from '@cdktf/provider-aws/lib/vpc-security-group-egress-rule/index.js'
 import { VpcSecurityGroupIngressRule } from '@cdktf/provider-aws/lib/vpc-security-group-ingress-rule/index.js'
+import { BROKERS_PORT } from '../provision/commands/host-layout.ts'
 import type { StackSettings } from './settings.ts'
 
 const SSH_PORT = 22
 const CLIENT_PORT = 9092
-/** Replication uses the clients' listener, or its own if there are two. */
+/** Brokers without security replicate over the clients' listener. `self-test` uses the second port. */
 const REPLICATION_PORTS = { fromPort: 9092, toPort: 9093 }
 /** The ports for etcd's clients and for its members. */
 const QUORUM_PORTS = { fromPort: 2379, toPort: 2380 }
@@ -30,6 +31,8 @@ export class Firewall extends Construct {
     this.groupId = group.id
     this.admit('ssh', SSH_PORT, settings.sshFrom)
     this.admit('clients', CLIENT_PORT, settings.clientsFrom)
+    for (const port of settings.listenerPorts) this.admit(`clients-${port}`, port, settings.clientsFrom)
+    this.admitNodes('brokers', { fromPort: BROKERS_PORT, toPort: BROKERS_PORT })
     this.admitNodes('replication', REPLICATION_PORTS)
     this.admitNodes('quorum', QUORUM_PORTS)
     new VpcSecurityGroupEgressRule(this, 'out', {

@@ -14,6 +14,8 @@ export interface StackSettings extends Omit<AwsSettings, 'publicKeyFile' | 'priv
   readonly sshUser: string
   /** The memory that broker and quorum may use together on a node. */
   readonly memoryMiB: number
+  /** The ports of the further listeners for clients. */
+  readonly listenerPorts: readonly number[]
   /** Findings that preflight accepts. */
   readonly accept: ClusterFile['accept']
   /** The ranges of the new subnets, one for each availability zone in use. Empty if cluster.yaml names existing subnets. */
@@ -74,6 +76,7 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
     ...(aws.keyName === undefined && { publicKey: await readPublicKey(publicKeyFile) }),
     sshUser: file.ssh.user ?? DEFAULT_USER,
     memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
+    listenerPorts: Object.values(file.listeners).map(({ port }) => port),
     accept: file.accept,
     ...(enabled && { names: { zone, ...existing } }),
     backend: backendOf(file),

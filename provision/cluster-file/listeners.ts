@@ -55,15 +55,8 @@ export function listenersOf(
 type Report = (path: ValuePath, message: string) => void
 
 /** Checks the rules that a schema cannot express. */
-export function checkListeners({ listeners, nodes, aws, broker }: Checked, report: Report): void {
+export function checkListeners({ listeners, nodes, broker }: Checked, report: Report): void {
   const names = Object.keys(listeners)
-  if (aws !== undefined && names.length > 0) {
-    report(
-      ['listeners'],
-      'the security group of the machines that the stack makes admits clients to 9092 alone',
-    )
-    return
-  }
   const metricsPort = Number(/:(\d+)$/.exec(String(broker.settings['metrics.listener']))?.[1])
   for (const [index, name] of names.entries()) {
     const { port } = listeners[name]!
@@ -81,7 +74,8 @@ export function checkListeners({ listeners, nodes, aws, broker }: Checked, repor
       if (names.includes(name)) checkPlace(place, [...path, name], report)
       else report([...path, name], `give it a port first, at the top: listeners: { ${name}: { port: 9094 } }`)
     }
-    const own = { ...node, address: node.address ?? '' }
+    // On AWS the address is not known yet, but differs from all others.
+    const own = { ...node, address: node.address ?? `node-${node.id}` }
     for (const { name, advertised } of listenersOf(listeners, own, node.listeners)) {
       const key = `${name} ${advertised}`
       const twin = told.get(key)

@@ -236,6 +236,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     expect(admitted.toSorted((a, b) => a.localeCompare(b))).toEqual([
       '22 22 203.0.113.0/24',
       '2379 2380 the nodes',
+      '9091 9091 the nodes',
       '9092 9092 10.20.0.0/16',
       '9092 9092 198.51.100.0/24',
       '9092 9093 the nodes',

@@ -104,18 +104,21 @@ test('the checks of an instance type leave out what cluster.yaml accepts', async
 })
 
 test('the security group admits only the named ranges and the nodes', async () => {
-  const { resources } = await synthesize(clusterFile('clientsFrom: [10.20.0.0/16]'))
+  const listeners = 'listeners: { MUTUAL: { port: 9094, login: certificate } }'
+  const { resources } = await synthesize(clusterFile('clientsFrom: [10.20.0.0/16]', listeners))
   const rules = resources('aws_vpc_security_group_ingress_rule').map((rule) => ({
     ports: `${rule['from_port'] as number}-${rule['to_port'] as number}`,
     from: rule['cidr_ipv4'] ?? 'group',
     // Whether the rule refers to its own security group.
     itself: rule['referenced_security_group_id'] === rule['security_group_id'],
   }))
-  expect(rules).toHaveLength(4)
+  expect(rules).toHaveLength(6)
   expect(rules).toEqual(
     expect.arrayContaining([
       { ports: '22-22', from: '203.0.113.0/24', itself: false },
       { ports: '9092-9092', from: '10.20.0.0/16', itself: false },
+      { ports: '9094-9094', from: '10.20.0.0/16', itself: false },
+      { ports: '9091-9091', from: 'group', itself: true },
       { ports: '9092-9093', from: 'group', itself: true },
       { ports: '2379-2380', from: 'group', itself: true },
     ]),

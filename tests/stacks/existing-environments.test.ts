@@ -1,4 +1,4 @@
-/** A deploy with a new release destroys, makes or replaces no resource of machines that an older release made. */
+/** A deploy with a new release destroys, changes or replaces no resource of machines that an older release made. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
@@ -9,6 +9,7 @@ import { awsClusterFile, synthesize } from '../support/synthesized-stack.ts'
  * state.
  */
 const RECORDED = path.resolve(import.meta.dirname, '../fixtures/aws-resources-5d4c42a.json')
+const RULES = 'aws_vpc_security_group_ingress_rule'
 const HOST_KEY = /ssh-ed25519 [A-Za-z0-9+/=]+(?! me@here)/g
 
 let folder: string
@@ -23,6 +24,10 @@ test('every resource keeps its address and arguments, with default settings', as
   const placed = text.replaceAll(folder, 'FOLDER').replaceAll(HOST_KEY, 'HOSTKEY')
   const { resource } = JSON.parse(placed, (key, value: unknown) =>
     key === 'precondition' ? undefined : value,
-  ) as { resource: unknown }
-  expect(resource).toEqual(JSON.parse(await readFile(RECORDED, 'utf8')))
+  ) as { resource: Record<string, Record<string, { from_port?: number }>> }
+  // The only new resource is the rule for the brokers' own port.
+  const former = Object.entries(resource[RULES]!).filter(([, rule]) => rule.from_port !== 9091)
+  expect({ ...resource, [RULES]: Object.fromEntries(former) }).toEqual(
+    JSON.parse(await readFile(RECORDED, 'utf8')),
+  )
 })

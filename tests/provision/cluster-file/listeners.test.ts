@@ -115,10 +115,10 @@ test.each([
     'nodes[0].listeners.A.address: 10.0.1.11:9094 is not an IP address',
   ],
   [
-    'machines whose security group admits nobody there',
-    'nodes: [{ id: 1 }]\naws: { region: eu-central-1, sshFrom: [203.0.113.0/24] }',
+    'a second address on AWS',
+    'nodes: [{ id: 1, listeners: { A: { address: 10.0.9.9 } } }]\naws: { region: eu-central-1, sshFrom: [203.0.113.0/24] }',
     '{ A: { port: 9094 } }',
-    'listeners: the security group of the machines',
+    'nodes[0].listeners: with an aws section the stack decides this',
   ],
 ])('%s is refused', (_what, nodes, listeners, message) => {
   const found = mistakes(`name: demo\n${nodes}\nlisteners: ${listeners}\n`)
