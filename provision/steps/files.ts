@@ -6,8 +6,7 @@ import type { Access } from '../commands/files.ts'
 import type { Command } from '../commands/shell.ts'
 import type { Pending } from '../plan/difference.ts'
 import { HostError, type Host } from '../ssh/host.ts'
-import { maskLine, maskText } from '../operator/secrets.ts'
-import { unifiedDiff } from '../operator/unified-diff.ts'
+import { maskedDiff, maskText } from '../operator/secrets.ts'
 import type { Look } from '../hosts/node.ts'
 
 export interface WantedFile extends Access {
@@ -33,7 +32,7 @@ export async function lookAtFile(
       before: before === undefined ? null : maskText(before),
       after: maskText(text),
       ...(found !== undefined && !hasAccess(found, wanted) && { access: accessChange(found, wanted) }),
-      diff: unifiedDiff(before ?? '', text).map((line) => maskLine(line)),
+      diff: maskedDiff(before ?? '', text),
       done: `${found === undefined ? 'wrote' : 'changed'} ${path}`,
       carryOut: async () => void (await host.run(put, { stdin: text })),
     },

@@ -19,6 +19,7 @@ import { statusFrom } from './status.ts'
 import { BUNDLE_ITEMS } from './bundle-items.ts'
 import { diagnose } from './diagnosis.ts'
 import { formatFindings } from './doctor-text.ts'
+import type { ClusterFacts } from './facts.ts'
 import { gatherFacts } from './gather.ts'
 import { metadataSummary } from './metadata-summary.ts'
 import { scrub, secretsIn } from './scrub.ts'
@@ -52,12 +53,14 @@ export async function writeBundle(
   { progress }: { readonly progress: Progress },
 ): Promise<Bundle> {
   if (existsSync(file)) throw new ProvisionError(`${file} already exists: pass another name with --output`)
-  const ofCluster = await progress.step('cluster', () => collectCluster(target))
+  const facts = await progress.step('cluster', () => gatherFacts(target))
+  const ofCluster = await collectCluster(target, facts)
   const { ofHosts, unreachable } = await progress.step('hosts', () => collectHosts(target))
-  const secrets = [...ofHosts, ...ofCluster]
-    .filter(({ path }) => path.endsWith(SETTINGS_FILE))
-    .flatMap(({ text }) => secretsIn(parseProperties(text)))
-  const known = [...secrets, ...secretsIn(Object.entries(target.clusterFile?.broker.settings ?? {}))]
+  const known = [
+    ...ofHosts.filter(({ path }) => path.endsWith(SETTINGS_FILE)).map(({ text }) => parseProperties(text)),
+    ...(facts.view?.image?.brokerConfigs.values() ?? []),
+    Object.entries(target.clusterFile?.broker.settings ?? {}),
+  ].flatMap(secretsIn)
   const clean = [...ofCluster, ...ofHosts].map(({ path, about, text }) => ({
     path,
     about,
@@ -70,8 +73,7 @@ export async function writeBundle(
   return { file, entries, unreachable }
 }
 
-async function collectCluster(target: HostsTarget): Promise<Collected[]> {
-  const facts = await gatherFacts(target)
+async function collectCluster(target: HostsTarget, facts: ClusterFacts): Promise<Collected[]> {
   const status = statusFrom(facts, bootstrapOf(target.inventory), null)
   const { clusterFile } = target
   const image = facts.view?.image

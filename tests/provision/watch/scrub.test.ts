@@ -34,6 +34,26 @@ test('a private key is removed completely, even if its end was cut off', () => {
   expect(scrub('x\n-----BEGIN PRIVATE KEY-----\nMHcCAQEE\n', [])).not.toContain('MHcC')
 })
 
+test.each([
+  [
+    'SCRAM keys',
+    '{"SCRAM-SHA-512":"salt=pl4nted+/=,stored_key=pl4nted==,server_key=pl4nted,iterations=4096"}',
+  ],
+  ['a JAAS line in a log', JSON.stringify({ error: JAAS })],
+  [
+    'a JAAS line over several lines',
+    'sasl.jaas.config=x.PlainLoginModule required \\\r\nuser_ann=pl4nted;\r\n',
+  ],
+  ['a key without its header in YAML', '    ssl.keystore.key: |\n      pl4nted\n      pl4nted\n'],
+  ['a key in YAML on one line', "settings: { a: 1, ssl.keystore.key: 'pl4nted pl4nted' }"],
+  ['a key whose beginning was cut off', 'pl4nted\npl4nted==\n-----END PRIVATE KEY-----\n'],
+  ['the secret of tokens', '{"words":["set","delegation.token.secret.key=pl4nted"]}'],
+  ["a token's HMAC", '{"tokenId":"a","hmac":"pl4nted"}'],
+  ['a JWT', '{"user":"eyJhbGciOiJFUzI1NiJ9.pl4nted.pl4nted-_"}'],
+])('%s: nothing is left, although the settings do not have the value', (_what, text) => {
+  expect(scrub(text, [])).not.toContain('pl4nted')
+})
+
 test('text without secrets stays as it is', () => {
   const text =
     '{"level":"info","time":"2026-11-21T12:00:00.000Z","topic":"passengers","msg":"a broker is gone"}\nlog.dirs=/home'
