@@ -16,23 +16,24 @@ const HEARTBEATS = 'dropped internal Raft message'
 export type Backlog = { readonly lines: number } | { readonly bytes: number }
 
 /**
- * Prints the backlog, CAUGHT_UP and, if `follow` is set, what is appended later. Leaves out HEARTBEATS. The command
- * ends with its stdin, so a lost connection leaves no process behind.
+ * Prints the backlog, CAUGHT_UP and, if `follow` is set, what is appended later. Prints the lines that contain `only`,
+ * or by default all except HEARTBEATS. The command ends with its stdin, so a lost connection leaves no process behind.
  */
-export function followFile(file: string, backlog: Backlog, follow: boolean): Command {
+export function followFile(file: string, backlog: Backlog, follow: boolean, only?: string): Command {
   const [unit, count] = 'lines' in backlog ? ['--lines', backlog.lines] : ['--bytes', backlog.bytes]
   return asRoot(
     script(
       `size=$(stat -c %s "$1" 2>/dev/null || echo 0)
-head -c "$size" "$1" 2>/dev/null | grep -av '${HEARTBEATS}' | tail "$2" || true
+head -c "$size" "$1" 2>/dev/null | grep "$4" -e "$5" | tail "$2" || true
 echo '${CAUGHT_UP}'
 [ "$3" = follow ] || exit 0
-tail --pid=$$ -c "+$((size + 1))" -F "$1" 2>/dev/null | grep -av --line-buffered '${HEARTBEATS}' &
+tail --pid=$$ -c "+$((size + 1))" -F "$1" 2>/dev/null | grep --line-buffered "$4" -e "$5" &
 trap "kill $! 2>/dev/null" EXIT
 cat > /dev/null`,
       file,
       `${unit}=${count}`,
       follow ? 'follow' : 'once',
+      ...(only === undefined ? ['-aFv', HEARTBEATS] : ['-aF', only]),
     ),
   )
 }

@@ -6,6 +6,9 @@
 
 import type { Unit } from './host-layout.ts'
 
+/** Marks the broker's audit lines. A client's text cannot contain it, because JSON escapes quotes. */
+export const AUDIT_MARK = '"part":"audit"'
+
 export interface LogLine {
   readonly unit: Unit
   /** By the host's clock. Undefined if neither this line nor any before it has a time. */

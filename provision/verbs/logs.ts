@@ -6,12 +6,14 @@ import type { Writable } from 'node:stream'
 import { InvalidArgumentError, Option } from 'commander'
 
 import { systemClock } from '../../broker/runtime/clock.ts'
+import { AUDIT_MARK } from '../commands/log-line.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { nodeOption, verb } from './verb.ts'
 
 interface LogsOptions {
   readonly node?: number
   readonly unit?: 'broker' | 'quorum'
+  readonly audit?: true
   readonly lines?: number
   /** In milliseconds since 1970. */
   readonly since?: number
@@ -33,6 +35,10 @@ export const logs = verb<LogsOptions>({
     nodeOption('show only this node'),
     new Option('--unit <unit>', 'show only this service').choices(['broker', 'quorum']),
     new Option(
+      '--audit',
+      "show only the brokers' audit lines: logins, refusals, and who changed what",
+    ).conflicts('unit'),
+    new Option(
       '--lines <n>',
       `start with the last <n> lines of each service (default: ${DEFAULT_LINES})`,
     ).argParser(parseLines),
@@ -42,7 +48,7 @@ export const logs = verb<LogsOptions>({
     ).argParser(parseSince),
     new Option('--no-follow', 'print the lines that exist now, then exit'),
   ],
-  async hosts({ target, json = false }, { node, unit, lines = DEFAULT_LINES, since, follow = true }) {
+  async hosts({ target, json = false }, { node, unit, audit, lines = DEFAULT_LINES, since, follow = true }) {
     const [
       { connectForStreams, nodesMeant, settingsOf },
       { UNITS },
@@ -58,10 +64,12 @@ export const logs = verb<LogsOptions>({
     const nodes = nodesMeant(target, node).map((inventory) => {
       return { id: inventory.id, connect: () => connectForStreams(inventory, file) }
     })
+    const service = audit ? 'broker' : unit
     const isColoured = process.stdout.isTTY
     await untilTold(process.stdout, (signal) =>
       streamLogs(nodes, {
-        units: UNITS.filter((name) => unit === undefined || name === `${unit}.service`),
+        units: UNITS.filter((name) => service === undefined || name === `${service}.service`),
+        ...(audit && { only: AUDIT_MARK }),
         start: since === undefined ? { lines } : { sinceMs: since },
         follow,
         clock: systemClock,

@@ -31,6 +31,8 @@ export interface LogStreamOptions {
   /** What to print of the existing output: the last lines of each service, or everything since a time. */
   readonly start: { readonly lines: number } | { readonly sinceMs: number }
   readonly follow: boolean
+  /** Prints only the lines that contain this text. */
+  readonly only?: string
   readonly clock: Clock
   /** Ends the stream. */
   readonly signal: AbortSignal
@@ -128,12 +130,12 @@ async function streamUnit(
   node: number,
   unit: Unit,
   position: Position,
-  { start, follow }: LogStreamOptions,
+  { start, follow, only }: LogStreamOptions,
   merge: LogMerge<LogEntry>,
 ): Promise<void> {
   const sinceMs = position.lastMs ?? ('sinceMs' in start ? start.sinceMs : undefined)
   const backlog: Backlog = sinceMs === undefined && 'lines' in start ? start : { bytes: SINCE_BYTES }
-  const { output } = await host.stream(followFile(OUTPUT_FILES[unit], backlog, follow))
+  const { output } = await host.stream(followFile(OUTPUT_FILES[unit], backlog, follow, only))
   let timeMs: number | undefined
   let isBacklog = true
   for await (const text of linesOf(output)) {

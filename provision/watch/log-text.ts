@@ -4,7 +4,7 @@ import { styleText } from 'node:util'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import type { LogEntry } from './log-stream.ts'
 import { parseLine } from '../commands/log-line.ts'
-import { printable } from '../operator/printable.ts'
+import { inLine } from '../operator/printable.ts'
 
 type Colour = Parameters<typeof styleText>[0]
 
@@ -51,9 +51,4 @@ function stamp({ timeMs }: LogEntry): string {
 function valueText(value: unknown): string {
   if (typeof value === 'string') return /^\S+$/.test(value) ? value : JSON.stringify(value)
   return JSON.stringify(value)
-}
-
-/** Makes sure that an entry stays one line, and that its text cannot change the terminal's colours. */
-function inLine(text: string): string {
-  return printable(text.replaceAll('\n', '?').replaceAll('\u001B', '?'))
 }

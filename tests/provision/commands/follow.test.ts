@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { appendFileSync, truncateSync, writeFileSync } from 'node:fs'
 
 import { CAUGHT_UP, followFile, type Backlog } from '../../../provision/commands/follow.ts'
+import { AUDIT_MARK } from '../../../provision/commands/log-line.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -15,8 +16,9 @@ function start(
   file: string,
   backlog: Backlog,
   follow: boolean,
+  only?: string,
 ): { printed: () => string; process: ChildProcess } {
-  const { argv } = followFile(file, backlog, follow)
+  const { argv } = followFile(file, backlog, follow, only)
   child = spawn(argv[0]!, argv.slice(1), { stdio: ['pipe', 'pipe', 'inherit'] })
   let printed = ''
   child.stdout!.on('data', (piece: Buffer) => (printed += String(piece)))
@@ -48,6 +50,18 @@ test("etcd's repeated warnings about an unreachable member are left out", async 
   appendFileSync(file, `${noise.repeat(100)}three\n`)
   await waitUntil(() => printed().includes('three'), 'a line that comes is told', 60_000)
   expect(printed()).toBe(`one\ntwo\n${CAUGHT_UP}\nthree\n`)
+}, 200_000)
+
+test('audit lines are found among many others, and a client id cannot pass for one', async () => {
+  const file = newPath('kafka.log')
+  const audit = (msg: string): string => `${JSON.stringify({ part: 'audit', msg })}\n`
+  const others = `${JSON.stringify({ part: 'network', clientId: AUDIT_MARK })}\n`.repeat(100)
+  writeFileSync(file, audit('one') + others)
+  const { printed } = start(file, { lines: 2 }, true, AUDIT_MARK)
+  await waitUntil(() => printed().includes(CAUGHT_UP), 'it has caught up', 60_000)
+  appendFileSync(file, others + audit('two'))
+  await waitUntil(() => printed().includes('two'), 'the new line is printed', 60_000)
+  expect(printed()).toBe(`${audit('one')}${CAUGHT_UP}\n${audit('two')}`)
 }, 200_000)
 
 test('without following, the command ends at once, and a missing file counts as empty', async () => {
