@@ -1,0 +1,86 @@
+/** Reads from the hosts which clients still connect without TLS or without a login. Each broker keeps its own list. */
+import {
+  parseUnsecuredClients,
+  UNSECURED_CLIENTS_FILE,
+  type UnsecuredClient,
+} from '../../broker/security/unsecured-clients.ts'
+import { LOG_FOLDER, USER } from '../commands/host-layout.ts'
+import { asUser, script } from '../commands/shell.ts'
+import type { Node } from '../hosts/node.ts'
+import { inLine } from '../operator/printable.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { formatTable } from '../operator/table.ts'
+
+/** A client counts for this long after it was last seen, so that nightly jobs are noticed. */
+const COUNTED_MS = 24 * 3_600_000
+const MAX_FILE_BYTES = 2 ** 20
+const SHOWN_CLIENTS = 20
+
+/** Prints the host's time in seconds, then the list if there is one. Root does not read it, because it may be a link. */
+const READ_LIST = asUser(
+  USER,
+  script(
+    `date +%s; cd "$1"; [ ! -e "$2" ] || timeout 10 head -c ${MAX_FILE_BYTES} "$2"`,
+    LOG_FOLDER,
+    UNSECURED_CLIENTS_FILE,
+  ),
+)
+
+/**
+ * Returns the clients of the last 24 hours, the latest first, with times by the clock of this machine. Throws ProvisionError
+ * if a list cannot be read.
+ */
+export async function unsecuredClientsOn(nodes: readonly Node[]): Promise<UnsecuredClient[]> {
+  return mergeClients((await Promise.all(nodes.map(readList))).flat())
+}
+
+async function readList({ host, inventory }: Node): Promise<UnsecuredClient[]> {
+  const { stdout } = await host.run(READ_LIST)
+  const [seconds, ...lines] = stdout.trim().split('\n')
+  if (lines.length === 0) return []
+  const nowMs = Date.now()
+  const aheadMs = Number(seconds) * 1_000 - nowMs
+  try {
+    return parseUnsecuredClients(lines.join('\n'))
+      .map((client) => ({ ...client, lastSeenMs: Math.min(client.lastSeenMs - aheadMs, nowMs) }))
+      .filter(({ lastSeenMs }) => nowMs - lastSeenMs < COUNTED_MS)
+  } catch {
+    throw new ProvisionError(
+      `${host.name}: ${LOG_FOLDER}/${UNSECURED_CLIENTS_FILE} is damaged, so its clients without TLS or login are not known. ` +
+        `To start a new list: npm run provision -- restart --node ${inventory.id}`,
+    )
+  }
+}
+
+/** Keeps one entry for a client that several brokers have seen. The latest client comes first. */
+export function mergeClients(clients: readonly UnsecuredClient[]): UnsecuredClient[] {
+  const same = Map.groupBy(
+    clients.toSorted((a, b) => b.lastSeenMs - a.lastSeenMs),
+    ({ address, clientId, library, lacks }) => JSON.stringify([address, clientId, library, lacks]),
+  )
+  return Array.from(same.values(), ([latest]) => latest!)
+}
+
+/** The table fits into 80 columns, unless a client has an IPv6 address. */
+export function formatUnsecuredClients(clients: readonly UnsecuredClient[], nowMs: number): string {
+  const table = formatTable([
+    ['address', 'client id', 'library', 'lacks', 'seen'],
+    ...clients
+      .slice(0, SHOWN_CLIENTS)
+      .map(({ address, clientId, library, lacks, lastSeenMs }) => [
+        inLine(address),
+        inLine(clientId, 22) || '-',
+        inLine(library, 18) || '-',
+        lacks.join(', '),
+        ago(nowMs - lastSeenMs),
+      ]),
+  ])
+  const more = clients.length - SHOWN_CLIENTS
+  return more > 0 ? `${table}\nand ${more} more. To see all: npm run provision -- status --json` : table
+}
+
+function ago(ms: number): string {
+  const minutes = Math.floor(ms / 60_000)
+  if (minutes < 1) return 'now'
+  return minutes < 60 ? `${minutes}m ago` : `${Math.floor(minutes / 60)}h ago`
+}
