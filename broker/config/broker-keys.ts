@@ -11,6 +11,8 @@ import { LOG_KEYS } from './keys/broker-logs.ts'
 import { NETWORK_KEYS } from './keys/broker-network.ts'
 import { REPLICATION_KEYS } from './keys/broker-replication.ts'
 import { RETENTION_KEYS } from './keys/broker-retention.ts'
+import { CLUSTER_SECURITY_KEYS, LOGIN_KEYS, RIGHTS_KEYS } from './keys/broker-security.ts'
+import { TLS_KEYS } from './keys/broker-tls.ts'
 import { TOPIC_DEFAULT_KEYS } from './keys/broker-topics.ts'
 import { TRANSACTION_KEYS } from './keys/broker-transactions.ts'
 
@@ -18,6 +20,10 @@ import { TRANSACTION_KEYS } from './keys/broker-transactions.ts'
 export const BROKER_KEY_AREAS = {
   'The broker and its quorum': IDENTITY_KEYS,
   'Listeners and connections': NETWORK_KEYS,
+  TLS: TLS_KEYS,
+  Logins: LOGIN_KEYS,
+  'Rights and delegation tokens': RIGHTS_KEYS,
+  'Security between brokers, and the move to TLS': CLUSTER_SECURITY_KEYS,
   Topics: TOPIC_DEFAULT_KEYS,
   'Logs on disk': LOG_KEYS,
   'Retention and compaction': RETENTION_KEYS,
@@ -31,6 +37,10 @@ export const BROKER_KEY_AREAS = {
 export const BROKER_KEYS = {
   ...IDENTITY_KEYS,
   ...NETWORK_KEYS,
+  ...TLS_KEYS,
+  ...LOGIN_KEYS,
+  ...RIGHTS_KEYS,
+  ...CLUSTER_SECURITY_KEYS,
   ...TOPIC_DEFAULT_KEYS,
   ...LOG_KEYS,
   ...RETENTION_KEYS,

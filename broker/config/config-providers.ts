@@ -6,9 +6,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { decodeText } from '../runtime/text-file.ts'
-import { isBrokerKey } from './broker-keys.ts'
 import type { Given } from './config.ts'
-import { ConfigError } from './config-error.ts'
 import { parseProperties } from './properties-file.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -33,7 +31,7 @@ const KINDS: Readonly<Record<string, (wanted: Wanted) => string | undefined>> = 
 const REFERENCE = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 const PROVIDERS = 'config.providers'
 
-/** Replaces references with their values, and removes the providers' own keys. Throws ConfigError. */
+/** Replaces references with their values, and removes the providers' own keys. A failure becomes the entry's `problem`. */
 export function resolveReferences(given: Map<string, Given>, environment: Environment): void {
   const own = new Map([...given].filter(([key]) => key === PROVIDERS || key.startsWith(`${PROVIDERS}.`)))
   for (const key of own.keys()) given.delete(key)
@@ -60,9 +58,7 @@ export function resolveReferences(given: Map<string, Given>, environment: Enviro
       )
       given.set(key, { ...one, value })
     } catch (error) {
-      // Keys without an effect here may use providers that only Java can load.
-      if (isBrokerKey(key))
-        throw new ConfigError(`${one.place}: ${key}=${one.value}: ${(error as Error).message}`)
+      given.set(key, { ...one, problem: (error as Error).message })
     }
   }
 }

@@ -4,7 +4,7 @@
  */
 import { hostname } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
-import { BROKER_KEYS, type BrokerKey, type BrokerValue, isBrokerKey } from './broker-keys.ts'
+import { BROKER_KEYS, type BrokerKey, type BrokerValue } from './broker-keys.ts'
 import { ConfigError } from './config-error.ts'
 import { resolveReferences } from './config-providers.ts'
 import { type DynamicSettings, parseDynamic } from './dynamic-settings.ts'
@@ -12,6 +12,13 @@ import { whyIgnored } from './ignored-key.ts'
 import { type ConfigValue, InvalidValueError, type KeyRow, parseNewValue, rounded } from './key-row.ts'
 import { rowWithoutEffect } from './keys/kafka-without-effect.ts'
 import { type MetricsAddress, parseMetricsAddress } from './metrics-address.ts'
+import {
+  isSecuritySetting,
+  type ListenerKey,
+  prefixedKey,
+  rowOfSetting,
+  type SettingsOfListener,
+} from './listener-keys.ts'
 import { type ListenerConfig, resolveListeners } from './listeners.ts'
 import { takeOlderListener } from './older-listeners.ts'
 import { parsePropertyLines } from './properties-file.ts'
@@ -19,7 +26,8 @@ import { TopicConfig } from './topic-config.ts'
 
 export { TopicConfig } from './topic-config.ts'
 
-type Values = ReadonlyMap<BrokerKey, ConfigValue>
+/** By the name of the setting in lower case, which may have the prefix of a listener. */
+type Values = ReadonlyMap<string, ConfigValue>
 
 /** The places where a value can be given, strongest first. */
 const SOURCES = ['dynamicBroker', 'dynamicCluster', 'static'] as const
@@ -42,6 +50,8 @@ export class Config {
   readonly listeners: readonly ListenerConfig[]
   /** The name of the listener that brokers use to reach each other. */
   readonly interBrokerListener: string
+  /** The former name of each listener that has one. */
+  readonly formerListenerNames: ReadonlyMap<string, string>
   /** Where the metrics are served; undefined if they are not. */
   readonly metricsAddress: MetricsAddress | undefined
   /** The log directories, at least one. */
@@ -61,11 +71,14 @@ export class Config {
       advertised: this.get('advertised.listeners'),
       protocols: this.get('listener.security.protocol.map'),
       interBrokerName: this.get('inter.broker.listener.name'),
+      interBrokerProtocol: this.get('security.inter.broker.protocol'),
+      formerNames: this.get('listener.former.names'),
       controllers: this.get('controller.listener.names') ?? [],
       hostname: hostname(),
     })
     this.listeners = resolved.listeners
     this.interBrokerListener = resolved.interBrokerListener
+    this.formerListenerNames = resolved.formerNames
     const metricsListener = this.get('metrics.listener')
     this.metricsAddress = metricsListener === null ? undefined : parseMetricsAddress(metricsListener)
     const dirs = this.get('log.dirs') ?? []
@@ -78,13 +91,51 @@ export class Config {
     return (value === undefined ? BROKER_KEYS[key].default : value) as BrokerValue<Key>
   }
 
+  /** The settings of one listener, or of one SASL mechanism on it. */
+  ofListener(listener: string, mechanism?: string): SettingsOfListener {
+    const scopes = mechanism === undefined ? [listener] : [`${listener}.${mechanism}`, listener]
+    const nameOf = (key: ListenerKey): string =>
+      scopes.map((scope) => prefixedKey(scope, key)).find((name) => this.#values.has(name)) ?? key
+    const get = <Key extends ListenerKey>(key: Key): BrokerValue<Key> =>
+      (this.#values.get(nameOf(key)) ?? BROKER_KEYS[key].default) as BrokerValue<Key>
+    return { get, nameOf }
+  }
+
+  /** Whether the listener accepts only the certificates of brokers. */
+  isForBrokersOnly(listener: string): boolean {
+    return listener === this.interBrokerListener && this.isSet('inter.broker.certificate.name')
+  }
+
+  /**
+   * Whether the listener now also accepts plain text and clients without a login. A dynamic setting alone cannot open
+   * the inter-broker listener.
+   */
+  isSecurityOptional(listener: string): boolean {
+    const isIn = (values: Values): boolean => {
+      const names = (values.get('security.optional.listeners') ?? []) as readonly string[]
+      return names.some((name) => name.toUpperCase() === listener.toUpperCase())
+    }
+    if (!isIn(this.#values) || this.isForBrokersOnly(listener)) return false
+    return listener !== this.interBrokerListener || isIn(this.#given.static)
+  }
+
+  /** Whether a listener uses TLS or SASL. */
+  get hasSecureListener(): boolean {
+    return this.listeners.some(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT')
+  }
+
+  /** The names of all settings that were given. */
+  get givenNames(): string[] {
+    return [...this.#values.keys()]
+  }
+
   /** Whether the key was given. Otherwise it has its default. */
   isSet(key: BrokerKey): boolean {
     return this.#values.has(key)
   }
 
   /** All values that were given for the key, strongest first. */
-  given(key: BrokerKey): GivenValue[] {
+  given(key: string): GivenValue[] {
     return SOURCES.flatMap((source) => {
       const value = this.#given[source].get(key)
       return value === undefined ? [] : [{ source, value }]
@@ -133,7 +184,7 @@ export class Config {
 }
 
 /** If a key is repeated, the last value counts. */
-function inUse(given: Iterable<readonly [BrokerKey, ConfigValue]>): Values {
+function inUse(given: Iterable<readonly [string, ConfigValue]>): Values {
   return new Map(Array.from(given, ([key, value]) => [key, rounded(value)]))
 }
 
@@ -143,6 +194,8 @@ export interface Given {
   readonly value: string
   /** Where it was given, for error messages. */
   readonly place: string
+  /** Why a reference in the value cannot be resolved. */
+  readonly problem?: string
 }
 
 export interface LoadOptions {
@@ -169,11 +222,20 @@ export function loadConfig(
   const lastByKey = new Map(given.map((entry) => [entry.key, entry]))
   resolveReferences(lastByKey, options.environment ?? process.env)
   const older = takeOlderListener(lastByKey)
-  const { values, others, warnings } = parseAll([...lastByKey.values()])
+  const { values, others, warnings, securityProblems } = parseAll([...lastByKey.values()])
   takeOlderName(values, file)
   checkRequired(values, file)
+  const config = inFile(file, () => new Config(values, others, [...older, ...warnings, ...securityProblems]))
+  // A broker without security does not need these settings, so it starts with a warning.
+  const needsSecurity =
+    config.hasSecureListener || Boolean(lastByKey.get('authorizer.class.name')?.value.trim())
+  if (needsSecurity && securityProblems.length > 0) throw new ConfigError(securityProblems.join('; '))
+  return config
+}
+
+function inFile<Result>(file: string, work: () => Result): Result {
   try {
-    return new Config(values, others, [...older, ...warnings])
+    return work()
   } catch (error) {
     if (error instanceof ConfigError) throw new ConfigError(`${file}: ${error.message}`)
     throw error
@@ -185,35 +247,41 @@ function givenBy(entries: Readonly<Record<string, string>>, place: string): Give
 }
 
 function parseAll(given: readonly Given[]): {
-  values: Map<BrokerKey, ConfigValue>
+  values: Map<string, ConfigValue>
   others: Map<string, string>
   warnings: string[]
+  securityProblems: string[]
 } {
   const others = new Map<string, string>()
-  const values = new Map<BrokerKey, ConfigValue>()
+  const values = new Map<string, ConfigValue>()
   const warnings: string[] = []
   const problems: string[] = []
-  for (const { key, value, place } of given) {
-    const row: KeyRow | undefined = isBrokerKey(key) ? BROKER_KEYS[key] : rowWithoutEffect(key)
-    if (!isBrokerKey(key)) {
+  const securityProblems: string[] = []
+  for (const { key, value, place, problem } of given) {
+    const own = rowOfSetting(key)
+    const row = own ?? rowWithoutEffect(key)
+    if (own === undefined) {
       others.set(key, value)
       warnings.push(`${place}: ${key} ${whyIgnored(key)}`)
     } else if (row?.withoutEffect !== undefined)
       warnings.push(`${place}: ${key} has no effect: ${row.withoutEffect}`)
     if (row === undefined) continue
     try {
+      // Keys without an effect here may use providers that only Java can load.
+      if (own !== undefined && problem !== undefined) throw new InvalidValueError(problem)
       const parsed = parseNewValue(row, value)
-      if (isBrokerKey(key)) values.set(key, parsed)
+      if (own !== undefined) values.set(key.toLowerCase(), parsed)
     } catch (error) {
       if (!(error instanceof InvalidValueError)) throw error
-      problems.push(`${place}: ${key}=${value}: ${error.message}`)
+      const list = isSecuritySetting(key) ? securityProblems : problems
+      list.push(`${place}: ${row.type === 'password' ? key : `${key}=${value}`}: ${error.message}`)
     }
   }
   if (problems.length > 0) throw new ConfigError(problems.join('; '))
-  return { values, others, warnings }
+  return { values, others, warnings, securityProblems }
 }
 
-function takeOlderName(values: Map<BrokerKey, ConfigValue>, file: string): void {
+function takeOlderName(values: Map<string, ConfigValue>, file: string): void {
   const older = values.get('broker.id')
   if (older === undefined || older === -1) return
   const id = values.get('node.id') ?? older
@@ -225,7 +293,7 @@ function takeOlderName(values: Map<BrokerKey, ConfigValue>, file: string): void 
 
 function checkRequired(values: Values, file: string): void {
   const rows: readonly (readonly [string, KeyRow])[] = Object.entries(BROKER_KEYS)
-  const missing = rows.filter(([key, row]) => row.required === true && !values.has(key as BrokerKey))
+  const missing = rows.filter(([key, row]) => row.required === true && !values.has(key))
   if (missing.length === 0) return
   throw new ConfigError(missing.map(([key, row]) => `${file}: ${key} is missing. ${row.doc}`).join(' '))
 }

@@ -46,7 +46,7 @@ export interface KeyRow {
 
 type Scalar<Row extends KeyRow> = Row['type'] extends 'boolean'
   ? boolean
-  : Row['type'] extends 'string'
+  : Row['type'] extends 'string' | 'password'
     ? Text<Row>
     : Row['type'] extends 'list'
       ? readonly Text<Row>[]

@@ -7,10 +7,16 @@
  * `listener.security.protocol.map`, because brokers find each other's listeners by that spelling.
  */
 import { ConfigError } from './config-error.ts'
+import { SECURITY_PROTOCOLS } from './keys/broker-security.ts'
+
+export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number]
+
+export const usesTls = (protocol: string): boolean => protocol === 'SSL' || protocol === 'SASL_SSL'
+export const usesSasl = (protocol: string): boolean => protocol.startsWith('SASL_')
 
 export interface ListenerConfig {
   readonly name: string
-  readonly securityProtocol: 'PLAINTEXT'
+  readonly securityProtocol: SecurityProtocol
   /** The address to bind; empty for every address of the machine. */
   readonly host: string
   /** The port to bind; 0 for any free port. */
@@ -25,6 +31,9 @@ export interface ListenerSettings {
   readonly advertised: readonly string[] | null
   readonly protocols: readonly string[]
   readonly interBrokerName: string | null
+  readonly interBrokerProtocol: SecurityProtocol
+  /** Each is NAME:FORMER_NAME. */
+  readonly formerNames: readonly string[]
   /** Listeners of Apache Kafka's controllers, which are ignored here. */
   readonly controllers: readonly string[]
   /** The host that is advertised for a listener without a host. */
@@ -41,6 +50,7 @@ interface Address {
 export function resolveListeners(settings: ListenerSettings): {
   listeners: ListenerConfig[]
   interBrokerListener: string
+  formerNames: Map<string, string>
 } {
   const protocols = parseProtocols(settings.protocols)
   const controllers = new Set(settings.controllers.map((name) => name.toUpperCase()))
@@ -52,7 +62,7 @@ export function resolveListeners(settings: ListenerSettings): {
   const advertised = addresses('advertised.listeners', settings.advertised ?? [])
   checkPorts(bound)
   checkAdvertised(bound, advertised)
-  const interBrokerListener = interBrokerName(bound, settings.interBrokerName)
+  const interBrokerListener = interBrokerName(bound, settings)
   const listeners = bound.map((address): ListenerConfig => {
     const other = advertised.find(({ name }) => name === address.name)
     const advertisedPort = other?.port ?? address.port
@@ -66,7 +76,7 @@ export function resolveListeners(settings: ListenerSettings): {
       advertisedPort: advertisedPort === 0 ? undefined : advertisedPort,
     }
   })
-  return { listeners, interBrokerListener }
+  return { listeners, interBrokerListener, formerNames: formerNames(bound, settings.formerNames) }
 }
 
 function parseAddresses(key: string, values: readonly string[], protocols: Protocols): Address[] {
@@ -102,16 +112,33 @@ function checkAdvertised(bound: readonly Address[], advertised: readonly Address
     throw new ConfigError(`advertised.listeners: ${stranger.name} is no listener; ${known(bound)}`)
 }
 
-/**
- * The listener for connections between brokers. The default is the one named PLAINTEXT, because
- * `security.inter.broker.protocol` can have no other value here. If there is none, the first listener counts.
- */
-function interBrokerName(bound: readonly Address[], given: string | null): string {
-  const wanted = (given ?? 'PLAINTEXT').toUpperCase()
-  const found = bound.find(({ name }) => name.toUpperCase() === wanted)
-  if (found !== undefined) return found.name
+/** The listener for connections between brokers. The default is named like their protocol, or else is the first. */
+function interBrokerName(bound: readonly Address[], settings: ListenerSettings): string {
+  const given = settings.interBrokerName
+  const found = nameAmong(bound, given ?? settings.interBrokerProtocol)
+  if (found !== undefined) return found
   if (given === null) return bound[0]!.name
   throw new ConfigError(`inter.broker.listener.name: ${given} is no listener; ${known(bound)}`)
+}
+
+function formerNames(bound: readonly Address[], pairs: readonly string[]): Map<string, string> {
+  return new Map(
+    pairs.map((pair) => {
+      const [given, former] = pair.split(':') as [string, string]
+      const name = nameAmong(bound, given)
+      if (name === undefined)
+        throw new ConfigError(`listener.former.names: ${given} is no listener; ${known(bound)}`)
+      return [name, former]
+    }),
+  )
+}
+
+/** The name as the listener spells it. */
+export function nameAmong(
+  listeners: readonly { readonly name: string }[],
+  wanted: string,
+): string | undefined {
+  return listeners.find(({ name }) => name.toUpperCase() === wanted.toUpperCase())?.name
 }
 
 function known(bound: readonly Address[]): string {
@@ -122,7 +149,9 @@ function known(bound: readonly Address[]): string {
 type Protocols = ReadonlyMap<string, { readonly listener: string; readonly protocol: string }>
 
 function parseProtocols(values: readonly string[]): Protocols {
-  const protocols = new Map([['PLAINTEXT', { listener: 'PLAINTEXT', protocol: 'PLAINTEXT' }]])
+  const protocols = new Map(
+    SECURITY_PROTOCOLS.map((name: string) => [name, { listener: name, protocol: name }]),
+  )
   for (const value of values) {
     const [listener, protocol, ...rest] = value.split(':').map((part) => part.trim())
     if (!listener || !protocol || rest.length > 0) {
@@ -133,13 +162,14 @@ function parseProtocols(values: readonly string[]): Protocols {
   return protocols
 }
 
-function checkProtocol(name: string, protocols: Protocols): 'PLAINTEXT' {
+function checkProtocol(name: string, protocols: Protocols): SecurityProtocol {
   const protocol = protocols.get(name.toUpperCase())?.protocol
-  if (protocol === 'PLAINTEXT') return protocol
+  const found = SECURITY_PROTOCOLS.find((one) => one === protocol)
+  if (found !== undefined) return found
   throw new ConfigError(
     protocol === undefined
       ? `listeners: ${name} has no security protocol; add ${name}:PLAINTEXT to listener.security.protocol.map`
-      : `listener.security.protocol.map: ${name}:${protocol} cannot be served; PLAINTEXT is the only protocol`,
+      : `listener.security.protocol.map: ${name}:${protocol} is unknown; the protocols are ${SECURITY_PROTOCOLS.join(', ')}`,
   )
 }
 

@@ -3,6 +3,7 @@
  * why they have no effect, so that it starts with a server.properties that was written for Kafka. An entry that ends
  * in a dot stands for every key that begins with it.
  */
+import { splitKey } from './listener-keys.ts'
 
 interface KeysWithoutEffect {
   readonly why: string
@@ -36,7 +37,7 @@ const TABLE: readonly KeysWithoutEffect[] = [
   },
   {
     why: 'brokers reach the metadata quorum by quorum.connect, without a listener of their own',
-    keys: ['early.start.listeners', 'control.plane.listener.name'],
+    keys: ['early.start.listeners', 'control.plane.listener.name', 'sasl.mechanism.controller.protocol'],
   },
   {
     why: 'listeners and advertised.listeners say it; only where listeners is not given do these count',
@@ -106,6 +107,10 @@ const TABLE: readonly KeysWithoutEffect[] = [
       'client.quota.callback.',
       'principal.builder.class',
       'security.providers',
+      'ssl.engine.factory.class',
+      'sasl.client.callback.handler.class',
+      'sasl.server.callback.handler.class',
+      'sasl.oauthbearer.jwt.',
     ],
   },
   {
@@ -130,20 +135,43 @@ const TABLE: readonly KeysWithoutEffect[] = [
     keys: ['remote.', 'follower.fetch.last.tiered.offset.enable'],
   },
   {
-    why: 'PLAINTEXT is the protocol that is served: there is no TLS, no SASL and no authorizer yet',
+    why: 'OpenSSL does the work of TLS, and ssl.enabled.protocols chooses the versions',
     keys: [
-      'ssl.',
-      'sasl.',
-      'delegation.token.',
-      'authorizer.class.name',
-      'super.users',
-      'allow.everyone.if.no.acl.found',
-      'connections.max.reauth.ms',
-      'connection.failed.authentication.delay.ms',
-      'security.inter.broker.protocol',
-      'listener.name.',
-      'password.encoder.',
+      'ssl.protocol',
+      'ssl.provider',
+      'ssl.keymanager.algorithm',
+      'ssl.trustmanager.algorithm',
+      'ssl.secure.random.implementation',
     ],
+  },
+  {
+    why: 'a new certificate may always have other names than the old one',
+    keys: ['ssl.allow.dn.changes', 'ssl.allow.san.changes'],
+  },
+  { why: 'there is no Kerberos (GSSAPI)', keys: ['sasl.kerberos.'] },
+  {
+    why: 'the broker checks OAuth tokens, and never requests one',
+    keys: [
+      'sasl.login.',
+      'sasl.oauthbearer.assertion.',
+      'sasl.oauthbearer.client.',
+      'sasl.oauthbearer.scope',
+      'sasl.oauthbearer.token.endpoint.url',
+    ],
+  },
+  { why: 'ACLs give rights, and the scope of a token does not', keys: ['sasl.oauthbearer.scope.claim.name'] },
+  {
+    why: 'the broker repeats a failed fetch of the public keys at a fixed interval',
+    keys: ['sasl.oauthbearer.jwks.endpoint.retry.'],
+  },
+  { why: 'delegation.token.secret.key took its place', keys: ['delegation.token.master.key'] },
+  {
+    why: 'passwords are set in server.properties, and never stored in the metadata',
+    keys: ['password.encoder.'],
+  },
+  {
+    why: 'only the settings of TLS and logins in docs/configuration.md can be given for one listener',
+    keys: ['listener.name.'],
   },
   {
     why: 'transactions end in one phase: the protocol of two is not finished in Apache Kafka either (KIP-939)',
@@ -204,6 +232,7 @@ for (const { why, keys } of TABLE) {
 
 /** Why a key of Apache Kafka has no effect here. Returns undefined for all other keys. */
 export function whyWithoutEffect(key: string): string | undefined {
+  if (splitKey(key) !== undefined) return undefined
   return exact.get(key) ?? prefixes.find(([prefix]) => key.startsWith(prefix))?.[1]
 }
 

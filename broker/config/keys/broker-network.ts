@@ -15,12 +15,12 @@ export const NETWORK_KEYS = {
   'listener.security.protocol.map': {
     type: 'list',
     default: ['PLAINTEXT:PLAINTEXT'],
-    doc: 'Security protocol of each listener, as NAME:PROTOCOL. The broker supports only the protocol PLAINTEXT.',
+    doc: 'Security protocol of each listener, as NAME:PROTOCOL. The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL. A listener that is named like its protocol needs no entry.',
   },
   'inter.broker.listener.name': {
     type: 'string',
     default: null,
-    doc: 'Name of the listener that brokers use to connect to each other. The default is the listener named PLAINTEXT, or the first listener if none has that name.',
+    doc: 'Name of the listener that brokers use to connect to each other. The default is the listener that security.inter.broker.protocol names, or the first listener if none has that name.',
   },
   'controller.listener.names': {
     type: 'list',

@@ -66,8 +66,6 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
       'request.timeout.ms',
       'sasl.login.connect.timeout.ms',
       'sasl.login.read.timeout.ms',
-      'sasl.oauthbearer.clock.skew.seconds',
-      'sasl.server.max.receive.size',
       'share.coordinator.state.topic.compression.codec',
       'share.fetch.purgatory.purge.interval.requests',
       'socket.receive.buffer.bytes',
@@ -78,7 +76,6 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
   [
     { type: 'int', min: 0 },
     [
-      'connection.failed.authentication.delay.ms',
       'controller.quorum.append.linger.ms',
       'controller.quorum.election.backoff.max.ms',
       'controller.quorum.election.timeout.ms',
@@ -183,33 +180,22 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
       'group.coordinator.rebalance.protocols',
       'group.share.assignors',
       'kafka.metrics.reporters',
-      'sasl.oauthbearer.expected.audience',
     ],
   ],
   [
     { type: 'list', dynamic: 'cluster' },
-    [
-      'config.providers',
-      'cordoned.log.dirs',
-      'metric.reporters',
-      'sasl.enabled.mechanisms',
-      'sasl.kerberos.principal.to.local.rules',
-      'ssl.cipher.suites',
-      'ssl.enabled.protocols',
-    ],
+    ['config.providers', 'cordoned.log.dirs', 'metric.reporters', 'sasl.kerberos.principal.to.local.rules'],
   ],
   [{ type: 'list', values: ['broker', 'controller'] }, ['process.roles']],
   [
     { type: 'long' },
     [
-      'connections.max.reauth.ms',
       'internal.metadata.delete.delay.millis',
       'metadata.log.segment.ms',
       'metadata.max.retention.bytes',
       'metadata.max.retention.ms',
       'sasl.login.retry.backoff.max.ms',
       'sasl.login.retry.backoff.ms',
-      'sasl.oauthbearer.jwks.endpoint.refresh.ms',
       'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms',
       'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms',
       'socket.connection.setup.timeout.max.ms',
@@ -229,9 +215,6 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
   [
     { type: 'long', min: 1 },
     [
-      'delegation.token.expiry.check.interval.ms',
-      'delegation.token.expiry.time.ms',
-      'delegation.token.max.lifetime.ms',
       'log.dir.failure.timeout.ms',
       'metadata.log.max.record.bytes.between.snapshots',
       'metrics.sample.window.ms',
@@ -254,21 +237,8 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
   [
     { type: 'password' },
     [
-      'delegation.token.secret.key',
       'sasl.oauthbearer.assertion.private.key.passphrase',
       'sasl.oauthbearer.client.credentials.client.secret',
-    ],
-  ],
-  [
-    { type: 'password', dynamic: 'cluster' },
-    [
-      'sasl.jaas.config',
-      'ssl.key.password',
-      'ssl.keystore.certificate.chain',
-      'ssl.keystore.key',
-      'ssl.keystore.password',
-      'ssl.truststore.certificates',
-      'ssl.truststore.password',
     ],
   ],
   [
@@ -282,7 +252,6 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
   [
     { type: 'string' },
     [
-      'authorizer.class.name',
       'group.share.persister.class.name',
       'metadata.log.dir',
       'metrics.recording.level',
@@ -302,14 +271,10 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
       'sasl.oauthbearer.assertion.private.key.file',
       'sasl.oauthbearer.assertion.template.file',
       'sasl.oauthbearer.client.credentials.client.id',
-      'sasl.oauthbearer.expected.issuer',
-      'sasl.oauthbearer.jwks.endpoint.url',
       'sasl.oauthbearer.scope',
       'sasl.oauthbearer.scope.claim.name',
-      'sasl.oauthbearer.sub.claim.name',
       'sasl.oauthbearer.token.endpoint.url',
       'security.providers',
-      'ssl.principal.mapping.rules',
     ],
   ],
   [
@@ -317,24 +282,13 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
     [
       'sasl.kerberos.kinit.cmd',
       'sasl.kerberos.service.name',
-      'sasl.mechanism.inter.broker.protocol',
-      'ssl.endpoint.identification.algorithm',
       'ssl.keymanager.algorithm',
-      'ssl.keystore.location',
-      'ssl.keystore.type',
       'ssl.protocol',
       'ssl.provider',
       'ssl.secure.random.implementation',
       'ssl.trustmanager.algorithm',
-      'ssl.truststore.location',
-      'ssl.truststore.type',
     ],
   ],
-  [
-    { type: 'string', values: ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] },
-    ['security.inter.broker.protocol'],
-  ],
-  [{ type: 'string', values: ['required', 'requested', 'none'], dynamic: 'cluster' }, ['ssl.client.auth']],
 ]
 
 const rows = new Map<string, KeyRow>(

@@ -2,11 +2,12 @@
  * Builds the settings in responses to DescribeConfigs and CreateTopics. Each setting has its value and the source of
  * the value. It also has its synonyms: the values from all sources, strongest first.
  */
-import { BROKER_KEYS, type BrokerKey, isBrokerKey } from '../../config/broker-keys.ts'
+import { BROKER_KEYS } from '../../config/broker-keys.ts'
 import type { Config, GivenSource, TopicConfig } from '../../config/config.ts'
 import { GROUP_KEYS } from '../../config/group-keys.ts'
 import { type ConfigValue, formatValue, type KeyRow, type KeyType } from '../../config/key-row.ts'
 import { rowWithoutEffect } from '../../config/keys/kafka-without-effect.ts'
+import { rowOfSetting } from '../../config/listener-keys.ts'
 import { TOPIC_KEYS, type TopicKey, type TopicKeyRow } from '../../config/topic-keys.ts'
 import type { Settings } from '../../metadata/alter-settings.ts'
 
@@ -86,10 +87,10 @@ function inheritedSynonyms(config: Config, key: TopicKey): ConfigSynonym[] {
   return [...given, { name: last, value: formatValue(value, type), source: SOURCE.default }]
 }
 
-function givenSynonyms(config: Config, key: BrokerKey): ConfigSynonym[] {
+function givenSynonyms(config: Config, key: string): ConfigSynonym[] {
   return config.given(key).map(({ source, value }) => ({
     name: key,
-    value: formatValue(value, BROKER_KEYS[key].type),
+    value: shown(value, rowOfSetting(key)!),
     source: SOURCE[source],
   }))
 }
@@ -120,7 +121,8 @@ export function brokerEntries(
   config: Config,
   dynamic: { readonly cluster: Settings; readonly broker: Settings },
 ): ConfigEntry[] {
-  const known = Object.keys(BROKER_KEYS).map((name) => brokerEntry(config, name as BrokerKey))
+  const names = new Set([...Object.keys(BROKER_KEYS), ...config.givenNames])
+  const known = Array.from(names, (name) => brokerEntry(config, name))
   const others = new Map([
     ...[...config.others].map(([key, value]) => [key, otherEntry(key, value, SOURCE.static)] as const),
     ...[...dynamic.cluster].map(
@@ -130,12 +132,12 @@ export function brokerEntries(
       ([key, value]) => [key, otherEntry(key, value, SOURCE.dynamicBroker)] as const,
     ),
   ])
-  return [...known, ...[...others.values()].filter(({ name }) => !isBrokerKey(name))].toSorted(byName)
+  return [...known, ...[...others.values()].filter(({ name }) => !names.has(name))].toSorted(byName)
 }
 
-function brokerEntry(config: Config, key: BrokerKey): ConfigEntry {
-  const row: KeyRow = BROKER_KEYS[key]
-  const value = config.exact(key)
+function brokerEntry(config: Config, key: string): ConfigEntry {
+  const row = rowOfSetting(key)!
+  const value = config.given(key)[0]?.value ?? row.default
   const hasDefault = row.required !== true && row.default !== null
   const fallback = { name: key, value: formatValue(row.default, row.type), source: SOURCE.default }
   const synonyms = [...givenSynonyms(config, key), ...(hasDefault ? [fallback] : [])]
@@ -152,9 +154,8 @@ export function clusterEntries(settings: Settings): ConfigEntry[] {
   const source = SOURCE.dynamicCluster
   return [...settings]
     .map(([name, value]): ConfigEntry => {
-      return isBrokerKey(name)
-        ? givenEntry(name, value, BROKER_KEYS[name], source)
-        : otherEntry(name, value, source)
+      const row = rowOfSetting(name)
+      return row === undefined ? otherEntry(name, value, source) : givenEntry(name, value, row, source)
     })
     .toSorted(byName)
 }
@@ -162,19 +163,16 @@ export function clusterEntries(settings: Settings): ConfigEntry[] {
 function givenEntry(name: string, value: string, row: KeyRow, source: number): ConfigEntry {
   return {
     ...entryOf(name, row, value),
-    value,
     readOnly: row.dynamic === undefined,
     configSource: source,
-    synonyms: [{ name, value, source }],
+    synonyms: [{ name, value: shown(value, row), source }],
   }
 }
 
 /** Describes a key that has no effect in this broker. */
 function otherEntry(name: string, value: string, source: number): ConfigEntry {
   const row = rowWithoutEffect(name)
-  return row === undefined || row.type === 'password'
-    ? { ...hidden(name, source), configType: row === undefined ? UNKNOWN_TYPE : TYPE_CODES[row.type] }
-    : givenEntry(name, value, row, source)
+  return row === undefined ? hidden(name, source) : givenEntry(name, value, row, source)
 }
 
 /** Hides the value, because an unknown key may hold a secret. */
@@ -198,11 +196,16 @@ function entryOf(
 ): Pick<ConfigEntry, 'name' | 'value' | 'isSensitive' | 'configType' | 'documentation'> {
   return {
     name,
-    value: formatValue(value, row.type),
-    isSensitive: false,
+    value: shown(value, row),
+    isSensitive: row.type === 'password',
     configType: TYPE_CODES[row.type],
     documentation: row.doc,
   }
+}
+
+/** The text of a value. Passwords never leave the broker. */
+function shown(value: ConfigValue, { type }: KeyRow): string | null {
+  return type === 'password' ? null : formatValue(value, type)
 }
 
 const byName = (a: ConfigEntry, b: ConfigEntry): number => (a.name < b.name ? -1 : 1)

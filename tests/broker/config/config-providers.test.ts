@@ -33,7 +33,7 @@ test('resolves references to environment variables, files and folders', () => {
   expect(config.logDirs).toEqual(['/data/one', '/data/two'])
   expect(config.get('broker.rack')).toBe('a')
   expect(config.get('num.partitions')).toBe(7)
-  expect(config.warnings).toEqual([expect.stringContaining('ssl.key.password has no effect')])
+  expect(config.warnings).toEqual([expect.stringContaining('ssl.key.password: config.providers')])
 })
 
 test.each([

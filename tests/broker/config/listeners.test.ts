@@ -132,10 +132,10 @@ describe('listeners', () => {
       'advertised.listeners: OTHER is no listener; listeners has PLAINTEXT',
     ],
     [{ 'inter.broker.listener.name': 'OTHER' }, 'inter.broker.listener.name: OTHER is no listener'],
-    [{ listeners: 'SSL://a:1' }, 'listeners: SSL has no security protocol; add SSL:PLAINTEXT'],
+    [{ listeners: 'TLS://a:1' }, 'listeners: TLS has no security protocol; add TLS:PLAINTEXT'],
     [
-      { listeners: 'SSL://a:1', 'listener.security.protocol.map': 'SSL:SSL' },
-      'SSL:SSL cannot be served; PLAINTEXT is the only protocol',
+      { listeners: 'SSL://a:1', 'listener.security.protocol.map': 'SSL:TLS' },
+      'SSL:TLS is unknown; the protocols are PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL',
     ],
     [
       { listeners: 'CONTROLLER://a:1', 'controller.listener.names': 'CONTROLLER' },

@@ -1,0 +1,42 @@
+/**
+ * Finds the address of a broker's listener. During a rolling restart that renames listeners, some brokers have
+ * registered the new names and some the former ones (`listener.former.names`).
+ */
+import type { Config } from '../config/config.ts'
+import type { BrokerRegistration, Endpoint } from './image.ts'
+
+type Registered = Pick<BrokerRegistration, 'endpoints'>
+
+/** The address of a broker for the clients of one of this broker's listeners. */
+export function endpointOf(
+  broker: Registered,
+  listener: string,
+  config: Pick<Config, 'formerListenerNames'>,
+): Endpoint | undefined {
+  return named(broker, listener) ?? named(broker, config.formerListenerNames.get(listener))
+}
+
+/**
+ * The address at which this broker connects to another. The former listener may be plain text, so it counts only while
+ * security is optional.
+ */
+export function peerEndpointOf(broker: Registered, config: Config): Endpoint | undefined {
+  return config.get('security.optional.listeners').length > 0
+    ? endpointOf(broker, config.interBrokerListener, config)
+    : named(broker, config.interBrokerListener)
+}
+
+/** Adds the endpoint by which brokers that have not restarted yet find this broker. */
+export function withFormerEndpoint(endpoints: readonly Endpoint[], config: Config): readonly Endpoint[] {
+  const [name, former] = config.formerListenerNames.entries().next().value ?? []
+  const renamed = named({ endpoints }, name)
+  if (renamed === undefined || former === undefined || named({ endpoints }, former)) return endpoints
+  const securityProtocol = config.isSecurityOptional(renamed.listener)
+    ? 'PLAINTEXT'
+    : renamed.securityProtocol
+  return [...endpoints, { ...renamed, listener: former, securityProtocol }]
+}
+
+function named({ endpoints }: Registered, name: string | undefined): Endpoint | undefined {
+  return endpoints.find(({ listener }) => listener === name)
+}
