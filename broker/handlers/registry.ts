@@ -141,7 +141,7 @@ export interface Route {
   readonly handle: (request: unknown, context: RequestContext) => unknown
   readonly fail: (request: unknown, error: KafkaError) => unknown
   /** For administrative APIs: returns what has changed, without secrets, or undefined if nothing has changed. */
-  readonly audit?: (request: unknown, response: unknown) => object | undefined
+  readonly audit?: (request: unknown, response: unknown) => audits.Changes | undefined
 }
 
 function handle<A extends AnyApi>(

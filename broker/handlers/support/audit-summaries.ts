@@ -20,8 +20,12 @@ import type { AnyApi, RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import { RESOURCE } from './config-resources.ts'
 import { byPartition } from './each-partition.ts'
 
+export interface Changes {
+  readonly changes: readonly object[]
+}
+
 /** Returns what has changed, without secrets. Returns undefined if nothing has changed. */
-export type Audit<A extends AnyApi> = (request: RequestOf<A>, response: ResponseOf<A>) => object | undefined
+export type Audit<A extends AnyApi> = (request: RequestOf<A>, response: ResponseOf<A>) => Changes | undefined
 
 const TIMED_OUT = errorCode('REQUEST_TIMED_OUT')
 
@@ -29,7 +33,7 @@ const TIMED_OUT = errorCode('REQUEST_TIMED_OUT')
 export function changes<Result extends { readonly errorCode: number }>(
   results: readonly Result[],
   describe: (result: Result, index: number) => object,
-): object | undefined {
+): Changes | undefined {
   const changed = results.flatMap((result, index) => {
     if (result.errorCode === TIMED_OUT) return { ...describe(result, index), unconfirmed: true }
     return result.errorCode === 0 ? describe(result, index) : []
@@ -45,7 +49,7 @@ interface TopicResult {
 function partitionChanges(
   topics: readonly TopicResult[],
   details: (topic: string, partition: number) => object,
-): object | undefined {
+): Changes | undefined {
   const results = topics.flatMap(({ name, partitions }) => partitions.map((result) => ({ ...result, name })))
   return changes(results, ({ name, partitionIndex }) => ({
     topic: name,

@@ -124,15 +124,6 @@ test.each<[string, Sent, string]>([
     { records: { 0: Buffer.concat([batchOfTexts(['x']), batchOfTexts(['y'])]) } },
     'INVALID_RECORD',
   ],
-  [
-    'a transactional batch without a transactional id',
-    {
-      records: {
-        0: batchOfTexts(['x'], { isTransactional: true, producerId: 1, producerEpoch: 0, baseSequence: 0 }),
-      },
-    },
-    'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
-  ],
   ['a few bytes', { records: { 0: Buffer.alloc(10) } }, 'INVALID_RECORD'],
   [
     'zstd from a client too old to be given it back',
@@ -209,4 +200,12 @@ test('returns the original offset for a retried batch of an idempotent producer'
   const first = await results({ records: { 0: batch() } })
   await results({ records: { 0: batchOfTexts(['between']) } })
   expect(await results({ records: { 0: batch() } })).toEqual(first)
+})
+
+test('a transactional batch without a transactional id fails the whole request', async () => {
+  const before = broker.partition('orders').log.logEndOffset
+  const producer = { isTransactional: true, producerId: 1, producerEpoch: 0, baseSequence: 0 }
+  const records = { 0: batchOfTexts(['x']), 1: batchOfTexts(['y'], producer) }
+  await expect(send({ records })).rejects.toThrow('TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
+  expect(broker.partition('orders').log.logEndOffset).toBe(before)
 })
