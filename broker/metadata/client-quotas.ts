@@ -69,7 +69,7 @@ function encodeName(name: string): string {
   )
 }
 
-/** Returns the limits among the settings of a key. Values that are not numbers are ignored. */
+/** Returns the limits among the settings of a key. Credentials and other values that are not numbers are ignored. */
 export function limitsOf(settings: ReadonlyMap<string, string>): ReadonlyMap<string, number> {
   const limits = [...settings].map(([key, text]) => [key, Number(text)] as const)
   return new Map(limits.filter(([, limit]) => !Number.isNaN(limit)))

@@ -4,7 +4,7 @@
  * value stays in force (readable-values.ts), so a bad key never stops a broker and never looks like a deletion.
  */
 import type { Logger } from '../runtime/logger.ts'
-import type { ClientQuota } from './client-quotas.ts'
+import type { ClientQuota, QuotaEntity } from './client-quotas.ts'
 import type { BrokerRegistration, ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 import {
   type BrokerValue,
@@ -31,6 +31,8 @@ import {
   ValueReader,
 } from './readable-values.ts'
 import { type ForgottenStates, forgottenKey, forgottenStates, isRemembered } from './rewound.ts'
+import { NO_SECURITY, SecurityChanges } from './security-fold.ts'
+import { userOf } from './security-keys.ts'
 import type { Entry, TreeChange, TreeUpdate } from './store.ts'
 
 export const EMPTY_IMAGE: MetadataImage = {
@@ -44,6 +46,7 @@ export const EMPTY_IMAGE: MetadataImage = {
   brokerConfigs: new Map(),
   groupConfigs: new Map(),
   clientQuotas: new Map(),
+  ...NO_SECURITY,
 }
 
 const NO_REASSIGNMENT: Reassignment = { addingReplicas: [], removingReplicas: [] }
@@ -70,7 +73,7 @@ class Tree {
   readonly brokerConfigs = new Map<string, Held<Settings>>()
   readonly groupConfigs = new Map<string, Held<Settings>>()
   readonly clientQuotas = new Map<string, Held<ClientQuota>>()
-  /** Entries of single keys and of keys with settings, readable or not. */
+  /** Entries of all keys except brokers, topics and partition states, readable or not. */
   readonly entries = new Map<string, Entry>()
 }
 
@@ -84,6 +87,7 @@ interface Changed {
   brokerConfigs: boolean
   groupConfigs: boolean
   quotas: boolean
+  readonly security: SecurityChanges
 }
 
 export class ImageFold {
@@ -106,7 +110,7 @@ export class ImageFold {
     return this.#forgotten
   }
 
-  /** Returns the last known entry of a single key (`/controller_epoch`, …) or of a key with settings (`/config/…`). */
+  /** Returns the last known entry of a single key (`/controller_epoch`, …) or of settings, ACLs or a token. */
   entry(key: string): Entry | undefined {
     return this.#tree.entries.get(key)
   }
@@ -134,6 +138,7 @@ export class ImageFold {
       brokerConfigs: reset && known.brokerConfigs.size > 0,
       groupConfigs: reset && known.groupConfigs.size > 0,
       quotas: reset && known.clientQuotas.size > 0,
+      security: new SecurityChanges(reset ? before : undefined),
     }
     if (reset) this.#tree = new Tree()
     for (const change of update.changes) this.#place(change, changed, known)
@@ -149,6 +154,7 @@ export class ImageFold {
       controllerChanged,
       brokerConfigsChanged: changed.brokerConfigs,
       clientQuotasChanged: changed.quotas,
+      ...changed.security.delta,
       ...(rewound && { rewound }),
     }
   }
@@ -170,6 +176,7 @@ export class ImageFold {
       brokerConfigs: false,
       groupConfigs: false,
       quotas: false,
+      security: new SecurityChanges(),
     })
     return true
   }
@@ -201,11 +208,14 @@ export class ImageFold {
         const before = known.groupConfigs.get(group)
         return setOrDelete(tree.groupConfigs, group, this.#read(GROUP_SETTINGS, entry, before))
       }
-      case 'quota': {
-        changed.quotas = true
-        const before = known.clientQuotas.get(key)
-        return setOrDelete(tree.clientQuotas, key, this.#read(quotaOf(meaning.entity), entry, before))
-      }
+      case 'quota':
+        return this.#placeOfClient(meaning.entity, { key, entry }, changed, known)
+      case 'acls':
+        changed.security.acls.add(key)
+        return
+      case 'token':
+        changed.security.tokens.add(meaning.id)
+        return
       case 'controller':
         tree.controller = this.#read(CONTROLLER, entry, known.controller)
         return
@@ -217,6 +227,17 @@ export class ImageFold {
         return
       case 'producerIdBlock':
     }
+  }
+
+  /** A user's key has quotas, credentials, or both. Without a limit it is no quota: any quota makes brokers count. */
+  #placeOfClient(entity: QuotaEntity, { key, entry }: TreeChange, changed: Changed, known: Tree): void {
+    const user = userOf(key)
+    if (user !== undefined) changed.security.users.add(user)
+    const before = known.clientQuotas.get(key)
+    const held = this.#read(quotaOf(entity), entry, before)
+    const quota = held?.value.limits.size === 0 ? undefined : held
+    if (quota !== before) changed.quotas = true
+    setOrDelete(this.#tree.clientQuotas, key, quota)
   }
 
   #placeOfTopic(meaning: TopicMeaning, entry: Entry | undefined, changed: Changed, known: Tree): void {
@@ -256,6 +277,7 @@ export class ImageFold {
       brokerConfigs: changed.brokerConfigs ? valuesOf(tree.brokerConfigs) : before.brokerConfigs,
       groupConfigs: changed.groupConfigs ? valuesOf(tree.groupConfigs) : before.groupConfigs,
       clientQuotas: changed.quotas ? valuesOf(tree.clientQuotas) : before.clientQuotas,
+      ...changed.security.applyTo(before, tree.entries, this.#values),
     }
     if (changed.topics.size === 0) return { ...before, ...shared }
     const isReadOn = !changed.reset && this.#forgotten.size === 0

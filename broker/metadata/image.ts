@@ -2,8 +2,10 @@
  * The types of the image: the cluster's metadata as one immutable value. Handlers read it without I/O. Subscribers get
  * each new image together with what changed.
  */
+import type { Acl } from '../protocol/acl-codes.ts'
 import type { ClientQuota } from './client-quotas.ts'
-
+import type { Credentials, DelegationToken } from './security-keys.ts'
+import type { ShardedMap } from './sharded-map.ts'
 import type { ReplicaSet } from './unavailable-replicas.ts'
 
 /** An address at which clients or other brokers reach one listener of a broker. */
@@ -119,7 +121,26 @@ export interface ControllerImage {
   readonly revision: number
 }
 
-export interface MetadataImage {
+export interface SecurityImage {
+  /** The ACLs of each resource, by their key in the tree. An unreadable value shows as a deny of everything. */
+  readonly acls: ShardedMap<readonly Acl[]>
+  /** The users that have a password, by name. A user whose value is unreadable has an empty map. */
+  readonly credentials: ShardedMap<Credentials>
+  /** By id. Tokens that have ended stay here until they are removed. */
+  readonly tokens: ShardedMap<DelegationToken>
+}
+
+/**
+ * The keys of the SecurityImage whose values may have changed. A set is absent if it is empty. All are absent in a
+ * subscriber's first call, in which the previous image is the present one.
+ */
+export interface SecurityDelta {
+  readonly acls?: ReadonlySet<string>
+  readonly users?: ReadonlySet<string>
+  readonly tokens?: ReadonlySet<string>
+}
+
+export interface MetadataImage extends SecurityImage {
   readonly revision: number
   readonly clusterId: string | undefined
   readonly controller: ControllerImage | undefined
@@ -131,14 +152,14 @@ export interface MetadataImage {
   readonly brokerConfigs: ReadonlyMap<string, ReadonlyMap<string, string>>
   /** Keyed by group id. A group that does not exist can have settings, too. */
   readonly groupConfigs: ReadonlyMap<string, ReadonlyMap<string, string>>
-  /** By their key in the tree. */
+  /** By their key in the tree. Each has at least one limit. */
   readonly clientQuotas: ReadonlyMap<string, ClientQuota>
   /** Topic names by topic id. */
   readonly topicNames: ReadonlyMap<string, string>
 }
 
 /** What one update changed: names of topics and ids of brokers that were added, changed or removed. */
-export interface ImageDelta {
+export interface ImageDelta extends SecurityDelta {
   readonly topics: ReadonlySet<string>
   /**
    * Names of deleted topics, by topic id. A topic that is gone but not listed here may not have been deleted, so its

@@ -5,6 +5,7 @@
  * Fields that znodes do not have: `shutting_down`, `short_of_space`, `offline_replicas`, `missing_replicas`,
  * `complete_since` and `log_ends` of a broker; `isr_revision` and `eligible` of a partition's state.
  */
+import type { AclResource } from '../protocol/acl-codes.ts'
 import { type QuotaEntity, quotaEntityOf } from './client-quotas.ts'
 import type {
   BrokerRegistration,
@@ -14,7 +15,11 @@ import type {
   PartitionAssignment,
   PartitionImage,
 } from './image.ts'
+import { array, integer, object, parseObject } from './json-values.ts'
+import { aclResourceOf, tokenIdOf } from './security-keys.ts'
 import { NO_REPLICAS, type ReplicaSet } from './unavailable-replicas.ts'
+
+export { decodeConfigs, encodeConfigs } from './json-values.ts'
 
 export const CLUSTER_ID_KEY = '/cluster/id'
 export const CONTROLLER_KEY = '/controller'
@@ -40,6 +45,8 @@ export type KeyMeaning =
   | { readonly kind: 'brokerConfig'; readonly broker: string }
   | { readonly kind: 'groupConfig'; readonly group: string }
   | { readonly kind: 'quota'; readonly entity: QuotaEntity }
+  | { readonly kind: 'acls'; readonly resource: AclResource }
+  | { readonly kind: 'token'; readonly id: string }
   | { readonly kind: 'controller' | 'controllerEpoch' | 'clusterId' | 'producerIdBlock' }
 
 const singleKeys: Readonly<Record<string, KeyMeaning>> = {
@@ -71,6 +78,14 @@ export function meaningOf(key: string): KeyMeaning | undefined {
   if (root === 'config' && second === 'groups' && name && fourth === undefined) {
     return groupConfigOf(name)
   }
+  return otherMeaningOf(key)
+}
+
+function otherMeaningOf(key: string): KeyMeaning | undefined {
+  const resource = aclResourceOf(key)
+  if (resource !== undefined) return { kind: 'acls', resource }
+  const id = tokenIdOf(key)
+  if (id !== undefined) return { kind: 'token', id }
   const entity = quotaEntityOf(key)
   return entity === undefined ? singleKeys[key] : { kind: 'quota', entity }
 }
@@ -119,7 +134,7 @@ export function encodeBroker(broker: BrokerValue): string {
 }
 
 export function decodeBroker(text: string): BrokerValue {
-  const value = object(JSON.parse(text), 'the value')
+  const value = parseObject(text)
   const protocols = object(value['listener_security_protocol_map'], 'listener_security_protocol_map')
   return {
     endpoints: array(value['endpoints'], 'endpoints').map((uri) => decodeEndpoint(String(uri), protocols)),
@@ -214,7 +229,7 @@ export function encodeTopic({ id, assignment, reassignments = new Map() }: Topic
 }
 
 export function decodeTopic(text: string): TopicValue {
-  const value = object(JSON.parse(text), 'the value')
+  const value = parseObject(text)
   const partitions = object(value['partitions'], 'partitions')
   const assignment = Object.keys(partitions).map((_, index) =>
     brokerIds(partitions[String(index)], `partition ${index}`),
@@ -259,7 +274,7 @@ export function encodePartitionState(
 }
 
 export function decodePartitionState(text: string): PartitionState {
-  const value = object(JSON.parse(text), 'the value')
+  const value = parseObject(text)
   return {
     leader: integer(value['leader'], 'leader'),
     leaderEpoch: integer(value['leader_epoch'], 'leader_epoch'),
@@ -276,28 +291,12 @@ function decodeEligible(value: unknown): ReadonlyMap<number, number> {
   return new Map(entries.map(([id, revision]) => [Number(id), integer(revision, `eligible ${id}`)]))
 }
 
-export function encodeConfigs(configs: ReadonlyMap<string, string>): string {
-  return JSON.stringify({ version: 1, config: Object.fromEntries(configs) })
-}
-
-export function decodeConfigs(text: string): ReadonlyMap<string, string> {
-  const config = object(object(JSON.parse(text), 'the value')['config'], 'config')
-  return new Map(
-    Object.entries(config).map(([key, value]) => {
-      if (typeof value === 'string') return [key, value]
-      // People write numbers and booleans without quotes.
-      if (typeof value === 'number' || typeof value === 'boolean') return [key, String(value)]
-      throw new Error(`${key} is not text`)
-    }),
-  )
-}
-
 export function encodeController(brokerId: number, timestampMs: number): string {
   return JSON.stringify({ version: 1, brokerid: brokerId, timestamp: String(timestampMs) })
 }
 
 export function decodeController(text: string): number {
-  return integer(object(JSON.parse(text), 'the value')['brokerid'], 'brokerid')
+  return integer(parseObject(text)['brokerid'], 'brokerid')
 }
 
 export function decodeControllerEpoch(text: string): number {
@@ -309,7 +308,7 @@ export function encodeClusterId(id: string): string {
 }
 
 export function decodeClusterId(text: string): string {
-  const { id } = object(JSON.parse(text), 'the value')
+  const { id } = parseObject(text)
   if (typeof id !== 'string') throw new Error('id is missing')
   return id
 }
@@ -327,7 +326,7 @@ export function encodeProducerIdBlock({ brokerId, first, last }: ProducerIdBlock
 }
 
 export function decodeProducerIdBlock(text: string): ProducerIdBlockValue {
-  const value = object(JSON.parse(text), 'the value')
+  const value = parseObject(text)
   return {
     brokerId: integer(value['broker'], 'broker'),
     first: integer(Number(value['block_start']), 'block_start'),
@@ -339,22 +338,6 @@ function isIndex(text: string | undefined): boolean {
   return text !== undefined && /^(0|[1-9]\d{0,9})$/.test(text)
 }
 
-function object(value: unknown, what: string): Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new Error(`${what} is not an object`)
-  return value as Readonly<Record<string, unknown>>
-}
-
-function array(value: unknown, what: string): readonly unknown[] {
-  if (!Array.isArray(value)) throw new Error(`${what} is not a list`)
-  return value
-}
-
 function brokerIds(value: unknown, what: string): readonly number[] {
   return array(value, what).map((id) => integer(id, what))
-}
-
-function integer(value: unknown, what: string): number {
-  if (!Number.isSafeInteger(value)) throw new Error(`${what} is not an integer`)
-  return value as number
 }

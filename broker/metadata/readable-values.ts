@@ -24,6 +24,8 @@ export interface ValueKind<T> {
   readonly unknown: (text: string) => T
   /** What `unknown` means for the cluster, for the log. */
   readonly meanwhile: string
+  /** The value must not be logged. */
+  readonly isSecret?: boolean
 }
 
 /** The value in force for a key. */
@@ -43,7 +45,11 @@ export class ValueReader {
   }
 
   /** `before` is what was in force until now. */
-  read<T>({ decode, unknown, meanwhile }: ValueKind<T>, entry: Entry, before: Held<T> | undefined): Held<T> {
+  read<T>(
+    { decode, unknown, meanwhile, isSecret }: ValueKind<T>,
+    entry: Entry,
+    before: Held<T> | undefined,
+  ): Held<T> {
     try {
       return { value: decode(entry.value), entry }
     } catch (error) {
@@ -51,7 +57,7 @@ export class ValueReader {
       const isKnown = before?.entry.createRevision === createRevision
       const inForce = isKnown ? 'what the key said before' : `nothing is known from before: ${meanwhile}`
       this.#logger.error(
-        { error, key, value: value.slice(0, 200), inForce },
+        { error, key, value: isSecret ? '(hidden)' : value.slice(0, 200), inForce },
         'a value in the metadata quorum cannot be read, and does not count. If a later release wrote it, upgrade this ' +
           'broker; if not, docs/runbooks/quorum.md says how to put it right',
       )
@@ -155,6 +161,7 @@ export function quotaOf(entity: QuotaEntity): ValueKind<ClientQuota> {
     },
     unknown: (text) => quota(settingsIn(text)),
     meanwhile: 'only those limits count that can be read',
+    isSecret: entity.has('user'),
   }
 }
 

@@ -6,8 +6,8 @@
  * the partition has no leader, as if its leader had just died. It keeps the last known leader epoch and in-sync
  * replicas. The broker writes this state into the quorum, and the controller elects a leader in a new epoch.
  *
- * Topics, settings and quotas are people's decisions, so the backup's version counts. A topic that is missing in the
- * backup is not restored. Its logs are renamed and kept (replica-manager.ts).
+ * Topics, settings, quotas, users and ACLs are people's decisions, so the backup's version counts. A topic that is
+ * missing in the backup is not restored. Its logs are renamed and kept (replica-manager.ts).
  */
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'

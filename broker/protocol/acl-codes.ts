@@ -1,4 +1,7 @@
-/** The words of Kafka's ACLs, with their codes in the protocol. */
+/** The words of Kafka's ACLs, their codes in the protocol, and the filters that select ACLs. */
+import type { DescribeAcls } from './apis/describe-acls.ts'
+import { KafkaError } from './errors.ts'
+import type { RequestOf } from './schema.ts'
 
 export const OPERATION_CODES = {
   read: 3,
@@ -29,6 +32,10 @@ export const RESOURCE_CODES = {
 
 export type ResourceType = keyof typeof RESOURCE_CODES
 
+export const ACL_OPERATION_CODES = { all: 2, ...OPERATION_CODES } as const
+export const PERMISSION_CODES = { deny: 2, allow: 3 } as const
+const PATTERN_CODES = { literal: 3, prefixed: 4 } as const
+
 /** The name of the only resource of type Cluster. */
 export const CLUSTER_NAME = 'kafka-cluster'
 
@@ -44,4 +51,130 @@ export interface Acl {
   readonly host: string
   readonly operation: Operation | 'all'
   readonly permission: 'allow' | 'deny'
+}
+
+/** The resources that an ACL is about. */
+export type AclResource = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
+
+/** An ACL as requests and responses have it. */
+export interface WireAcl {
+  readonly resourceType: number
+  readonly resourceName: string
+  readonly patternType: number
+  readonly principal: string
+  readonly host: string
+  readonly operation: number
+  readonly permissionType: number
+}
+
+export function aclToWire(acl: Acl): WireAcl {
+  return {
+    resourceType: RESOURCE_CODES[acl.resourceType],
+    resourceName: acl.resourceName,
+    patternType: PATTERN_CODES[acl.patternType],
+    principal: acl.principal,
+    host: acl.host,
+    operation: ACL_OPERATION_CODES[acl.operation],
+    permissionType: PERMISSION_CODES[acl.permission],
+  }
+}
+
+/** Throws INVALID_REQUEST for a code that is unknown, or that only filters may have. */
+export function aclFromWire(wire: WireAcl): Acl {
+  return {
+    resourceType: wordOf(RESOURCE_CODES, wire.resourceType, 'resource type'),
+    resourceName: wire.resourceName,
+    patternType: wordOf(PATTERN_CODES, wire.patternType, 'pattern type'),
+    principal: wire.principal,
+    host: wire.host,
+    operation: wordOf(ACL_OPERATION_CODES, wire.operation, 'operation'),
+    permission: wordOf(PERMISSION_CODES, wire.permissionType, 'permission type'),
+  }
+}
+
+/** Selects ACLs, in DescribeAcls and DeleteAcls. */
+export type AclFilter = RequestOf<typeof DescribeAcls>
+
+/** In a filter, this code matches all others. So does null in place of a name. */
+const ANY = 1
+/** This pattern type selects the ACLs that apply to a name: by the name itself, by a prefix, or by `*`. */
+const MATCH = 2
+
+export const ANY_ACL: AclFilter = {
+  resourceTypeFilter: ANY,
+  resourceNameFilter: null,
+  patternTypeFilter: ANY,
+  principalFilter: null,
+  hostFilter: null,
+  operation: ANY,
+  permissionType: ANY,
+}
+
+/** Returns the filter that selects only this ACL. */
+export function filterOf(acl: Acl): AclFilter {
+  const { resourceType, resourceName, patternType, principal, host, ...rest } = aclToWire(acl)
+  return {
+    resourceTypeFilter: resourceType,
+    resourceNameFilter: resourceName,
+    patternTypeFilter: patternType,
+    principalFilter: principal,
+    hostFilter: host,
+    ...rest,
+  }
+}
+
+export interface AclSelection {
+  readonly includes: (acl: Acl) => boolean
+  /** Present if the filter names exactly one resource. */
+  readonly resource?: AclResource
+}
+
+/** Throws INVALID_REQUEST if the filter has an unknown code. */
+export function selectionOf(filter: AclFilter): AclSelection {
+  const { resourceNameFilter: resourceName, principalFilter, hostFilter } = filter
+  const isMatch = filter.patternTypeFilter === MATCH
+  const resourceType = wordOrAny(RESOURCE_CODES, filter.resourceTypeFilter, 'resource type')
+  const patternType = isMatch ? null : wordOrAny(PATTERN_CODES, filter.patternTypeFilter, 'pattern type')
+  const operation = wordOrAny(ACL_OPERATION_CODES, filter.operation, 'operation')
+  const permission = wordOrAny(PERMISSION_CODES, filter.permissionType, 'permission type')
+  return {
+    includes: (acl) =>
+      (isMatch && resourceName !== null ? covers(acl, resourceName) : fits(resourceName, acl.resourceName)) &&
+      fits(resourceType, acl.resourceType) &&
+      fits(patternType, acl.patternType) &&
+      fits(principalFilter, acl.principal) &&
+      fits(hostFilter, acl.host) &&
+      fits(operation, acl.operation) &&
+      fits(permission, acl.permission),
+    ...(resourceType &&
+      patternType &&
+      resourceName && { resource: { resourceType, patternType, resourceName } }),
+  }
+}
+
+function fits(wanted: string | null, found: string): boolean {
+  return wanted === null || wanted === found
+}
+
+function covers({ patternType, resourceName }: AclResource, name: string): boolean {
+  return patternType === 'prefixed'
+    ? name.startsWith(resourceName)
+    : resourceName === name || resourceName === '*'
+}
+
+function wordOrAny<Word extends string>(
+  codes: Record<Word, number>,
+  code: number,
+  what: string,
+): Word | null {
+  return code === ANY ? null : wordOf(codes, code, what)
+}
+
+function wordOf<Word extends string>(codes: Record<Word, number>, code: number, what: string): Word {
+  for (const word in codes) if (codes[word] === code) return word
+  const known = Object.entries<number>(codes).map(([word, number]) => `${number} (${word})`)
+  throw new KafkaError(
+    'INVALID_REQUEST',
+    `an ACL cannot have the ${what} ${code}: it may be ${known.join(', ')}`,
+  )
 }

@@ -1,0 +1,43 @@
+/** Changes values that people set. A value is written only if its key is still as it was read. */
+import { KafkaError } from '../protocol/errors.ts'
+import type { ClusterMetadata } from './cluster-metadata.ts'
+import type { Change, Condition } from './store.ts'
+
+const ATTEMPTS = 10
+/** How long the image may take to show the write of another broker. */
+const CONFLICT_WAIT_MS = 2_000
+
+export type ChangingMetadata = Pick<ClusterMetadata, 'image' | 'entry' | 'commit' | 'waitFor'>
+
+/**
+ * Commits the changes that `decide` returns for the present image, in one transaction. If another request writes one
+ * of their keys first, `decide` is called again. `guards` returns further conditions, and is called for each attempt.
+ * The keys must be of a kind that `metadata.entry` knows.
+ *
+ * Rejects with the errors of `decide`, with REQUEST_TIMED_OUT after too many conflicts, and with StoreUnavailableError.
+ */
+export async function alterValues(
+  metadata: ChangingMetadata,
+  decide: () => readonly Change[],
+  guards: () => readonly Condition[] = () => [],
+): Promise<void> {
+  for (let attempt = 1; ; attempt += 1) {
+    const changes = decide()
+    const conditions = [...changes.map(({ key }) => asItIs(metadata, key)), ...guards()]
+    if (changes[0] === undefined) return
+    const { revision } = metadata.image
+    if ((await metadata.commit(conditions, changes)) !== undefined) return
+    if (attempt === ATTEMPTS) {
+      throw new KafkaError(
+        'REQUEST_TIMED_OUT',
+        `${changes[0].key} was changed by others ${ATTEMPTS} times meanwhile; try again`,
+      )
+    }
+    await metadata.waitFor((image) => image.revision > revision, CONFLICT_WAIT_MS)
+  }
+}
+
+/** The condition that the key is still as this broker knows it. */
+export function asItIs(metadata: Pick<ClusterMetadata, 'entry'>, key: string): Condition {
+  return { key, modRevision: metadata.entry(key)?.modRevision ?? 0 }
+}
