@@ -6,6 +6,7 @@
  * v1 adds key types and error messages, v4 several keys in one request (KIP-699). v5 and v6 are v4 for clients that
  * know newer errors and key types (KIP-890, KIP-932).
  */
+import { endpointOf } from '../metadata/endpoints.ts'
 import type { BrokerRegistration } from '../metadata/image.ts'
 import type { FindCoordinator } from '../protocol/apis/find-coordinator.ts'
 import { KafkaError } from '../protocol/errors.ts'
@@ -47,7 +48,7 @@ async function locate(
   context: RequestContext,
 ): Promise<{ id: number; host: string; port: number }> {
   const broker = await coordinatorOf(key, keyType, context)
-  const endpoint = broker.endpoints.find(({ listener }) => listener === context.listener)
+  const endpoint = endpointOf(broker, context.listener, context.config)
   if (endpoint !== undefined) return { id: broker.id, host: endpoint.host, port: endpoint.port }
   throw new KafkaError(
     'COORDINATOR_NOT_AVAILABLE',

@@ -53,7 +53,7 @@ export const metadata: Handler<typeof Metadata> = async (request, context) => {
     await untilLeadersAreSettled((image) => request.topics!.map((topic) => topicOf(topic, image)), context)
   }
   const { image } = context.metadata
-  const live = brokersOf(image.brokers.values(), context.listener)
+  const live = brokersOf(image.brokers.values(), context)
   return {
     brokers: brokersFor(request, context).map(({ id, host, port, rack }) => ({
       nodeId: id,
@@ -75,9 +75,10 @@ function isAtWork({ topics }: Request): boolean {
   return topics !== null && topics.length > 0
 }
 
-function brokersFor(request: Request, { metadata, departed, listener }: RequestContext): BrokerView[] {
+function brokersFor(request: Request, context: RequestContext): BrokerView[] {
+  const { metadata, departed } = context
   const live = metadata.image.brokers.values()
-  return brokersOf(isAtWork(request) ? [...live, ...departed.recent()] : live, listener)
+  return brokersOf(isAtWork(request) ? [...live, ...departed.recent()] : live, context)
 }
 
 async function describeTopics(request: Request, context: RequestContext): Promise<TopicResponse[]> {

@@ -2,6 +2,7 @@
  * Says what an administrative request has changed, for the audit log. A change that timed out may still happen, so it
  * is listed as unconfirmed. The authorizer logs refused requests.
  */
+import { BROKER_KEYS, isBrokerKey } from '../../config/broker-keys.ts'
 import { isGroupKey } from '../../config/group-keys.ts'
 import { isTopicKey } from '../../config/topic-keys.ts'
 import type { AlterConfigs } from '../../protocol/apis/alter-configs.ts'
@@ -58,9 +59,12 @@ function partitionChanges(
   }))
 }
 
-/** An unknown key may belong to a plug-in and hold a password. */
+/** Hides passwords. An unknown key may belong to a plug-in and hold one too. */
 function shownValue(key: string, value: string | null): string | null {
-  return value === null || isTopicKey(key) || isGroupKey(key) ? value : '(hidden)'
+  const isPublic = isBrokerKey(key)
+    ? BROKER_KEYS[key].type !== 'password'
+    : isTopicKey(key) || isGroupKey(key)
+  return isPublic || value === null ? value : '(hidden)'
 }
 
 function settingsOf(configs: readonly { readonly name: string; readonly value: string | null }[]): object {
@@ -74,12 +78,12 @@ function ownerOf({ resourceType, resourceName }: { resourceType: number; resourc
 
 export const createdTopics: Audit<typeof CreateTopics> = ({ topics, validateOnly }, response) => {
   if (validateOnly) return undefined
-  const configs = new Map(topics.map((topic) => [topic.name, topic.configs]))
+  const asked = new Map(topics.map((topic) => [topic.name, topic]))
   return changes(response.topics, ({ name, numPartitions, replicationFactor }) => ({
     topic: name,
-    partitions: numPartitions,
-    replicas: replicationFactor,
-    settings: settingsOf(configs.get(name) ?? []),
+    partitions: numPartitions ?? asked.get(name)?.numPartitions,
+    replicas: replicationFactor ?? asked.get(name)?.replicationFactor,
+    settings: settingsOf(asked.get(name)?.configs ?? []),
   }))
 }
 

@@ -1,5 +1,7 @@
 /** Lists the brokers for a client, with their addresses on the listener that the client is connected to. */
+import { endpointOf } from '../../metadata/endpoints.ts'
 import type { BrokerRegistration, MetadataImage } from '../../metadata/image.ts'
+import type { RequestContext } from '../context.ts'
 
 export interface BrokerView {
   readonly id: number
@@ -8,11 +10,15 @@ export interface BrokerView {
   readonly rack: string | null
 }
 
-/** The brokers that have this listener, sorted by id. */
-export function brokersOf(brokers: Iterable<BrokerRegistration>, listener: string): BrokerView[] {
+/** The brokers that have the client's listener, sorted by id. */
+export function brokersOf(
+  brokers: Iterable<BrokerRegistration>,
+  { listener, config }: RequestContext,
+): BrokerView[] {
   return [...brokers]
-    .flatMap(({ id, endpoints, rack }) => {
-      const endpoint = endpoints.find((candidate) => candidate.listener === listener)
+    .flatMap((broker) => {
+      const { id, rack } = broker
+      const endpoint = endpointOf(broker, listener, config)
       return endpoint === undefined ? [] : [{ id, host: endpoint.host, port: endpoint.port, rack }]
     })
     .toSorted((a, b) => a.id - b.id)

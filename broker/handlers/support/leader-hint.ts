@@ -2,6 +2,7 @@
  * Tells clients where the leader is when a request fails, so that they need not ask for metadata first (KIP-951).
  * Produce (v10) and Fetch (v12, v16) have the tagged fields currentLeader and nodeEndpoints for this.
  */
+import { endpointOf } from '../../metadata/endpoints.ts'
 import type { KafkaError } from '../../protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
 
@@ -33,7 +34,7 @@ export function leaderEndpoints(
   if (leaderIds.length === 0) return []
   return [...new Set(leaderIds)].flatMap((nodeId) => {
     const broker = context.metadata.image.brokers.get(nodeId)
-    const endpoint = broker?.endpoints.find(({ listener }) => listener === context.listener)
+    const endpoint = broker && endpointOf(broker, context.listener, context.config)
     return broker === undefined || endpoint === undefined
       ? []
       : [{ nodeId, host: endpoint.host, port: endpoint.port, rack: broker.rack }]

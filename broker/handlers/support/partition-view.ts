@@ -1,4 +1,5 @@
 /** Describes a partition for clients, in Metadata and DescribeTopicPartitions. */
+import { endpointOf } from '../../metadata/endpoints.ts'
 import type { PartitionImage } from '../../metadata/image.ts'
 import { offlineReplicasOf } from '../../metadata/unavailable-replicas.ts'
 import { errorCode } from '../../protocol/errors.ts'
@@ -22,10 +23,10 @@ export interface PartitionView {
 export function viewPartition(
   topicId: string,
   partition: PartitionImage,
-  { metadata: { image }, listener }: RequestContext,
+  { metadata: { image }, listener, config }: RequestContext,
 ): PartitionView {
   const leader = image.brokers.get(partition.leader)
-  const isReachable = leader?.endpoints.some((endpoint) => endpoint.listener === listener) === true
+  const isReachable = leader !== undefined && endpointOf(leader, listener, config) !== undefined
   return {
     errorCode: isReachable
       ? 0

@@ -3,6 +3,7 @@
  * consumer's rack (`client.rack`), be in sync, and have the offset that the consumer wants. This only happens if
  * `replica.selector.class` is set.
  */
+import { endpointOf } from '../../metadata/endpoints.ts'
 import type { Partition } from '../../replication/partition.ts'
 import type { Follower } from '../../replication/isr.ts'
 import type { RequestContext } from '../context.ts'
@@ -19,7 +20,7 @@ export function preferredReplica(
   if (brokers.get(brokerId)?.rack === rackId) return undefined
   const near = partition.followersReadableAt(offset).filter(({ id }) => {
     const broker = brokers.get(id)
-    return broker?.rack === rackId && broker.endpoints.some((endpoint) => endpoint.listener === listener)
+    return broker?.rack === rackId && endpointOf(broker, listener, config) !== undefined
   })
   return near.toSorted(byProgress)[0]?.id
 }
