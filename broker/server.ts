@@ -10,6 +10,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Config } from './config/config.ts'
+import { usesTls } from './config/listeners.ts'
 import { BrokerChannels } from './coordinator/broker-channels.ts'
 import { GroupCoordinator } from './coordinator/group-coordinator.ts'
 import { TransactionCoordinator } from './coordinator/transaction-coordinator.ts'
@@ -26,6 +27,7 @@ import { TopicCreator } from './metadata/topic-creator.ts'
 import { ClusterChanges } from './metadata/cluster-changes.ts'
 import { ClusterMetadata } from './metadata/cluster-metadata.ts'
 import { Controller } from './metadata/controller.ts'
+import { peerEndpointOf, withFormerEndpoint } from './metadata/endpoints.ts'
 import { followDynamicSettings } from './metadata/follow-settings.ts'
 import { keepMetadata } from './metadata/kept-metadata.ts'
 import type { BrokerRegistration, Endpoint, MetadataImage, TopicImage } from './metadata/image.ts'
@@ -40,6 +42,7 @@ import { MetricsListener } from './network/metrics-listener.ts'
 import { type Network, tcp } from './network/network.ts'
 import { Peer } from './network/peer.ts'
 import { RequestMemory } from './network/request-memory.ts'
+import type { BrokerTls } from './network/tls/broker-tls.ts'
 import { logEnds } from './replication/log-ends.ts'
 import { ReplicaManager } from './replication/replica-manager.ts'
 import { replicationThrottles } from './replication/replication-throttle.ts'
@@ -106,6 +109,7 @@ export class BrokerServer {
   readonly #buffers = new BufferPool(MAX_UNUSED_BUFFER_BYTES)
   #quotas: Quotas | undefined
   #metadata: ClusterMetadata | undefined
+  #tls: BrokerTls | undefined
   readonly metrics = new Metrics()
   #listeners: readonly Listener[] = []
   #endpoints: readonly Endpoint[] = []
@@ -127,7 +131,13 @@ export class BrokerServer {
   }
 
   get #network(): Network {
-    return this.#options.surroundings?.network ?? tcp
+    const network = this.#options.surroundings?.network ?? tcp
+    const tls = this.#tls
+    if (tls === undefined) return network
+    return {
+      connect: (address) => tls.secure(network.connect(address), address),
+      createServer: (accept) => network.createServer(accept),
+    }
   }
 
   #hasBrokerAt(address: string): boolean {
@@ -159,6 +169,7 @@ export class BrokerServer {
   async #start(): Promise<void> {
     const { config } = this.#options
     const startedMs = this.#options.clock.monotonicMs()
+    if (config.listeners.some(({ securityProtocol }) => usesTls(securityProtocol))) await this.#openTls()
     const { metadata, clusterId } = await this.#openMetadata()
     this.#metadata = metadata
     const clock = new BrokerClock(this.#options.clock, recallClock(this.#options))
@@ -199,6 +210,15 @@ export class BrokerServer {
     this.#closers.push('groups', () => groups.close())
     transactions.start()
     this.#closers.push('transactions', () => transactions.close())
+  }
+
+  /** Runs before dynamic settings apply, so that none of them can keep the broker from starting. */
+  async #openTls(): Promise<void> {
+    const { BrokerTls } = await import('./network/tls/broker-tls.ts')
+    const logger = this.#logger.child({ part: 'tls' })
+    this.#tls = await BrokerTls.open({ ...this.#options, logger, metrics: this.metrics })
+    this.#closers.push('certificates', this.#tls.close)
+    this.#checkNotStopped()
   }
 
   async #openMetadata(): Promise<{ metadata: ClusterMetadata; clusterId: string }> {
@@ -335,16 +355,17 @@ export class BrokerServer {
   #peer(broker: BrokerRegistration): Peer {
     const { config, clock } = this.#options
     const name = config.interBrokerListener
-    const endpoint = broker.endpoints.find(({ listener }) => listener === name)
+    const endpoint = peerEndpointOf(broker, config)
     if (endpoint === undefined) {
       throw new Error(
-        `broker ${broker.id} has no listener ${name}, which inter.broker.listener.name asks for`,
+        `broker ${broker.id} has no listener ${name}, which inter.broker.listener.name asks for, or that listener lacks TLS`,
       )
     }
     const clientId = `broker-${config.brokerId}`
     const maxFrameBytes = config.get('socket.request.max.bytes')
     const { host, port } = endpoint
-    return new Peer({ host, port, clientId, maxFrameBytes, clock, network: this.#network })
+    const network = { ...this.#network, connect: () => this.#network.connect(endpoint) }
+    return new Peer({ host, port, clientId, maxFrameBytes, clock, network })
   }
 
   async #openListeners(parts: BrokerParts): Promise<void> {
@@ -356,6 +377,7 @@ export class BrokerServer {
         new Listener({
           network: this.#network,
           config: listener,
+          handshakes: this.#tls?.handshakesOf(listener.name),
           serve,
           overlaps,
           connections: this.#connections,
@@ -394,7 +416,7 @@ export class BrokerServer {
     const ends = logEnds(metadata.image, config.brokerId, logs)
     const identity = {
       id: config.brokerId,
-      endpoints: this.#endpoints,
+      endpoints: withFormerEndpoint(this.#endpoints, config),
       rack: config.get('broker.rack'),
       ...replicas.unavailableReplicas(),
       completeSince: logs.completeSince(),

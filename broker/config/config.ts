@@ -106,6 +106,13 @@ export class Config {
     return listener === this.interBrokerListener && this.isSet('inter.broker.certificate.name')
   }
 
+  /** Whether a TLS listener asks for certificates. With SASL, only the listener's own setting counts (KIP-684). */
+  clientAuthOf({ name, securityProtocol }: ListenerConfig): BrokerValue<'ssl.client.auth'> {
+    if (this.isForBrokersOnly(name)) return 'required'
+    const counts = securityProtocol === 'SSL' || this.#values.has(prefixedKey(name, 'ssl.client.auth'))
+    return counts ? this.ofListener(name).get('ssl.client.auth') : 'none'
+  }
+
   /**
    * Whether the listener now also accepts plain text and clients without a login. A dynamic setting alone cannot open
    * the inter-broker listener.

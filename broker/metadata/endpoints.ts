@@ -3,6 +3,7 @@
  * registered the new names and some the former ones (`listener.former.names`).
  */
 import type { Config } from '../config/config.ts'
+import { usesTls } from '../config/listeners.ts'
 import type { BrokerRegistration, Endpoint } from './image.ts'
 
 type Registered = Pick<BrokerRegistration, 'endpoints'>
@@ -17,13 +18,15 @@ export function endpointOf(
 }
 
 /**
- * The address at which this broker connects to another. The former listener may be plain text, so it counts only while
- * security is optional.
+ * The address at which this broker connects to another. Only while security is optional does a broker use a
+ * former listener, or plain text instead of TLS.
  */
 export function peerEndpointOf(broker: Registered, config: Config): Endpoint | undefined {
-  return config.get('security.optional.listeners').length > 0
-    ? endpointOf(broker, config.interBrokerListener, config)
-    : named(broker, config.interBrokerListener)
+  const name = config.interBrokerListener
+  if (config.get('security.optional.listeners').length > 0) return endpointOf(broker, name, config)
+  const endpoint = named(broker, name)
+  const needsTls = config.listeners.some((own) => own.name === name && usesTls(own.securityProtocol))
+  return needsTls && !usesTls(endpoint?.securityProtocol ?? '') ? undefined : endpoint
 }
 
 /** Adds the endpoint by which brokers that have not restarted yet find this broker. */

@@ -1,5 +1,6 @@
 /** Accepts connections at one address, exactly as the configuration names it. */
 import type { ListenerConfig } from '../config/listeners.ts'
+import type { TlsInfo } from '../protocol/connection-info.ts'
 import type { BufferPool } from '../runtime/buffer-pool.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { FIRST_KEPT_BACK } from '../runtime/descriptors.ts'
@@ -10,11 +11,14 @@ import { ListenError, whyNotListening } from './listen-error.ts'
 import { type AcceptedSocket, type Network, type NetworkServer, tcp } from './network.ts'
 import { RepeatedLines } from './repeated-lines.ts'
 import type { RequestMemory } from './request-memory.ts'
+import type { Handshakes } from './tls/handshakes.ts'
 
 export interface ListenerOptions {
   readonly config: ListenerConfig
   /** Default: TCP. */
   readonly network?: Network
+  /** Set if the listener uses TLS. */
+  readonly handshakes?: Handshakes | undefined
   readonly serve: Serve
   readonly overlaps?: Overlaps
   readonly connections: Connections
@@ -81,21 +85,28 @@ export class Listener {
     this.#refusing = false
     socket.once('close', connections.count(clientHost))
     const waitMs = connections.turnMs(clientHost)
-    if (waitMs === 0) return this.#serve(socket, clientHost)
+    if (waitMs === 0) return this.#admit(socket, clientHost)
     this.#delayed.add(socket)
     socket.on('error', () => socket.destroy())
     clock.after(waitMs, () => {
       this.#delayed.delete(socket)
-      if (!socket.destroyed) this.#serve(socket, clientHost)
+      if (!socket.destroyed) this.#admit(socket, clientHost)
     })
   }
 
-  #serve(socket: AcceptedSocket, clientHost: string): void {
+  #admit(socket: AcceptedSocket, clientHost: string): void {
+    const { handshakes } = this.#options
+    if (handshakes === undefined) this.#serve(socket, clientHost)
+    else handshakes.accept(socket, clientHost, (accepted, tls) => this.#serve(accepted, clientHost, tls))
+  }
+
+  #serve(socket: AcceptedSocket, clientHost: string, tls?: TlsInfo): void {
     const { config, connections } = this.#options
     const connection = new Connection({
       ...this.#options,
       socket,
       clientHost,
+      tls,
       listener: config.name,
       fairness: connections.fairness,
       lines: this.#lines,
@@ -126,6 +137,7 @@ export class Listener {
   /** Stops accepting connections. `Connections` closes the open ones. */
   close(): void {
     this.#server.close()
+    this.#options.handshakes?.close()
     for (const socket of this.#delayed) socket.destroy()
   }
 }

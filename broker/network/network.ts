@@ -14,9 +14,16 @@ export type NetworkServer = Pick<
   'listen' | 'address' | 'close' | 'once' | 'on' | 'removeAllListeners'
 >
 
+export interface Address {
+  readonly host: string
+  readonly port: number
+  /** The protocol of the listener at this address. */
+  readonly securityProtocol?: string
+}
+
 export interface Network {
   /** Returns a stream that emits `connect` once it is connected. Failures arrive as `error`, with the system's code. */
-  connect(address: { readonly host: string; readonly port: number }): Duplex
+  connect(address: Address): Duplex
   createServer(accept: (socket: AcceptedSocket) => void): NetworkServer
 }
 

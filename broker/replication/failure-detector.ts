@@ -4,8 +4,9 @@
  */
 import type { Duplex } from 'node:stream'
 
+import { usesTls } from '../config/listeners.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
-import type { BrokerRegistration } from '../metadata/image.ts'
+import type { BrokerRegistration, Endpoint } from '../metadata/image.ts'
 import { type Network, tcp } from '../network/network.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
@@ -15,8 +16,8 @@ import { encodeRequestHeader } from '../protocol/headers.ts'
 
 interface FailureDetectorOptions {
   readonly brokerId: number
-  /** Name of the listener that brokers use among themselves. */
-  readonly listener: string
+  /** The address at which this broker reaches another. */
+  readonly endpointOf: (broker: BrokerRegistration) => Endpoint | undefined
   readonly sessionTimeoutMs: number
   readonly metadata: ClusterMetadata
   /** Called again and again while this broker is cut off. */
@@ -89,8 +90,8 @@ const DOUBT_MS = 1000
 
 interface PeerWatchOptions {
   readonly brokerId: number
-  /** Name of the listener that brokers use among themselves. */
-  readonly listener: string
+  /** The address at which this broker reaches another. */
+  readonly endpointOf: (broker: BrokerRegistration) => Endpoint | undefined
   readonly gone: (broker: BrokerRegistration) => void
   readonly silent: (broker: BrokerRegistration) => void
   /** TCP by default. */
@@ -197,20 +198,23 @@ export class PeerWatch {
   }
 
   #connect(watched: Watched): void {
-    const { endpoints } = watched.registration
-    const endpoint = endpoints.find(({ listener }) => listener === this.#options.listener)
+    const endpoint = this.#options.endpointOf(watched.registration)
     if (endpoint === undefined) return
     let refused = false
     let wasConnected = false
     const socket = (this.#options.network ?? tcp).connect(endpoint)
     watched.socket = socket
-    socket.on('connect', () => {
+    // With TLS, only an answer shows that both sides have accepted the certificates.
+    const needsAnswer = usesTls(endpoint.securityProtocol)
+    socket.once(needsAnswer ? 'data' : 'connect', () => {
       wasConnected = true
       watched.wasReached = true
       this.#brokenAtMs.delete(watched.registration.id)
       watched.retryMs = FIRST_RETRY_MS
+    })
+    socket.on('connect', () => {
       // If the last connection broke before the answer, the request is sent again.
-      if (watched.asked) socket.write(this.#question)
+      if (watched.asked || needsAnswer) socket.write(this.#question)
     })
     socket.on('error', (error: NodeJS.ErrnoException) => {
       refused = error.code === 'ECONNREFUSED'

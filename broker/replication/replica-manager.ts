@@ -18,6 +18,7 @@ import type {
   TopicImage,
 } from '../metadata/image.ts'
 import { type ReplicaSet, hasReplica } from '../metadata/unavailable-replicas.ts'
+import { peerEndpointOf } from '../metadata/endpoints.ts'
 import type { Network } from '../network/network.ts'
 import type { Peer } from '../network/peer.ts'
 import { KafkaError } from '../protocol/errors.ts'
@@ -111,7 +112,7 @@ export class ReplicaManager {
     this.#failureDetector = new FailureDetector({
       ...(options.network && { network: options.network }),
       brokerId,
-      listener: config.interBrokerListener,
+      endpointOf: (broker) => peerEndpointOf(broker, config),
       sessionTimeoutMs: config.get('quorum.session.timeout.ms'),
       metadata,
       onCutOff: () => this.#sendWritersAway(),

@@ -56,7 +56,7 @@ export class CertificateFiles {
 
   #look(): string {
     const { trust, own } = this.#options
-    return [trust, own].map((file) => (file === undefined ? '' : stateOf(file.path))).join(' ')
+    return [trust, own].map((file) => (file === undefined ? '' : stateOfFile(file.path))).join(' ')
   }
 
   #read(): SecureContext {
@@ -71,10 +71,14 @@ export class CertificateFiles {
   }
 }
 
-/** Returns a text that changes with the file. A replaced file has another inode. */
-function stateOf(path: string): string {
-  const found = statSync(path, { throwIfNoEntry: false })
-  return found === undefined ? 'absent' : `${found.ino}:${found.size}:${found.mtimeMs}`
+/** Returns a text that changes with the file's content, owner or mode. A replaced file has another inode. */
+export function stateOfFile(path: string): string {
+  try {
+    const { ino, size, ctimeMs } = statSync(path)
+    return `${ino}:${size}:${ctimeMs}`
+  } catch {
+    return 'absent'
+  }
 }
 
 function textOf({ key, path }: CertificateFile): string {

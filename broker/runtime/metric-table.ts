@@ -30,6 +30,16 @@ export const METRICS = {
     type: 'gauge',
     help: 'Number of open connections from clients and other brokers.',
   },
+  kafka_network_failed_handshakes_total: {
+    type: 'counter',
+    help: 'Number of TLS handshakes that have failed.',
+    labels: ['listener'],
+  },
+  kafka_network_certificate_expiry_seconds: {
+    type: 'gauge',
+    help: 'Seconds until the first certificate of the keystore, or the last authority of the truststore, expires.',
+    labels: ['listener'],
+  },
   kafka_network_received_bytes_total: {
     type: 'counter',
     help: 'Bytes received from clients and other brokers.',

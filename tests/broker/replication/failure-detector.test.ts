@@ -58,7 +58,7 @@ function start(on: Clock): void {
   clock = on
   watch = new PeerWatch({
     brokerId: 1,
-    listener: 'PLAINTEXT',
+    endpointOf: ({ endpoints }) => endpoints.find(({ listener }) => listener === 'PLAINTEXT'),
     gone: ({ epoch }) => gone.push(epoch),
     silent: ({ epoch }) => silent.push(epoch),
     clock,
