@@ -12,6 +12,7 @@ import type { Partition } from './replication/partition.ts'
 import type { ReplicaManager } from './replication/replica-manager.ts'
 import type { Clock } from './runtime/clock.ts'
 import type { Metrics } from './runtime/metrics.ts'
+import type { Security } from './security/security.ts'
 import type { DirectoryHealth } from './storage/directory-health.ts'
 import type { LogManager } from './storage/directories/log-manager.ts'
 
@@ -33,10 +34,12 @@ export interface WatchedParts {
   readonly connections: Connections
   readonly memory: RequestMemory
   readonly fetchSessions: FetchSessions
+  readonly security: Security
 }
 
 export function watchParts(metrics: Metrics, parts: WatchedParts): void {
   watchNetwork(metrics, parts)
+  watchSecurity(metrics, parts.security)
   watchStorage(metrics, parts)
   watchPartitions(metrics, parts)
   watchLags(metrics, parts)
@@ -53,6 +56,16 @@ function watchNetwork(metrics: Metrics, { connections, memory }: WatchedParts): 
   metrics.watch('kafka_network_request_memory_bytes', () => memory.requestBytes)
   metrics.watch('kafka_network_answer_memory_bytes', () => memory.answerBytes)
   metrics.watch('kafka_network_waiting_connections', () => memory.waiting)
+}
+
+function watchSecurity(metrics: Metrics, { audit, sessions }: Security): void {
+  metrics.watch('kafka_security_logins_total', () => [
+    ['succeeded', audit.count('login succeeded')],
+    ['failed', audit.count('login failed')],
+  ])
+  metrics.watch('kafka_security_ended_sessions_total', () => audit.count('session ended'))
+  metrics.watch('kafka_security_refusals_total', () => audit.count('access refused'))
+  metrics.watch('kafka_security_unsecured_connections', () => sessions.unsecured)
 }
 
 function watchFetchSessions(metrics: Metrics, { fetchSessions }: WatchedParts): void {

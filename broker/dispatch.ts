@@ -4,6 +4,8 @@
  * The broker closes the connection if a request cannot be decoded, or if its API or version is not served.
  * ApiVersions is the exception, because clients use it to find a common version (KIP-511). If a client asks in a
  * version that is too new, the response is in version 0 and lists only the versions of ApiVersions itself.
+ *
+ * The connection's session must admit a request before its body is decoded.
  */
 import { ApiVersions } from './protocol/apis/api-versions.ts'
 import type { ConnectionInfo } from './protocol/connection-info.ts'
@@ -25,7 +27,8 @@ import type { BrokerParts, RequestContext } from './handlers/context.ts'
 import { type Route, ROUTES } from './handlers/registry.ts'
 import { throttled } from './handlers/support/throttling.ts'
 import type { Metrics, RequestOutcome } from './runtime/metrics.ts'
-import { ANONYMOUS, FULL_ACCESS } from './security/access.ts'
+import type { Login } from './security/sasl/login.ts'
+import type { Session } from './security/sessions.ts'
 
 /** Array elements that are decoded or encoded in one turn of the event loop. They take about a millisecond. */
 const ELEMENTS_AT_ONCE = 2000
@@ -41,6 +44,8 @@ export function overlaps(frame: Buffer): boolean {
 
 export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
   return async (frame, connection) => {
+    const session = parts.security.sessions.of(connection)
+    if (session.login?.expectsBareFrame === true) return answerBareFrame(session.login, frame)
     const reader = new ByteReader(frame)
     const prefix = decodeRequestPrefix(reader)
     const route = ROUTES.get(prefix.apiKey)
@@ -51,13 +56,16 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
     const { clock, quotas } = parts
     const startedMs = clock.monotonicMs()
     const clientId = decodeClientId(reader, includesVersion(api.flexible, prefix.apiVersion)) ?? ''
+    if (!session.admits(api, clientId)) return 'close'
+    // Before the login, it is unknown whose quotas apply.
+    const { isLoggingIn } = session
     const decoded = decodeBody(frame, reader.position, route, prefix.apiVersion)
     const request = decoded instanceof Promise ? await decoded : decoded
-    const context = contextOf(parts, connection, prefix.apiVersion, clientId)
+    const context = contextOf(parts, connection, session, prefix.apiVersion, clientId)
     let busyMs = 0
     let outcome: RequestOutcome = 'answered'
     const answer = (response: unknown): Answer | Promise<Answer> => {
-      const told = throttled(route, request, response, frame.length, busyMs, context)
+      const told = isLoggingIn ? response : throttled(route, request, response, frame.length, busyMs, context)
       return told === null ? null : encodeAnswer(api, prefix, told)
     }
     try {
@@ -65,6 +73,7 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
       if (quotas.active) busyMs = clock.monotonicMs() - startedMs
       const response = await handled
       if (response === null) outcome = 'unanswered'
+      else if (route.audit !== undefined) auditChanges(route, request, response, context)
       const answered = answer(response)
       return answered instanceof Promise ? await answered : answered
     } catch (error) {
@@ -81,6 +90,7 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
 function contextOf(
   parts: BrokerParts,
   { clientHost, listener, signal, mute, lend, responseBytesLeft }: ConnectionInfo,
+  session: Session,
   apiVersion: number,
   clientId: string,
 ): RequestContext {
@@ -88,8 +98,9 @@ function contextOf(
     ...parts,
     apiVersion,
     clientId,
-    identity: ANONYMOUS,
-    access: FULL_ACCESS,
+    session,
+    identity: session.identity,
+    access: session.access,
     clientHost,
     listener,
     signal,
@@ -97,6 +108,28 @@ function contextOf(
     lend,
     responseBytesLeft,
   }
+}
+
+/** After SaslHandshake v0, the messages of a login have no header. A failure has no response. */
+async function answerBareFrame(login: Login, message: Buffer): Promise<Answer> {
+  try {
+    const { reply } = await login.authenticate(message)
+    const writer = startFrame()
+    writer.bytes(reply)
+    return finishFrameParts(writer)
+  } catch (error) {
+    if (error instanceof KafkaError) return 'close'
+    throw error
+  }
+}
+
+function auditChanges(route: Route, request: unknown, response: unknown, context: RequestContext): void {
+  const { security, identity, clientHost, listener, clientId } = context
+  const author = { client: clientHost, listener, clientId, principal: `User:${identity.user}` }
+  security.audit.recordChanges(
+    { ...author, api: route.api.name },
+    route.audit?.(request, response)?.changes ?? [],
+  )
 }
 
 type Prefix = Omit<RequestHeader, 'clientId'>

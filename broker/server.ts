@@ -55,6 +55,7 @@ import type { Logger } from './runtime/logger.ts'
 import { Metrics } from './runtime/metrics.ts'
 import { watchProcess } from './runtime/process-metrics.ts'
 import { reportClock } from './runtime/report-clock.ts'
+import { Security } from './security/security.ts'
 import { startCleaning } from './storage/cleaner/start-cleaning.ts'
 import { recallClock, rememberClock } from './storage/directories/clock-memory.ts'
 import type { DirectoryLock } from './storage/directories/directory-lock.ts'
@@ -107,6 +108,7 @@ export class BrokerServer {
   readonly #connections: Connections
   readonly #memory: RequestMemory
   readonly #buffers = new BufferPool(MAX_UNUSED_BUFFER_BYTES)
+  #security: Security | undefined
   #quotas: Quotas | undefined
   #metadata: ClusterMetadata | undefined
   #tls: BrokerTls | undefined
@@ -177,6 +179,7 @@ export class BrokerServer {
     this.#watchClock(clock, logs)
     this.#closers.push('copy of the metadata', keepMetadata({ ...this.#options, metadata, logs }))
     const parts = this.#buildParts(metadata, clusterId, logs, clock)
+    await parts.security.start()
     await this.#serveMetrics(parts, logs)
     await this.#openListeners(parts)
     const registration = await this.#register(metadata, parts.replicas, logs)
@@ -295,6 +298,9 @@ export class BrokerServer {
     const { config, random, surroundings } = this.#options
     const { brokerId } = config
     const logger = this.#logger
+    const security = new Security({ config, metadata, clock, logger, files: surroundings?.files })
+    this.#security = security
+    this.#closers.push('security', () => security.close())
     const throttles = replicationThrottles(config, clock)
     const replicas = new ReplicaManager({
       brokerId,
@@ -341,6 +347,7 @@ export class BrokerServer {
       producerIds,
       quotas,
       throttles,
+      security,
       fetchSessions: new FetchSessions({ config, clock, random }),
     }
   }
@@ -365,7 +372,8 @@ export class BrokerServer {
     const maxFrameBytes = config.get('socket.request.max.bytes')
     const { host, port } = endpoint
     const network = { ...this.#network, connect: () => this.#network.connect(endpoint) }
-    return new Peer({ host, port, clientId, maxFrameBytes, clock, network })
+    const logIn = this.#security?.loginAt(endpoint)
+    return new Peer({ host, port, logIn, clientId, maxFrameBytes, clock, network })
   }
 
   async #openListeners(parts: BrokerParts): Promise<void> {
@@ -380,6 +388,7 @@ export class BrokerServer {
           handshakes: this.#tls?.handshakesOf(listener.name),
           serve,
           overlaps,
+          onOpen: (connection) => parts.security.sessions.open(connection),
           connections: this.#connections,
           memory: this.#memory,
           buffers: this.#buffers,

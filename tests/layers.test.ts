@@ -122,6 +122,7 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   ssh2: ['provision/ssh/host.ts', 'provision/ssh/login.ts'],
   '@node-rs/crc32': ['broker/protocol/crc32c.ts'],
   '@node-rs/xxhash': ['broker/coordinator/groups/consumer/topic-hash.ts'],
+  jose: ['broker/security/sasl/oauth-bearer.ts'],
   pino: ['broker/runtime/logger.ts'],
   koffi: ['broker/runtime/notify-socket.ts'],
   'node:sqlite': [

@@ -22,6 +22,7 @@ export function apiVersions(served: () => readonly ServedApi[]): Handler<typeof 
       checkSoftware('clientSoftwareName', request.clientSoftwareName)
       checkSoftware('clientSoftwareVersion', request.clientSoftwareVersion)
     }
+    context.session.library = `${request.clientSoftwareName} ${request.clientSoftwareVersion}`.trim()
     return {
       errorCode: 0,
       apiKeys: served().map(({ key, minVersion, maxVersion }) => ({ apiKey: key, minVersion, maxVersion })),

@@ -17,6 +17,8 @@ import type { ReplicationThrottles } from '../replication/replication-throttle.t
 import type { BrokerClock } from '../runtime/broker-clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 import type { Access, Identity } from '../security/access.ts'
+import type { Security } from '../security/security.ts'
+import type { Session } from '../security/sessions.ts'
 import type { DepartedBrokers } from '../metadata/departed-brokers.ts'
 import type { FetchSessions } from './support/fetch-sessions.ts'
 import type { ProducerIds } from '../metadata/producer-ids.ts'
@@ -43,12 +45,14 @@ export interface BrokerParts {
   readonly producerIds: ProducerIds
   readonly quotas: Quotas
   readonly throttles: ReplicationThrottles
+  readonly security: Security
 }
 
 export interface RequestContext extends BrokerParts, ConnectionInfo {
   readonly apiVersion: number
   /** Empty if the client sent none. */
   readonly clientId: string
+  readonly session: Session
   readonly identity: Identity
   readonly access: Access
 }

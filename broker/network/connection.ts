@@ -17,7 +17,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 import { FRAME_PREFIX_BYTES } from '../protocol/frame.ts'
 import { KafkaError } from '../protocol/errors.ts'
-import type { ConnectionInfo, TlsInfo } from '../protocol/connection-info.ts'
+import type { ClientConnection, ConnectionInfo, TlsInfo } from '../protocol/connection-info.ts'
 import { MalformedFrameError } from '../protocol/reader.ts'
 import type { Part, StoredBytes } from '../protocol/writer.ts'
 import type { AcceptFairness } from './accept-fairness.ts'
@@ -40,6 +40,9 @@ type Answer = Awaited<ReturnType<Serve>>
  */
 export type Overlaps = (frame: Buffer) => boolean
 
+/** Learns of a new connection before its first byte is read. */
+export type OnOpen = (connection: ClientConnection) => void
+
 const NOTHING = Buffer.alloc(0)
 
 const neverOverlaps: Overlaps = () => false
@@ -49,6 +52,12 @@ const PIECE_BYTES = 512 * 1024
 
 /** Limit on the requests of one connection that are in process together. */
 const MAX_OVERLAPPING_BYTES = 256 * 1024
+
+/** Time for a connection that is closing to finish its requests, and for the client to close its side. */
+const CLOSING_MS = 10_000
+
+/** The first bytes of every TLS connection. As the size of a frame, they would mean 369 MB. */
+const TLS_HANDSHAKE = Buffer.from([0x16, 0x03])
 
 interface RequestInProcess {
   readonly overlaps: boolean
@@ -76,6 +85,7 @@ export interface ConnectionOptions {
   readonly logger: Logger
   /** Limits repeated log lines, for all connections together. Default: every line is logged. */
   readonly lines?: RepeatedLines
+  readonly onOpen?: OnOpen
   /** Called once, when the connection is closed. */
   readonly onClose: () => void
 }
@@ -87,7 +97,7 @@ export class Connection {
   readonly #account: MemoryAccount
   readonly #logger: Logger
   readonly #gone = new AbortController()
-  readonly #info: ConnectionInfo
+  readonly #info: ClientConnection
   /** Frames that were received but are not in process yet: at most the frames of one chunk. */
   #waiting: Buffer[] = []
   /** Requests that are not answered yet, the oldest first: one request, or several that overlap. */
@@ -97,11 +107,12 @@ export class Connection {
   /** Whether a response is waiting for the client to read it. */
   #sending = false
   #closing = false
+  #isRestricted = false
   /** The connection is not read until this time; 0 if it is not muted. */
   #mutedUntilMs = 0
   #cancelUnmute: () => void = () => {}
   #lastActiveMs: number
-  #cancelIdleCheck: () => void = () => {}
+  #cancelTimeout: () => void = () => {}
   /** Buffers from the pool for the response that is being made. */
   #lent: Buffer[] = []
 
@@ -123,6 +134,9 @@ export class Connection {
       lend: (sizeBytes) => this.#lend(sizeBytes),
       responseBytesLeft: () => options.memory.responseBytesLeft,
       mute: (quietMs) => this.#mute(quietMs),
+      restrict: (maxFrameBytes) => this.#restrict(maxFrameBytes),
+      close: () => this.close(),
+      destroy: () => this.destroy(),
     }
     this.#lastActiveMs = options.clock.monotonicMs()
     socket.on('data', (chunk: Buffer) => this.#receive(chunk))
@@ -130,12 +144,24 @@ export class Connection {
     socket.on('error', (error) => this.#logger.debug({ err: error }, 'connection failed'))
     socket.on('close', () => this.#onClose())
     this.#scheduleIdleCheck(options.maxIdleMs)
+    options.onOpen?.(this.#info)
   }
 
   /** Takes no more requests. Lets the requests in process finish, sends their responses, and closes. */
   close(): void {
+    if (this.#closing) return
     this.#closing = true
-    if (!this.#serving) this.#finish()
+    this.#cancelTimeout()
+    this.#cancelTimeout = this.#options.clock.after(CLOSING_MS, () => this.destroy())
+    // A handler may call this before its request counts as in process.
+    queueMicrotask(() => {
+      if (!this.#serving) this.#finish()
+    })
+  }
+
+  #restrict(maxFrameBytes: number | undefined): void {
+    this.#isRestricted = maxFrameBytes !== undefined
+    this.#reader.maxBytes = Math.min(maxFrameBytes ?? Infinity, this.#options.maxFrameBytes)
   }
 
   /** Reads and drops what still arrives. Otherwise the client could get a reset instead of the last response. */
@@ -152,7 +178,7 @@ export class Connection {
 
   #onClose(): void {
     this.#closing = true
-    this.#cancelIdleCheck()
+    this.#cancelTimeout()
     this.#cancelUnmute()
     this.#waiting = []
     this.#account.close()
@@ -168,7 +194,10 @@ export class Connection {
       this.#account.received(chunk.length, frames.length, this.#reader.part)
       this.#waiting.push(...frames)
     } catch (error) {
-      return this.#refuse(error)
+      if (!chunk.subarray(0, TLS_HANDSHAKE.length).equals(TLS_HANDSHAKE)) return this.#refuse(error)
+      const reason =
+        'the client speaks TLS; this listener is PLAINTEXT or SASL_PLAINTEXT; check security.protocol'
+      return this.#refuse(new MalformedFrameError(reason))
     }
     const { fairness } = this.#options
     if (this.#waiting.length > 0 && fairness?.postpone(() => this.#serveWaiting())) this.#stopReading()
@@ -180,7 +209,7 @@ export class Connection {
     const { serve, overlaps = neverOverlaps } = this.#options
     while (this.#waiting.length > 0 && !this.#closing && !this.#isMuted) {
       const frame = this.#waiting[0]!
-      const mayOverlap = overlaps(frame)
+      const mayOverlap = !this.#isRestricted && overlaps(frame)
       if (this.#inProcess.length > 0 && !(mayOverlap && this.#hasRoomFor(frame))) break
       this.#waiting.shift()
       this.#bytesInProcess += frame.length
@@ -359,7 +388,7 @@ export class Connection {
   #scheduleIdleCheck(delayMs: number): void {
     const { clock, maxIdleMs } = this.#options
     if (maxIdleMs < 0) return
-    this.#cancelIdleCheck = clock.after(delayMs, () => {
+    this.#cancelTimeout = clock.after(delayMs, () => {
       const idleMs =
         (this.#serving && !this.#sending) || this.#isMuted ? 0 : clock.monotonicMs() - this.#lastActiveMs
       if (idleMs < maxIdleMs) return this.#scheduleIdleCheck(Math.max(maxIdleMs - idleMs, 1))

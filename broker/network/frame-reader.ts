@@ -13,7 +13,8 @@ import { countGarbage } from '../runtime/minor-gc.ts'
 const FIRST_ALLOCATIONS_BYTES = [1024 * 1024, 4 * 1024 * 1024]
 
 export class FrameReader {
-  readonly #maxBytes: number
+  /** Size of the largest frame allowed. */
+  maxBytes: number
   readonly #prefix = Buffer.alloc(FRAME_PREFIX_BYTES)
   /** Bytes of the size field that have been received, while it is incomplete. */
   #prefixUsed = 0
@@ -23,9 +24,8 @@ export class FrameReader {
   #frame: Buffer = Buffer.alloc(0)
   #used = 0
 
-  /** `maxBytes`: size of the largest frame allowed. */
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes
+    this.maxBytes = maxBytes
   }
 
   /** How much of an incomplete frame has arrived; undefined between frames. */
@@ -65,8 +65,8 @@ export class FrameReader {
     if (this.#prefixUsed === FRAME_PREFIX_BYTES) {
       this.#prefixUsed = 0
       const size = this.#prefix.readInt32BE(0)
-      if (size < 0 || size > this.#maxBytes) {
-        throw new MalformedFrameError(`a frame of ${size} bytes, where at most ${this.#maxBytes} are allowed`)
+      if (size < 0 || size > this.maxBytes) {
+        throw new MalformedFrameError(`a frame of ${size} bytes, where at most ${this.maxBytes} are allowed`)
       }
       this.#size = size
     }

@@ -5,7 +5,7 @@ import type { BufferPool } from '../runtime/buffer-pool.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { FIRST_KEPT_BACK } from '../runtime/descriptors.ts'
 import type { Logger } from '../runtime/logger.ts'
-import { Connection, type Overlaps, type Serve } from './connection.ts'
+import { Connection, type OnOpen, type Overlaps, type Serve } from './connection.ts'
 import type { Connections, Refusal } from './connections.ts'
 import { ListenError, whyNotListening } from './listen-error.ts'
 import { type AcceptedSocket, type Network, type NetworkServer, tcp } from './network.ts'
@@ -21,6 +21,7 @@ export interface ListenerOptions {
   readonly handshakes?: Handshakes | undefined
   readonly serve: Serve
   readonly overlaps?: Overlaps
+  readonly onOpen?: OnOpen
   readonly connections: Connections
   readonly memory: RequestMemory
   readonly buffers: BufferPool

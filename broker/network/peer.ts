@@ -3,6 +3,7 @@
  * it was lost. Several requests may be in flight; the responses arrive in order.
  */
 import type { Duplex } from 'node:stream'
+import type { Send } from '../protocol/connection-info.ts'
 import { finishFrame, startFrame } from '../protocol/frame.ts'
 import { decodeResponseHeader, encodeRequestHeader } from '../protocol/headers.ts'
 import { ByteReader } from '../protocol/reader.ts'
@@ -31,11 +32,15 @@ export interface PeerOptions {
   readonly clock: Clock
   /** Default: TCP. */
   readonly network?: Network
+  /** Logs in on a connection, and resolves with the lifetime of the session, or 0 if it has no end. */
+  readonly logIn?: ((send: Send) => Promise<number>) | undefined
 }
 
 const MAX_IN_FLIGHT = 100
 const FIRST_BACKOFF_MS = 20
 const MAX_BACKOFF_MS = 1000
+/** The share of a session's lifetime after which the next request logs in again. */
+const LOG_IN_AGAIN_AFTER = 0.75
 
 interface InFlight {
   readonly correlationId: number
@@ -52,6 +57,7 @@ export class Peer {
   #inFlight: InFlight[] = []
   #correlationId = 0
   #failures = 0
+  #logInAgainMs = Infinity
   readonly #closed = new AbortController()
 
   constructor(options: PeerOptions) {
@@ -101,8 +107,30 @@ export class Peer {
   }
 
   #connection(): Promise<Duplex> {
-    this.#connecting ??= this.#connect()
+    if (this.#connecting === undefined || this.#options.clock.monotonicMs() >= this.#logInAgainMs) {
+      this.#logInAgainMs = Infinity
+      this.#connecting = (this.#connecting ?? this.#connect()).then((socket) => this.#logIn(socket))
+    }
     return this.#connecting
+  }
+
+  async #logIn(socket: Duplex): Promise<Duplex> {
+    const { logIn, clock } = this.#options
+    const send: Send = (api, version, request) => {
+      const { promise, ...settle } = Promise.withResolvers<unknown>()
+      this.#send(socket, api, version, request, settle)
+      return promise as Promise<DecodedResponse<typeof api>>
+    }
+    try {
+      const lifetimeMs = (await logIn?.(send)) ?? 0
+      if (lifetimeMs > 0) this.#logInAgainMs = clock.monotonicMs() + lifetimeMs * LOG_IN_AGAIN_AFTER
+    } catch (error) {
+      socket.destroy()
+      if (error instanceof PeerUnavailableError) throw error
+      throw this.#unavailable(`cannot log in: ${(error as Error).message}`)
+    }
+    this.#failures = 0
+    return socket
   }
 
   async #connect(): Promise<Duplex> {
@@ -119,10 +147,7 @@ export class Peer {
       let reason = 'the connection was closed'
       let refused = false
       const frames = new FrameReader(maxFrameBytes)
-      socket.on('connect', () => {
-        this.#failures = 0
-        resolve(socket)
-      })
+      socket.on('connect', () => resolve(socket))
       socket.on('data', (chunk: Buffer) => this.#receive(socket, frames, chunk))
       socket.on('error', (error: NodeJS.ErrnoException) => {
         reason = error.message

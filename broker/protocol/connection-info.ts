@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto'
+import type { AnyApi, DecodedResponse, RequestToSend } from './schema.ts'
 
 /** The result of a TLS handshake. */
 export interface TlsInfo {
@@ -31,3 +32,20 @@ export interface ConnectionInfo {
   /** Stops reading the connection for this long (KIP-219). Requests in process are still answered. */
   readonly mute: (quietMs: number) => void
 }
+
+/** The connection, as logins and sessions see it. */
+export interface ClientConnection extends ConnectionInfo {
+  /** Takes only frames up to this size from now on, and serves one at a time. Undefined lifts the restriction. */
+  readonly restrict: (maxFrameBytes: number | undefined) => void
+  /** Takes no more requests, answers the requests in process, and closes. */
+  readonly close: () => void
+  /** Closes at once. Requests in process get no response. */
+  readonly destroy: () => void
+}
+
+/** The connection, as a client's login sees it: sends one request, and resolves with its response. */
+export type Send = <A extends AnyApi>(
+  api: A,
+  version: number,
+  request: RequestToSend<A>,
+) => Promise<DecodedResponse<A>>

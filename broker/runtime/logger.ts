@@ -18,7 +18,7 @@ export interface Logger {
   warn: LogMethod
   info: LogMethod
   debug: LogMethod
-  child(fields: object): Logger
+  child(fields: object, options?: { readonly level?: LogLevel }): Logger
 }
 
 /** Limit on the length of a text field. Some texts come from clients, and appear in every line about them. */

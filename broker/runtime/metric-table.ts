@@ -196,6 +196,23 @@ export const METRICS = {
     help: 'Number of partitions whose replicas are being moved to other brokers. 0 on brokers that are not the controller.',
   },
 
+  kafka_security_logins_total: {
+    type: 'counter',
+    help: 'Number of logins by outcome: succeeded or failed. Re-authentications and logins by certificate count, too.',
+    labels: ['outcome'],
+  },
+  kafka_security_ended_sessions_total: {
+    type: 'counter',
+    help: 'Number of connections that the broker closed because their session, password or token was no longer valid, or because security became required.',
+  },
+  kafka_security_refusals_total: {
+    type: 'counter',
+    help: 'Number of operations that the ACLs did not allow.',
+  },
+  kafka_security_unsecured_connections: {
+    type: 'gauge',
+    help: 'Number of connections that use an optional listener without TLS or without a login.',
+  },
   kafka_runtime_event_loop_delay_seconds: {
     type: 'histogram',
     help: 'Duration of each turn of the event loop, in seconds: from when the loop wakes up until it waits again. All other work has to wait during a turn.',

@@ -28,6 +28,8 @@ import { BrokerClock } from '../../broker/runtime/broker-clock.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { silentLogger } from '../../broker/runtime/logger.ts'
 import { ANONYMOUS, FULL_ACCESS } from '../../broker/security/access.ts'
+import { Security } from '../../broker/security/security.ts'
+import type { Session } from '../../broker/security/sessions.ts'
 import type { Files } from '../../broker/storage/files.ts'
 import { LogManager } from '../../broker/storage/directories/log-manager.ts'
 import { waitUntil } from './wait-until.ts'
@@ -116,6 +118,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
   const topics = new TopicCreator({ config, metadata, logger: silentLogger, random: () => 0 })
   const fetchSessions = new FetchSessions({ config, clock: systemClock, random: Math.random })
   const quotas = new Quotas({ config, metadata, clock: systemClock })
+  const security = new Security({ config, metadata, ...common })
   const gone = new AbortController()
 
   return {
@@ -155,7 +158,9 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
         quotas,
         throttles,
         fetchSessions,
+        security,
         // The handlers under test do not use these.
+        session: {} as Session,
         departed: {} as DepartedBrokers,
         groups: {} as GroupCoordinator,
         transactions: {} as TransactionCoordinator,
@@ -178,6 +183,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
     },
     async close() {
       gone.abort()
+      await security.close()
       await controller.close()
       await replicas.close()
       await logs.close()

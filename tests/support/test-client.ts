@@ -4,11 +4,14 @@
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
 import { FrameReader } from '../../broker/network/frame-reader.ts'
 import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
 import { decodeResponseHeader, encodeRequestHeader } from '../../broker/protocol/headers.ts'
 import { ByteReader } from '../../broker/protocol/reader.ts'
 import type { AnyApi, DecodedResponse, RequestToSend } from '../../broker/protocol/schema.ts'
+import { type ClientLogin, logIn } from '../../broker/security/sasl/client.ts'
+import type { ClientSecurity } from './logins.ts'
 
 const TIMEOUT_MS = 120_000
 
@@ -47,6 +50,27 @@ export class TestClient {
     const socket = connect({ host: host!, port: Number(port), noDelay: true })
     await once(socket, 'connect')
     return new TestClient(socket, timeoutMs)
+  }
+
+  /** Rejects with a KafkaError if the login fails. */
+  static async secure(address: string, { tls, login }: ClientSecurity): Promise<TestClient> {
+    const [host, port] = address.split(':')
+    const target = { host: host!, port: Number(port) }
+    const socket = (tls ? connectTls({ ...target, ...tls }) : connect(target)).setNoDelay()
+    await once(socket, tls ? 'secureConnect' : 'connect')
+    const client = new TestClient(socket, TIMEOUT_MS)
+    try {
+      if (login !== undefined) await client.logIn(login)
+      return client
+    } catch (error) {
+      client.close()
+      throw error
+    }
+  }
+
+  /** Resolves with the lifetime of the session. */
+  logIn(login: ClientLogin): Promise<number> {
+    return logIn((api, version, request) => this.request(api, version, request), login)
   }
 
   /** Sends bytes as they are. */

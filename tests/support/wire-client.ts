@@ -2,7 +2,11 @@
  * Talks to brokers in their own protocol, one request at a time, so that a test sees exactly what a broker
  * answers. It finds leaders by Metadata, and retries nothing but that.
  */
+import { randomBytes } from 'node:crypto'
+import { connect } from 'node:tls'
+import { tcp } from '../../broker/network/network.ts'
 import { Peer, PeerUnavailableError } from '../../broker/network/peer.ts'
+import { AlterUserScramCredentials } from '../../broker/protocol/apis/alter-user-scram-credentials.ts'
 import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
 import { DeleteTopics } from '../../broker/protocol/apis/delete-topics.ts'
 import { Fetch } from '../../broker/protocol/apis/fetch.ts'
@@ -15,6 +19,14 @@ import { splitBatches } from '../../broker/protocol/record-batch.ts'
 import { decodeRecords } from '../../broker/protocol/record-codec.ts'
 import type { AnyApi, DecodedResponse, RequestToSend } from '../../broker/protocol/schema.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
+import {
+  MIN_ITERATIONS,
+  saltPassword,
+  SCRAM_MECHANISMS,
+  type ScramMechanism,
+} from '../../broker/security/credentials.ts'
+import { logIn } from '../../broker/security/sasl/client.ts'
+import type { ClientSecurity } from './logins.ts'
 import { batchOfTexts } from './records.ts'
 import { waitUntil } from './wait-until.ts'
 
@@ -40,26 +52,35 @@ export class WireClient {
   #bootstrap: readonly string[]
   readonly #peers = new Map<string, Peer>()
   readonly #timeoutMs: number
+  readonly #security: ClientSecurity
 
   /**
    * `bootstrap`: "host:port" of every broker. `timeoutMs`: how long to wait for a broker before the next one
    * is asked, if any.
    */
-  constructor(bootstrap: readonly string[], timeoutMs = TIMEOUT_MS) {
+  constructor(bootstrap: readonly string[], timeoutMs = TIMEOUT_MS, security: ClientSecurity = {}) {
     this.#bootstrap = bootstrap
     this.#timeoutMs = timeoutMs
+    this.#security = security
+  }
+
+  static secure(bootstrap: readonly string[], security: ClientSecurity): WireClient {
+    return new WireClient(bootstrap, TIMEOUT_MS, security)
   }
 
   #peer(address: string): Peer {
     let peer = this.#peers.get(address)
     if (peer === undefined) {
       const [host, port] = address.split(':')
+      const { tls, login } = this.#security
       peer = new Peer({
         host: host!,
         port: Number(port),
         clientId: 'wire-client',
         maxFrameBytes: 100_000_000,
         clock: systemClock,
+        network: tls ? { ...tcp, connect: (target) => connect({ ...target, ...tls }).setNoDelay() } : tcp,
+        logIn: login && ((send) => logIn(send, login)),
       })
       this.#peers.set(address, peer)
     }
@@ -117,6 +138,23 @@ export class WireClient {
       topics: [{ name, numPartitions: partitions, replicationFactor, assignments, configs }],
     })
     const { errorCode, errorMessage } = response.topics[0]!
+    if (errorCode !== 0) throw new Error(`${name}: ${errorName(errorCode)}: ${errorMessage}`)
+  }
+
+  /** Sets the user's password for one mechanism. null removes it. */
+  async setPassword(
+    name: string,
+    password: string | null,
+    mechanism: ScramMechanism = 'SCRAM-SHA-512',
+  ): Promise<void> {
+    const user = { name, mechanism: SCRAM_MECHANISMS[mechanism].code }
+    const [salt, iterations] = [randomBytes(24), MIN_ITERATIONS]
+    const saltedPassword = await saltPassword(mechanism, password ?? '', salt, iterations)
+    const { results } = await this.sendToAny(AlterUserScramCredentials, 0, {
+      deletions: password === null ? [user] : [],
+      upsertions: password === null ? [] : [{ ...user, iterations, salt, saltedPassword }],
+    })
+    const { errorCode, errorMessage } = results[0]!
     if (errorCode !== 0) throw new Error(`${name}: ${errorName(errorCode)}: ${errorMessage}`)
   }
 

@@ -9,10 +9,27 @@ import { BufferPool } from '../../../broker/runtime/buffer-pool.ts'
 import { systemClock } from '../../../broker/runtime/clock.ts'
 import { silentLogger } from '../../../broker/runtime/logger.ts'
 import { Metrics } from '../../../broker/runtime/metrics.ts'
+import { FULL_ACCESS } from '../../../broker/security/access.ts'
+import { AuditLog } from '../../../broker/security/audit.ts'
+import { Sessions } from '../../../broker/security/sessions.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
+const sessions = new Sessions({
+  rulesOf: () => undefined,
+  accessOf: () => FULL_ACCESS,
+  unsecured: () => {
+    throw new Error('no listener is optional')
+  },
+  audit: new AuditLog(silentLogger, systemClock),
+  clock: systemClock,
+})
 /** ApiVersions needs only these parts of the broker. */
-const parts = { clock: systemClock, logger: silentLogger, quotas: { active: false } } as BrokerParts
+const parts = {
+  clock: systemClock,
+  logger: silentLogger,
+  quotas: { active: false },
+  security: { sessions },
+} as BrokerParts
 const dispatch = createDispatch(parts, new Metrics())
 
 interface Other {
@@ -37,6 +54,7 @@ async function listen(serve: Serve = dispatch, port = 0): Promise<Other> {
       maxIdleMs: -1,
       clock: systemClock,
       logger: silentLogger,
+      onOpen: (connection) => sessions.open(connection),
       onClose: () => sockets.delete(socket),
     })
   })

@@ -1,0 +1,153 @@
+/**
+ * The audit log: logins, refusals and administrative changes, as lines of the broker's log with `part: 'audit'`.
+ *
+ * A client that is refused retries all day, and it chooses most of the text. So equal lines are written once a minute
+ * and then counted, each client gets a limited number of different lines, and long texts are cut. Changes are always
+ * written, because only clients with the right to them can cause these lines.
+ */
+import type { Clock } from '../runtime/clock.ts'
+import type { Logger } from '../runtime/logger.ts'
+
+const LEVELS = {
+  'login succeeded': 'info',
+  'login failed': 'warn',
+  'session ended': 'info',
+  'access refused': 'warn',
+} as const
+
+export type AuditEvent = keyof typeof LEVELS
+
+const WINDOW_MS = 60_000
+/** Limits on the different lines of one event in a minute. */
+const MAX_LINES_OF_CLIENT = 100
+const MAX_LINES = 5000
+/** Longer than the longest name of a topic. */
+const MAX_TEXT_CHARS = 300
+const MAX_LIST_ITEMS = 100
+const CHANGES_IN_LINE = 50
+
+export interface Author {
+  /** The client's address. */
+  readonly client: string
+  /** `User:name`, if the client has proven it. */
+  readonly principal?: string | undefined
+}
+
+type Line = Author & Readonly<Record<string, unknown>>
+
+/** Stands for all further clients once an event has MAX_LINES. */
+const OTHERS: Author = { client: '(others)' }
+
+export class AuditLog {
+  readonly #logger: Logger
+  readonly #clock: Clock
+  readonly #events = new Map<AuditEvent, EventLines>()
+
+  constructor(logger: Logger, clock: Clock) {
+    this.#logger = logger
+    this.#clock = clock
+  }
+
+  record(event: AuditEvent, line: Line): void {
+    let lines = this.#events.get(event)
+    if (lines === undefined) {
+      lines = new EventLines((fields) => this.#logger[LEVELS[event]](fields, event), this.#clock)
+      this.#events.set(event, lines)
+    }
+    lines.add(line)
+  }
+
+  recordChanges(author: Line, changes: readonly unknown[]): void {
+    for (let from = 0; from < changes.length; from += CHANGES_IN_LINE) {
+      const line = { ...author, changes: changes.slice(from, from + CHANGES_IN_LINE) }
+      this.#logger.info(JSON.parse(shortJson(line)) as object, 'cluster changed')
+    }
+  }
+
+  /** How often the event has happened, with or without a line. */
+  count(event: AuditEvent): number {
+    return this.#events.get(event)?.total ?? 0
+  }
+
+  /** Writes the counts of the present minute. */
+  close(): void {
+    for (const lines of this.#events.values()) lines.close()
+  }
+}
+
+/** One minute of one client. It begins with the client's first line. */
+interface Window {
+  readonly author: Author
+  /** The lines that were written, as JSON, and how often each has come again. */
+  readonly repeats: Map<string, number>
+  leftOut: number
+  readonly cancel: () => void
+}
+
+class EventLines {
+  readonly #write: (fields: object) => void
+  readonly #clock: Clock
+  readonly #windows = new Map<string, Window>()
+  #lines = 0
+  total = 0
+
+  constructor(write: (fields: object) => void, clock: Clock) {
+    this.#write = write
+    this.#clock = clock
+  }
+
+  add(line: Line): void {
+    this.total += 1
+    const isFull = this.#lines >= MAX_LINES
+    const window = this.#windowOf(isFull && !this.#windows.has(keyOf(line)) ? OTHERS : line)
+    const json = shortJson(line)
+    const repeats = window.repeats.get(json)
+    if (repeats !== undefined) {
+      window.repeats.set(json, repeats + 1)
+    } else if (isFull || window.repeats.size >= MAX_LINES_OF_CLIENT) {
+      window.leftOut += 1
+    } else {
+      window.repeats.set(json, 0)
+      this.#lines += 1
+      this.#write(JSON.parse(json) as object)
+    }
+  }
+
+  close(): void {
+    for (const window of this.#windows.values()) this.#end(window)
+  }
+
+  #windowOf({ client, principal }: Author): Window {
+    const author = { client, principal }
+    const known = this.#windows.get(keyOf(author))
+    if (known !== undefined) return known
+    const cancel = this.#clock.after(WINDOW_MS, () => this.#end(window))
+    const window: Window = { author, repeats: new Map(), leftOut: 0, cancel }
+    this.#windows.set(keyOf(author), window)
+    return window
+  }
+
+  #end({ author, repeats, leftOut, cancel }: Window): void {
+    cancel()
+    this.#windows.delete(keyOf(author))
+    this.#lines -= repeats.size
+    for (const [json, repeated] of repeats) {
+      if (repeated > 0) this.#write({ ...(JSON.parse(json) as object), repeated })
+    }
+    if (leftOut > 0) this.#write({ ...author, leftOut })
+  }
+}
+
+function keyOf({ client, principal = '' }: Author): string {
+  return `${client} ${principal}`
+}
+
+function shortJson(line: object): string {
+  return JSON.stringify(line, (_name, value: unknown) => {
+    if (typeof value === 'string' && value.length > MAX_TEXT_CHARS)
+      return `${value.slice(0, MAX_TEXT_CHARS)}…`
+    if (Array.isArray(value) && value.length > MAX_LIST_ITEMS)
+      return [...value.slice(0, MAX_LIST_ITEMS), `and ${value.length - MAX_LIST_ITEMS} more`]
+    return value
+  })
+}

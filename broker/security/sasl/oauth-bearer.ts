@@ -1,0 +1,239 @@
+/**
+ * OAUTHBEARER (RFC 7628): the client sends a JSON Web Token that its identity provider has signed. The provider's
+ * public keys come only from the configured URL, whatever the token's header says.
+ */
+import { createReadStream } from 'node:fs'
+import type { Readable } from 'node:stream'
+import {
+  createLocalJWKSet,
+  errors,
+  type JSONWebKeySet,
+  type JWTPayload,
+  jwtVerify,
+  type JWTVerifyGetKey,
+} from 'jose'
+import type { Clock } from '../../runtime/clock.ts'
+import { http, https } from '../../runtime/http.ts'
+import type { Logger } from '../../runtime/logger.ts'
+import { repeat } from '../../runtime/repeat.ts'
+import { decodeText } from '../../runtime/text-file.ts'
+import {
+  checkAuthorizationId,
+  LoginError,
+  LoginUnavailableError,
+  type Step,
+  unescapeName,
+} from './mechanism.ts'
+
+/** Only asymmetric algorithms: with any other, the published key would be enough to sign. */
+const ALGORITHMS = [
+  ...['RS', 'PS', 'ES'].flatMap((kind) => [256, 384, 512].map((bits) => `${kind}${bits}`)),
+  'EdDSA',
+  'Ed25519',
+]
+const MAX_ATTRIBUTES = 100
+/** Anybody can send a token with an unknown key, so such tokens cause at most one fetch in this time. */
+const FETCH_PAUSE_MS = 10_000
+const FETCH_TIMEOUT_MS = 5000
+const MAX_JWKS_BYTES = 1024 * 1024
+
+export interface TokenRules {
+  readonly keyOf: JWTVerifyGetKey
+  readonly issuer: string | null
+  readonly audiences: readonly string[]
+  /** The claim that contains the user's name. */
+  readonly userClaim: string
+  readonly clockSkewSeconds: number
+  readonly clock: Clock
+}
+
+export function oauthBearer(rules: TokenRules): Step {
+  const { userClaim, clockSkewSeconds, clock } = rules
+  return async (message) => {
+    const [first = '', ...attributes] = message.toString().split('\x01', MAX_ATTRIBUTES)
+    const header = /^[ny],(?:a=([^,]*))?,$/.exec(first)
+    const auth = attributes.find((attribute) => attribute.startsWith('auth='))
+    const token = /^auth=Bearer +(\S+)$/i.exec(auth ?? '')?.[1]
+    if (header === null || token === undefined) throw new LoginError('this is not a message of OAUTHBEARER')
+    const claims = await verify(token, rules)
+    const user = claims[userClaim]
+    if (typeof user !== 'string' || user.trim() === '')
+      throw new LoginError(`the token has no user name in the claim ${userClaim}`)
+    if (claims.aud !== undefined && rules.audiences.length === 0)
+      throw new LoginError(
+        'the token has the claim aud, but sasl.oauthbearer.expected.audience is not set',
+        user,
+      )
+    checkAuthorizationId(unescapeName(header[1] ?? ''), user)
+    const expiresAtMs = (claims.exp! + clockSkewSeconds) * 1000
+    const expired = expiredAt(claims.exp)
+    return {
+      reply: Buffer.alloc(0),
+      proof: {
+        identity: { user, provenBy: 'oauth', isBroker: false },
+        expiresAtMs,
+        whyRevoked: () => (clock.now() < expiresAtMs ? undefined : expired),
+      },
+    }
+  }
+}
+
+async function verify(token: string, rules: TokenRules): Promise<JWTPayload> {
+  const { keyOf, issuer, audiences, clockSkewSeconds, clock } = rules
+  try {
+    const { payload } = await jwtVerify(token, keyOf, {
+      algorithms: ALGORITHMS,
+      requiredClaims: ['exp'],
+      clockTolerance: clockSkewSeconds,
+      currentDate: new Date(clock.now()),
+      ...(issuer !== null && { issuer }),
+      ...(audiences.length > 0 && { audience: [...audiences] }),
+    })
+    return payload
+  } catch (error) {
+    if (error instanceof LoginUnavailableError) throw error
+    if (!(error instanceof errors.JWTExpired || error instanceof errors.JWTClaimValidationFailed))
+      throw new LoginError(whyNotSigned(error))
+    const user = error.payload[rules.userClaim]
+    throw new LoginError(
+      whyWrong(error.claim, error.payload, rules),
+      typeof user === 'string' ? user : undefined,
+    )
+  }
+}
+
+function whyNotSigned(error: unknown): string {
+  if (error instanceof errors.JOSEAlgNotAllowed) return 'the token is not signed with an asymmetric key'
+  if (error instanceof errors.JWKSNoMatchingKey) return "the token's key is not in the JWKS"
+  if (error instanceof errors.JWKSMultipleMatchingKeys)
+    return 'several keys of the JWKS match the kid of the token'
+  if (error instanceof errors.JWSSignatureVerificationFailed) return "the token's signature is wrong"
+  if (error instanceof errors.JOSEError) return 'the token is not a signed JSON Web Token'
+  return "the token's key in the JWKS is damaged or too short"
+}
+
+/** The signature is right at this point, so the claims are the provider's words. */
+function whyWrong(claim: string, claims: JWTPayload, { issuer, audiences }: TokenRules): string {
+  const value = claims[claim]
+  if (value === undefined) return `the token lacks the claim ${claim}`
+  if (claim === 'exp' && typeof value === 'number') return expiredAt(value)
+  if (claim === 'nbf' && typeof value === 'number')
+    return `the token is not valid before ${timeOf(value)} (claim nbf)`
+  const expected = { iss: issuer, aud: audiences.join(' or ') }[claim] ?? 'a number'
+  return `the token's claim ${claim} is ${JSON.stringify(value)}, but must be ${expected}`
+}
+
+function expiredAt(seconds = 0): string {
+  return `the token expired at ${timeOf(seconds)} (claim exp)`
+}
+
+function timeOf(seconds: number): string {
+  return new Date(seconds * 1000).toJSON()
+}
+
+export interface ProviderKeysOptions {
+  readonly url: URL
+  readonly refreshMs: number
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Ends the fetching. */
+  readonly signal: AbortSignal
+}
+
+/** The public keys of an identity provider (its JWKS). While the provider does not answer, the last keys stay valid. */
+export class ProviderKeys {
+  readonly #options: ProviderKeysOptions
+  #keys: JWTVerifyGetKey = createLocalJWKSet({ keys: [] })
+  /** Why the last fetch has failed. */
+  #failure: string | undefined
+  #fetching: Promise<void> | undefined
+  #pausedUntilMs = -Infinity
+
+  constructor(options: ProviderKeysOptions) {
+    const { clock, refreshMs, signal } = options
+    this.#options = options
+    void this.#fetch()
+    signal.addEventListener(
+      'abort',
+      repeat(
+        clock,
+        () => refreshMs,
+        () => this.#fetch(),
+      ),
+    )
+  }
+
+  readonly keyOf: JWTVerifyGetKey = async (header, token) => {
+    try {
+      return await this.#keys(header, token)
+    } catch (error) {
+      if (!(error instanceof errors.JWKSNoMatchingKey)) throw error
+    }
+    const nowMs = this.#options.clock.monotonicMs()
+    if (this.#fetching === undefined && nowMs >= this.#pausedUntilMs) {
+      this.#pausedUntilMs = nowMs + FETCH_PAUSE_MS
+      void this.#fetch()
+    }
+    await this.#fetching
+    if (this.#failure !== undefined)
+      throw new LoginUnavailableError(`cannot fetch the JWKS: ${this.#failure}`)
+    return this.#keys(header, token)
+  }
+
+  #fetch(): Promise<void> {
+    this.#fetching ??= this.#load().finally(() => (this.#fetching = undefined))
+    return this.#fetching
+  }
+
+  async #load(): Promise<void> {
+    const { url, clock, logger, signal } = this.#options
+    const late = new AbortController()
+    const cancel = clock.after(FETCH_TIMEOUT_MS, () => late.abort())
+    try {
+      this.#keys = parseKeys(await download(url, AbortSignal.any([signal, late.signal])))
+      this.#failure = undefined
+    } catch (error) {
+      const { message, code } = error as NodeJS.ErrnoException
+      this.#failure = late.signal.aborted ? `no answer in ${FETCH_TIMEOUT_MS} ms` : message || String(code)
+      // The rest of a URL may contain secrets.
+      const fields = { url: `${url.protocol}//${url.host}${url.pathname}`, reason: this.#failure }
+      if (!signal.aborted) logger.warn(fields, 'cannot fetch the keys at sasl.oauthbearer.jwks.endpoint.url')
+    } finally {
+      cancel()
+    }
+  }
+}
+
+function parseKeys(bytes: Buffer): JWTVerifyGetKey {
+  try {
+    return createLocalJWKSet(JSON.parse(decodeText(bytes)) as JSONWebKeySet)
+  } catch {
+    throw new Error('the content is not a JSON Web Key Set')
+  }
+}
+
+async function download(url: URL, signal: AbortSignal): Promise<Buffer> {
+  const stream = url.protocol === 'file:' ? createReadStream(url, { signal }) : await get(url, signal)
+  const chunks: Buffer[] = []
+  let sizeBytes = 0
+  for await (const chunk of stream as AsyncIterable<Buffer>) {
+    sizeBytes += chunk.length
+    if (sizeBytes > MAX_JWKS_BYTES) throw new Error(`the content has more than ${MAX_JWKS_BYTES} bytes`)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+/** Follows no redirects. */
+function get(url: URL, signal: AbortSignal): Promise<Readable> {
+  const client = url.protocol === 'https:' ? https : http
+  const headers = { accept: 'application/json, application/jwk-set+json', 'user-agent': 'brokerkit' }
+  return new Promise((resolve, reject) => {
+    const request = client.get(url, { signal, headers, agent: false }, (response) => {
+      if (response.statusCode === 200) return resolve(response)
+      response.destroy()
+      reject(new Error(`HTTP status ${response.statusCode}`))
+    })
+    request.on('error', reject)
+  })
+}

@@ -1,0 +1,134 @@
+/** Turns the `sasl.*` settings into the mechanisms of each listener, and into the login of this broker at others. */
+import { ConfigError } from '../../config/config-error.ts'
+import type { Config } from '../../config/config.ts'
+import { usesSasl } from '../../config/listeners.ts'
+import type { Send } from '../../protocol/connection-info.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { Logger } from '../../runtime/logger.ts'
+import type { AuditLog } from '../audit.ts'
+import { isScramMechanism, SCRAM_MECHANISMS } from '../credentials.ts'
+import { LoginLimits } from '../login-limits.ts'
+import { logIn, type PasswordLogin } from './client.ts'
+import { jaasOptions } from './jaas.ts'
+import type { LoginRules, Mechanism } from './login.ts'
+import type { Step } from './mechanism.ts'
+import { Passwords, type PasswordsOptions } from './passwords.ts'
+
+const SUPPORTED = [...Object.keys(SCRAM_MECHANISMS), 'PLAIN', 'OAUTHBEARER']
+const JAAS_USER = 'user_'
+
+export interface SaslOptions extends Omit<PasswordsOptions, 'limits'> {
+  readonly config: Config
+  readonly audit: AuditLog
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Aborted when the broker stops. */
+  readonly signal: AbortSignal
+}
+
+/** The constructor and `rulesOf` throw a ConfigError if no login could work with the settings. */
+export class SaslSettings {
+  readonly #options: SaslOptions
+  readonly #limits: LoginLimits
+  readonly #passwords: Passwords
+  readonly #brokers: PasswordLogin | undefined
+
+  constructor(options: SaslOptions) {
+    this.#options = options
+    this.#limits = new LoginLimits(options.clock)
+    this.#passwords = new Passwords({ ...options, limits: this.#limits })
+    this.#brokers = loginOfBrokers(options.config)
+  }
+
+  /** Undefined unless the inter-broker listener uses SASL. */
+  get logInAsBroker(): ((send: Send) => Promise<number>) | undefined {
+    const login = this.#brokers
+    return login && ((send) => logIn(send, login))
+  }
+
+  async rulesOf(listener: string): Promise<LoginRules> {
+    const { config, audit, clock, logger } = this.#options
+    const settings = config.ofListener(listener)
+    const mechanisms = new Map<string, Mechanism>()
+    for (const name of settings.get('sasl.enabled.mechanisms')) {
+      if (!SUPPORTED.includes(name)) {
+        logger.warn(
+          { listener, mechanism: name, supported: SUPPORTED },
+          'this SASL mechanism is not supported',
+        )
+        continue
+      }
+      const reauthMs = config.ofListener(listener, name).get('connections.max.reauth.ms')
+      mechanisms.set(name, {
+        start: await this.#start(listener, name),
+        maxLifetimeMs: reauthMs > 0 ? reauthMs : Infinity,
+      })
+    }
+    if (mechanisms.size === 0) {
+      const key = settings.nameOf('sasl.enabled.mechanisms')
+      throw new ConfigError(`listener ${listener} uses SASL; set ${key} to some of ${SUPPORTED.join(',')}`)
+    }
+    const maxMessageBytes = settings.get('sasl.server.max.receive.size')
+    const failureDelayMs = config.get('connection.failed.authentication.delay.ms')
+    return { mechanisms, maxMessageBytes, failureDelayMs, limits: this.#limits, audit, clock }
+  }
+
+  #start(listener: string, name: string): Step | Promise<Step> {
+    if (!isScramMechanism(name)) return name === 'PLAIN' ? this.#plain(listener) : this.#oauthBearer(listener)
+    const isOfBrokers =
+      listener === this.#options.config.interBrokerListener && name === this.#brokers?.mechanism
+    return this.#passwords.scram(name, isOfBrokers ? this.#brokers : undefined)
+  }
+
+  /** A listener with its own list of users takes the cluster's users only if SCRAM would let them in anyway. */
+  #plain(listener: string): Step {
+    const { config } = this.#options
+    const listed = new Map<string, string>()
+    for (const [option, password] of jaasOptions(config, listener, 'PLAIN'))
+      if (option.startsWith(JAAS_USER)) listed.set(option.slice(JAAS_USER.length), password)
+    const hasScram = config.ofListener(listener).get('sasl.enabled.mechanisms').some(isScramMechanism)
+    return this.#passwords.plain(listed, listed.size > 0 && !hasScram)
+  }
+
+  async #oauthBearer(listener: string): Promise<Step> {
+    const { config, clock } = this.#options
+    const settings = config.ofListener(listener, 'OAUTHBEARER')
+    const url = URL.parse(settings.get('sasl.oauthbearer.jwks.endpoint.url') ?? '')
+    if (url === null || !['https:', 'http:', 'file:'].includes(url.protocol)) {
+      throw new ConfigError(
+        `listener ${listener} offers OAUTHBEARER; set ${settings.nameOf('sasl.oauthbearer.jwks.endpoint.url')} to the ` +
+          "https, http or file URL of the identity provider's keys",
+      )
+    }
+    const { oauthBearer, ProviderKeys } = await import('./oauth-bearer.ts')
+    const refreshMs = settings.get('sasl.oauthbearer.jwks.endpoint.refresh.ms')
+    return oauthBearer({
+      keyOf: new ProviderKeys({ ...this.#options, url, refreshMs }).keyOf,
+      issuer: settings.get('sasl.oauthbearer.expected.issuer'),
+      audiences: settings.get('sasl.oauthbearer.expected.audience') ?? [],
+      userClaim: settings.get('sasl.oauthbearer.sub.claim.name'),
+      clockSkewSeconds: settings.get('sasl.oauthbearer.clock.skew.seconds'),
+      clock,
+    })
+  }
+}
+
+function loginOfBrokers(config: Config): PasswordLogin | undefined {
+  const listener = config.interBrokerListener
+  if (!config.listeners.some(({ name, securityProtocol }) => name === listener && usesSasl(securityProtocol)))
+    return undefined
+  const problem = `brokers must log in at each other, because the inter-broker listener ${listener} uses SASL`
+  const mechanism = config.get('sasl.mechanism.inter.broker.protocol')
+  const isEnabled = config.ofListener(listener).get('sasl.enabled.mechanisms').includes(mechanism)
+  if (!isEnabled || !(mechanism === 'PLAIN' || isScramMechanism(mechanism))) {
+    throw new ConfigError(
+      `${problem}; set sasl.mechanism.inter.broker.protocol to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, ` +
+        'and list it in sasl.enabled.mechanisms',
+    )
+  }
+  const options = jaasOptions(config, listener, mechanism)
+  const [user, password] = [options.get('username'), options.get('password')]
+  if (user && password) return { mechanism, user, password }
+  const key = `listener.name.${listener}.${mechanism}.sasl.jaas.config`.toLowerCase()
+  throw new ConfigError(`${problem}; set username and password in ${key}`)
+}
