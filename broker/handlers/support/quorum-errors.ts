@@ -43,8 +43,20 @@ export async function quorumErrors<T>(change: () => Promise<T>, deadline?: Deadl
   try {
     return await (deadline === undefined ? change() : deadline.race(change()))
   } catch (error) {
-    if (error instanceof StoreFullError) throw new KafkaError('POLICY_VIOLATION', error.message)
-    if (!(error instanceof StoreUnavailableError)) throw error
-    throw new KafkaError('REQUEST_TIMED_OUT', `the metadata quorum did not answer: ${error.message}`)
+    throw forClients(error)
   }
+}
+
+/** The error fields for one change of a request. `error` is undefined if the change was made. Throws unexpected errors. */
+export function outcomeOf(error: unknown): { errorCode: number; errorMessage: string | null } {
+  if (error === undefined) return { errorCode: 0, errorMessage: null }
+  const known = forClients(error)
+  if (!(known instanceof KafkaError)) throw known
+  return { errorCode: known.code, errorMessage: known.text }
+}
+
+function forClients(error: unknown): unknown {
+  if (error instanceof StoreFullError) return new KafkaError('POLICY_VIOLATION', error.message)
+  if (!(error instanceof StoreUnavailableError)) return error
+  return new KafkaError('REQUEST_TIMED_OUT', `the metadata quorum did not answer: ${error.message}`)
 }
