@@ -83,6 +83,7 @@ export class GroupCoordinator {
     this.#shards.start(this.#topic.partitionCount)
     this.#unsubscribe = this.#metadata.subscribe((image, delta, previous) => {
       this.#clusterTopics.seeBrokers(image)
+      if (delta.acls !== undefined) this.#clusterTopics.seeAclChange(image)
       this.#forgetDeletedTopics(delta)
       this.#tellConsumers(image, delta, previous)
     })

@@ -14,6 +14,7 @@ export class ClusterTopics {
   readonly #racks = new Map<number, string | null>()
   /** Hashes of topics. Each change of a topic makes a new image object, which gets its own hash. */
   readonly #hashes = new WeakMap<TopicImage, bigint>()
+  #aclRevision: number | undefined
 
   constructor(metadata: Metadata) {
     this.#metadata = metadata
@@ -24,11 +25,17 @@ export class ClusterTopics {
     for (const { id, rack } of brokers.values()) this.#racks.set(id, rack)
   }
 
+  /** With other ACLs, a regular expression may find other topics. */
+  seeAclChange({ revision }: Pick<MetadataImage, 'revision'>): void {
+    this.#aclRevision = revision
+  }
+
   /** The topics of the current metadata. */
   view(): TopicsView {
     const { revision, topics, topicNames } = this.#metadata.image
     return {
       revision,
+      aclRevision: this.#aclRevision,
       topic: (name) => {
         const topic = topics.get(name)
         return topic === undefined ? undefined : { id: topic.id, partitionCount: topic.partitions.length }

@@ -2,8 +2,8 @@
  * Resolves subscriptions by regular expression. All expressions of a group are resolved together, because each
  * resolution may move partitions. The live group searches the topics and reports the result.
  *
- * A resolution starts when a member heartbeats or joins and an expression is new, topics were created, or the refresh
- * interval has passed. At least ten seconds lie between two resolutions.
+ * A resolution starts when a member heartbeats or joins and an expression is new, topics were created, ACLs have
+ * changed, or the refresh interval has passed. At least ten seconds lie between two resolutions.
  */
 import type { RegexesResolvedMessage } from '../messages.ts'
 import type { ConsumerCore } from './core.ts'
@@ -63,6 +63,7 @@ export class Regexes {
     return (
       subscribed.some((regex) => !roster.regexes.has(regex)) ||
       last.version < this.#newestTopicRevision ||
+      last.version < (settings.consumer.topics().aclRevision ?? 0) ||
       sinceMs > settings.consumer.regexRefreshIntervalMs
     )
   }

@@ -3,6 +3,8 @@
 export interface TopicsView {
   /** Grows with every change of the metadata. */
   readonly revision: number
+  /** The revision of the last change of ACLs, if this broker has seen one. */
+  readonly aclRevision?: number | undefined
   /** The topic with this name; undefined if there is none. */
   topic(name: string): { readonly id: string; readonly partitionCount: number } | undefined
   /** A hash that changes when the topic changes (see `topicHash`); undefined if there is no topic with this name. */
