@@ -5,26 +5,32 @@
 import { holdersOf } from '../metadata/eligible-replicas.ts'
 import type { LogEnd, LogEnds, MetadataImage } from '../metadata/image.ts'
 import type { LogManager } from '../storage/directories/log-manager.ts'
+import type { PartitionLog } from '../storage/log/partition-log.ts'
 
 /** Keeps a registration below a megabyte. */
 const MAX_PARTITIONS = 20_000
 
-/**
- * Returns undefined if the broker vouches for its logs, or if no other replica may have a longer log than
- * this broker.
- */
-export function logEnds(image: MetadataImage, brokerId: number, logs: LogManager): LogEnds | undefined {
-  if (logs.completeSince() !== undefined) return undefined
+/** Returns undefined if no election can depend on where a log of this broker ends. */
+export function logEnds(
+  image: MetadataImage,
+  brokerId: number,
+  logs: Pick<LogManager, 'logs' | 'completeSince'>,
+): LogEnds | undefined {
+  const completeSince = logs.completeSince() ?? Infinity
+  const mayDecide = (log: PartitionLog): boolean => {
+    // A value that cannot be read now may count on this replica.
+    if (image.unreadableTopics.has(log.topic)) return true
+    const topic = image.topics.get(log.topic)
+    const partition = topic?.id === log.topicId ? topic.partitions[log.partition] : undefined
+    if (partition === undefined) return false
+    if (partition.unreadableAt !== undefined) return true
+    const holders = holdersOf(partition)
+    return holders.size > 1 && completeSince > (holders.get(brokerId) ?? Infinity)
+  }
   const ends = new Map<string, Map<number, LogEnd>>()
-  let left = MAX_PARTITIONS
-  for (const { id, name, partitions } of image.topics.values()) {
-    for (const partition of partitions) {
-      const log = logs.get(name, partition.index)
-      const holders = holdersOf(partition)
-      if (log?.topicId !== id || !holders.has(brokerId) || holders.size < 2 || left-- <= 0) continue
-      const ofTopic = ends.get(id) ?? new Map<number, LogEnd>()
-      ends.set(id, ofTopic.set(partition.index, { epoch: log.latestEpoch, offset: log.logEndOffset }))
-    }
+  for (const log of [...logs.logs()].filter(mayDecide).slice(0, MAX_PARTITIONS)) {
+    const ofTopic = ends.get(log.topicId) ?? new Map<number, LogEnd>()
+    ends.set(log.topicId, ofTopic.set(log.partition, { epoch: log.latestEpoch, offset: log.logEndOffset }))
   }
   return ends.size === 0 ? undefined : ends
 }
