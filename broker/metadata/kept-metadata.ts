@@ -3,8 +3,8 @@
  * loses its data on all nodes, it can be rebuilt from this copy with all topics and settings, even without a backup
  * (docs/design/metadata.md).
  *
- * The copy has no partition states, because the logs decide who leads after a rebuild. So it changes only when topics
- * or settings do. It is written every KEPT_EVERY_MS at most.
+ * The copy has no partition states, because the logs decide who leads after a rebuild. So it changes only when topics,
+ * settings, users or ACLs do. It is written every KEPT_EVERY_MS at most.
  */
 import type { Config } from '../config/config.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -14,8 +14,8 @@ import { repeat } from '../runtime/repeat.ts'
 import { type Files, nodeFiles, replaceFile } from '../storage/files.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { MetadataImage, TopicImage } from './image.ts'
-import { encodeTopic, topicKey } from './keys.ts'
-import { encodeSnapshot, isLasting, type KeyValue } from './snapshot.ts'
+import { CONTROLLER_KEY, encodeTopic, topicKey } from './keys.ts'
+import { encodeSnapshotInTurns, type KeyValue } from './snapshot.ts'
 import type { Entry } from './store.ts'
 
 /** The file's name in a log directory. */
@@ -24,6 +24,7 @@ export const KEPT_METADATA = 'metadata-snapshot'
 const KEPT_EVERY_MS = 15_000
 /** How many partitions are encoded in one turn of the event loop. */
 const PARTITIONS_PER_TURN = 2_000
+const SETTINGS_PER_TURN = 10_000
 
 export interface KeptMetadataOptions {
   readonly config: Pick<Config, 'brokerId'>
@@ -63,18 +64,21 @@ async function write(o: KeptMetadataOptions, kept: string | undefined): Promise<
   const { image } = o.metadata
   const directory = o.logs.healths.find(({ isOnline }) => isOnline)?.path
   if (image.clusterId === undefined || directory === undefined) return kept
-  const settings = o.metadata.settings().filter(({ key }) => isLasting(key))
+  const settings = o.metadata.settings().filter(({ key }) => key !== CONTROLLER_KEY)
   const state = `${directory} ${stateOf(image, settings)}`
   if (state === kept) return kept
   const topics = await inTurns([...image.topics.values()], PARTITIONS_PER_TURN, entryOf, weightOf)
-  const text = encodeSnapshot({
+  const others = await inTurns(settings, SETTINGS_PER_TURN, ({ key, value }): KeyValue => [key, value])
+  const parts = await encodeSnapshotInTurns({
     clusterId: image.clusterId,
     takenAt: new Date(o.clock.now()).toISOString(),
     revision: image.revision,
     by: `broker ${o.config.brokerId}`,
-    entries: [...settings.map(({ key, value }): KeyValue => [key, value]), ...topics],
+    entries: [...others, ...topics],
   })
-  await replaceFile(o.surroundings?.files ?? nodeFiles, `${directory}/${KEPT_METADATA}`, text)
+  await replaceFile(o.surroundings?.files ?? nodeFiles, `${directory}/${KEPT_METADATA}`, parts, {
+    mode: 0o600,
+  })
   return state
 }
 

@@ -5,9 +5,11 @@
  *   {"format":"brokerkit metadata","version":1,"sha256":"…"}    of the second line, without its line break
  *   {"clusterId":"…","takenAt":"2026-11-22T…Z","revision":12,"by":"broker 1","entries":[["/brokers/topics/t","…"],…]}
  *
- * Registrations and the controller are left out, because they only last as long as a process.
+ * Registrations and the controller are left out, because they only last as long as a process. ACLs and users' SCRAM
+ * credentials are included, or a restore would lock all clients out. So only its owner may read a snapshot.
  */
 import { createHash } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import { meaningOf } from './keys.ts'
 
@@ -40,10 +42,40 @@ export function isLasting(key: string): boolean {
   return kind !== undefined && kind !== 'broker' && kind !== 'controller'
 }
 
+/** About the size of one part of an encoded snapshot. */
+const PART_CHARS = 128 * 1024
+
 export function encodeSnapshot(snapshot: MetadataSnapshot): string {
   const body = JSON.stringify(snapshot)
-  const head = { format: FORMAT, version: VERSION, sha256: sha256Of(body) }
-  return `${JSON.stringify(head)}\n${body}\n`
+  return `${headOf(sha256Of(body))}${body}\n`
+}
+
+/** Resolves to the file's content in parts. Each part is encoded in its own turn of the event loop. */
+export async function encodeSnapshotInTurns(snapshot: MetadataSnapshot): Promise<Buffer[]> {
+  const hash = createHash('sha256')
+  const parts: Buffer[] = []
+  for (const text of bodyParts(snapshot)) {
+    const part = Buffer.from(text)
+    hash.update(part)
+    parts.push(part)
+    await nextTurn()
+  }
+  return [Buffer.from(headOf(hash.digest('hex'))), ...parts, Buffer.from('\n')]
+}
+
+function headOf(sha256: string): string {
+  return `${JSON.stringify({ format: FORMAT, version: VERSION, sha256 })}\n`
+}
+
+function* bodyParts({ entries, ...others }: MetadataSnapshot): Generator<string> {
+  let part = `${JSON.stringify(others).slice(0, -1)},"entries":[`
+  for (const [index, entry] of entries.entries()) {
+    part += `${index > 0 ? ',' : ''}${JSON.stringify(entry)}`
+    if (part.length < PART_CHARS) continue
+    yield part
+    part = ''
+  }
+  yield `${part}]}`
 }
 
 /** Throws BadSnapshotError. */

@@ -27,6 +27,7 @@ import {
   writevSync,
 } from 'node:fs'
 import { rm } from 'node:fs/promises'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
 
 const fdatasyncAsync = promisify(fdatasync)
@@ -64,8 +65,8 @@ export interface FileStat {
 }
 
 export interface Files {
-  /** Opens a file for reading and writing. With `create`, creates it if it is missing. */
-  open(path: string, options?: { create: boolean }): OpenFile
+  /** Opens a file for reading and writing. With `create`, creates it if it is missing, with `mode` if given. */
+  open(path: string, options?: { create: boolean; mode?: number }): OpenFile
   /** Returns undefined if the file is missing. */
   readFile(path: string): Buffer | undefined
   exists(path: string): boolean
@@ -149,7 +150,7 @@ function withoutFirst(parts: readonly Buffer[], bytes: number): readonly Buffer[
 
 export const nodeFiles: Files = {
   open(path, options = { create: false }) {
-    return new NodeFile(path, openOrCreate(path, options.create))
+    return new NodeFile(path, openOrCreate(path, options.create, options.mode))
   },
   readFile(path) {
     try {
@@ -186,12 +187,12 @@ export const nodeFiles: Files = {
   },
 }
 
-function openOrCreate(path: string, create: boolean): number {
+function openOrCreate(path: string, create: boolean, mode?: number): number {
   try {
     return openSync(path, 'r+')
   } catch (error) {
     if (!create || !isAbsent(error)) throw error
-    return openSync(path, 'wx+')
+    return openSync(path, 'wx+', mode)
   }
 }
 
@@ -215,15 +216,26 @@ function isAbsent(error: unknown): boolean {
 }
 
 /**
- * Replaces the content of a small file. After a crash the file has either the old or the new content, never a
- * mixture. Wait for one replacement of a file before you start the next.
+ * Replaces the content of a file. After a crash the file has either the old or the new content, never a
+ * mixture. Wait for one replacement of a file before you start the next. Large content must come in parts: each part
+ * is written in its own turn of the event loop.
  */
-export async function replaceFile(files: Files, path: string, content: Buffer | string): Promise<void> {
+export async function replaceFile(
+  files: Files,
+  path: string,
+  content: Buffer | string | Buffer[],
+  options: { mode?: number } = {},
+): Promise<void> {
   const temporary = `${path}.tmp`
   files.remove(temporary)
-  const file = files.open(temporary, { create: true })
+  const file = files.open(temporary, { create: true, ...options })
   try {
-    file.write([Buffer.from(content)], 0)
+    let position = 0
+    for (const part of Array.isArray(content) ? content : [Buffer.from(content)]) {
+      if (position > 0) await nextTurn()
+      file.write([part], position)
+      position += part.length
+    }
     await file.sync()
   } finally {
     file.close()
