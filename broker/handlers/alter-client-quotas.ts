@@ -11,10 +11,12 @@ import {
   type QuotaEntityType,
   quotaKey,
 } from '../metadata/client-quotas.ts'
+import { isScramMechanism } from '../metadata/security-keys.ts'
 import type { AlterClientQuotas } from '../protocol/apis/alter-client-quotas.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { type Audit, changes } from './support/audit-summaries.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { quorumErrors } from './support/quorum-errors.ts'
 
@@ -36,9 +38,7 @@ const ADDRESS_QUOTAS: ReadonlyMap<string, { readonly whole: boolean }> = new Map
 const WHOLE_WITHIN = 1e-6
 
 export const alterClientQuotas: Handler<typeof AlterClientQuotas> = async (request, context) => {
-  const byEntity = Map.groupBy(request.entries, ({ entity }) =>
-    JSON.stringify([...namesByType(entity)].toSorted(([a], [b]) => (a < b ? -1 : 1))),
-  )
+  const byEntity = Map.groupBy(request.entries, idOf)
   const entries = await Promise.all(
     [...byEntity.values()].map(([entry, ...others]) =>
       alterEntry(entry!, others.length > 0, request.validateOnly, context),
@@ -47,8 +47,12 @@ export const alterClientQuotas: Handler<typeof AlterClientQuotas> = async (reque
   return { throttleTimeMs: 0, entries }
 }
 
+function idOf({ entity }: Pick<Answer, 'entity'>): string {
+  return JSON.stringify([...namesByType(entity)].toSorted(([a], [b]) => (a < b ? -1 : 1)))
+}
+
 /** If a type is named twice, the last name counts, as in Apache Kafka. */
-function namesByType(entity: Entry['entity']): Map<string, string | null> {
+function namesByType(entity: Answer['entity']): Map<string, string | null> {
   return new Map(entity.map(({ entityType, entityName }) => [entityType, entityName]))
 }
 
@@ -103,8 +107,9 @@ function altered(
   if (repeated !== undefined) throw invalid(`${repeated.key} is named more than once`)
   const next = new Map(current)
   for (const { key, value, remove } of ops) {
-    if (remove) next.delete(key)
-    else next.set(key, String(checkedValue(key, value, allowed)))
+    if (!remove) next.set(key, String(checkedValue(key, value, allowed)))
+    // A user's credentials are under the same key of the tree.
+    else if (!isScramMechanism(key)) next.delete(key)
   }
   return next
 }
@@ -127,6 +132,18 @@ function checkedValue(
 
 function invalid(detail: string): KafkaError {
   return new KafkaError('INVALID_REQUEST', detail)
+}
+
+export const alteredQuotas: Audit<typeof AlterClientQuotas> = (request, { entries }) => {
+  if (request.validateOnly) return undefined
+  let asked: Map<string, Entry[]> | undefined
+  return changes(entries, (answer) => {
+    const { entity, ops } = (asked ??= Map.groupBy(request.entries, idOf)).get(idOf(answer))![0]!
+    return {
+      entity: Object.fromEntries(namesByType(entity)),
+      quotas: Object.fromEntries(ops.map(({ key, value, remove }) => [key, remove ? null : value])),
+    }
+  })
 }
 
 export const alterClientQuotasFailed: ErrorResponse<typeof AlterClientQuotas> = (request, error) => ({

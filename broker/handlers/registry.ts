@@ -9,10 +9,12 @@ import { AlterClientQuotas } from '../protocol/apis/alter-client-quotas.ts'
 import { AlterConfigs } from '../protocol/apis/alter-configs.ts'
 import { AlterPartitionReassignments } from '../protocol/apis/alter-partition-reassignments.ts'
 import { AlterReplicaLogDirs } from '../protocol/apis/alter-replica-log-dirs.ts'
+import { AlterUserScramCredentials } from '../protocol/apis/alter-user-scram-credentials.ts'
 import { ApiVersions } from '../protocol/apis/api-versions.ts'
 import { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe.ts'
 import { ConsumerGroupHeartbeat } from '../protocol/apis/consumer-group-heartbeat.ts'
 import { CreateAcls } from '../protocol/apis/create-acls.ts'
+import { CreateDelegationToken } from '../protocol/apis/create-delegation-token.ts'
 import { CreatePartitions } from '../protocol/apis/create-partitions.ts'
 import { CreateTopics } from '../protocol/apis/create-topics.ts'
 import { DeleteAcls } from '../protocol/apis/delete-acls.ts'
@@ -23,14 +25,17 @@ import { DescribeAcls } from '../protocol/apis/describe-acls.ts'
 import { DescribeClientQuotas } from '../protocol/apis/describe-client-quotas.ts'
 import { DescribeCluster } from '../protocol/apis/describe-cluster.ts'
 import { DescribeConfigs } from '../protocol/apis/describe-configs.ts'
+import { DescribeDelegationToken } from '../protocol/apis/describe-delegation-token.ts'
 import { DescribeGroups } from '../protocol/apis/describe-groups.ts'
 import { DescribeLogDirs } from '../protocol/apis/describe-log-dirs.ts'
 import { DescribeProducers } from '../protocol/apis/describe-producers.ts'
 import { DescribeQuorum } from '../protocol/apis/describe-quorum.ts'
 import { DescribeTopicPartitions } from '../protocol/apis/describe-topic-partitions.ts'
 import { DescribeTransactions } from '../protocol/apis/describe-transactions.ts'
+import { DescribeUserScramCredentials } from '../protocol/apis/describe-user-scram-credentials.ts'
 import { ElectLeaders } from '../protocol/apis/elect-leaders.ts'
 import { EndTxn } from '../protocol/apis/end-txn.ts'
+import { ExpireDelegationToken } from '../protocol/apis/expire-delegation-token.ts'
 import { Fetch } from '../protocol/apis/fetch.ts'
 import { FindCoordinator } from '../protocol/apis/find-coordinator.ts'
 import { Heartbeat } from '../protocol/apis/heartbeat.ts'
@@ -49,6 +54,7 @@ import { OffsetDelete } from '../protocol/apis/offset-delete.ts'
 import { OffsetFetch } from '../protocol/apis/offset-fetch.ts'
 import { OffsetForLeaderEpoch } from '../protocol/apis/offset-for-leader-epoch.ts'
 import { Produce } from '../protocol/apis/produce.ts'
+import { RenewDelegationToken } from '../protocol/apis/renew-delegation-token.ts'
 import { SaslAuthenticate } from '../protocol/apis/sasl-authenticate.ts'
 import { SaslHandshake } from '../protocol/apis/sasl-handshake.ts'
 import { SyncGroup } from '../protocol/apis/sync-group.ts'
@@ -60,14 +66,16 @@ import type { AnyApi, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import {
   createAcls,
   createAclsFailed,
+  createdAcls,
   deleteAcls,
   deleteAclsFailed,
+  deletedAcls,
   describeAcls,
   describeAclsFailed,
 } from './acls.ts'
 import { addOffsetsToTxn, addOffsetsToTxnFailed } from './add-offsets-to-txn.ts'
 import { addPartitionsToTxn, addPartitionsToTxnFailed } from './add-partitions-to-txn.ts'
-import { alterClientQuotas, alterClientQuotasFailed } from './alter-client-quotas.ts'
+import { alterClientQuotas, alterClientQuotasFailed, alteredQuotas } from './alter-client-quotas.ts'
 import { alterConfigs, alterConfigsFailed } from './alter-configs.ts'
 import {
   alterPartitionReassignments,
@@ -80,6 +88,17 @@ import { consumerGroupHeartbeat, consumerGroupHeartbeatFailed } from './consumer
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { createPartitions, createPartitionsFailed } from './create-partitions.ts'
 import { createTopics, createTopicsFailed } from './create-topics.ts'
+import {
+  changedExpiry,
+  changeExpiryFailed,
+  createDelegationToken,
+  createDelegationTokenFailed,
+  createdToken,
+  describeDelegationToken,
+  describeDelegationTokenFailed,
+  expireDelegationToken,
+  renewDelegationToken,
+} from './delegation-tokens.ts'
 import { deleteGroups, deleteGroupsFailed } from './delete-groups.ts'
 import { deleteRecords, deleteRecordsFailed } from './delete-records.ts'
 import { deleteTopics, deleteTopicsFailed } from './delete-topics.ts'
@@ -121,6 +140,13 @@ import { demandOnCluster } from './support/rights.ts'
 import { syncGroup, syncGroupFailed } from './sync-group.ts'
 import { txnOffsetCommit, txnOffsetCommitFailed } from './txn-offset-commit.ts'
 import { updateFeatures, updateFeaturesFailed } from './update-features.ts'
+import {
+  alteredCredentials,
+  alterUserScramCredentials,
+  alterUserScramCredentialsFailed,
+  describeUserScramCredentials,
+  describeUserScramCredentialsFailed,
+} from './user-scram-credentials.ts'
 import { writeTxnMarkers, writeTxnMarkersFailed } from './write-txn-markers.ts'
 
 /** One API without its TypeScript types, for the dispatch. */
@@ -184,8 +210,31 @@ const routes: readonly Route[] = [
   handle(SaslHandshake, 'everybody', saslHandshake, saslHandshakeFailed),
   handle(SaslAuthenticate, 'everybody', saslAuthenticate, saslAuthenticateFailed),
   handle(DescribeAcls, { cluster: 'describe' }, describeAcls, describeAclsFailed),
-  handle(CreateAcls, { cluster: 'alter' }, createAcls, createAclsFailed),
-  handle(DeleteAcls, { cluster: 'alter' }, deleteAcls, deleteAclsFailed),
+  handle(CreateAcls, { cluster: 'alter' }, createAcls, createAclsFailed, { audit: createdAcls }),
+  handle(DeleteAcls, { cluster: 'alter' }, deleteAcls, deleteAclsFailed, { audit: deletedAcls }),
+  handle(
+    DescribeUserScramCredentials,
+    { cluster: 'describe' },
+    describeUserScramCredentials,
+    describeUserScramCredentialsFailed,
+  ),
+  handle(
+    AlterUserScramCredentials,
+    { cluster: 'alter' },
+    alterUserScramCredentials,
+    alterUserScramCredentialsFailed,
+    { audit: alteredCredentials },
+  ),
+  handle(CreateDelegationToken, 'in handler', createDelegationToken, createDelegationTokenFailed, {
+    audit: createdToken,
+  }),
+  handle(RenewDelegationToken, 'in handler', renewDelegationToken, changeExpiryFailed, {
+    audit: changedExpiry,
+  }),
+  handle(ExpireDelegationToken, 'in handler', expireDelegationToken, changeExpiryFailed, {
+    audit: changedExpiry,
+  }),
+  handle(DescribeDelegationToken, 'in handler', describeDelegationToken, describeDelegationTokenFailed),
   handle(UpdateFeatures, { cluster: 'alter' }, updateFeatures, updateFeaturesFailed),
   handle(CreateTopics, 'in handler', createTopics, createTopicsFailed, { audit: audits.createdTopics }),
   handle(DeleteTopics, 'in handler', deleteTopics, deleteTopicsFailed, { audit: audits.deletedTopics }),
@@ -222,7 +271,9 @@ const routes: readonly Route[] = [
     describeClientQuotas,
     describeClientQuotasFailed,
   ),
-  handle(AlterClientQuotas, { cluster: 'alterConfigs' }, alterClientQuotas, alterClientQuotasFailed),
+  handle(AlterClientQuotas, { cluster: 'alterConfigs' }, alterClientQuotas, alterClientQuotasFailed, {
+    audit: alteredQuotas,
+  }),
   handle(DescribeCluster, 'everybody', describeCluster, describeClusterFailed),
   handle(DescribeQuorum, { cluster: 'describe' }, describeQuorum, describeQuorumFailed),
   handle(ElectLeaders, { cluster: 'alter' }, electLeaders, electLeadersFailed, {

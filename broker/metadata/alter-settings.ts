@@ -1,13 +1,9 @@
 /** Changes the settings under one key of the tree. A change is written only if the key is still as it was read. */
-import { KafkaError } from '../protocol/errors.ts'
+import { alterValues } from './alter-values.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { decodeConfigs, encodeConfigs } from './keys.ts'
 import { cannotChange, checkSettings, type Settings } from './readable-values.ts'
-import type { Condition } from './store.ts'
-
-const ATTEMPTS = 10
-/** How long the image may take to show the write of another broker. */
-const CONFLICT_WAIT_MS = 2_000
+import type { Change, Condition } from './store.ts'
 
 export type { Settings } from './readable-values.ts'
 
@@ -19,27 +15,20 @@ export type { Settings } from './readable-values.ts'
  * Rejects with the errors of `change` and `settingsAt`, with INVALID_CONFIG if a setting under `key` is wrong, with
  * REQUEST_TIMED_OUT after too many conflicts, and with StoreUnavailableError.
  */
-export async function alterSettings(
+export function alterSettings(
   metadata: ClusterMetadata,
   key: string,
   change: (current: Settings) => Settings,
   guards: () => readonly Condition[] = () => [],
 ): Promise<void> {
-  for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
+  const decide = (): Change[] => {
     const current = settingsAt(metadata, key)
     const next = change(current)
-    const conditions = [{ key, modRevision: metadata.entry(key)?.modRevision ?? 0 }, ...guards()]
-    if (isSame(current, next)) return
+    if (isSame(current, next)) return []
     checkSettings(key, next)
-    const value = next.size > 0 ? encodeConfigs(next) : null
-    const { revision } = metadata.image
-    if ((await metadata.commit(conditions, [{ key, value }])) !== undefined) return
-    await metadata.waitFor((image) => image.revision > revision, CONFLICT_WAIT_MS)
+    return [{ key, value: next.size > 0 ? encodeConfigs(next) : null }]
   }
-  throw new KafkaError(
-    'REQUEST_TIMED_OUT',
-    `${key} was changed by others ${ATTEMPTS} times meanwhile; try again`,
-  )
+  return alterValues(metadata, decide, guards)
 }
 
 /** Returns the settings under `key` from the tree. Throws POLICY_VIOLATION if they cannot be read. */

@@ -1,11 +1,12 @@
 /** Changes values that people set. A value is written only if its key is still as it was read. */
 import { KafkaError } from '../protocol/errors.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
-import type { Change, Condition } from './store.ts'
+import { type Change, type Condition, StoreUnavailableError } from './store.ts'
 
-const ATTEMPTS = 10
+/** In each conflict another request has succeeded. So this many requests can change one key at the same time. */
+const ATTEMPTS = 100
 /** How long the image may take to show the write of another broker. */
-const CONFLICT_WAIT_MS = 2_000
+const CATCH_UP_MS = 10_000
 
 export type ChangingMetadata = Pick<ClusterMetadata, 'image' | 'entry' | 'commit' | 'waitFor'>
 
@@ -33,11 +34,26 @@ export async function alterValues(
         `${changes[0].key} was changed by others ${ATTEMPTS} times meanwhile; try again`,
       )
     }
-    await metadata.waitFor((image) => image.revision > revision, CONFLICT_WAIT_MS)
+    await reach(metadata, revision + 1)
   }
 }
 
+/**
+ * Resolves when the image has all changes that were committed before this call. On an older image, a request might
+ * find nothing to revoke, and report success. Rejects with StoreUnavailableError.
+ */
+export async function catchUp(metadata: ChangingMetadata): Promise<void> {
+  const revision = await metadata.commit([], [])
+  if (revision === undefined) throw new StoreUnavailableError('the quorum has lost the id of this cluster')
+  await reach(metadata, revision)
+}
+
+async function reach(metadata: ChangingMetadata, revision: number): Promise<void> {
+  if (await metadata.waitFor((image) => image.revision >= revision, CATCH_UP_MS)) return
+  throw new StoreUnavailableError(`its latest changes did not arrive within ${CATCH_UP_MS} ms`)
+}
+
 /** The condition that the key is still as this broker knows it. */
-export function asItIs(metadata: Pick<ClusterMetadata, 'entry'>, key: string): Condition {
+function asItIs(metadata: Pick<ClusterMetadata, 'entry'>, key: string): Condition {
   return { key, modRevision: metadata.entry(key)?.modRevision ?? 0 }
 }

@@ -124,6 +124,8 @@ export interface ControllerImage {
 export interface SecurityImage {
   /** The ACLs of each resource, by their key in the tree. An unreadable value shows as a deny of everything. */
   readonly acls: ShardedMap<readonly Acl[]>
+  /** The estimated size of all ACLs in the tree. */
+  readonly aclBytes: number
   /** The users that have a password, by name. A user whose value is unreadable has an empty map. */
   readonly credentials: ShardedMap<Credentials>
   /** By id. Tokens that have ended stay here until they are removed. */

@@ -12,6 +12,7 @@ import {
   decodeCredentials,
   decodeToken,
   type DelegationToken,
+  storedBytesOf,
   tokenKey,
   userKey,
 } from './security-keys.ts'
@@ -20,6 +21,7 @@ import type { Entry } from './store.ts'
 
 export const NO_SECURITY: SecurityImage = {
   acls: new ShardedMap(),
+  aclBytes: 0,
   credentials: new ShardedMap(),
   tokens: new ShardedMap(),
 }
@@ -52,8 +54,13 @@ export class SecurityChanges {
       const entry = entries.get(key)
       return entry && values.read(kind, entry, undefined).value
     }
+    const acls = before.acls.with(this.acls, (key) => read(aclsOf(aclResourceOf(key)!), key))
+    let { aclBytes } = before
+    for (const key of this.acls)
+      aclBytes += storedBytesOf(acls.get(key) ?? []) - storedBytesOf(before.acls.get(key) ?? [])
     return {
-      acls: before.acls.with(this.acls, (key) => read(aclsOf(aclResourceOf(key)!), key)),
+      acls,
+      aclBytes,
       credentials: before.credentials.with(this.users, (user) => read(CREDENTIALS, userKey(user))),
       tokens: before.tokens.with(this.tokens, (id) => read(tokenOf(id), tokenKey(id))),
     }

@@ -18,6 +18,9 @@ import {
 import { quotaEntityOf, quotaKey } from './client-quotas.ts'
 import { array, decodeConfigs, integer, object, parseObject, string } from './json-values.ts'
 
+/** The longest name of a user, a principal, a host or a resource that may be stored. */
+export const MAX_NAME_BYTES = 1_024
+
 const ACL_KEY = /^\/kafka-acl(-extended\/prefixed)?\/(\w+)\/([^/]+)$/
 
 export function aclKey({ patternType, resourceType, resourceName }: AclResource): string {
@@ -52,6 +55,17 @@ export function encodeAcls(acls: readonly Acl[]): string {
       host,
     })),
   })
+}
+
+/** An ACL takes about this much in the tree, without its names. */
+const ACL_BYTES = 80
+
+/** Estimates the size of ACLs in the tree. */
+export function storedBytesOf(acls: readonly Acl[]): number {
+  return acls.reduce(
+    (sum, acl) => sum + ACL_BYTES + acl.resourceName.length + acl.principal.length + acl.host.length,
+    0,
+  )
 }
 
 export function decodeAcls({ resourceType, resourceName, patternType }: AclResource, text: string): Acl[] {

@@ -8,7 +8,7 @@
 import { createHmac, hash } from 'node:crypto'
 
 import type { Config } from '../config/config.ts'
-import { alterValues, type ChangingMetadata } from '../metadata/alter-values.ts'
+import { alterValues, catchUp, type ChangingMetadata } from '../metadata/alter-values.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import { newUuid } from '../metadata/new-uuid.ts'
 import { type DelegationToken, encodeToken, tokenKey } from '../metadata/security-keys.ts'
@@ -28,11 +28,13 @@ import {
 export type { DelegationToken } from '../metadata/security-keys.ts'
 
 /** A user needs no right to create a token. These limits keep users from filling the quorum. */
-export const MAX_TOKENS_OF_REQUESTER = 500
+const MAX_TOKENS_OF_REQUESTER = 500
 const MAX_TOKENS = 10_000
 const MAX_TOKEN_BYTES = 2_048
+const MAX_CHANGES_PER_MINUTE = 600
 /** A token that was issued further in the future comes from a wrong clock. It would last too long. */
 const MAX_AHEAD_MS = 3_600_000
+const HMAC_BYTES = 64
 
 export interface TokensOptions {
   readonly config: Pick<Config, 'get' | 'brokerId'>
@@ -54,22 +56,25 @@ export class Tokens {
   readonly #config: TokensOptions['config']
   readonly #metadata: ChangingMetadata
   readonly #clock: BrokerClock
+  readonly #logger: Logger
   readonly #secretKey: string
   readonly #secrets = new Map<string, Secrets>()
   readonly #idsByFingerprint = new Map<string, string>()
   /** Tokens that are being written. They count towards the limits. */
   readonly #creating = new Set<DelegationToken>()
   readonly #stops: (() => void)[] = []
+  #changes = { minute: 0, byUser: new Map<string, number>() }
 
   constructor({ config, metadata, clock, logger }: TokensOptions) {
     this.#config = config
     this.#metadata = metadata
     this.#clock = clock
+    this.#logger = logger
     this.#secretKey = config.get('delegation.token.secret.key') ?? ''
     if (!this.isEnabled) return
     const tidy = async (): Promise<void> => {
       if (metadata.image.controller?.brokerId !== config.brokerId) return
-      await this.removeEnded().catch((error: unknown) =>
+      await removeEndedTokens({ metadata, clock }).catch((error: unknown) =>
         logger.warn({ error }, 'cannot remove expired delegation tokens yet'),
       )
     }
@@ -107,8 +112,10 @@ export class Tokens {
 
   /** A lifetime of 0 or less stands for the longest one. Rejects with POLICY_VIOLATION at a limit. */
   async create(users: TokenUsers, lifetimeMs: number): Promise<DelegationToken> {
-    await this.removeEnded(users.requester)
+    this.#countChange(users.requester)
+    // Before any wait, so that a user who is removed meanwhile does not count as a user without a password.
     const { credentials } = this.#metadata.image
+    await removeEndedTokens({ metadata: this.#metadata, clock: this.#clock }, users.requester)
     const issuedMs = this.#clock.now()
     const longestMs = this.#config.get('delegation.token.max.lifetime.ms')
     const maxMs = Math.min(issuedMs + atMost(longestMs, lifetimeMs), Number.MAX_SAFE_INTEGER)
@@ -132,7 +139,8 @@ export class Tokens {
 
   /** Lets the token expire after the period, and resolves to it. A negative period removes the token at once. */
   async expire(hmac: Buffer, user: string, periodMs: number): Promise<DelegationToken> {
-    const found = this.#managedBy(user, hmac)
+    this.#countChange(user)
+    const found = await this.#managedBy(user, hmac)
     const token = { ...found, expiresMs: Math.min(found.maxMs, this.#clock.now() + Math.max(periodMs, 0)) }
     await alterValues(this.#metadata, () => {
       if (periodMs < 0) return [{ key: tokenKey(token.id), value: null }]
@@ -142,58 +150,36 @@ export class Tokens {
     return token
   }
 
-  /** Removes expired tokens and the tokens of removed users: all of them, or only where `user` is owner or requester. */
-  async removeEnded(user?: string): Promise<void> {
-    const hasEnded = this.#endedOf(user)
-    const ids = this.#metadata.image.tokens
-      .values()
-      .filter(hasEnded)
-      .map(({ id }) => id)
-      .toArray()
-    while (ids.length > 0) {
-      const some = ids.splice(0, MAX_OPERATIONS)
-      await alterValues(this.#metadata, () =>
-        some
-          .filter((id) => hasEnded(this.#metadata.image.tokens.get(id)))
-          .map((id) => ({ key: tokenKey(id), value: null })),
-      )
-    }
-  }
-
   close(): void {
     for (const stop of this.#stops) stop()
   }
 
-  #endedOf(user: string | undefined): (token: DelegationToken | undefined) => boolean {
-    const { surelyMs } = this.#clock.timeOfDay()
-    const isRemoved = (name: string): boolean => !this.#metadata.image.credentials.has(name)
-    return (token) =>
-      token !== undefined &&
-      (user === undefined || user === token.owner || user === token.requester) &&
-      (token.expiresMs <= surelyMs || token.endsWithUsers.some(isRemoved))
-  }
-
-  #managedBy(user: string, hmac: Buffer): DelegationToken {
-    const token = this.#metadata.image.tokens.get(this.#idsByFingerprint.get(hash('sha256', hmac)) ?? '')
+  async #managedBy(user: string, hmac: Buffer): Promise<DelegationToken> {
+    if (hmac.length !== HMAC_BYTES) throw new KafkaError('DELEGATION_TOKEN_NOT_FOUND')
+    const fingerprint = hash('sha256', hmac)
+    // Another broker may just have issued the token.
+    if (!this.#idsByFingerprint.has(fingerprint)) await catchUp(this.#metadata)
+    const token = this.#metadata.image.tokens.get(this.#idsByFingerprint.get(fingerprint) ?? '')
     if (token === undefined) throw new KafkaError('DELEGATION_TOKEN_NOT_FOUND')
-    if (!isManagedBy(token, user)) throw new KafkaError('DELEGATION_TOKEN_OWNER_MISMATCH')
+    if (!managersOf(token).includes(user)) throw new KafkaError('DELEGATION_TOKEN_OWNER_MISMATCH')
     return token
   }
 
+  /** A user needs no right to change tokens, and each change adds to the quorum's history. */
+  #countChange(user: string): void {
+    const minute = Math.floor(this.#clock.monotonicMs() / 60_000)
+    if (minute !== this.#changes.minute) this.#changes = { minute, byUser: new Map() }
+    const count = (this.#changes.byUser.get(user) ?? 0) + 1
+    this.#changes.byUser.set(user, count)
+    if (count > MAX_CHANGES_PER_MINUTE) throw new KafkaError('THROTTLING_QUOTA_EXCEEDED')
+  }
+
   #checkLimits(token: DelegationToken): void {
-    const others = [...this.#metadata.image.tokens.values(), ...this.#creating]
-    if (Buffer.byteLength(encodeToken(token)) > MAX_TOKEN_BYTES)
-      throw new KafkaError(
-        'POLICY_VIOLATION',
-        `the token is larger than ${MAX_TOKEN_BYTES} bytes; name fewer renewers`,
-      )
-    if (others.length >= MAX_TOKENS)
-      throw new KafkaError('POLICY_VIOLATION', `the cluster has ${MAX_TOKENS} tokens; expire some of them`)
-    if (others.filter(({ requester }) => requester === token.requester).length >= MAX_TOKENS_OF_REQUESTER)
-      throw new KafkaError(
-        'POLICY_VIOLATION',
-        `the user has ${MAX_TOKENS_OF_REQUESTER} tokens; expire some of them`,
-      )
+    const limit = exceededLimit(token, [...this.#metadata.image.tokens.values(), ...this.#creating])
+    if (limit === undefined) return
+    // The response has no field for a message.
+    this.#logger.warn({ user: token.requester, limit }, 'refuses a new delegation token')
+    throw new KafkaError('POLICY_VIOLATION', limit)
   }
 
   #follow(id: string): void {
@@ -216,9 +202,41 @@ export class Tokens {
   }
 }
 
-/** Whether the user may see, renew and expire the token without any ACL. */
-export function isManagedBy({ owner, requester, renewers }: TokenUsers, user: string): boolean {
-  return user === owner || user === requester || renewers.includes(user)
+/** These users may see, renew and expire the token without any ACL. */
+export function managersOf({ owner, requester, renewers }: TokenUsers): string[] {
+  return [owner, requester, ...renewers]
+}
+
+/** Removes expired tokens and the tokens of removed users: all of them, or only where `user` is owner or requester. */
+export async function removeEndedTokens(
+  { metadata, clock }: { readonly metadata: ChangingMetadata; readonly clock: BrokerClock },
+  user?: string,
+): Promise<void> {
+  const { surelyMs } = clock.timeOfDay()
+  const hasEnded = (token: DelegationToken | undefined): boolean =>
+    token !== undefined &&
+    (user === undefined || user === token.owner || user === token.requester) &&
+    (token.expiresMs <= surelyMs || token.endsWithUsers.some((name) => !metadata.image.credentials.has(name)))
+  const ended = [...metadata.image.tokens.values()].filter(hasEnded)
+  while (ended.length > 0) {
+    const some = ended.splice(0, MAX_OPERATIONS)
+    await alterValues(metadata, () =>
+      some.flatMap(({ id }) =>
+        hasEnded(metadata.image.tokens.get(id)) ? { key: tokenKey(id), value: null } : [],
+      ),
+    )
+  }
+}
+
+function exceededLimit(token: DelegationToken, others: readonly DelegationToken[]): string | undefined {
+  const namesLength = managersOf(token).reduce((sum, { length }) => sum + length, 0)
+  // The first comparison keeps huge names from being encoded.
+  if (namesLength > MAX_TOKEN_BYTES || Buffer.byteLength(encodeToken(token)) > MAX_TOKEN_BYTES)
+    return `the token is larger than ${MAX_TOKEN_BYTES} bytes; name fewer renewers`
+  if (others.length >= MAX_TOKENS) return `the cluster has ${MAX_TOKENS} tokens; expire some of them`
+  if (others.filter(({ requester }) => requester === token.requester).length >= MAX_TOKENS_OF_REQUESTER)
+    return `the user has ${MAX_TOKENS_OF_REQUESTER} tokens; expire some of them`
+  return undefined
 }
 
 function atMost(longestMs: number, askedMs: number): number {

@@ -27,7 +27,7 @@ export const DeleteAcls = defineApi({
         errorMessage: t.string.nullable().default(null),
         resourceType: t.int8,
         resourceName: t.string,
-        patternType: t.int8.default(3),
+        patternType: t.int8,
         principal: t.string,
         host: t.string,
         operation: t.int8,
