@@ -8,7 +8,7 @@ import { ByteReader } from '../broker/protocol/reader.ts'
 import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/schema.ts'
 import { splitAddress, type ClientTls, type Route } from './broker-route.ts'
 
-const CLIENT_ID = 'brokerkit'
+const CLIENT_ID = 'brokerkit-admin'
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024
 
 /**

@@ -21,6 +21,8 @@ import * as services from '../steps/services.ts'
 import type { ServiceStart, PlannedHost, ServiceChange } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
+import { plannedMode } from '../plan/plan.ts'
+import type { SecurityMode } from '../plan/security.ts'
 
 export interface ProvisionHostsResult {
   readonly cluster: string
@@ -51,6 +53,7 @@ export interface PlannedStage {
 
 export interface HostsPlan {
   readonly cluster: string
+  readonly security: SecurityMode
   readonly nodes: readonly { readonly id: number; readonly name: string }[]
   readonly differences: readonly Difference[]
   readonly services: readonly ServiceChange[]
@@ -97,6 +100,7 @@ export async function planHosts(
     )
     return {
       cluster: target.inventory.cluster,
+      security: plannedMode(hosts[0]!.plan),
       nodes: hosts.map(({ inventory: { id, name } }) => ({ id, name })),
       differences: differencesOf(look),
       services: look.services,

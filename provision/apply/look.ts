@@ -8,6 +8,7 @@ import { viewIfReleased, type ClusterView } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { describeDifference, type Difference, type Pending } from '../plan/difference.ts'
 import { BROKER_UNIT, CONFIG_FILES, QUORUM_FOLDER } from '../commands/host-layout.ts'
+import { lookAtAnonymous } from '../steps/anonymous.ts'
 import { lookAtBackups } from '../steps/backups.ts'
 import { lookAtCertificates } from '../steps/certificates.ts'
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
@@ -43,6 +44,7 @@ export const STEPS = [
   'backups',
   'defragmentation',
   'members',
+  'anonymous',
   'runtime',
 ] as const
 export type StepName = (typeof STEPS)[number]
@@ -91,8 +93,13 @@ export async function lookAtCluster(
     ...due,
     step: 'members',
   }))
+  const anonymous = lookAtAnonymous(hosts[0]!, view?.image).map((pending): PlannedChange => ({
+    host: hosts[0]!,
+    step: 'anonymous',
+    pending,
+  }))
   return {
-    changes: [...looks.flatMap(({ changes }) => changes), ...members, ...settings],
+    changes: [...looks.flatMap(({ changes }) => changes), ...members, ...anonymous, ...settings],
     services,
     remarks: [...looks.flatMap(({ remarks }) => remarks), ...(runtime?.remarks ?? [])],
     ...(withheld !== undefined && { withheld }),

@@ -6,6 +6,19 @@ import type { HostsPlan, PlannedStage } from './apply-hosts.ts'
 import { accessText } from '../steps/files.ts'
 import type { ServiceChange } from '../steps/services.ts'
 
+const WHAT_SECURE_DOES = {
+  none: remarkLines('Everybody who reaches a broker has all rights. npm run provision -- secure would:', [
+    "issue the brokers' certificates for TLS, and give User:ANONYMOUS all rights, so that clients keep working",
+    'restart the brokers one at a time, with ACLs and with mutual TLS between them on port 9091',
+    'let the listeners for clients take TLS and logins beside plain text',
+  ]),
+  optional: remarkLines(
+    'Clients without a login have all rights. npm run provision -- secure --require would:',
+    ['refuse clients without TLS or login, and remove the rights of User:ANONYMOUS, without a restart'],
+  ),
+  required: [],
+}
+
 export function formatPlan(plan: HostsPlan, output: { readonly isTTY?: boolean }): string {
   const colour = (format: Parameters<typeof styleText>[0], text: string): string =>
     output.isTTY === true ? styleText(format, text, { validateStream: false }) : text
@@ -23,6 +36,7 @@ export function formatPlan(plan: HostsPlan, output: { readonly isTTY?: boolean }
       ? []
       : remarkLines('apply does this, in this order:', plan.order.map(stageLine))),
     ...remarkLines('apply refuses to restart without --accept-unavailable:', plan.unavailable),
+    ...WHAT_SECURE_DOES[plan.security],
     summary(plan),
   ].join('\n')
 }

@@ -2,7 +2,7 @@
 import path from 'node:path'
 
 import { systemClock } from '../../broker/runtime/clock.ts'
-import { authorityOf } from '../certificates/cluster-authority.ts'
+import { authorityOf, authorityPlace, usersAuthorityOf } from '../certificates/cluster-authority.ts'
 import { ACCEPTABLE_FINDINGS, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
@@ -27,6 +27,10 @@ import type { Finding } from '../steps/preflight.ts'
 import type { ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitTemplates } from '../plan/unit-templates.ts'
+import { wantedSecurity } from './wanted-security.ts'
+import { BROKERS_PORT } from '../commands/host-layout.ts'
+import type { SecuritySettings } from '../plan/security.ts'
+import { readOwnCertificate } from '../steps/client-certificates.ts'
 
 export interface HostsOptions {
   readonly progress: Progress
@@ -45,42 +49,64 @@ export interface HostsOptions {
 const ROOT = path.resolve(import.meta.dirname, '../..')
 
 /**
- * Checks that the hosts are suitable, and prepares their releases. Throws ProvisionError with all problems found. With
- * `ofCheckout`, hosts get the release of this checkout even if cluster.yaml names another one.
+ * Checks that the hosts are suitable, and prepares their releases. Throws ProvisionError with all problems found. For
+ * `upgrade`, hosts get the release of this checkout even if cluster.yaml names another one. Only `secure` may add security.
  */
 export async function plannedHosts(
   nodes: readonly Node[],
   target: HostsTarget,
   options: HostsOptions,
-  ofCheckout = false,
+  verb?: 'upgrade' | 'secure',
 ): Promise<readonly ReleasedHost[]> {
   const file = settingsOf(target)
   const { progress } = options
-  const architectures = await progress.step('preflight', (result) => preflight(nodes, file, progress, result))
+  const security = await wantedSecurity(nodes, file, verb === 'secure')
+  const forListeners = security && (await certificatesForListeners(nodes, target, security))
+  const architectures = await progress.step('preflight', (result) =>
+    preflight(nodes, file, security, progress, result),
+  )
   const chosen = await progress.step('release', (result) =>
-    choose(architectures, file, options, ofCheckout, result),
+    choose(architectures, file, options, verb === 'upgrade', result),
   )
   const authority = await authorityOf(target, nodes, systemClock.now())
-  const settings = clusterSettings(target, file, authority.trust)
+  const settings = clusterSettings(target, file, authority.trust, security)
   const planned = new Map<Node, ReleasedHost>()
   for (const [{ release, plan }, those] of chosen) {
     const plans = await plan(those, settings)
     for (const [index, node] of those.entries())
-      planned.set(node, { ...node, release, authority, plan: plans[index]! })
+      planned.set(node, { ...node, ...forListeners, release, authority, plan: plans[index]! })
   }
   const hosts = nodes.map((node) => planned.get(node)!)
   return withUsableEtcd(hosts, ({ release }) => release, target.inventory.nodes, progress)
 }
 
+async function certificatesForListeners(
+  nodes: readonly Node[],
+  target: HostsTarget,
+  { logins }: SecuritySettings,
+): Promise<Pick<ReleasedHost, 'usersAuthority' | 'forClients'>> {
+  const { tls } = settingsOf(target)
+  return {
+    ...(tls !== undefined && { forClients: await readOwnCertificate(tls) }),
+    ...(Object.values(logins).includes('certificate') && {
+      usersAuthority: await usersAuthorityOf(authorityPlace(target), nodes, systemClock.now()),
+    }),
+  }
+}
+
 async function preflight(
   nodes: readonly Node[],
   file: ClusterFile,
+  security: SecuritySettings | undefined,
   progress: Progress,
   result: (text: string) => void,
 ): Promise<ReadonlyMap<Node, Architecture>> {
   const wanted = {
     memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
-    brokerPorts: Object.values(file.listeners).map(({ port }) => port),
+    brokerPorts: [
+      ...Object.values(file.listeners).map(({ port }) => port),
+      ...(security ? [BROKERS_PORT] : []),
+    ],
     settings: file.broker.settings,
     names: nodes.flatMap(({ inventory: { id, hostName, address } }) =>
       hostName === undefined ? [] : [{ id, hostName, address }],
@@ -94,7 +120,7 @@ async function preflight(
   if (clocks !== undefined) found.push(clocks)
   for (const [{ host, inventory }, { hasServed }] of surveyed) {
     const finding = internetFinding(inventory)
-    if (finding === undefined) continue
+    if (finding === undefined || security?.mode === 'required') continue
     const text = `${host.name} ${finding.text}`
     // Do not refuse a cluster that already runs. Only print a notice.
     if (!hasServed) found.push({ ...finding, text })

@@ -7,9 +7,10 @@
  *   1. Trust both authorities (restarts one member at a time).
  *   2. Use only certificates of the new authority.
  *   3. Trust only the new authority (restarts one member at a time).
+ * Clients of a secure cluster must trust the new authority before round 2. So a run ends after round 1 until they do.
  * The files alone show how far a run came. If a run is killed, the next one completes it.
  */
-import { CERTIFICATE_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
+import { CERTIFICATE_FILES, CLIENT_CERTIFICATE_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { sealed } from '../commands/certificates.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { RollOptions } from './roll.ts'
@@ -25,13 +26,19 @@ import {
   type HostCertificates,
 } from '../certificates/host-certificates.ts'
 import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
+import { plannedMode } from '../plan/plan.ts'
+import { putUsersTrust } from '../steps/client-certificates.ts'
 
 export interface RotationOptions extends Pick<RollOptions, 'progress' | 'clock' | 'assertLocked'> {
   /** Replace the present authority with a new one. Works even if the key of the present one is lost. */
   readonly newAuthority: boolean
+  /** The operator confirms that all clients trust the new authority. */
+  readonly clientsReady?: boolean
   /** Called with what was done on a node, in words: "issued …/quorum.pem". */
   readonly tell: (node: number, what: string) => void
 }
+
+export type RotationEnd = 'done' | 'waits for clients'
 
 type Work = (host: ReleasedHost, options: RotationOptions) => Promise<void>
 
@@ -39,24 +46,48 @@ type Work = (host: ReleasedHost, options: RotationOptions) => Promise<void>
 export async function rotateCertificates(
   hosts: readonly ReleasedHost[],
   options: RotationOptions,
-): Promise<void> {
+): Promise<RotationEnd> {
   const found = await Promise.all(hosts.map((host) => readHostCertificates(host)))
   const authority = await authorityFor(hosts, found, options)
   const alone = authority.withoutPredecessors()
   const both = hosts.map((host) => ({ ...host, authority }))
   const only = hosts.map((host) => ({ ...host, authority: alone }))
   const useless = both.filter((host, index) => isUseless(host, found[index]!, options))
-  if (useless.length === hosts.length) return revive(only, options)
+  if (useless.length === hosts.length) return revive(only, options).then(() => 'done')
   // The other members refuse these members already, so nothing can get worse.
   if (!authority.hasPredecessors) for (const host of useless) await issue(host, options)
   await options.progress.step('quorum', () => awaitQuorum(both, options.clock))
   if (authority.hasPredecessors) await round('trusts both authorities', both, both, options, trust)
+  const isShownToClients = hosts.some(
+    ({ plan, forClients }) => plannedMode(plan) !== 'none' && forClients === undefined,
+  )
+  if (authority.hasPredecessors && isShownToClients && options.clientsReady !== true)
+    return 'waits for clients'
   const left = authority.hasPredecessors ? both : both.filter((host) => !useless.includes(host))
   await round('uses new certificates', left, both, options, issue)
   await alone.save()
   const trusting = await Promise.all(only.map((host) => lacksTrust(host)))
   const due = only.filter((_, index) => trusting[index]!.length > 0)
   await round('trusts only the current authority', due, only, options, trust)
+  return 'done'
+}
+
+/** Afterwards, brokers refuse new connections with any certificate that users have had until now. */
+export async function replaceUsersAuthority(
+  hosts: readonly ReleasedHost[],
+  { clock, assertLocked, tell }: RotationOptions,
+): Promise<RotationEnd> {
+  const successor = await hosts[0]!.usersAuthority?.successor([], clock.now())
+  if (successor === undefined)
+    throw new ProvisionError(
+      "the cluster has no users' authority, because no listener has login: certificate",
+    )
+  for (const { host, inventory } of hosts) {
+    assertLocked()
+    await putUsersTrust(host, successor)
+    tell(inventory.id, `changed ${CLIENT_CERTIFICATE_FILES.usersTrust}`)
+  }
+  return 'done'
 }
 
 /**

@@ -56,12 +56,14 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     const own = changes.filter((change) => change.host === host && waits(change))
     return { what: 'restart', host, units: due.map(({ unit }) => unit), changes: own }
   }
-  const first = STEPS.filter((step) => step !== 'runtime').flatMap(stageOf)
+  const first = STEPS.slice(0, STEPS.indexOf('anonymous')).flatMap(stageOf)
   if (withheld !== undefined) return [...first, start(QUORUM_UNIT)]
   return [
     ...first,
     start(QUORUM_UNIT),
     start(BROKER_UNIT),
+    // Plain clients and brokers need their ACLs before the first broker restarts with an authorizer.
+    ...stageOf('anonymous'),
     ...controllerLast(turns, view?.image).map(restart),
     // A setting of running brokers can only be changed once they run.
     ...stageOf('runtime'),

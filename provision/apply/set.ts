@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { isBrokerKey } from '../../broker/config/broker-keys.ts'
+import { rowOfSetting } from '../../broker/config/listener-keys.ts'
 import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
@@ -47,6 +47,7 @@ import {
   type Away,
   type ChangingOptions,
 } from './with-hosts.ts'
+import { wantedSecurity } from './wanted-security.ts'
 
 export interface SetResult {
   readonly settings: readonly SettingSet[]
@@ -182,7 +183,8 @@ function refuseWrong(changes: readonly SettingChange[]): void {
   if (twice !== undefined) throw new ProvisionError(`${twice.key} is given twice; give it once`)
   const problems = changes.flatMap(({ key, value }) => {
     // A known key without a value returns to its default, so there is no value to check.
-    const problem = value === undefined && isBrokerKey(key) ? undefined : settingProblem(key, value ?? '')
+    const problem =
+      value === undefined && rowOfSetting(key) !== undefined ? undefined : settingProblem(key, value ?? '')
     return problem === undefined ? [] : [`${key}: ${problem}`]
   })
   if (problems.length > 0) throw new ProvisionError(problems.join('\n'))
@@ -210,7 +212,12 @@ export async function lookForSettings(
 ): Promise<{ hosts: readonly PlannedHost[]; look: ClusterLook }> {
   const keys = new Set(changes.map(({ key }) => key))
   // The trusted authorities are in their own file, not in the settings, so none are needed here.
-  const settings = clusterSettings(target, target.clusterFile, '')
+  const settings = clusterSettings(
+    target,
+    target.clusterFile,
+    '',
+    await wantedSecurity(nodes, target.clusterFile),
+  )
   const isKept = target.clusterFile.release !== undefined
   const found = await Promise.all(
     nodes.map(async (node) =>

@@ -25,6 +25,7 @@ import type { ServiceStart, ReleasedHost } from '../steps/services.ts'
 import { textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
+import { wantedSecurity } from './wanted-security.ts'
 
 export interface UpgradeResult {
   /** The releases that the nodes use now, one for each architecture. */
@@ -39,7 +40,7 @@ export interface UpgradeResult {
 export function upgradeHosts(target: HostsTarget, options: ChangingOptions): Promise<UpgradeResult> {
   return withHosts(target, options, (nodes) =>
     whileLocked(nodes, 'upgrade', async (assertLocked) => {
-      const hosts = await plannedHosts(nodes, target, options, true)
+      const hosts = await plannedHosts(nodes, target, options, 'upgrade')
       const roll = rollOptions(options, assertLocked)
       const look = await lookAtAll(hosts, settingsOf(target), roll)
       if (look.view !== undefined && look.changes.some(isOfRelease))
@@ -61,7 +62,8 @@ export interface Keeping {
 
 /** Returns a line for each node whose settings are not what its present release writes for this cluster.yaml. */
 async function editsOf(nodes: readonly Node[], target: HostsTarget): Promise<readonly string[]> {
-  const settings = clusterSettings(target, settingsOf(target), '')
+  const file = settingsOf(target)
+  const settings = clusterSettings(target, file, '', await wantedSecurity(nodes, file))
   const found = await Promise.all(
     nodes.map(async (node) => {
       const planned = await propertiesByRelease(node, settings)

@@ -12,8 +12,12 @@ import {
 } from '../commands/host-layout.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import type { Node } from '../hosts/node.ts'
-import { isVouchedFor, type WantedLeaf } from './authority.ts'
+import { isVouchedFor, shortFingerprint, type WantedLeaf } from './authority.ts'
 import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
+import { partsOf } from '../operator/host-and-port.ts'
+
+/** The extended key usage of a server (RFC 5280). */
+const SERVER_USE = '1.3.6.1.5.5.7.3.1'
 
 /** A file that does not exist is undefined. */
 export interface HostCertificates {
@@ -68,22 +72,26 @@ export function certificatesOf({
   )
 }
 
-/**
- * Describes the certificate of a node's quorum member or broker. A quorum member is a server, and a client of the other
- * members. A broker is only a client of the quorum.
- */
-export function wantedLeaf({ id, address }: PlannedNode, unit: Unit): WantedLeaf {
+/** Describes the certificate of a node's quorum member or broker. Each is a server, and a client of the other nodes. */
+export function wantedLeaf(node: PlannedNode, unit: Unit): WantedLeaf {
+  const { id, address } = node
+  const uses = ['server', 'client'] as const
   return unit === QUORUM_UNIT
-    ? { name: `quorum ${id}`, addresses: [address], uses: ['server', 'client'] }
-    : { name: `broker ${id}`, addresses: [address], uses: ['client'] }
+    ? { name: `quorum ${id}`, addresses: [address], uses }
+    : { name: `broker ${id}`, addresses: [...new Set([address, ...advertisedNames(node)])], uses }
+}
+
+/** The host names and IP addresses to which the node's clients connect. */
+export function advertisedNames({ address, hostName, listeners = [] }: PlannedNode): string[] {
+  return [hostName ?? address, ...listeners.map(({ advertised }) => partsOf(advertised).host)]
 }
 
 /**
  * Returns why a leaf certificate cannot be used, to be put after its file's name. Undefined if it can be used. `trust` is PEM.
  */
 export function flawOf(
-  found: FoundCertificates | undefined,
-  { addresses }: Pick<WantedLeaf, 'addresses'>,
+  found: Pick<FoundCertificates, 'text' | 'isWhole'> | undefined,
+  { addresses, uses = [] }: Pick<WantedLeaf, 'addresses'> & Partial<WantedLeaf>,
   trust: string,
   nowMs: number,
 ): string | undefined {
@@ -94,6 +102,7 @@ export function flawOf(
   if (!isVouchedFor(certificate, trust)) return 'is from an authority that the cluster does not trust'
   const other = addresses.find((address) => !isFor(certificate, address))
   if (other !== undefined) return `is not for ${other}`
+  if (uses.includes('server') && !certificate.keyUsage?.includes(SERVER_USE)) return 'is not for a server'
   if (certificate.validToDate.getTime() <= nowMs) return `expired on ${dayOf(certificate)}`
   return undefined
 }
@@ -109,7 +118,16 @@ export function dayOf(certificate: X509Certificate): string {
   return certificate.validToDate.toISOString().slice(0, 10)
 }
 
-function isFor(certificate: X509Certificate, address: string): boolean {
+export function isFor(certificate: X509Certificate, address: string): boolean {
   const name = isIP(address) === 0 ? certificate.checkHost(address) : certificate.checkIP(address)
   return name !== undefined
+}
+
+/** Describes each certificate by its name and the beginning of its SHA-256. */
+export function described(trust: string): string {
+  const names = certificatesIn(trust).flatMap((pem) => {
+    const certificate = firstCertificate(pem)
+    return certificate === undefined ? [] : [`${certificate.subject} (${shortFingerprint(certificate)})`]
+  })
+  return names.length === 0 ? 'no authority' : names.join(', ')
 }

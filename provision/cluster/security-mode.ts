@@ -7,7 +7,13 @@ import { securityModeOf, strictest, type SecurityMode } from '../plan/security.t
 
 /** Undefined if no host has been provisioned. */
 export async function securityModeOn(nodes: readonly Node[]): Promise<SecurityMode | undefined> {
+  return strictest((await propertiesOn(nodes)).map(securityModeOf))
+}
+
+/** The server.properties of the hosts. Leaves out a file that is missing or was emptied, because it shows no mode. */
+export async function propertiesOn(nodes: readonly Node[]): Promise<ReadonlyMap<string, string>[]> {
   const found = await Promise.all(nodes.map(({ host }) => host.attempt(readFile(CONFIG_FILES[BROKER_UNIT]))))
-  const present = found.filter(({ exitCode }) => exitCode === 0)
-  return strictest(present.map(({ stdout }) => securityModeOf(parseProperties(stdout))))
+  return found
+    .map(({ stdout }) => parseProperties(stdout))
+    .filter((properties) => properties.has('listeners'))
 }

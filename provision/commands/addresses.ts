@@ -1,7 +1,7 @@
-/** Reads the IP addresses that a host itself has, whatever other machines call it. */
+/** Reads the IP addresses that a host itself has, whatever other machines call it, and checks which others it reaches. */
 import { BlockList, isIP } from 'node:net'
 
-import { asRoot, command, type Command } from './shell.ts'
+import { asRoot, command, script, type Command } from './shell.ts'
 
 export interface OwnAddresses {
   /** In the notation of the host. */
@@ -20,6 +20,22 @@ export function parseAddresses(stdout: string): OwnAddresses {
   const list = new BlockList()
   for (const address of all) list.addAddress(address, familyOf(address))
   return { all, has: (address) => isIP(address) !== 0 && list.check(address, familyOf(address)) }
+}
+
+/**
+ * Prints each address at which the host cannot reach this port. Nothing needs to listen there yet: a refused connection has
+ * passed the firewall.
+ */
+export function lookForBlocked(port: number, addresses: readonly string[]): Command {
+  return script(
+    `port=$1; shift
+for address in "$@"; do
+  said=$(LC_ALL=C timeout 5 bash -c ': < "/dev/tcp/$0/$1"' "$address" "$port" 2>&1) && continue
+  case "$said" in *'Connection refused'*) ;; *) echo "$address" ;; esac
+done`,
+    String(port),
+    ...addresses,
+  )
 }
 
 function familyOf(address: string): 'ipv4' | 'ipv6' {

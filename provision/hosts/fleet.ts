@@ -40,12 +40,14 @@ export function clusterSettings(
   { inventory }: HostsTarget,
   file: ClusterFile,
   trust: string,
+  security: ClusterSettings['security'],
 ): ClusterSettings {
   return {
     cluster: inventory.cluster,
     nodes: inventory.nodes,
     brokerSettings: file.broker.settings,
     trust,
+    security,
     memory: { brokerMiB: file.broker.memoryMiB, quorumMiB: file.quorum.memoryMiB },
   }
 }

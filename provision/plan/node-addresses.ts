@@ -5,6 +5,7 @@ import { brokerAddresses, parseQuorumSettings, propertiesText, quorumAddresses, 
 import type { NodePlan } from './plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { protocolsOf, securityModeOf } from './security.ts'
 
 type Texts = Pick<NodePlan, 'serverProperties' | 'quorumConfig'>
 
@@ -24,7 +25,13 @@ export function withAddresses<T extends Texts>(
       `node ${node.id}: ${CONFIG_FILES[QUORUM_UNIT]} is no settings of etcd any more; put it right there first`,
     )
   }
-  const [ofBroker, ofMember] = [brokerAddresses(node, nodes), quorumAddresses(node, nodes)]
+  const isSecure = securityModeOf(properties) !== 'none'
+  // A listener that is new in cluster.yaml has no security settings here. Only `apply` adds it.
+  const listeners = (node.listeners ?? []).filter(
+    ({ name }) => !isSecure || protocolsOf(properties).has(name),
+  )
+  const ofBroker = brokerAddresses({ ...node, listeners }, nodes, isSecure)
+  const ofMember = quorumAddresses(node, nodes)
   const isSame = [...ofBroker].every(([key, value]) => properties.get(key) === value)
   const isSameMember = Object.entries(ofMember).every(([key, value]) => member[key] === value)
   return {

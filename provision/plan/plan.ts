@@ -7,11 +7,12 @@ import { isIP } from 'node:net'
 
 import { isMap, parseDocument } from 'yaml'
 
-import { formatProperties } from '../../broker/config/properties-file.ts'
+import { formatProperties, parseProperties } from '../../broker/config/properties-file.ts'
 import { sealed } from '../commands/certificates.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'
 import {
   BACKUP_FOLDER,
+  BROKERS_PORT,
   BROKER_UNIT,
   CERTIFICATE_FILES,
   CONFIG_FILES,
@@ -25,11 +26,21 @@ import {
   type Unit,
   type UnitTexts,
 } from '../commands/host-layout.ts'
-import type { PlannedNode } from '../cluster-file/inventory.ts'
+import type { NodeListener, PlannedNode } from '../cluster-file/inventory.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { BuiltRelease } from '../release/release.ts'
 import { render } from './render.ts'
+import {
+  BROKERS,
+  CLIENTS,
+  PROTOCOL_MAP,
+  TOKEN_SECRET,
+  securityModeOf,
+  securityProperties,
+  type SecurityMode,
+  type SecuritySettings,
+} from './security.ts'
 
 export interface ClusterSettings {
   readonly cluster: string
@@ -39,6 +50,8 @@ export interface ClusterSettings {
   readonly memory: Memory
   /** PEM certificates of the authorities that quorum members and brokers trust. */
   readonly trust: string
+  /** Undefined for a cluster without security. */
+  readonly security?: SecuritySettings | undefined
 }
 
 /** The memory limit of each service on a node. */
@@ -100,6 +113,10 @@ export function planNode(
   return planFromTexts(node, { serverProperties, quorumConfig, units }, settings.trust)
 }
 
+export function plannedMode({ serverProperties }: Pick<NodePlan, 'serverProperties'>): SecurityMode {
+  return securityModeOf(parseProperties(serverProperties))
+}
+
 /** The text of a node's server.properties. */
 export function propertiesOf(node: PlannedNode, settings: ClusterSettings): string {
   return propertiesText(brokerProperties(node, settings))
@@ -147,7 +164,7 @@ export function brokerProperties(node: PlannedNode, settings: ClusterSettings): 
   const replicas = String(Math.min(3, count))
   const place = new Map([
     ['node.id', String(node.id)],
-    ...brokerAddresses(node, settings.nodes),
+    ...brokerAddresses(node, settings.nodes, settings.security !== undefined),
     ['quorum.ssl.client.enable', 'true'],
     ['quorum.ssl.truststore.location', CERTIFICATE_FILES.trust],
     ['quorum.ssl.keystore.location', CERTIFICATE_FILES[BROKER_UNIT]],
@@ -169,22 +186,46 @@ export function brokerProperties(node: PlannedNode, settings: ClusterSettings): 
       `cluster.yaml: broker.settings: ${key} cannot be set here: each node gets its own value from the list of nodes`,
     )
   }
-  return new Map([...place, ...defaults, ...Object.entries(settings.brokerSettings)])
+  return new Map([
+    ...place,
+    ...defaults,
+    ...Object.entries(settings.brokerSettings),
+    ...securityLines(settings),
+  ])
+}
+
+/** The operator may choose the mechanisms and the secret for tokens. All other lines belong to the kit. */
+function securityLines({ cluster, security, brokerSettings }: ClusterSettings): Map<string, string> {
+  if (security === undefined) return new Map()
+  const lines = securityProperties(cluster, security)
+  for (const key of Object.keys(brokerSettings)) {
+    if (key === 'sasl.enabled.mechanisms' || key === TOKEN_SECRET) lines.delete(key)
+    if (!lines.has(key)) continue
+    throw new ProvisionError(
+      `cluster.yaml: broker.settings: ${key} cannot be set on a secure cluster. Remove it. The keys tls, oauth and listeners set it`,
+    )
+  }
+  return lines
 }
 
 /** The broker settings that follow from the addresses of the nodes. */
-export function brokerAddresses(node: PlannedNode, nodes: readonly PlannedNode[]): Map<string, string> {
+export function brokerAddresses(
+  node: PlannedNode,
+  nodes: readonly PlannedNode[],
+  isSecure = false,
+): Map<string, string> {
   const others = node.listeners ?? []
-  const bound = others.map(({ name, address, port }) => `${name}://${hostAndPort(address, port)}`)
-  const advertised = others.map((one) => `${one.name}://${one.advertised}`)
-  const protocols = ['PLAINTEXT', ...others.map(({ name }) => name)].map((name) => `${name}:PLAINTEXT`)
+  const own = (name: string, port: number): NodeListener => {
+    return { name, port, address: node.address, advertised: hostAndPort(node.hostName ?? node.address, port) }
+  }
+  const all = isSecure
+    ? [own(CLIENTS, 9092), ...others, own(BROKERS, BROKERS_PORT)]
+    : [own('PLAINTEXT', 9092), ...others]
+  const protocols = all.map(({ name }) => `${name}:PLAINTEXT`).join(',')
   return new Map([
-    ['listeners', [`PLAINTEXT://${hostAndPort(node.address, 9092)}`, ...bound].join(',')],
-    [
-      'advertised.listeners',
-      [`PLAINTEXT://${hostAndPort(node.hostName ?? node.address, 9092)}`, ...advertised].join(','),
-    ],
-    ...(others.length === 0 ? [] : [['listener.security.protocol.map', protocols.join(',')] as const]),
+    ['listeners', all.map(({ name, address, port }) => `${name}://${hostAndPort(address, port)}`).join(',')],
+    ['advertised.listeners', all.map(({ name, advertised }) => `${name}://${advertised}`).join(',')],
+    ...(isSecure || others.length === 0 ? [] : [[PROTOCOL_MAP, protocols] as const]),
     ['quorum.connect', nodes.map(({ address }) => hostAndPort(address, 2379)).join(',')],
   ])
 }

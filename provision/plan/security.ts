@@ -4,6 +4,9 @@
  * A secure broker has the listener CLIENTS with TLS and logins, and the listener BROKERS with mutual TLS. The modes `optional`
  * and `required` differ in no setting that needs a restart.
  */
+import { isDeepStrictEqual } from 'node:util'
+
+import { CLUSTER_NAME, type Acl } from '../../broker/protocol/acl-codes.ts'
 
 /** From the most open to the strictest. With `optional`, the listeners for clients also take plain text without a login. */
 export const SECURITY_MODES = ['none', 'optional', 'required'] as const
@@ -16,6 +19,22 @@ export const OPTIONAL_LISTENERS = 'security.optional.listeners'
 export const FORMER_NAMES = 'listener.former.names'
 export const TOKEN_SECRET = 'delegation.token.secret.key'
 export const PROTOCOL_MAP = 'listener.security.protocol.map'
+
+/** The rights of clients without a login while security is optional: all that they could do before. */
+export const ANONYMOUS_ACLS: readonly Acl[] = (['Cluster', 'Topic', 'Group', 'TransactionalId'] as const).map(
+  (resourceType) => ({
+    resourceType,
+    resourceName: resourceType === 'Cluster' ? CLUSTER_NAME : '*',
+    patternType: 'literal',
+    principal: 'User:ANONYMOUS',
+    host: '*',
+    operation: 'all',
+    permission: 'allow',
+  }),
+)
+
+const SECURITY_KEY =
+  /^(listener|advertised|inter\.broker|security|ssl|sasl|authorizer|super\.users|allow\.everyone|delegation)/
 
 type Properties = ReadonlyMap<string, string>
 type Setting = readonly [key: string, value: string]
@@ -47,8 +66,7 @@ export function securityProperties(cluster: string, security: SecuritySettings):
   const { mode, oauth, tokenSecret, files } = security
   const logins = Object.entries({ [CLIENTS]: 'password', ...security.logins })
   const protocols = logins.map(([name, login]) => `${name}:${login === 'password' ? 'SASL_SSL' : 'SSL'}`)
-  const isOptional = mode === 'optional'
-  return new Map([
+  const properties = new Map([
     ...settings('', {
       [PROTOCOL_MAP]: [...protocols, `${BROKERS}:SSL`].join(','),
       'inter.broker.listener.name': BROKERS,
@@ -64,9 +82,6 @@ export function securityProperties(cluster: string, security: SecuritySettings):
       'sasl.oauthbearer.expected.audience': oauth?.audience,
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       [TOKEN_SECRET]: tokenSecret,
-      // The empty value is written, too. So `plan` reports a value that was set while brokers ran.
-      [OPTIONAL_LISTENERS]: isOptional ? logins.map(([name]) => name).join(',') : '',
-      [FORMER_NAMES]: isOptional ? `${CLIENTS}:PLAINTEXT,${BROKERS}:PLAINTEXT` : undefined,
     }),
     ...logins.flatMap(([name, login]) =>
       settings(`listener.name.${name.toLowerCase()}.`, {
@@ -79,6 +94,33 @@ export function securityProperties(cluster: string, security: SecuritySettings):
       }),
     ),
   ])
+  return withMode(properties, mode)
+}
+
+/** Returns the settings of a secure broker in another mode. */
+export function withMode(properties: Properties, mode: SecuritySettings['mode']): Map<string, string> {
+  const changed = new Map(properties)
+  if (mode === 'required') {
+    changed.delete(FORMER_NAMES)
+    // The empty value is written, so that `apply` removes a value that was set while brokers ran.
+    return changed.set(OPTIONAL_LISTENERS, '')
+  }
+  const forClients = [...protocolsOf(properties).keys()].filter((name) => name !== BROKERS)
+  return changed
+    .set(OPTIONAL_LISTENERS, forClients.join(','))
+    .set(FORMER_NAMES, `${CLIENTS}:PLAINTEXT,${BROKERS}:PLAINTEXT`)
+}
+
+/** Returns `earlier` with the listeners and the security of `present`. */
+export function withSecurityOf(present: Properties, earlier: Properties): Map<string, string> {
+  const kept = [...earlier].filter(([key]) => !SECURITY_KEY.test(key) || present.has(key))
+  return new Map([...kept, ...[...present].filter(([key]) => SECURITY_KEY.test(key))])
+}
+
+/** The security protocol of each listener, by its name. */
+export function protocolsOf(properties: Properties): Map<string, string> {
+  const pairs = (properties.get(PROTOCOL_MAP) ?? '').matchAll(/([^,:]+):([^,]+)/g)
+  return new Map(pairs.map(([, name, protocol]) => [name!, protocol!]))
 }
 
 /** The mode of a server.properties that the kit has written. */
@@ -90,6 +132,10 @@ export function securityModeOf(properties: Properties): SecurityMode {
 /** The mode of a cluster is the strictest mode of its nodes. Undefined if there is none. */
 export function strictest(modes: readonly (SecurityMode | undefined)[]): SecurityMode | undefined {
   return SECURITY_MODES.findLast((mode) => modes.includes(mode))
+}
+
+export function isAnonymousAcl(acl: Acl): boolean {
+  return ANONYMOUS_ACLS.some((one) => isDeepStrictEqual(one, acl))
 }
 
 function settings(prefix: string, values: Readonly<Record<string, string | undefined>>): Setting[] {

@@ -6,13 +6,14 @@ import { BROKER_KEYS, isBrokerKey } from '../../broker/config/broker-keys.ts'
 import { isDynamicKey } from '../../broker/config/dynamic-settings.ts'
 import { formatValue, type KeyRow } from '../../broker/config/key-row.ts'
 import { parseQuorumSettings } from './plan.ts'
+import { FORMER_NAMES } from './security.ts'
 
 type Settings = ReadonlyMap<string, string>
 
-/** The keys that only one side has, or whose values differ, sorted. */
+/** The keys that only one side has, or whose values differ, sorted. A running broker may keep its former listener names. */
 export function differingKeys(a: Settings, b: Settings): string[] {
   const keys = new Set([...a.keys(), ...b.keys()])
-  return [...keys].filter((key) => a.get(key) !== b.get(key)).toSorted()
+  return [...keys].filter((key) => key !== FORMER_NAMES && a.get(key) !== b.get(key)).toSorted()
 }
 
 /**

@@ -66,6 +66,7 @@ const ENTRY_POINTS = [
   'provision/on-host/load-metadata.ts',
   'provision/on-host/quorum-members.ts',
   'provision/on-host/defragment.ts',
+  'provision/on-host/anonymous-rights.ts',
   'provision/on-host/plan-program.ts',
 ]
 const UNITS = ['systemd/broker.service', 'systemd/quorum.service']

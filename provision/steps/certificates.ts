@@ -2,10 +2,11 @@
  * Checks and issues the certificates of a node's quorum member and broker. A usable certificate is left alone, even if
  * it expires soon. `rotate-certs` renews it.
  */
-import { isVouchedFor, shortFingerprint, type Authority } from '../certificates/authority.ts'
+import { isVouchedFor, type Authority } from '../certificates/authority.ts'
 import { expiryWarnings } from '../certificates/expiry.ts'
 import {
   addressesOf,
+  described,
   flawOf,
   readHostCertificates,
   wantedLeaf,
@@ -28,10 +29,12 @@ import {
 import { accessOf, lookAtFolder } from './files.ts'
 import type { ReleasedHost } from './services.ts'
 import { UNITS } from './units.ts'
+import { plannedMode } from '../plan/plan.ts'
+import { filePending, lookAtClientCertificates } from './client-certificates.ts'
 
 const FOLDER_ACCESS = { owner: `root:${USER}`, mode: '0750' } as const
 
-type CertifiedHost = Pick<ReleasedHost, 'host' | 'inventory' | 'plan' | 'authority'>
+type CertifiedHost = Omit<ReleasedHost, 'release'>
 
 export interface CertificatesLook {
   readonly pending: readonly Pending[]
@@ -49,6 +52,7 @@ export async function lookAtCertificates(host: CertifiedHost, nowMs: number): Pr
     ...(await lookAtFolder(host.host, CERTIFICATES_FOLDER, FOLDER_ACCESS)),
     ...trustPending(host, found.trust),
     ...UNITS.flatMap((unit) => leafPending(host, unit, found.leafs[unit], nowMs)),
+    ...lookAtClientCertificates(host, found, nowMs),
   ]
   return { pending, remarks: expiryWarnings(host.inventory.id, found, nowMs) }
 }
@@ -75,19 +79,8 @@ export async function putLeaf(
 
 function trustPending(certified: CertifiedHost, found: FoundCertificates | undefined): Pending[] {
   const { host, authority } = certified
-  const name = CERTIFICATE_FILES.trust
-  if (found?.isWhole === true && found.text === authority.trust)
-    return accessOf(host, 'certificate', name, found, READABLE)
-  return [
-    {
-      kind: 'certificate',
-      name,
-      before: found === undefined ? null : described(found.text),
-      after: authority.isNew ? `a new authority of ${authority.cluster}` : described(authority.trust),
-      done: `${found === undefined ? 'wrote' : 'changed'} ${name}`,
-      carryOut: () => putTrust(certified),
-    },
-  ]
+  const after = authority.isNew ? `a new authority of ${authority.cluster}` : described(authority.trust)
+  return filePending(host, CERTIFICATE_FILES.trust, found, authority.trust, () => putTrust(certified), after)
 }
 
 function leafPending(
@@ -99,9 +92,14 @@ function leafPending(
   const { host, authority, plan } = certified
   const name = CERTIFICATE_FILES[unit]
   const wanted = wantedLeaf(plan.node, unit)
-  const flaw = flawOf(found, wanted, authority.trust, nowMs)
+  // A broker without security shows its certificate only to the quorum. The certificate of an earlier release is enough for that.
+  const needed = plannedMode(plan) === 'none' ? { addresses: [plan.node.address] } : wanted
+  const flaw = flawOf(found, needed, authority.trust, nowMs)
   // While a host also has its former address, its connections may come from either.
-  const addresses = [...new Set([...wanted.addresses, ...addressesOf(found)])].slice(0, 2)
+  const addresses = [...new Set([...wanted.addresses, ...addressesOf(found)])].slice(
+    0,
+    wanted.addresses.length + 1,
+  )
   if (flaw === undefined) return accessOf(host, 'certificate', name, found!, READABLE)
   if (!authority.hasKey) throw new HostError(`${host.name}: ${name} ${flaw}. ${withoutKey(authority)}`)
   return [
@@ -114,15 +112,6 @@ function leafPending(
       carryOut: () => putLeaf(certified, unit, nowMs, { ...wanted, addresses }),
     },
   ]
-}
-
-/** Describes each certificate by its name and the beginning of its SHA-256. */
-function described(trust: string): string {
-  const names = certificatesIn(trust).flatMap((pem) => {
-    const certificate = firstCertificate(pem)
-    return certificate === undefined ? [] : [`${certificate.subject} (${shortFingerprint(certificate)})`]
-  })
-  return names.length === 0 ? 'no authority' : names.join(', ')
 }
 
 /**

@@ -3,13 +3,20 @@ import { readFile } from '../commands/files.ts'
 import { keptFile, lookAtUsed, parseUsed } from '../commands/release.ts'
 import { withAddresses } from '../plan/node-addresses.ts'
 import { BROKER_UNIT, CONFIG_FILES, HOME, QUORUM_UNIT } from '../commands/host-layout.ts'
-import { planFromTexts } from '../plan/plan.ts'
+import { planFromTexts, propertiesText } from '../plan/plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { HostReleases } from '../release/rollback-target.ts'
 import type { PlannedHost } from './services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitFileOf } from './units.ts'
+import { parseProperties } from '../../broker/config/properties-file.ts'
+import { propertiesOn } from '../cluster/security-mode.ts'
+import { securityModeOf, withSecurityOf } from '../plan/security.ts'
+import { isThere } from './files.ts'
+
+/** Only releases that can run a secure cluster have this file. */
+export const SIGN_OF_SECURITY = 'provision/on-host/anonymous-rights.ts'
 
 export async function usedBy({ host }: Node): Promise<HostReleases> {
   return { name: host.name, ...parseUsed((await host.run(lookAtUsed(HOME))).stdout) }
@@ -20,7 +27,7 @@ export async function usedBy({ host }: Node): Promise<HostReleases> {
  * it.
  *
  * If the release is in use, its files are read from their normal places. The exception is an unfinished rollback, which
- * may not have restored all files yet. The nodes keep their present addresses.
+ * may not have restored all files yet. The nodes keep their present addresses and their present security.
  */
 export async function keptHost(
   node: Node,
@@ -39,11 +46,32 @@ export async function keptHost(
     )
   }
   const [serverProperties, quorumConfig, broker, quorum] = await Promise.all([
-    text(CONFIG_FILES[BROKER_UNIT]),
+    text(CONFIG_FILES[BROKER_UNIT]).then((kept) => withPresentSecurity(node, release, kept)),
     text(CONFIG_FILES[QUORUM_UNIT]),
     text(unitFileOf(BROKER_UNIT)),
     text(unitFileOf(QUORUM_UNIT)),
   ])
   const kept = { serverProperties, quorumConfig, units: { [BROKER_UNIT]: broker, [QUORUM_UNIT]: quorum } }
   return { ...node, plan: planFromTexts(node.inventory, withAddresses(kept, node.inventory, places)) }
+}
+
+export function lacksSecurity(release: string): ProvisionError {
+  return new ProvisionError(
+    `release ${release} has no TLS, logins or ACLs, so it cannot run a secure cluster. Nothing was changed. To use the release of this ` +
+      'checkout: npm run provision -- upgrade',
+  )
+}
+
+/** The `kept` settings may be from a time when the cluster was more open. */
+async function withPresentSecurity(node: Node, release: string, kept: string): Promise<string> {
+  const [present] = await propertiesOn([node])
+  if (present === undefined) {
+    throw new ProvisionError(
+      `${node.host.name}: ${CONFIG_FILES[BROKER_UNIT]} is missing or has no listeners. First run: npm run provision -- apply`,
+    )
+  }
+  if (securityModeOf(present) === 'none') return kept
+  if (!(await isThere(node.host, `${HOME}/releases/${release}/${SIGN_OF_SECURITY}`)))
+    throw lacksSecurity(release)
+  return propertiesText(withSecurityOf(present, parseProperties(kept)))
 }

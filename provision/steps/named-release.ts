@@ -14,9 +14,9 @@ import { unpackArchive } from '../release/archive.ts'
 import { planProgram } from '../commands/on-host.ts'
 import { lookAtRelease, packRelease, parseRelease } from '../commands/release.ts'
 import type { Output } from '../ssh/host.ts'
-import { keptHost, usedBy } from './kept-host.ts'
+import { keptHost, lacksSecurity, usedBy } from './kept-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
-import { planFromTexts, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
+import { planFromTexts, plannedMode, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
 import type { Answer } from '../on-host/plan-program.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { digestOf, exists } from '../release/sources.ts'
@@ -59,6 +59,8 @@ export async function namedRelease(
     release: { id, architecture: options.architecture, ...archive },
     async plan(those, settings) {
       const answer = await ask(settings)
+      const isSecure = answer?.every((texts) => plannedMode(texts) !== 'none') === true
+      if (settings.security !== undefined && !isSecure) throw lacksSecurity(id)
       if (answer === undefined) {
         options.report(
           `release ${id} is too old to say which settings and units it needs, so they stay unchanged. To change settings, use set. To change everything, use upgrade`,

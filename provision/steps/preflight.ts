@@ -109,7 +109,7 @@ export function findings(facts: Facts, wanted: Wanted): Finding[] {
   return [...found, ...portFindings(facts, wanted.brokerPorts ?? []), ...nameFindings(facts, wanted.names)]
 }
 
-/** Reports a node that listens on a public address, because listeners have neither passwords nor encryption. */
+/** Reports a node that listens on a public address. That matters while clients need no login. */
 export function internetFinding(node: PlannedNode): Finding | undefined {
   const addresses = publicAddresses(node)
   if (addresses.length === 0) return undefined

@@ -45,6 +45,10 @@ export interface PlannedHost extends Node {
 export interface ReleasedHost extends PlannedHost {
   readonly authority: Authority
   readonly release: Release
+  /** Only if users log in with certificates. */
+  readonly usersAuthority?: Authority
+  /** The operator's own private key and certificates for clients, as PEM. */
+  readonly forClients?: string
 }
 
 const START_TIMEOUT_MS = 90_000

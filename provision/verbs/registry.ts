@@ -16,6 +16,7 @@ import { restart } from './restart.ts'
 import { restore } from './restore.ts'
 import { rollback } from './rollback.ts'
 import { rotateCerts } from './rotate-certs.ts'
+import { secure } from './secure.ts'
 import { selfTest } from './self-test.ts'
 import { setAddress } from './set-address.ts'
 import { set } from './set.ts'
@@ -32,6 +33,7 @@ export const VERBS: readonly Verb[] = [
   restart,
   upgrade,
   rollback,
+  secure,
   rotateCerts,
   set,
   status,

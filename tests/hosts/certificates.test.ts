@@ -25,8 +25,8 @@ await describeWith(hostsWithEtcd, 'certificates on three hosts', (needed) => {
     return (await Promise.all(leafs)).map(({ serialNumber }) => serialNumber)
   }
 
-  const rotate = (newAuthority = false): ReturnType<typeof rotateCertificatesOfHosts> =>
-    rotateCertificatesOfHosts(used.trial.target(), used.trial.place(), newAuthority)
+  const rotate = (newCa = false): ReturnType<typeof rotateCertificatesOfHosts> =>
+    rotateCertificatesOfHosts(used.trial.target(), used.trial.place(), { newCa })
 
   /** Runs `work` while a client writes. No send may fail, and no record may be lost. */
   async function underLoad<T>(work: () => Promise<T>): Promise<T> {
@@ -80,7 +80,7 @@ END
 
   test('all certificates are renewed without a restart or a failed send', async () => {
     const [before, processes] = [await serials(), await restarts()]
-    const changes = await underLoad(() => rotate())
+    const { changes } = await underLoad(() => rotate())
     expect(changes).toHaveLength(6)
     const after = await serials()
     expect(after.filter((serial) => before.includes(serial))).toEqual([])

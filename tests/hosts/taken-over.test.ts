@@ -12,6 +12,7 @@ await describeWith(hostsWithEtcd, 'hosts of the first release', (needed) => {
   const used = useHosts(needed, { bare: true })
 
   test('are upgraded without a failed send or a lost record, and kafka keeps sudo', async () => {
+    used.trial.keys = {}
     const former = newPath('former-release')
     unpackFormerRelease(former)
     await execa(process.execPath, used.trial.commandLineOf(former))

@@ -1,8 +1,9 @@
 /** A client that writes with acks=all, and records what was acknowledged. */
 import { connect } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
+import { connect as connectTls } from 'node:tls'
 
-import { Kafka, logLevel, type Producer } from 'kafkajs'
+import { Kafka, logLevel, type KafkaConfig, type Producer } from 'kafkajs'
 
 import { waitUntil } from './wait-until.ts'
 
@@ -22,6 +23,15 @@ const SILENCE_MS = 2 * REQUEST_TIMEOUT_MS
 const PATIENCE_MS = 240_000
 /** How many log lines of the client to keep for the error of a failed test. */
 const KEPT_WORDS = 6
+
+/** What a client of a secure cluster needs. `ca` is PEM. */
+export type Login = Readonly<Record<'user' | 'password' | 'ca', string>>
+
+export function kafkajsLogin(login: Login | undefined): Pick<KafkaConfig, 'ssl' | 'sasl'> {
+  if (login === undefined) return {}
+  const { user: username, password, ca } = login
+  return { ssl: { ca }, sasl: { mechanism: 'scram-sha-512', username, password } }
+}
 
 export class Ledger {
   readonly topic: string
@@ -47,7 +57,12 @@ export class Ledger {
   }
 
   /** `paddingBytes`: how much longer to make each value. */
-  static async open(bootstrap: readonly string[], topic: string, paddingBytes = 0): Promise<Ledger> {
+  static async open(
+    bootstrap: readonly string[],
+    topic: string,
+    paddingBytes = 0,
+    login?: Login,
+  ): Promise<Ledger> {
     const lastWords: string[] = []
     const kafka = new Kafka({
       clientId: 'ledger',
@@ -59,7 +74,12 @@ export class Ledger {
       },
       connectionTimeout: 1_000,
       requestTimeout: REQUEST_TIMEOUT_MS,
-      socketFactory: ({ host, port, onConnect }) => connect({ host, port }, onConnect).setTimeout(SILENCE_MS),
+      ...kafkajsLogin(login),
+      socketFactory: ({ host, port, onConnect }) =>
+        (login === undefined
+          ? connect({ host, port }, onConnect)
+          : connectTls({ host, port, ca: login.ca }, onConnect)
+        ).setTimeout(SILENCE_MS),
       // A client that gives up a send does not know whether the records were appended. These retries last for
       // minutes without any broker.
       retry: { initialRetryTime: 50, maxRetryTime: 500, retries: 400 },

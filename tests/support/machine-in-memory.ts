@@ -18,7 +18,7 @@ import {
 } from '../../broker/metadata/keys.ts'
 import { appendAudit } from '../../provision/commands/audit.ts'
 import { certificatesIn } from '../../broker/runtime/pem.ts'
-import { lookAtAddresses } from '../../provision/commands/addresses.ts'
+import { lookAtAddresses, lookForBlocked } from '../../provision/commands/addresses.ts'
 import { takeBackup } from '../../provision/commands/backups.ts'
 import { lookAtCertificates } from '../../provision/commands/certificates.ts'
 import { lookAtEtcds } from '../../provision/commands/etcd.ts'
@@ -43,6 +43,8 @@ import {
 import type { ClusterSettings } from '../../provision/plan/plan.ts'
 import type { Answer } from '../../provision/on-host/plan-program.ts'
 import { encodedBroker } from './fake-brokers.ts'
+import { aclKey, encodeAcls } from '../../broker/metadata/security-keys.ts'
+import { ANONYMOUS_ACLS } from '../../provision/plan/security.ts'
 
 interface Entry {
   readonly kind: 'file' | 'folder'
@@ -82,6 +84,7 @@ export class Fate {
   plans: ((settings: ClusterSettings) => Answer) | undefined
   /** The dynamic settings of all brokers. */
   readonly overrides = new Map<string, string>()
+  anonymousHasRights = false
 
   /** Does what tools/broker-admin.ts asks of the brokers. */
   askBrokers([verb, , key]: readonly string[], input: string): void {
@@ -119,6 +122,8 @@ export class MachineInMemory implements Host {
   ])
   /** The addresses of the machine's network. */
   addresses: readonly string[]
+  /** The addresses to which a firewall blocks the way. */
+  blocked: readonly string[] = []
   current: string | undefined
   /** The free space of the file system that has the releases. */
   freeKiB = 10_000_000
@@ -215,6 +220,7 @@ export class MachineInMemory implements Host {
       return this.groups === undefined ? 'absent' : `/home/kafka\n${this.groups.join(' ')}\nroot`
     }
     if (same(command, lookAtAddresses())) return this.addresses.join(' ')
+    if (same(command, lookForBlocked(0, []))) return this.blocked.join('\n')
     if (same(command, files.lookAt(''))) return this.#lookAt(first)
     if (same(command, lookAtKernel([], []))) return this.#lookAtKernel(first.split(' '), second.split(' '))
     if (same(command, files.readFile(''))) return this.#textOf(first)
@@ -249,6 +255,8 @@ export class MachineInMemory implements Host {
     const unit = first as Unit
     if (starts(command, releaseProgram(HOME, USER, 'quorum-members')))
       return () => this.#fate.moveMember(command.argv.slice(PROGRAM_WORDS + 1))
+    if (starts(command, releaseProgram(HOME, USER, 'anonymous-rights')))
+      return () => (this.#fate.anonymousHasRights = command.argv.at(-1) === 'grant')
     const known: readonly (readonly [Command, () => void])[] = [
       [users.createUser(USER, '/home/kafka'), () => (this.groups = ['kafka'])],
       [users.joinSudoGroup(USER), () => this.groups?.push('sudo')],
@@ -472,6 +480,10 @@ export class MachineInMemory implements Host {
       [brokerConfigKey(''), encodeConfigs(this.#fate.overrides)],
       ['/controller', encodeController(this.#fate.controller, 0)],
       ...this.#topics(brokers),
+      ...(this.#fate.anonymousHasRights ? ANONYMOUS_ACLS : []).map((acl): [string, string] => [
+        aclKey(acl),
+        encodeAcls([acl]),
+      ]),
     ]
     const entries = values.map(([key, value], i) => ({
       key,

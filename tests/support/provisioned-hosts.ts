@@ -59,6 +59,8 @@ export class ProvisionedHosts {
   readonly machines: SystemdHosts
   /** The ids of the nodes in cluster.yaml. The other hosts are empty machines. */
   nodes: readonly number[]
+  /** Further keys of cluster.yaml. */
+  keys: Readonly<Record<string, unknown>> = { security: 'none' }
   /**
    * A copy of the checkout, so that all runs of a test release one version of the sources. Releases are built
    * in it.
@@ -314,6 +316,7 @@ export class ProvisionedHosts {
       quorum: { etcd: { file: this.#etcd } },
       broker: { settings },
       accept,
+      ...this.keys,
     })
   }
 }

@@ -14,7 +14,7 @@ import { withUsableEtcd } from '../../provision/steps/kept-etcd.ts'
 import { lookAtCluster } from '../../provision/apply/look.ts'
 import { fulfil as moveTo, moveOf, type MovedNode } from '../../provision/membership/set-address.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../../provision/commands/host-layout.ts'
-import { planNode } from '../../provision/plan/plan.ts'
+import { planNode, type ClusterSettings } from '../../provision/plan/plan.ts'
 import { silentProgress } from '../../provision/operator/progress.ts'
 import { ProvisionError } from '../../provision/operator/provision-error.ts'
 import type { BuiltRelease } from '../../provision/release/release.ts'
@@ -56,7 +56,7 @@ function inventoryAt(places: readonly Place[]): Inventory {
   return { cluster: 'demo', nodes }
 }
 
-export interface Wanted {
+export interface Wanted extends Pick<ClusterSettings, 'security'> {
   readonly retentionHours?: string
   readonly releaseId?: string
   readonly memoryMiB?: number
@@ -130,6 +130,7 @@ export class ProvisioningTrial {
     memoryMiB = 2048,
     settings: more = {},
     nodes: ids,
+    security,
   }: Wanted = {}): ReleasedHost[] {
     const release = {
       id: releaseId,
@@ -145,6 +146,7 @@ export class ProvisioningTrial {
       nodes,
       brokerSettings: { 'log.retention.hours': retentionHours, ...more },
       memory: { brokerMiB: memoryMiB, quorumMiB: 512 },
+      security,
       trust: this.authority.trust,
     }
     const inventory = inventoryAt(nodes)

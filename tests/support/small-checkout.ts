@@ -39,7 +39,14 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
   write('broker/part.ts', `export const part = 1\n`)
   write('tools/probe.ts', `import { shared } from './shared.ts'\nshared()\n`)
   write('tools/broker-admin.ts', `import { shared } from './shared.ts'\nshared()\n`)
-  for (const name of ['take-backup', 'read-node', 'load-metadata', 'quorum-members', 'defragment'])
+  for (const name of [
+    'take-backup',
+    'read-node',
+    'load-metadata',
+    'quorum-members',
+    'defragment',
+    'anonymous-rights',
+  ])
     write(`provision/on-host/${name}.ts`, `import { part } from '../../broker/part.ts'\npart.toString()\n`)
   write('provision/on-host/plan-program.ts', `import { part } from '../../broker/part.ts'\npart.toString()\n`)
   for (const unit of ['broker', 'quorum']) write(`systemd/${unit}.service`, `# ${unit}\n`)

@@ -3,6 +3,7 @@ import type { HostsPlan } from '../../../provision/apply/apply-hosts.ts'
 
 const empty: HostsPlan = {
   cluster: 'demo',
+  security: 'required',
   nodes: [
     { id: 1, name: 'b-1' },
     { id: 2, name: 'b-2' },
@@ -112,4 +113,9 @@ test('a plan lists differences by host, with diffs of files and reasons for rest
 test('a plan has colours only on a terminal', () => {
   expect(formatPlan(full, {})).not.toContain('\u001B')
   expect(formatPlan(full, { isTTY: true })).toContain('\u001B[31m      -x=1')
+})
+
+test('the plan of an open cluster says what secure would change', () => {
+  expect(formatPlan({ ...empty, security: 'none' }, {})).toMatch(/-- secure would:.*port 9091/s)
+  expect(formatPlan({ ...empty, security: 'optional' }, {})).toContain('secure --require would:')
 })

@@ -37,10 +37,17 @@ beforeEach(async () => {
 })
 
 /** Plans a host that uses the release THEIRS. `release` is the line in cluster.yaml. */
-async function planned(release: string, ofCheckout = false): Promise<ReleasedHost & { lines: string[] }> {
+async function planned(
+  release: string,
+  ofCheckout = false,
+  security = 'none',
+): Promise<ReleasedHost & { lines: string[] }> {
   const file = path.join(checkout.root, 'cluster.yaml')
   const quorum = `quorum: { etcd: { file: ${checkout.etcd} } }`
-  await writeFile(file, `name: demo\n${release}nodes: [{ id: 1, address: 10.0.1.11 }]\n${quorum}\n`)
+  await writeFile(
+    file,
+    `name: demo\nsecurity: ${security}\n${release}nodes: [{ id: 1, address: 10.0.1.11 }]\n${quorum}\n`,
+  )
   const clusterFile = await readClusterFile(file)
   const target = { clusterFile, inventory: inventoryFromClusterFile(clusterFile)! }
   const host = new ScriptedHost([
@@ -53,7 +60,12 @@ async function planned(release: string, ofCheckout = false): Promise<ReleasedHos
   const lines: string[] = []
   const progress = { ...silentProgress, line: (text: string) => void lines.push(text) }
   const nodes = [{ host, inventory: target.inventory.nodes[0]! }]
-  const [one] = await plannedHosts(nodes, target, { progress, root: checkout.root }, ofCheckout)
+  const [one] = await plannedHosts(
+    nodes,
+    target,
+    { progress, root: checkout.root },
+    ofCheckout ? 'upgrade' : undefined,
+  )
   return { ...one!, lines }
 }
 
@@ -75,3 +87,9 @@ test.each([`release: ${THEIRS}\n`, 'release:\n'])(
     )
   },
 )
+
+test('a secure cluster refuses a release that knows no security', async () => {
+  await expect(planned(`release: ${THEIRS}\n`, false, 'required')).rejects.toThrow(
+    `release ${THEIRS} has no TLS, logins or ACLs`,
+  )
+})

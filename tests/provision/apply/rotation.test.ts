@@ -79,7 +79,12 @@ class Cluster {
     )
     const authority = await authorityOf(this.target, nodes, this.clock.now())
     return nodes.map(
-      (node) => ({ ...node, authority, plan: { node: node.inventory } }) as unknown as ReleasedHost,
+      (node) =>
+        ({
+          ...node,
+          authority,
+          plan: { serverProperties: '', node: node.inventory },
+        }) as unknown as ReleasedHost,
     )
   }
 

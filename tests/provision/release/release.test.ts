@@ -46,6 +46,7 @@ test('a release has only the broker, the host programs, their imports, Node.js a
     'node_modules/fast/index.js',
     'node_modules/fast/package.json',
     'package.json',
+    'provision/on-host/anonymous-rights.ts',
     'provision/on-host/defragment.ts',
     'provision/on-host/load-metadata.ts',
     'provision/on-host/plan-program.ts',

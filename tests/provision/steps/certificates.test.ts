@@ -29,7 +29,12 @@ beforeAll(async () => {
 /** Returns a host as its plan describes it, with this address. */
 function hostOf(of: Authority, machine: MachineInMemory, address = '10.0.1.11'): ReleasedHost {
   const node = { id: 1, address }
-  return { host: machine, inventory: node, authority: of, plan: { node } } as unknown as ReleasedHost
+  return {
+    host: machine,
+    inventory: node,
+    authority: of,
+    plan: { serverProperties: '', node },
+  } as unknown as ReleasedHost
 }
 
 async function certified(of = authority): Promise<{ machine: MachineInMemory; host: ReleasedHost }> {

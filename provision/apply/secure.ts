@@ -1,0 +1,215 @@
+/**
+ * Changes the security mode of a running cluster, in cluster.yaml and on the hosts.
+ *
+ * From `none` to `optional` takes one rolling restart. Between `optional` and `required`, nothing restarts and nothing else
+ * changes. No run stores how far it has come: the same command looks again and does the rest.
+ */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+
+import { parseProperties } from '../../broker/config/properties-file.ts'
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { decodeText } from '../../broker/runtime/text-file.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { withSecurity } from '../cluster-file/edit.ts'
+import { securityModeOn } from '../cluster/security-mode.ts'
+import { formatUnsecuredClients, unsecuredClientsOn } from '../cluster/unsecured-clients.ts'
+import { lookForBlocked } from '../commands/addresses.ts'
+import { BROKERS_PORT, BROKER_UNIT } from '../commands/host-layout.ts'
+import { audited } from '../hosts/audit.ts'
+import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import type { Node } from '../hosts/node.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import type { Pending } from '../plan/difference.ts'
+import { planFromTexts, plannedMode, propertiesText } from '../plan/plan.ts'
+import { OPTIONAL_LISTENERS, securityModeOf, withMode, type SecuritySettings } from '../plan/security.ts'
+import { lookAtAnonymous } from '../steps/anonymous.ts'
+import { presentHosts } from '../steps/present-hosts.ts'
+import { lookAtRuntimeSettings } from '../steps/runtime-settings.ts'
+import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
+import { lookAtServiceSettings } from '../steps/settings.ts'
+import { startedSettings, unitState } from '../steps/units.ts'
+import { carryOut, inOrder, lookAtAll, type Done } from './apply.ts'
+import { whileWritten } from './file-edit.ts'
+import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
+import { plannedHosts } from './planned-hosts.ts'
+import type { RollOptions } from './roll.ts'
+import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
+
+type Mode = SecuritySettings['mode']
+
+export interface Secured extends Done {
+  readonly security: Mode
+}
+
+export interface Switch {
+  readonly mode: Mode
+  /** The operator accepts that clients without TLS or login stop working. */
+  readonly acceptDisconnects?: boolean
+}
+
+/** Without `wish`, adds security to a plain cluster, and never opens a secure one. Throws ProvisionError. */
+export function secureHosts(target: HostsTarget, options: ChangingOptions, wish?: Switch): Promise<Secured> {
+  return withHosts(target, options, (nodes) =>
+    whileLocked(nodes, 'secure', async (assertLocked) => {
+      const roll = rollOptions(options, assertLocked)
+      const present = await securityModeOn(nodes)
+      if (present === undefined)
+        throw new ProvisionError(
+          'there is no cluster on these hosts. A new cluster is secure from the start: npm run provision',
+        )
+      if (wish === undefined && present !== 'required')
+        return addSecurity(await plannedHosts(nodes, target, options, 'secure'), target, roll)
+      return switchMode(nodes, target.clusterFile, wish ?? { mode: 'required' }, roll)
+    }),
+  )
+}
+
+/** `hosts` are planned with the mode `optional`. */
+export async function addSecurity(
+  hosts: readonly ReleasedHost[],
+  target: HostsTarget,
+  roll: RollOptions,
+): Promise<Secured> {
+  const look = await lookAtAll(hosts, settingsOf(target), roll)
+  if ((await securityModeOn(hosts)) === 'none') await refuseUnready(hosts, look)
+  return whileInFile(target.clusterFile, 'optional', (done) => carryOut(hosts, look, roll, 'secure', done))
+}
+
+/** Opens or closes the listeners of a secure cluster for plain text. Brokers that are down get the mode when they start. */
+export async function switchMode(
+  nodes: readonly Node[],
+  file: ClusterFile | undefined,
+  { mode, acceptDisconnects = false }: Switch,
+  roll: RollOptions,
+): Promise<Secured> {
+  const due = await roll.progress.step('look', async () => {
+    const hosts = await presentHosts(nodes)
+    await refusePlainBrokers(hosts)
+    const image = (await firstView(hosts))?.image
+    if (image === undefined)
+      throw new ProvisionError(
+        'the quorum does not answer. Nothing was changed. To start what is down: npm run provision -- start',
+      )
+    const beginsToClose = mode === 'required' && hosts.every(({ plan }) => plannedMode(plan) === 'optional')
+    if (beginsToClose && !acceptDisconnects) await refuseDisconnects(hosts, roll)
+    return changesFor(mode, hosts, image)
+  })
+  const meant = (id: number): string[] =>
+    due.filter(({ host }) => host.inventory.id === id).map(({ pending }) => pending.done)
+  return whileInFile(file, mode, ({ changes }) => {
+    const made = (id: number): string[] => changes.filter(({ node }) => node === id).map(({ what }) => what)
+    return audited(nodes, 'secure', roll.clock, meant, made, async () => {
+      for (const [name, those] of Map.groupBy(due, ({ step }) => step))
+        await roll.progress.step(name, () => inOrder(those, roll, changes))
+    })
+  })
+}
+
+/** The files come first, because they show other commands the mode. Plain clients have their rights while the listeners take them. */
+async function changesFor(
+  mode: Mode,
+  present: readonly PlannedHost[],
+  image: MetadataImage,
+): Promise<PlannedChange[]> {
+  const inMode = ({ plan }: PlannedHost, which: Mode): Map<string, string> =>
+    withMode(parseProperties(plan.serverProperties), which)
+  const hosts = present.map((host) => {
+    const serverProperties = propertiesText(inMode(host, mode))
+    return { ...host, plan: planFromTexts(host.inventory, { ...host.plan, serverProperties }) }
+  })
+  const due = (step: StepName, pendings: readonly Pending[], host = hosts[0]!): PlannedChange[] =>
+    pendings.map((pending) => ({ host, step, pending }))
+  const files = await Promise.all(
+    hosts.map(async (host) => due('settings', await lookAtServiceSettings(host, host.plan), host)),
+  )
+  // Any broker may have started in the other mode, also on a host that is away.
+  const startedWith = (host: PlannedHost): Map<string, string> =>
+    inMode(host, mode === 'required' ? 'optional' : 'required')
+  const { pending: settings } = lookAtRuntimeSettings(hosts, image, { startedWith, formerKeys: new Set() })
+  const runtime = due(
+    'runtime',
+    settings.filter(({ key }) => key === OPTIONAL_LISTENERS).map(({ pending }) => pending),
+  )
+  const rights = due('anonymous', lookAtAnonymous(hosts[0]!, image))
+  return [...files.flat(), ...(mode === 'required' ? [...runtime, ...rights] : [...rights, ...runtime])]
+}
+
+/** Writes the mode into cluster.yaml, if there is one, and runs `work`. */
+async function whileInFile(
+  file: ClusterFile | undefined,
+  security: Mode,
+  work: (done: Done) => Promise<unknown>,
+): Promise<Secured> {
+  const done: Done = { changes: [], deeds: [] }
+  if (file === undefined || file.security === security) await work(done)
+  else {
+    const textBefore = decodeText(await readFile(file.path))
+    const textAfter = withSecurity(textBefore, security, path.basename(file.path), file.environment)
+    await whileWritten({ path: file.path, textBefore, textAfter }, done, 'command', () => work(done))
+  }
+  return { security, ...done }
+}
+
+async function refuseUnready(
+  hosts: readonly PlannedHost[],
+  { changes, services }: ClusterLook,
+): Promise<void> {
+  if (changes.some(({ step }) => step === 'release')) {
+    throw new ProvisionError(
+      'secure needs the release of this checkout on all nodes. Nothing was changed. First run this, with security: none or no such line in ' +
+        'cluster.yaml: npm run provision -- apply',
+    )
+  }
+  const down = services.find(({ atOnce }) => atOnce)
+  if (down !== undefined) {
+    throw new ProvisionError(
+      `${down.unit} of node ${down.node} does not serve. Nothing was changed. To start what is down: npm run provision -- start`,
+    )
+  }
+  const addresses = hosts.map(({ inventory }) => inventory.address)
+  const blocked = await Promise.all(
+    hosts.map(async ({ host }) => {
+      const found = (await host.run(lookForBlocked(BROKERS_PORT, addresses))).stdout.trim()
+      return found === ''
+        ? []
+        : [`${host.name} cannot reach port ${BROKERS_PORT} of ${found.replaceAll('\n', ', ')}`]
+    }),
+  )
+  if (blocked.flat().length === 0) return
+  throw new ProvisionError(
+    [
+      ...blocked.flat(),
+      'Secure brokers replicate through that port. Nothing was changed. Open it between the nodes in your firewall (on AWS: npm run deploy).',
+    ].join('\n'),
+  )
+}
+
+/** A broker without security replicates in plain text, so closing the listeners would cut it off. */
+async function refusePlainBrokers(hosts: readonly PlannedHost[]): Promise<void> {
+  const started = await Promise.all(
+    hosts.map(async (host) => startedSettings(await unitState(host, BROKER_UNIT))),
+  )
+  const plain = hosts.filter(
+    ({ plan }, index) =>
+      securityModeOf(started[index] ?? parseProperties(plan.serverProperties)) === 'none' ||
+      plannedMode(plan) === 'none',
+  )
+  if (plain.length === 0) return
+  throw new ProvisionError(
+    `node ${plain.map(({ inventory }) => inventory.id).join(', ')} has no TLS and no logins yet. Nothing was changed. First run: npm run provision -- secure`,
+  )
+}
+
+async function refuseDisconnects(nodes: readonly Node[], { clock }: RollOptions): Promise<void> {
+  const clients = await unsecuredClientsOn(nodes)
+  if (clients.length === 0) return
+  throw new ProvisionError(
+    [
+      'these clients connected without TLS or without a login in the last 24 hours. They would stop working. Nothing was changed.',
+      formatUnsecuredClients(clients, clock.now()),
+      'To give a client a login: npm run provision -- add-user NAME',
+      'If they all log in by now, or may be cut off: npm run provision -- secure --require --accept-disconnects',
+    ].join('\n'),
+  )
+}

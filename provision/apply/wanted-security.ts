@@ -1,0 +1,89 @@
+/**
+ * Decides with which security a run plans the hosts. A new cluster gets the mode in cluster.yaml, by default `required`. An
+ * existing cluster keeps its mode, and only `secure` changes it. So an old copy of cluster.yaml can neither open a cluster nor
+ * lock its clients out.
+ */
+import { randomBytes } from 'node:crypto'
+import path from 'node:path'
+
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { propertiesOn } from '../cluster/security-mode.ts'
+import {
+  BROKER_UNIT,
+  CERTIFICATE_FILES,
+  CLIENT_CERTIFICATE_FILES,
+  CONFIG_FILES,
+} from '../commands/host-layout.ts'
+import type { Node } from '../hosts/node.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import {
+  securityModeOf,
+  strictest,
+  TOKEN_SECRET,
+  type SecurityMode,
+  type SecuritySettings,
+} from '../plan/security.ts'
+import { hasLogs } from '../steps/services.ts'
+
+/** Undefined for a cluster without security. Throws ProvisionError if cluster.yaml has another mode than the hosts. */
+export async function wantedSecurity(
+  nodes: readonly Node[],
+  file: ClusterFile,
+  isSecuring = false,
+): Promise<SecuritySettings | undefined> {
+  const found = await propertiesOn(nodes)
+  if (found.length === 0 && file.security === undefined) await refuseReinstalled(nodes, file)
+  const mode = isSecuring ? 'optional' : modeFor(found.map(securityModeOf), file)
+  if (mode === 'none') return undefined
+  const { usersTrust, forClients } = CLIENT_CERTIFICATE_FILES
+  const logins = Object.entries(file.listeners).map(
+    ([name, { login = 'password' }]) => [name, login] as const,
+  )
+  return {
+    mode,
+    logins: Object.fromEntries(logins),
+    oauth: file.oauth,
+    // Only the hosts keep the secret, so every control machine plans the same one.
+    tokenSecret: found.map((one) => one.get(TOKEN_SECRET)).find(Boolean) ?? randomBytes(32).toString('hex'),
+    files: {
+      trust: CERTIFICATE_FILES.trust,
+      broker: CERTIFICATE_FILES[BROKER_UNIT],
+      usersTrust,
+      ...(file.tls !== undefined && { forClients }),
+    },
+  }
+}
+
+function modeFor(modes: readonly SecurityMode[], file: ClusterFile): SecurityMode {
+  const present = strictest(modes)
+  const wanted = file.security ?? present ?? 'required'
+  const undoesUnfinished = wanted === 'none' && present === 'optional' && modes.includes('none')
+  if (present === undefined || wanted === present || undoesUnfinished) return wanted
+  const name = path.basename(file.path)
+  throw new ProvisionError(
+    [
+      `${name} says security: ${wanted}, but the hosts have security: ${present}. Nothing was changed.`,
+      wayFrom(present, wanted),
+      `To leave the hosts as they are, write in ${name}: security: ${present}`,
+    ].join('\n'),
+  )
+}
+
+function wayFrom(present: SecurityMode, wanted: SecurityMode): string {
+  if (present === 'none')
+    return 'To add TLS and logins while clients keep working: npm run provision -- secure'
+  if (present === 'required')
+    return 'To let clients in without TLS and login: npm run provision -- secure --allow-plain'
+  return wanted === 'required'
+    ? 'To refuse clients without TLS and login: npm run provision -- secure --require'
+    : 'Security cannot be removed. Clients without TLS and login already have all rights.'
+}
+
+/** A guess would either open the records to everybody or lock the clients out. */
+async function refuseReinstalled(nodes: readonly Node[], file: ClusterFile): Promise<void> {
+  if (!(await Promise.all(nodes.map(hasLogs))).includes(true)) return
+  throw new ProvisionError(
+    `the hosts have records, but no ${CONFIG_FILES[BROKER_UNIT]} shows whether the cluster was secure. Nothing was changed. If clients ` +
+      `log in, write in ${path.basename(file.path)}: security: required. If they use plain text: security: none`,
+  )
+}

@@ -1,0 +1,126 @@
+/**
+ * Installs the certificates that only the listeners for clients use: the users' authority, and the operator's own certificate.
+ * Brokers read both for each new connection, so a change needs no restart.
+ */
+import { createPrivateKey } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+
+import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
+import { decodeText } from '../../broker/runtime/text-file.ts'
+import type { Authority } from '../certificates/authority.ts'
+import {
+  advertisedNames,
+  dayOf,
+  described,
+  isFor,
+  type HostCertificates,
+} from '../certificates/host-certificates.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { sealed, type FoundCertificates } from '../commands/certificates.ts'
+import { putFile } from '../commands/files.ts'
+import { CLIENT_CERTIFICATE_FILES, READABLE } from '../commands/host-layout.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import type { Pending } from '../plan/difference.ts'
+import type { Host } from '../ssh/host.ts'
+import { accessOf } from './files.ts'
+import type { ReleasedHost } from './services.ts'
+
+type ServingHost = Pick<ReleasedHost, 'host' | 'plan' | 'usersAuthority' | 'forClients'>
+
+/** Returns the private key and the chain that cluster.yaml names, as one PEM text. Throws ProvisionError. */
+export async function readOwnCertificate(tls: NonNullable<ClusterFile['tls']>): Promise<string> {
+  const read = (file: string): Promise<string> =>
+    readFile(file).then(decodeText, (error: Error) => {
+      throw new ProvisionError(`cluster.yaml: tls: ${file} cannot be read: ${error.message}`)
+    })
+  const [chain, keyText] = [await read(tls.certificate), await read(tls.key)]
+  const certificate = firstCertificate(chain)
+  if (certificate === undefined)
+    throw new ProvisionError(`cluster.yaml: tls: ${tls.certificate} has no certificate in PEM format`)
+  let key
+  try {
+    key = createPrivateKey(keyText)
+  } catch {
+    throw new ProvisionError(
+      `cluster.yaml: tls: ${tls.key} must have a private key in PEM format, without a passphrase`,
+    )
+  }
+  if (!certificate.checkPrivateKey(key))
+    throw new ProvisionError(
+      `cluster.yaml: tls: ${tls.key} is not the key of the first certificate in ${tls.certificate}`,
+    )
+  return [key.export({ type: 'pkcs8', format: 'pem' }), ...certificatesIn(chain)].join('')
+}
+
+/** Throws ProvisionError instead of a change that would lock clients out. */
+export function lookAtClientCertificates(
+  host: ServingHost,
+  found: HostCertificates,
+  nowMs: number,
+): Pending[] {
+  return [...usersTrustPending(host, found.usersTrust), ...ownPending(host, found.forClients, nowMs)]
+}
+
+/** Saves the authority's own file first, so that it cannot be lost once hosts trust it. */
+export async function putUsersTrust(host: Host, authority: Authority): Promise<void> {
+  await authority.save()
+  await host.run(putFile(CLIENT_CERTIFICATE_FILES.usersTrust, READABLE), { stdin: sealed(authority.trust) })
+}
+
+function usersTrustPending(
+  { host, usersAuthority }: ServingHost,
+  found: FoundCertificates | undefined,
+): Pending[] {
+  if (usersAuthority === undefined) return []
+  const { trust, file } = usersAuthority
+  if (found?.isWhole === true && found.text !== trust) {
+    throw new ProvisionError(
+      `${host.name} trusts users of ${described(found.text)}, but ${file} is of ${described(trust)}. Copy that file here from the machine ` +
+        'that made it. If it is lost, make a new authority: npm run provision -- rotate-certs --new-users-ca',
+    )
+  }
+  return filePending(host, CLIENT_CERTIFICATE_FILES.usersTrust, found, trust, () =>
+    putUsersTrust(host, usersAuthority),
+  )
+}
+
+/** Without `forClients`, only checks that the installed certificate fits the node's names. */
+function ownPending(
+  { host, plan, forClients }: ServingHost,
+  found: FoundCertificates | undefined,
+  nowMs: number,
+): Pending[] {
+  const name = CLIENT_CERTIFICATE_FILES.forClients
+  const certificate = firstCertificate(forClients ?? found?.text ?? '')
+  if (certificate === undefined || !plan.serverProperties.includes(name)) return []
+  const refusal = (flaw: string): ProvisionError =>
+    new ProvisionError(
+      `${host.name}: the certificate in cluster.yaml (tls) ${flaw}, so clients would refuse it. Nothing was changed. Get a new certificate, ` +
+        'then run: npm run provision -- apply',
+    )
+  const missing = advertisedNames(plan.node).find((advertised) => !isFor(certificate, advertised))
+  if (missing !== undefined) throw refusal(`is not for ${missing}`)
+  if (forClients === undefined) return []
+  const chain = certificatesIn(forClients).join('')
+  if (found?.text !== chain && certificate.validToDate.getTime() <= nowMs)
+    throw refusal(`expired on ${dayOf(certificate)}`)
+  return filePending(host, name, found, chain, async () => {
+    await host.run(putFile(name, READABLE), { stdin: sealed(forClients) })
+  })
+}
+
+/** Compares a file with the `certificates` that it must have. `carryOut` installs it. */
+export function filePending(
+  host: Host,
+  name: string,
+  found: FoundCertificates | undefined,
+  certificates: string,
+  carryOut: () => Promise<void>,
+  after = described(certificates),
+): Pending[] {
+  if (found?.isWhole === true && found.text === certificates)
+    return accessOf(host, 'certificate', name, found, READABLE)
+  const before = found === undefined ? null : described(found.text)
+  const done = `${found === undefined ? 'wrote' : 'changed'} ${name}`
+  return [{ kind: 'certificate', name, before, after, done, carryOut }]
+}

@@ -1,0 +1,180 @@
+/**
+ * kafkajs, @platformatic/kafka and kcat each write to a topic and read all of it in a group. They retry only as they do by
+ * default. So a failure here is one that an ordinary application would see.
+ */
+import { once } from 'node:events'
+import { createInterface } from 'node:readline'
+import { setTimeout } from 'node:timers/promises'
+
+import { Consumer, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka'
+import { Kafka, logLevel } from 'kafkajs'
+
+import type { Kcat } from '../setup/kcat.ts'
+import { startClient } from './client-process.ts'
+import { kafkajsLogin, type Login } from './ledger.ts'
+import { waitUntil } from './wait-until.ts'
+
+const PAUSE_MS = 150
+const PATIENCE_MS = 120_000
+
+export interface TrafficOptions {
+  readonly bootstrap: string[]
+  /** The names of clients and groups begin with the topic. */
+  readonly topic: string
+  readonly kcat: Kcat
+  readonly login?: Login
+}
+
+export interface Traffic {
+  /** Stops the writers, and waits until every reader has every record. Rejects if one does not get them. */
+  finish(): Promise<{ sent: number; failures: readonly string[] }>
+  [Symbol.asyncDispose](): Promise<void>
+}
+
+interface Application extends TrafficOptions {
+  readonly name: string
+  readonly onRecord: (value: string) => void
+  readonly onFailure: (error: unknown) => void
+}
+
+interface Client {
+  send(value: string): Promise<unknown>
+  /** Sends what the client still holds. */
+  flush?(): void
+  close(): Promise<unknown>
+}
+
+/** Resolves when every reader has got a record. */
+export async function startTraffic(options: TrafficOptions): Promise<Traffic> {
+  const sent: string[] = []
+  const failures: string[] = []
+  const stop = new AbortController()
+  const all = await Promise.all(
+    Object.entries({ kafkajs, platformatic, kcat }).map(async ([kind, connect]) => {
+      const [name, read] = [`${options.topic}-${kind}`, new Set<string>()]
+      const onFailure = (error: unknown): void => void failures.push(`${name}: ${String(error)}`)
+      const client = await connect({
+        ...options,
+        name,
+        onFailure,
+        onRecord: (value) => read.add(value.trimEnd()),
+      })
+      const write = async (): Promise<void> => {
+        for (let count = 0; !stop.signal.aborted; count++) {
+          const value = `${name} ${count}`
+          await client.send(value).then(() => sent.push(value), onFailure)
+          await setTimeout(PAUSE_MS)
+        }
+        client.flush?.()
+      }
+      return { name, read, client, writing: write() }
+    }),
+  )
+  const waitForReaders = async (has: (read: Set<string>) => boolean): Promise<void> => {
+    for (const { name, read } of all)
+      await waitUntil(() => has(read) || failures.length > 0, `${name} has read the records`, PATIENCE_MS)
+  }
+  const stopWriters = async (): Promise<void> => {
+    stop.abort()
+    await Promise.all(all.map(({ writing }) => writing))
+  }
+  await waitForReaders(({ size }) => size > 0)
+  return {
+    async finish() {
+      await stopWriters()
+      await waitForReaders((read) => sent.every((value) => read.has(value)))
+      return { sent: sent.length, failures: [...failures] }
+    },
+    async [Symbol.asyncDispose]() {
+      await stopWriters()
+      await Promise.all(all.map(({ client }) => client.close()))
+    },
+  }
+}
+
+async function kafkajs({ bootstrap, topic, login, name, onRecord }: Application): Promise<Client> {
+  const kafka = new Kafka({
+    clientId: name,
+    brokers: bootstrap,
+    logLevel: logLevel.NOTHING,
+    ...kafkajsLogin(login),
+  })
+  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: name, maxWaitTimeInMs: 500 })]
+  await Promise.all([producer.connect(), consumer.connect()])
+  await consumer.subscribe({ topic, fromBeginning: true })
+  await consumer.run({ eachMessage: async ({ message }) => onRecord(String(message.value)) })
+  return {
+    send: (value) => producer.send({ topic, messages: [{ value }] }),
+    close: () => Promise.all([producer.disconnect(), consumer.disconnect()]),
+  }
+}
+
+async function platformatic({
+  bootstrap,
+  topic,
+  login,
+  name,
+  onRecord,
+  onFailure,
+}: Application): Promise<Client> {
+  const base = {
+    clientId: name,
+    bootstrapBrokers: bootstrap,
+    ...(login && {
+      tls: { ca: login.ca },
+      sasl: { mechanism: 'SCRAM-SHA-256', username: login.user, password: login.password } as const,
+    }),
+  }
+  const producer = new Producer({ ...base, serializers: stringSerializers })
+  const consumer = new Consumer({ ...base, groupId: name, deserializers: stringDeserializers })
+  const stream = await consumer.consume({ topics: [topic], mode: 'earliest', maxWaitTime: 500 })
+  stream.on('data', ({ value }) => onRecord(value)).on('error', onFailure)
+  return {
+    send: (value) => producer.send({ acks: -1, messages: [{ topic, value }] }),
+    close: () => Promise.all([producer.close(), consumer.close(true)]),
+  }
+}
+
+/** Every line counts as sent, so the readers miss a record that kcat has given up. */
+async function kcat({
+  bootstrap,
+  topic,
+  login,
+  name,
+  onRecord,
+  kcat: { path },
+}: Application): Promise<Client> {
+  const settings = {
+    'client.id': name,
+    ...(login && {
+      'security.protocol': 'SASL_SSL',
+      'ssl.ca.pem': login.ca,
+      'sasl.mechanism': 'PLAIN',
+      'sasl.username': login.user,
+      'sasl.password': login.password,
+    }),
+  }
+  const common = [
+    '-E',
+    '-b',
+    bootstrap.join(','),
+    ...Object.entries(settings).flatMap(([key, value]) => ['-X', `${key}=${value}`]),
+  ]
+  const writer = startClient(path, [...common, '-P', '-t', topic], ['pipe', 'ignore', 'ignore'])
+  const reader = startClient(
+    path,
+    [...common, '-u', '-X', 'auto.offset.reset=earliest', '-G', name, topic],
+    ['ignore', 'pipe', 'ignore'],
+  )
+  const ended = Promise.all([once(writer, 'exit'), once(reader, 'exit')])
+  createInterface({ input: reader.stdout! }).on('line', onRecord)
+  return {
+    // kcat reads its input in blocks of 1 KiB.
+    send: async (value) => writer.stdin!.write(`${value.padEnd(1023)}\n`),
+    flush: () => writer.stdin!.end(),
+    close() {
+      for (const child of [writer, reader]) child.kill('SIGKILL')
+      return ended
+    },
+  }
+}
