@@ -44,7 +44,7 @@ const EXIT_CODE_MEANINGS = [
   ['  0', 'done (plan: nothing to change; status: all is well)'],
   ['  1', 'failed'],
   ['  2', 'plan: there are changes to make'],
-  ['  3', 'status, doctor, self-test: something is wrong; backup: a host has none'],
+  ['  3', 'status, doctor, self-test: something is wrong; backup: a host has none; access: no'],
   ['  64', 'wrong command line'],
   ['  130', 'interrupted'],
 ] as const
@@ -75,6 +75,8 @@ const program = new Command('npm run provision --')
     '--listen <address>',
     'let in containers (pass docker) or other machines (pass an address of this machine); stays until you pass localhost',
   )
+  .option('--secure', 'require TLS, logins and rights, as hosts do; stays until you pass --no-secure')
+  .option('--no-secure', 'let in every client, in plain text')
   // List verbs by name only. The help of a verb shows its options and arguments.
   .configureHelp({ subcommandTerm: (verb) => verb.name() })
   .addHelpText(
@@ -136,6 +138,7 @@ async function placeOf(options: Options): Promise<Place> {
     folder: options.folder ?? DEFAULT_FOLDER,
     ...(options.port === undefined ? {} : { port: options.port }),
     ...(options.listen === undefined ? {} : { listen: options.listen }),
+    ...(options.secure === undefined ? {} : { secure: options.secure }),
     progress,
   }
 }

@@ -81,6 +81,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'hosts',
       'cluster',
       'certificates',
+      'users',
       'steps',
       'apply',
       'recovery',

@@ -8,6 +8,7 @@
  *   unset --key KEY [--broker ID]   removes a setting of all brokers, or only of broker ID, which must be the one asked
  *   alter                           changes many settings; stdin: SettingsToAlter
  *   reassign                        assigns other replicas; stdin: {"topic": {"0": [4, 2, 3]}}
+ *   users                           changes rights, a password or a topic; stdin: AdminRequest
  *   disk-use                        prints the DiskUse of each of these brokers
  *
  * Prints {"ok":true} and exits with 0, or prints {"ok":false,"error":…} and exits with 1. A wrong command line exits
@@ -25,6 +26,7 @@ import { IncrementalAlterConfigs } from '../broker/protocol/apis/incremental-alt
 import { errorName } from '../broker/protocol/errors.ts'
 import { requestOfAny } from './broker-request.ts'
 import { routeTo, type Route } from './broker-route.ts'
+import { carryOutRequest, type AdminRequest } from './users.ts'
 
 /** Settings by key; null removes a setting. */
 export type Settings = Readonly<Record<string, string | null>>
@@ -105,6 +107,16 @@ program
   .description('moves partitions to other replicas; answers once the move has begun')
   .action((_options, command: Command) =>
     report(async () => reassign(await routeOf(command), JSON.parse(await text(process.stdin)) as Replicas)),
+  )
+
+program
+  .command('users')
+  .description("changes a user's rights or password, or a topic")
+  .action((_options, command: Command) =>
+    report(async () => {
+      const request = JSON.parse(await text(process.stdin)) as AdminRequest
+      return { unconfirmed: await carryOutRequest(await routeOf(command), request) }
+    }),
   )
 
 program

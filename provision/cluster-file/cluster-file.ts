@@ -11,8 +11,15 @@ import { ruleMistakes } from './rules.ts'
 import { schemaMistakes } from './schema.ts'
 import { environmentsOf, inEnvironment } from './environments.ts'
 import type { ListenerPlace, ListenerSettings } from './listeners.ts'
-import type { OauthSettings, SecurityLevel, TlsFiles, TopicSettings, UserSettings } from './security.ts'
-import { parseYaml, type Mistake } from './yaml-source.ts'
+import type {
+  OauthSettings,
+  SecurityLevel,
+  TlsFiles,
+  TopicSettings,
+  UserSettings,
+  UsersFile,
+} from './security.ts'
+import { parseYaml, type Mistake, type YamlSource } from './yaml-source.ts'
 
 /** A checked cluster.yaml, with defaults filled in and files as absolute paths. */
 export interface ClusterFile {
@@ -163,13 +170,47 @@ export async function readClusterFiles(file: string): Promise<ClusterFile[]> {
 export function parseClusterFile(text: string, file: string, environment?: string): ClusterFile {
   const whole = parseYaml(text, path.basename(file))
   const source = whole.mistakes.length > 0 ? whole : inEnvironment(whole, environment)
+  return { ...withPaths(checkedOf(source), file), ...(environment !== undefined && { environment }) }
+}
+
+/** Users and topics that come without a cluster.yaml are checked as if they were in this one. */
+const THREE_NODES = {
+  name: 'local',
+  nodes: [1, 2, 3].map((id) => ({ id, address: `192.0.2.${id}` })),
+  listeners: { MTLS: { port: 9095, login: 'certificate' } },
+}
+
+/** Reads the users.yaml of the cluster on this machine. Throws ClusterFileError. */
+export function parseUsersFile(text: string, file: string): UsersFile {
+  const source = parseYaml(text, file)
+  const own = Object(source.value) as object
+  const unknown = Object.keys(own).find((key) => !['users', 'topics', 'oauth'].includes(key))
+  if (unknown !== undefined) {
+    const message = 'this file can have only the keys users, topics and oauth'
+    throw new ClusterFileError([{ place: source.placeOfKey([unknown]), message }])
+  }
+  return { ...checkedOf({ ...source, value: { ...THREE_NODES, ...own } }), path: file }
+}
+
+/** Returns why a user cannot have this name or these rights. Undefined if the user can. */
+export function userProblem(name: string, { login: _login, ...rights }: UserSettings): string | undefined {
+  try {
+    parseUsersFile(JSON.stringify({ users: { [name]: rights } }), '')
+    return undefined
+  } catch (error) {
+    if (error instanceof ClusterFileError) return error.mistakes.map(({ message }) => message).join('\n')
+    throw error
+  }
+}
+
+function checkedOf(source: YamlSource): Checked {
   if (source.mistakes.length > 0) throw new ClusterFileError(source.mistakes)
   const shape = schemaMistakes(source)
   if (shape.length > 0) throw new ClusterFileError(shape)
   const checked = source.value as Checked
   const broken = ruleMistakes(checked, source)
   if (broken.length > 0) throw new ClusterFileError(broken)
-  return { ...withPaths(checked, file), ...(environment !== undefined && { environment }) }
+  return checked
 }
 
 async function textOf(file: string): Promise<string> {

@@ -14,7 +14,6 @@ import {
   changedAt,
   endOf,
   indentOf,
-  lineEnd,
   meaningOf,
   pairOf,
   scalarText,
@@ -95,7 +94,8 @@ export function withUser(
 export function withoutUser(text: string, name: string, file: string, environment?: string): string {
   const sharing = othersAt(meaningOf(text), environment, ['users', name])
   const place = placeInText(meaningOf(text), environment, ['users', name]).slice(0, -1).map(String)
-  if (!parseDocument(text).hasIn([...place, name])) return text
+  const users = parseDocument(text).getIn(place, true)
+  if (users === undefined || (isMap(users) && pairOf(users, name) === undefined)) return text
   if (sharing.length > 0) {
     throw new ProvisionError(
       `${file}: ${name} is also a user of ${sharing.join(', ')}. Move the entry into the environments that keep the user, and run this again`,
@@ -153,8 +153,7 @@ function edited(
   const document = parseDocument(text)
   const settings = document.getIn(place, true)
   const pair = isMap(settings) ? pairOf(settings, key) : undefined
-  if (scalar === undefined)
-    return pair === undefined ? text : withoutPair(text, document, settings as YAMLMap, pair)
+  if (scalar === undefined) return pair === undefined ? text : withoutPair(text, settings as YAMLMap, pair)
   if (pair !== undefined) return inPlaceOfNothing(text, pair.value, scalar) ?? withValue(text, pair, scalar)
   const line = `${scalarText(key)}: ${scalar}`
   if (isMap(settings) && settings.items.length > 0) return withPair(text, settings, line)
@@ -199,24 +198,19 @@ function inPlaceOfNothing(text: string, nothing: unknown, value: string): string
 }
 
 /** Removes the key's line. If it was the last key, the mapping becomes an empty one. */
-function withoutPair(
-  text: string,
-  document: Document,
-  settings: YAMLMap,
-  { key, value }: Pair,
-): string | undefined {
+function withoutPair(text: string, settings: YAMLMap, { key, value }: Pair): string | undefined {
   const [keyStart, valueEnd] = [startOf(key), endOf(value)]
   if (keyStart === undefined || valueEnd === undefined) return undefined
-  if (settings.items.length === 1 && settings.range != null) {
-    const empty = document.createNode({}).toString()
-    const start = settings.flow === true ? settings.range[0] : text.lastIndexOf(':', keyStart) + 1
-    const gap = settings.flow === true ? '' : ' '
-    const end = settings.flow === true ? settings.range[1] : lineEnd(text, valueEnd)
-    return `${text.slice(0, start)}${gap}${empty.trim()}${text.slice(end)}`
-  }
-  return settings.flow === true
-    ? withoutFlowItem(text, settings, keyStart, valueEnd)
-    : withoutLines(text, keyStart, valueEnd)
+  const isLast = settings.items.length === 1
+  if (settings.flow === true)
+    return isLast
+      ? inPlaceOfNothing(text, settings, '{}')
+      : withoutFlowItem(text, settings, keyStart, valueEnd)
+  const rest = withoutLines(text, keyStart, valueEnd)
+  if (!isLast) return rest
+  const withoutComments = text.slice(0, keyStart).replaceAll(/#.*/g, (comment) => ' '.repeat(comment.length))
+  const afterColon = withoutComments.lastIndexOf(':') + 1
+  return `${rest.slice(0, afterColon)} {}${rest.slice(afterColon)}`
 }
 
 /** Converts a value to the type that cluster.yaml would have: numbers, booleans, or text. */

@@ -3,8 +3,9 @@
  * dangerous.
  */
 import net from 'node:net'
-import { BROKER_KEYS, isBrokerKey } from '../../broker/config/broker-keys.ts'
+import { BROKER_KEYS } from '../../broker/config/broker-keys.ts'
 import { InvalidValueError, parseNewValue } from '../../broker/config/key-row.ts'
+import { rowOfSetting } from '../../broker/config/listener-keys.ts'
 import { nearestKey } from '../../broker/config/nearest-key.ts'
 import { whyWithoutEffect } from '../../broker/config/other-keys.ts'
 import { USER } from '../commands/host-layout.ts'
@@ -207,12 +208,13 @@ export function settingProblem(key: string, value: string): string | undefined {
   if (harm !== undefined) return harm
   const reason = whyWithoutEffect(key)
   if (reason !== undefined) return `has no effect: ${reason}`
-  if (!isBrokerKey(key)) {
+  const row = rowOfSetting(key)
+  if (row === undefined) {
     const nearest = nearestKey(key, Object.keys(BROKER_KEYS))
     return nearest === undefined ? 'is not a setting of the broker' : `is unknown; did you mean ${nearest}?`
   }
   try {
-    parseNewValue(BROKER_KEYS[key], value)
+    parseNewValue(row, value)
     return undefined
   } catch (error) {
     if (error instanceof InvalidValueError) return `${value}: ${error.message}`

@@ -1,7 +1,7 @@
 /** The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics`, `oauth`, `tls`. */
 import { checkTopicConfigs } from '../../broker/config/topic-config.ts'
 import { checkNewTopicName, plainName } from '../../broker/metadata/topic-names.ts'
-import type { Checked } from './cluster-file.ts'
+import type { Checked, ClusterFile } from './cluster-file.ts'
 import type { ValuePath } from './yaml-source.ts'
 
 /** `optional` also lets in clients without TLS or without a login, while the clients of a running cluster change over. */
@@ -45,6 +45,9 @@ export interface TlsFiles {
   /** Left out if clients trust the authority already. */
   readonly authority?: string
 }
+
+/** What the verbs for users read. The cluster on this machine has a file with only these keys. */
+export type UsersFile = Pick<ClusterFile, 'path' | 'environment' | 'users' | 'topics' | 'oauth'>
 
 export const NO_PASSWORDS =
   'passwords do not belong in this file. Remove it, and set the password with: npm run provision -- reset-password NAME --password-stdin'
@@ -146,11 +149,11 @@ function isSafeUrl(text: string): boolean {
 
 /** Returns why this setting of the brokers would harm security, as the end of a sentence about the key. */
 export function securityProblem(key: string, value: string): string | undefined {
-  if (SETTINGS_OF_SECURITY.includes(key))
+  if (SETTINGS_OF_SECURITY.includes(key) || key.toLowerCase().startsWith('listener.name.brokers.'))
     return 'follows from security, at the top of cluster.yaml; npm run provision -- secure changes that'
   if (key === 'super.users' && value.split(/[;,]/).some((user) => user.trim() === 'User:ANONYMOUS'))
     return `must not have User:ANONYMOUS. ${NOT_ANONYMOUS}`
-  if (SECRET_SETTING.test(key) && !/^\$\{[^}]+\}$/.test(value))
-    return 'is a secret, which does not belong in cluster.yaml. Keep it in a file on the hosts, and write ${file:PATH:KEY} here'
+  if (SECRET_SETTING.test(key))
+    return 'is a secret, which does not belong in cluster.yaml. For passwords: npm run provision -- add-user. For your own certificate: tls: { certificate: FILE, key: FILE }'
   return undefined
 }

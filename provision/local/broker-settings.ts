@@ -1,7 +1,7 @@
 /**
  * Writes and checks each broker's server.properties. The file is written once; after that, the operator may edit it. Every run
  * checks the settings that belong to this broker (id, address, folders), because a wrong value there mixes up brokers. The
- * listeners for other machines follow --listen. Those lines are written again just before the broker starts, so they always
+ * listeners for other machines follow --listen, and security follows --secure. Those lines are written again just before the broker starts, so they always
  * match the running broker.
  */
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
@@ -11,10 +11,9 @@ import { asTyped } from '../../broker/runtime/as-typed.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import type { LocalBroker, LocalCluster } from './local-cluster.ts'
+import { CLIENTS, securityModeOf, securityProperties } from '../plan/security.ts'
+import { CLUSTER_NAME, FOR_OTHERS, MTLS, type LocalBroker, type LocalCluster } from './local-cluster.ts'
 
-/** The name of the listener for containers and other machines. Clients never see it. */
-const FOR_OTHERS = 'OTHERS'
 const LISTENER_KEYS = ['listeners', 'advertised.listeners', 'listener.security.protocol.map']
 
 /** Returns the settings that the operator must not change, because the cluster depends on them. */
@@ -28,24 +27,46 @@ export function ownSettings(cluster: LocalCluster, broker: LocalBroker): Map<str
 }
 
 function listenerSettings(cluster: LocalCluster, broker: LocalBroker): Map<string, string> {
-  const own = addressHere(broker)
-  const place = cluster.othersPlace(broker)
-  if (place === undefined) {
-    return new Map([
-      ['listeners', own],
-      ['advertised.listeners', own],
-    ])
-  }
-  const { address, advertised, port } = place
-  return new Map([
-    ['listeners', `${own},${FOR_OTHERS}://${hostAndPort(address, port)}`],
-    ['advertised.listeners', `${own},${FOR_OTHERS}://${hostAndPort(advertised, port)}`],
-    ['listener.security.protocol.map', `PLAINTEXT:PLAINTEXT,${FOR_OTHERS}:PLAINTEXT`],
+  const list = (host: 'address' | 'advertised'): string =>
+    cluster
+      .listeners(broker)
+      .map((one) => `${one.name}://${hostAndPort(one[host], one.port)}`)
+      .join(',')
+  const settings = new Map([
+    ['listeners', list('address')],
+    ['advertised.listeners', list('advertised')],
   ])
+  if (cluster.security !== undefined) return new Map([...settings, ...securitySettings(cluster, broker)])
+  if (cluster.others === undefined) return settings
+  return settings.set('listener.security.protocol.map', `PLAINTEXT:PLAINTEXT,${FOR_OTHERS}:PLAINTEXT`)
 }
 
-function addressHere({ port }: LocalBroker): string {
-  return `PLAINTEXT://127.0.0.1:${port}`
+function securitySettings(
+  cluster: LocalCluster,
+  broker: LocalBroker,
+  oauth = cluster.security?.oauth,
+): Map<string, string> {
+  const logins = {
+    [MTLS]: 'certificate',
+    ...(cluster.others && { [FOR_OTHERS]: 'password' as const }),
+  } as const
+  return securityProperties(CLUSTER_NAME, {
+    mode: 'required',
+    logins,
+    oauth,
+    files: cluster.certificates(broker),
+  })
+}
+
+/** The keys whose lines this program replaces or removes in a file with the settings `found`. */
+function rewrittenKeys(
+  cluster: LocalCluster,
+  broker: LocalBroker,
+  found: ReadonlyMap<string, string>,
+): string[] {
+  if (cluster.security === undefined && securityModeOf(found) === 'none') return LISTENER_KEYS
+  const anyIssuer = { issuer: '', audience: '', jwksUrl: '' }
+  return [...LISTENER_KEYS, ...securitySettings(cluster, broker, anyIssuer).keys()]
 }
 
 /** Safe values for three brokers. Groups form at once, because on one machine there are no late members to wait for. */
@@ -79,8 +100,7 @@ export async function ensureSettings(cluster: LocalCluster, broker: LocalBroker)
   const text = await readText(files.properties)
   if (text !== undefined && isCurrent(cluster, broker, text)) return false
   await mkdir(files.folder, { recursive: true })
-  const written =
-    text === undefined ? newText(cluster, broker) : withListeners(text, listenerSettings(cluster, broker))
+  const written = text === undefined ? newText(cluster, broker) : withListeners(text, cluster, broker)
   await writeFile(`${files.properties}.new`, written)
   await rename(`${files.properties}.new`, files.properties)
   return true
@@ -95,10 +115,12 @@ export async function checkSettings(cluster: LocalCluster, broker: LocalBroker):
   return text === undefined || isCurrent(cluster, broker, text)
 }
 
-/** Whether the broker's file has the right `listeners`. Its `advertised.listeners` may still be wrong. */
+/** Whether the broker's file has the right listener for others. Its `advertised.listeners` may still be wrong. */
 export async function listensThere(cluster: LocalCluster, broker: LocalBroker): Promise<boolean> {
   const text = (await readText(cluster.files(broker).properties)) ?? ''
-  return parseProperties(text).get('listeners') === listenerSettings(cluster, broker).get('listeners')
+  const placeIn = (settings: ReadonlyMap<string, string>): string | undefined =>
+    settings.get('listeners')?.split(FOR_OTHERS)[1]
+  return placeIn(parseProperties(text)) === placeIn(listenerSettings(cluster, broker))
 }
 
 function newText(cluster: LocalCluster, broker: LocalBroker): string {
@@ -110,10 +132,10 @@ function newText(cluster: LocalCluster, broker: LocalBroker): string {
 }
 
 /** Replaces the lines of the listeners. All other lines stay as they are. */
-function withListeners(text: string, settings: ReadonlyMap<string, string>): string {
-  const old = parsePropertyLines(text).flatMap(({ key, line }) =>
-    LISTENER_KEYS.includes(key) ? [line - 1] : [],
-  )
+function withListeners(text: string, cluster: LocalCluster, broker: LocalBroker): string {
+  const settings = listenerSettings(cluster, broker)
+  const keys = rewrittenKeys(cluster, broker, parseProperties(text))
+  const old = parsePropertyLines(text).flatMap(({ key, line }) => (keys.includes(key) ? [line - 1] : []))
   const kept = text.split('\n').map((line, index) => (old.includes(index) ? '' : `${line}\n`))
   return kept.toSpliced(old[0]!, 1, formatProperties(settings)).join('').slice(0, -1)
 }
@@ -134,7 +156,8 @@ async function readText(file: string): Promise<string | undefined> {
 function isCurrent(cluster: LocalCluster, broker: LocalBroker, text: string): boolean {
   const found = parseProperties(text)
   const wrong = [...ownSettings(cluster, broker)].filter(([key, value]) => found.get(key) !== value)
-  const byHand = wrong.filter(([key]) => !LISTENER_KEYS.includes(key) || !isOurs(broker, found))
+  const keys = rewrittenKeys(cluster, broker, found)
+  const byHand = wrong.filter(([key]) => !keys.includes(key) || !isOurs(broker, found))
   if (byHand.length === 0) return wrong.length === 0
   const differences = byHand.map(
     ([key, value]) => `  ${key}=${found.get(key) ?? '(missing)'}, should be ${value}`,
@@ -150,9 +173,10 @@ function isCurrent(cluster: LocalCluster, broker: LocalBroker, text: string): bo
 
 /** Whether this program has written the listeners, for the present value of --listen or an earlier one. */
 function isOurs(broker: LocalBroker, found: ReadonlyMap<string, string>): boolean {
-  const own = addressHere(broker)
+  const own = `PLAINTEXT://127.0.0.1:${broker.port}`
+  const starts = [`${own},${FOR_OTHERS}://`, `${CLIENTS}://127.0.0.1:${broker.port},`]
   return ['listeners', 'advertised.listeners'].every((key) => {
     const value = found.get(key) ?? ''
-    return value === own || value.startsWith(`${own},${FOR_OTHERS}://`)
+    return value === own || starts.some((start) => value.startsWith(start))
   })
 }

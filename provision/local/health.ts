@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { explain } from '../../tools/client-errors.ts'
 import { probeCluster } from '../../tools/cluster-probe.ts'
-import { readClusterState } from '../../tools/cluster-state.ts'
+import { readClusterState, type ClusterState } from '../../tools/cluster-state.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { brokerNames } from './local-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
@@ -14,6 +14,12 @@ const STATE_TIMEOUT_MS = 3000
 const SYNC_TIMEOUT_MS = 15_000
 const SYNC_POLL_MS = 100
 
+/** Asks these brokers, one after another. */
+export async function stateOf(cluster: LocalCluster, brokers = cluster.brokers): Promise<ClusterState> {
+  const { bootstrap, tls } = await cluster.route(brokers)
+  return readClusterState(bootstrap, STATE_TIMEOUT_MS, tls)
+}
+
 /** Writes and reads a record through each broker. Throws ProvisionError with the client's error, or the reason of `cancel`. */
 export async function prove(
   cluster: LocalCluster,
@@ -22,7 +28,7 @@ export async function prove(
 ): Promise<void> {
   try {
     const probe = await probeCluster({
-      bootstrap: cluster.bootstrap,
+      ...(await cluster.route()),
       expectedBrokers: cluster.brokers.length,
       timeoutMs: PROBE_TIMEOUT_MS,
       cancel,
@@ -48,7 +54,7 @@ export async function waitUntilInSync(
 ): Promise<void> {
   const deadline = performance.now() + SYNC_TIMEOUT_MS
   for (;;) {
-    const state = await readClusterState(cluster.bootstrap, STATE_TIMEOUT_MS).catch(() => undefined)
+    const state = await stateOf(cluster).catch(() => undefined)
     const behind = new Set([...(state?.offline ?? []), ...(state?.underReplicated ?? [])]).size
     if (state?.partitions === 0) return result('none yet')
     if (state !== undefined && behind === 0) return result(`${state.partitions} partitions, all in sync`)
@@ -59,7 +65,7 @@ export async function waitUntilInSync(
 
 /** Only reads. If nothing was changed, no test record is needed. */
 export async function checkHealth(cluster: LocalCluster, result: (text: string) => void): Promise<void> {
-  const state = await readClusterState(cluster.bootstrap, STATE_TIMEOUT_MS).catch((error: unknown) => {
+  const state = await stateOf(cluster).catch((error: unknown) => {
     throw new ProvisionError(`the brokers run, but do not answer: ${explain(error)}`)
   })
   const absent = cluster.brokers.filter(({ id }) => !state.brokers.some((broker) => broker.id === id))

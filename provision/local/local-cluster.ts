@@ -3,6 +3,7 @@
  *
  *   cluster.json              the marker: what this folder is, the brokers and their ports, where they listen for others
  *   metadata.db*              the cluster's metadata, one file shared by the brokers
+ *   users.yaml, certificates/ only if the cluster is secure
  *   broker<id>/server.properties, logs/, broker.log, broker.log.1, broker.pid
  *
  * A folder without a valid marker is never changed, except that an empty one can become a cluster's folder.
@@ -10,11 +11,21 @@
 import { chmod, mkdir, readFile, readdir, rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
+import { readClientTls, type Route } from '../../tools/broker-route.ts'
+import type { OauthSettings } from '../cluster-file/security.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { BROKERS, CLIENTS, type SecurityFiles } from '../plan/security.ts'
 
 export const CLUSTER_NAME = 'local'
 export const BROKER_COUNT = 3
+
+/** The listener for containers and other machines. */
+export const FOR_OTHERS = 'OTHERS'
+/** The listener for users with certificates. */
+export const MTLS = 'MTLS'
+/** The listeners of a secure broker on 127.0.0.1, and how far their ports are above the broker's port. */
+const SECURE_PORTS = { [CLIENTS]: 0, [BROKERS]: 100, [MTLS]: 200 }
 
 const MARKER = 'cluster.json'
 const FORMAT = 'brokerkit local cluster, version 1'
@@ -34,16 +45,33 @@ export interface OthersPlace {
   readonly port: number
 }
 
+/** One listener of one broker. */
+export interface LocalListener extends OthersPlace {
+  readonly name: string
+}
+
+export interface LocalSecurity {
+  readonly oauth?: OauthSettings
+}
+
 export class LocalCluster {
   readonly folder: string
   readonly brokers: readonly LocalBroker[]
   /** Undefined if the brokers listen only for this machine. */
   readonly others: OthersPlace | undefined
+  /** Undefined if the brokers let in every client. */
+  readonly security: LocalSecurity | undefined
 
-  constructor(folder: string, brokers: readonly LocalBroker[], others?: OthersPlace) {
+  constructor(
+    folder: string,
+    brokers: readonly LocalBroker[],
+    others?: OthersPlace,
+    security?: LocalSecurity,
+  ) {
     this.folder = path.resolve(folder)
     this.brokers = brokers
     this.others = others
+    this.security = security
   }
 
   /** Returns a new cluster of three brokers with consecutive ports from `firstPort`. */
@@ -63,6 +91,14 @@ export class LocalCluster {
     return path.join(this.folder, 'metadata.db')
   }
 
+  get usersFile(): string {
+    return path.join(this.folder, 'users.yaml')
+  }
+
+  get certificatesFolder(): string {
+    return path.join(this.folder, 'certificates')
+  }
+
   /** The bootstrap servers for clients: `127.0.0.1:9092,…`. */
   get bootstrap(): string[] {
     return this.brokers.map(({ port }) => `127.0.0.1:${port}`)
@@ -78,6 +114,28 @@ export class LocalCluster {
   othersPlace({ port }: LocalBroker): OthersPlace | undefined {
     const { others } = this
     return others && { ...others, port: others.port + port - this.brokers[0]!.port }
+  }
+
+  /** The first listener is for the clients on this machine. */
+  listeners(broker: LocalBroker): LocalListener[] {
+    const here = Object.entries(this.security === undefined ? { PLAINTEXT: 0 } : SECURE_PORTS).map(
+      ([name, above]) => ({ name, address: '127.0.0.1', advertised: '127.0.0.1', port: broker.port + above }),
+    )
+    const place = this.othersPlace(broker)
+    return place === undefined ? here : [...here, { name: FOR_OTHERS, ...place }]
+  }
+
+  /** How this program reaches the brokers. In a secure cluster, it shows a broker's certificate. */
+  async route(brokers = this.brokers): Promise<Route> {
+    const above = this.security === undefined ? 0 : SECURE_PORTS[BROKERS]
+    const { trust, broker } = this.certificates(this.brokers[0]!)
+    const bootstrap = brokers.map(({ port }) => `127.0.0.1:${port + above}`)
+    return { bootstrap, tls: this.security && (await readClientTls(trust, broker)) }
+  }
+
+  certificates({ id }: LocalBroker): SecurityFiles {
+    const file = (name: string): string => path.join(this.certificatesFolder, `${name}.pem`)
+    return { trust: file('ca'), usersTrust: file('users-ca'), broker: file(`broker${id}`) }
   }
 
   files(broker: LocalBroker): BrokerFiles {
@@ -100,7 +158,8 @@ export class LocalCluster {
     await mkdir(this.folder, { recursive: true })
     // Other users of this machine must not read the records.
     await chmod(this.folder, 0o700)
-    const content = { format: FORMAT, name: CLUSTER_NAME, brokers: this.brokers, others: this.others }
+    const { brokers, others, security } = this
+    const content = { format: FORMAT, name: CLUSTER_NAME, brokers, others, security }
     await writeFile(`${this.markerFile}.new`, `${JSON.stringify(content, undefined, 2)}\n`)
     await rename(`${this.markerFile}.new`, this.markerFile)
   }
@@ -131,8 +190,8 @@ export async function readLocalCluster(folder: string): Promise<LocalCluster | u
       throw new ProvisionError(`${folder} is not a folder: choose another with --folder`)
     throw new ProvisionError(`cannot read ${marker}: ${(error as Error).message}`)
   }
-  const { brokers, others } = parseMarker(marker, text)
-  return new LocalCluster(folder, brokers, others)
+  const { brokers, others, security } = parseMarker(marker, text)
+  return new LocalCluster(folder, brokers, others, security)
 }
 
 /** Like readLocalCluster(), but throws ProvisionError if there is no cluster. */
@@ -163,18 +222,17 @@ async function assertUnused(folder: string): Promise<undefined> {
   )
 }
 
-function parseMarker(
-  marker: string,
-  text: string,
-): { readonly brokers: readonly LocalBroker[]; readonly others: OthersPlace | undefined } {
+function parseMarker(marker: string, text: string): Pick<LocalCluster, 'brokers' | 'others' | 'security'> {
   try {
-    const content = JSON.parse(text) as { format?: unknown; brokers?: unknown; others?: unknown }
+    const content = JSON.parse(text) as Partial<Record<'format' | 'brokers' | 'others' | 'security', unknown>>
     if (content.format !== FORMAT) throw new Error(`"format" is not "${FORMAT}"`)
     if (!Array.isArray(content.brokers) || content.brokers.length === 0)
       throw new Error('"brokers" is missing')
     return {
       brokers: content.brokers.map(parseBroker),
       others: content.others === undefined ? undefined : parseOthers(content.others),
+      // Any value counts as secure.
+      security: content.security === undefined ? undefined : { ...(content.security as LocalSecurity) },
     }
   } catch (error) {
     throw new ProvisionError(

@@ -8,7 +8,7 @@ import { createServer } from 'node:net'
 import path from 'node:path'
 
 import { ProvisionError } from '../operator/provision-error.ts'
-import type { LocalBroker, LocalCluster } from './local-cluster.ts'
+import { FOR_OTHERS, type LocalBroker, type LocalCluster } from './local-cluster.ts'
 import { describePortOwner } from './port-owner.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
 
@@ -21,11 +21,21 @@ export interface Preflight {
   readonly maxOpenFiles: number
 }
 
-/** `starting`: the brokers that do not run yet. Throws ProvisionError with all findings. */
-export async function preflight(cluster: LocalCluster, starting: readonly LocalBroker[]): Promise<Preflight> {
+/** `starting`: the brokers that do not run yet. `switching`: those that run, but get other listeners. Throws ProvisionError with all findings. */
+export async function preflight(
+  cluster: LocalCluster,
+  starting: readonly LocalBroker[],
+  switching: readonly LocalBroker[] = [],
+): Promise<Preflight> {
   const { usableBytes: freeBytes } = await spaceAt(cluster.folder)
   const maxOpenFiles = openFilesLimit()
-  const ports = await Promise.all(starting.map(({ port }) => checkPort(port)))
+  const needed = [
+    ...starting.flatMap((broker) => cluster.listeners(broker)),
+    ...switching.flatMap((broker) => cluster.listeners(broker).slice(1)),
+  ]
+  const ports = await Promise.all(
+    needed.filter(({ name }) => name !== FOR_OTHERS).map(({ port }) => checkPort(port)),
+  )
   const findings = [
     ...ports,
     await checkDisk(cluster, starting),
@@ -37,6 +47,8 @@ export async function preflight(cluster: LocalCluster, starting: readonly LocalB
 }
 
 async function checkPort(port: number): Promise<string | undefined> {
+  if (port > 65_535)
+    return `the cluster needs port ${port}, which does not exist: choose lower ports with --port`
   const code = await listenError(port)
   if (code === undefined) return undefined
   if (code === 'EACCES') return `this user may not use port ${port}: choose other ports with --port`

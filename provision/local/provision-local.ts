@@ -9,16 +9,19 @@ import { formatBytes } from '../../broker/storage/disk-space.ts'
 import { silentProgress } from '../operator/progress.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { securityModeOf } from '../plan/security.ts'
 import { bringUp } from './bring-up.ts'
 import { boundOutput, runningBroker, stopBroker } from './broker-process.ts'
-import { checkSettings, ensureSettings, listensThere } from './broker-settings.ts'
+import { checkSettings, ensureSettings, listensThere, settingsOf } from './broker-settings.ts'
+import type { DueFile } from './certificates-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { checkHealth } from './health.ts'
 import { assertCanListen, placeForOthers } from './listen-for-others.ts'
 import { CLUSTER_NAME, LocalCluster, brokerNames, readLocalCluster, writing } from './local-cluster.ts'
 import type { LocalBroker } from './local-cluster.ts'
 import { preflight } from './preflight.ts'
-import { STOP_TIMEOUT_MS } from './stop-local.ts'
+import { STOP_TIMEOUT_MS, stopAll } from './stop-local.ts'
+import type { UsersResult } from './users-local.ts'
 
 export const DEFAULT_PORT = 9092
 export const DEFAULT_FOLDER = '.brokerkit/local'
@@ -31,12 +34,15 @@ export interface ProvisionLocalOptions {
   readonly port?: number
   /** Where to listen for containers and other machines, as in `--listen`. By default, as before. */
   readonly listen?: string
+  /** Whether clients need TLS and a login. By default, as before; a new cluster is not secure. */
+  readonly secure?: boolean
   readonly progress: Progress
   /** Aborted when the operator interrupts the command. Brokers that this run started are then stopped. */
   readonly cancel: AbortSignal
 }
 
-export interface ProvisionLocalResult {
+export interface ProvisionLocalResult extends UsersResult {
+  readonly secure: boolean
   readonly cluster: string
   readonly folder: string
   readonly bootstrap: readonly string[]
@@ -51,9 +57,16 @@ export interface ProvisionLocalResult {
 export async function provisionLocal(options: ProvisionLocalOptions): Promise<ProvisionLocalResult> {
   return withFolderLock(options.folder, async () => {
     const { existing, cluster } = await wanted(options)
-    const { stopped, elsewhere } = await options.progress.step('preflight', (result) => look(cluster, result))
+    const { stopped, elsewhere, switches } = await options.progress.step('preflight', (result) =>
+      look(cluster, result),
+    )
     const changes = existing === undefined ? [`made ${cluster.folder}`] : []
+    if (switches) await stopAll(cluster, options.progress)
     if (!isDeepStrictEqual(existing, cluster)) await writing(cluster, () => cluster.save())
+    for (const file of await certificatesDue(cluster)) {
+      await writing(cluster, file.write)
+      changes.push(`wrote ${file.path}`)
+    }
     const settled = cluster.brokers.filter((broker) => !elsewhere.includes(broker))
     changes.push(...(await options.progress.step('settings', (result) => settle(cluster, settled, result))))
     if (stopped.length > 0) {
@@ -66,15 +79,28 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
     if (stopped.length + elsewhere.length === 0) {
       await options.progress.step('health', (result) => checkHealth(cluster, result))
     }
+    const brokers = await pids(cluster)
+    const users =
+      cluster.security && (await (await import('./users-local.ts')).applyUsers(cluster, options.progress))
     return {
       cluster: CLUSTER_NAME,
+      secure: cluster.security !== undefined,
       folder: cluster.folder,
       bootstrap: cluster.bootstrap,
       bootstrapForOthers: cluster.bootstrapForOthers,
-      changes,
-      brokers: await pids(cluster),
+      remarks: [],
+      ...users,
+      changes: [...changes, ...(users?.changes ?? [])],
+      brokers,
     }
   })
+}
+
+/** Only a secure cluster loads the code for certificates, which takes a while. */
+async function certificatesDue(cluster: LocalCluster): Promise<readonly DueFile[]> {
+  return cluster.security === undefined
+    ? []
+    : (await import('./certificates-local.ts')).dueCertificates(cluster)
 }
 
 function assertPort(cluster: LocalCluster, port: number | undefined): void {
@@ -86,7 +112,7 @@ function assertPort(cluster: LocalCluster, port: number | undefined): void {
   )
 }
 
-export interface LocalPlan {
+export interface LocalPlan extends Pick<UsersResult, 'remarks'> {
   readonly cluster: string
   readonly folder: string
   /** What `provisionLocal` would do, in words. Empty if there is nothing to do. */
@@ -96,33 +122,46 @@ export interface LocalPlan {
 /** Changes nothing and takes no lock. Throws ProvisionError if `provisionLocal` would refuse before it changes anything. */
 export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>): Promise<LocalPlan> {
   const { existing, cluster } = await wanted(options)
-  const { stopped, elsewhere } = await options.progress.step('preflight', (result) => look(cluster, result))
+  const { stopped, elsewhere, switches } = await options.progress.step('preflight', (result) =>
+    look(cluster, result),
+  )
+  const users = cluster.security && (await (await import('./users-local.ts')).planUsers(cluster))
   const changes = [
     ...(existing === undefined ? [`make ${cluster.folder}`] : []),
+    ...(switches ? [`stop all brokers, to switch security ${cluster.security ? 'on' : 'off'}`] : []),
+    ...(await certificatesDue(cluster)).map((file) => `write ${file.path}`),
     ...(stopped.length === 0 ? [] : [`start ${brokerNames(stopped)}`]),
     ...(elsewhere.length === 0 ? [] : [`restart ${brokerNames(elsewhere)}, to listen ${placesOf(cluster)}`]),
+    ...(users?.changes ?? []),
   ]
-  return { cluster: CLUSTER_NAME, folder: cluster.folder, changes }
+  return { cluster: CLUSTER_NAME, folder: cluster.folder, changes, remarks: users?.remarks ?? [] }
 }
 
 /** Returns the existing cluster, and the cluster as it should be. */
-async function wanted({ folder, port, listen }: Omit<ProvisionLocalOptions, 'cancel'>): Promise<{
+async function wanted({ folder, port, listen, secure }: Omit<ProvisionLocalOptions, 'cancel'>): Promise<{
   readonly existing: LocalCluster | undefined
   readonly cluster: LocalCluster
 }> {
   const existing = await readLocalCluster(folder)
   const cluster = existing ?? LocalCluster.planned(folder, port ?? DEFAULT_PORT)
   assertPort(cluster, port)
-  if (listen === undefined) return { existing, cluster }
-  const others = await placeForOthers(listen, cluster.brokers)
-  return { existing, cluster: new LocalCluster(folder, cluster.brokers, others) }
+  const others = listen === undefined ? cluster.others : await placeForOthers(listen, cluster.brokers)
+  if (!(secure ?? cluster.security !== undefined))
+    return { existing, cluster: new LocalCluster(folder, cluster.brokers, others) }
+  const { oauth } = await (await import('./users-local.ts')).readUsersFile(cluster)
+  return { existing, cluster: new LocalCluster(folder, cluster.brokers, others, { ...(oauth && { oauth }) }) }
 }
 
-/** Returns the brokers that do not run, and the running brokers whose listeners have to change. */
-async function look(
-  cluster: LocalCluster,
-  result: (text: string) => void,
-): Promise<{ readonly stopped: readonly LocalBroker[]; readonly elsewhere: readonly LocalBroker[] }> {
+interface Look {
+  /** The brokers to start. */
+  readonly stopped: readonly LocalBroker[]
+  /** The running brokers whose listeners have to change. */
+  readonly elsewhere: readonly LocalBroker[]
+  /** Security goes on or off. All brokers stop first, because secure and plain brokers cannot reach each other. */
+  readonly switches: boolean
+}
+
+async function look(cluster: LocalCluster, result: (text: string) => void): Promise<Look> {
   const stopped: LocalBroker[] = []
   const elsewhere: LocalBroker[] = []
   for (const broker of cluster.brokers) {
@@ -130,7 +169,11 @@ async function look(
     if ((await runningBroker(cluster.files(broker))) === undefined) stopped.push(broker)
     else if (!isCurrent) elsewhere.push(broker)
   }
-  const { freeBytes, maxOpenFiles } = await preflight(cluster, stopped)
+  const settings = await Promise.all(elsewhere.map((broker) => settingsOf(cluster, broker)))
+  const switches = settings.some(
+    (found) => (securityModeOf(found) === 'none') !== (cluster.security === undefined),
+  )
+  const { freeBytes, maxOpenFiles } = await preflight(cluster, stopped, switches ? elsewhere : [])
   // Some of these brokers already listen at the right place, and only have to advertise another name.
   const listening = await Promise.all(elsewhere.map((broker) => listensThere(cluster, broker)))
   const coming = elsewhere.filter((_broker, index) => !listening[index])
@@ -139,7 +182,7 @@ async function look(
     stopped.length === 0 ? 'all brokers run' : `ports ${stopped.map(({ port }) => port).join(', ')} free`
   const files = Number.isFinite(maxOpenFiles) ? `${maxOpenFiles} open files` : 'no limit on open files'
   result(`${ports}, ${formatBytes(freeBytes)} of disk, ${files}`)
-  return { stopped, elsewhere }
+  return switches ? { stopped: cluster.brokers, elsewhere: [], switches } : { stopped, elsewhere, switches }
 }
 
 /**
@@ -162,8 +205,9 @@ async function restart(
   })
 }
 
-function placesOf({ others }: LocalCluster): string {
-  return others === undefined ? 'for this machine alone' : `on ${others.address}, too`
+function placesOf({ others, security }: LocalCluster): string {
+  const places = others === undefined ? 'for this machine alone' : `on ${others.address}, too`
+  return security === undefined ? places : `${places}, ${security.oauth ? 'with' : 'without'} OAuth`
 }
 
 async function settle(

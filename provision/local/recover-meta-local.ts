@@ -10,11 +10,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 
-import { ClusterMetadata } from '../../broker/metadata/cluster-metadata.ts'
-import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { openStore } from '../../broker/metadata/open-store.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
 import { NODE_ARGUMENTS } from '../../broker/runtime/node-arguments.ts'
 import { META_PROPERTIES } from '../../broker/storage/directories/meta-properties.ts'
 import type { LogDirectories } from '../on-host/log-directories.ts'
@@ -28,9 +24,9 @@ import { presentCluster } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster } from './local-cluster.ts'
 import { provisionLocal } from './provision-local.ts'
 import type { ProvisionLocalOptions } from './provision-local.ts'
+import { readImage } from './users-local.ts'
 
 const LOG_DIRECTORIES_PROGRAM = path.join(import.meta.dirname, '../on-host/log-directories.ts')
-const OPEN_TIMEOUT_MS = 5000
 
 export interface RecoverMetaLocalResult {
   readonly node: number
@@ -98,19 +94,6 @@ async function readLogDirectories(cluster: LocalCluster, broker: LocalBroker): P
     properties,
   ])
   return JSON.parse(stdout) as LogDirectories
-}
-
-/** Reads the metadata from the disk. Does not open a missing file, because that would create it. */
-async function readImage(cluster: LocalCluster): Promise<MetadataImage | undefined> {
-  if (!existsSync(cluster.metadataFile)) return undefined
-  const store = openStore(`embedded:${cluster.metadataFile}`, { clock: systemClock, logger: silentLogger })
-  const metadata = new ClusterMetadata({ store, clock: systemClock, logger: silentLogger })
-  try {
-    await metadata.open(OPEN_TIMEOUT_MS)
-    return metadata.image
-  } finally {
-    await metadata.close()
-  }
 }
 
 /** Repairs the file as on hosts (commands/meta-properties.ts). Returns the path of the old file. */

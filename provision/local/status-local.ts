@@ -1,13 +1,11 @@
 /** Shows the state of the local cluster. Changes nothing and needs no lock. */
 import { explain } from '../../tools/client-errors.ts'
-import { readClusterState } from '../../tools/cluster-state.ts'
 import type { ClusterState } from '../../tools/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
 import { runningBroker } from './broker-process.ts'
+import { stateOf } from './health.ts'
 import { CLUSTER_NAME, readLocalCluster } from './local-cluster.ts'
 import { lackOfRoom } from './room-for-records.ts'
-
-const STATE_TIMEOUT_MS = 3000
 
 /** serving: the process runs and the cluster lists the broker. running: only the process runs. */
 export type BrokerRunState = 'serving' | 'running' | 'stopped'
@@ -28,6 +26,7 @@ export interface LocalStatus {
   readonly folder: string
   /** True if all brokers serve and have room for records, and all partitions have a leader and all their replicas in sync. */
   readonly healthy: boolean
+  readonly secure: boolean
   readonly clusterId: string | null
   readonly bootstrap: readonly string[]
   /** The bootstrap servers for containers and other machines. Empty if no broker listens for them. */
@@ -54,10 +53,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
   let problem: string | null = null
   if (running.length > 0) {
     try {
-      state = await readClusterState(
-        running.map(({ port }) => `127.0.0.1:${port}`),
-        STATE_TIMEOUT_MS,
-      )
+      state = await stateOf(cluster, running)
     } catch (error) {
       problem = explain(error)
     }
@@ -78,6 +74,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
       problem === null &&
       brokers.every((broker) => broker.state === 'serving') &&
       underReplicated.length + offline.length === 0,
+    secure: cluster.security !== undefined,
     clusterId: state?.clusterId ?? null,
     bootstrap: cluster.bootstrap,
     bootstrapForOthers: cluster.bootstrapForOthers,
@@ -110,6 +107,7 @@ export function formatLocalStatus(status: LocalStatus): string {
   if (status.bootstrapForOthers.length > 0) {
     lines.push('', `containers and other machines connect to ${status.bootstrapForOthers.join(',')}`)
   }
+  if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
   const findings = [
     ...describePartitions('without a leader', status.offline),
     ...describePartitions('with a replica behind', status.underReplicated),

@@ -31,7 +31,7 @@ export async function stopLocal(options: StopLocalOptions): Promise<StopLocalRes
   })
 }
 
-async function stopAll(cluster: LocalCluster, progress: Progress): Promise<number[]> {
+export async function stopAll(cluster: LocalCluster, progress: Progress): Promise<number[]> {
   const stopped: number[] = []
   for (const broker of cluster.brokers) {
     const files = cluster.files(broker)
@@ -85,11 +85,14 @@ export async function destroyLocal(
  * files.
  */
 async function deleteOwn(cluster: LocalCluster): Promise<string[]> {
-  const brokerFolders = cluster.brokers.map((broker) => path.basename(cluster.files(broker).folder))
+  const brokerFolders = cluster.brokers.map((broker) => cluster.files(broker).folder)
+  const own = [...brokerFolders, cluster.usersFile, cluster.certificatesFolder].map((file) =>
+    path.basename(file),
+  )
   const metadata = path.basename(cluster.metadataFile)
   const marker = path.basename(cluster.markerFile)
   const isOwn = (name: string): boolean =>
-    brokerFolders.includes(name) || name.startsWith(metadata) || name === `${marker}.new`
+    own.includes(name) || name.startsWith(metadata) || name === `${marker}.new`
   const entries = await readdir(cluster.folder)
   for (const name of entries.filter(isOwn)) {
     await rm(path.join(cluster.folder, name), { recursive: true, force: true })

@@ -7,6 +7,7 @@ import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import type { ProvisionHostsResult } from '../apply/apply-hosts.ts'
 import { formatTable } from '../operator/table.ts'
 import { interruptible } from './interruptible.ts'
+import { firstUserText } from './users.ts'
 import {
   acceptUnavailableOption,
   clusterNameOption,
@@ -60,9 +61,13 @@ function describeLocal(result: ProvisionLocalResult, elapsedMs: number): string 
   const did =
     result.changes.length === 0 ? '0 changed: everything runs as it should.' : `Done in ${seconds} s.`
   const again = `npm run provision -- ${result.folder === path.resolve(DEFAULT_FOLDER) ? '' : `--folder ${result.folder} `}`
-  const next = formatTable([
+  const plain = [
     [`  echo 'first record' | kcat -b ${first} -t hello -P`, 'write a record; this also creates the topic'],
     [`  kcat -b ${first} -t hello -C -e`, 'read it'],
+  ]
+  const next = formatTable([
+    ...(result.secure ? [] : plain),
+    [`  ${again}connect`, 'print the settings for a client'],
     ...(result.bootstrapForOthers.length > 0
       ? []
       : [[`  ${again}--listen docker`, 'let containers connect as well']]),
@@ -78,7 +83,15 @@ ${describeOthers(result.bootstrapForOthers)}
 Try it:
 ${next}
 
-Settings, data and the brokers' output are in ${result.folder}`
+Settings, data and the brokers' output are in ${result.folder}${usersText(result, again)}`
+}
+
+function usersText(
+  { remarks, firstUser }: Pick<ProvisionLocalResult, 'remarks' | 'firstUser'>,
+  again?: string,
+): string {
+  const left = remarks.length === 0 ? '' : `\n\nNot changed by brokerkit:\n  ${remarks.join('\n  ')}`
+  return firstUser === undefined ? left : `${left}\n${firstUserText(firstUser, again)}`
 }
 
 function describeOthers(bootstrap: readonly string[]): string {

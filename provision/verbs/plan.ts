@@ -39,7 +39,7 @@ export const plan = verb<{ readonly verify?: true; readonly without?: readonly n
     const differs = found.changes.length > 0
     return {
       exitCode: differs ? EXIT_CODES.changes : EXIT_CODES.done,
-      text: differs ? found.changes.join('\n') : 'nothing to do',
+      text: [...(differs ? found.changes : ['nothing to do']), ...found.remarks].join('\n'),
       json: { ok: true, ...found },
     }
   },

@@ -24,12 +24,18 @@ import { start } from './start.ts'
 import { status } from './status.ts'
 import { stop } from './stop.ts'
 import { upgrade } from './upgrade.ts'
+import { access, addUser, connect, removeUser, resetPassword } from './users.ts'
 import type { Verb } from './verb.ts'
 
 export const VERBS: readonly Verb[] = [
   init,
   plan,
   apply,
+  connect,
+  addUser,
+  resetPassword,
+  removeUser,
+  access,
   restart,
   upgrade,
   rollback,

@@ -18,6 +18,7 @@ export interface TargetOptions {
   readonly folder?: string
   readonly port?: number
   readonly listen?: string
+  readonly secure?: boolean
 }
 
 /**
@@ -58,6 +59,12 @@ function assertConsistent(options: TargetOptions): void {
 }
 
 function assertNoLocalOptions(options: TargetOptions, file: string): void {
+  if (options.secure !== undefined) {
+    throw new UsageError(
+      `--secure and --no-secure are for a cluster on this machine, but ${path.basename(file)} names hosts. New hosts are secure by ` +
+        'default. For hosts that run in plain text: npm run provision -- secure',
+    )
+  }
   if (options.folder === undefined && options.port === undefined && options.listen === undefined) return
   throw new UsageError(
     `--folder, --port and --listen are for a cluster on this machine, but ${path.basename(file)} names hosts: add --local, or leave them out`,

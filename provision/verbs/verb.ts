@@ -28,6 +28,8 @@ export interface LocalPlace {
   readonly port?: number
   /** Where to listen for containers and other machines. */
   readonly listen?: string
+  /** Whether clients need TLS and a login. */
+  readonly secure?: boolean
   readonly progress: Progress
 }
 

@@ -29,6 +29,11 @@ const provision = (...words: string[]): ReturnType<typeof run> =>
 
 /** The words that a verb needs before the surplus word. */
 const NEEDED: Readonly<Record<string, readonly string[]>> = {
+  connect: ['shop'],
+  'add-user': ['shop'],
+  'reset-password': ['shop'],
+  'remove-user': ['shop'],
+  access: ['shop', 'write', 'orders'],
   'add-node': ['--node', '4'],
   'remove-node': ['--node', '4'],
   'replace-node': ['--node', '3'],

@@ -37,7 +37,7 @@ export const franzGo: Prerequisite<FranzGoClient> = {
     const go = await findGo(report)
     if (go === undefined) return { available: false, missing: 'Go, neither on the path nor from pip' }
     report('building the client on franz-go (a minute or two)')
-    const failure = await build(go)
+    const failure = await build(go, ['.'], built)
     return failure === undefined ? find() : { available: false, missing: `the Go build failed: ${failure}` }
   },
 }
@@ -62,18 +62,24 @@ async function runs(go: string): Promise<boolean> {
   return !(await execa(go, ['version'], { reject: false, timeout: 30_000 })).failed
 }
 
+/** Builds another program with the same packages, which Go has in its cache by now. */
+export async function buildWithFranzGo(files: readonly string[], program: string): Promise<void> {
+  const failure = await build((await findGo(() => {})) ?? 'go', files, program)
+  if (failure !== undefined) throw new Error(`the Go build failed: ${failure}`)
+}
+
 /** Builds beside the final path and renames the result. Returns what went wrong. */
-async function build(go: string): Promise<string | undefined> {
-  const output = `${built}.${process.pid}`
+async function build(go: string, sources: readonly string[], program: string): Promise<string | undefined> {
+  const output = `${program}.${process.pid}`
   // The codecs of franz-go are a megabyte of code. Optimizing them would take a quarter of the build time.
   const quickly = '-gcflags=github.com/twmb/franz-go/...=-N -l'
-  const result = await execa(go, ['build', '-trimpath', quickly, '-o', output, '.'], {
+  const result = await execa(go, ['build', '-trimpath', quickly, '-o', output, ...sources], {
     cwd: SOURCE,
     env: { CGO_ENABLED: '0', GOGC: '400' },
     reject: false,
     timeout: BUILD_TIMEOUT_MS,
   })
-  if (!result.failed) await rename(output, built)
+  if (!result.failed) await rename(output, program)
   else await rm(output, { force: true })
   return result.failed ? result.stderr.trim().split('\n').slice(-2).join(' ') : undefined
 }

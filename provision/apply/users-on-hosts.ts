@@ -1,0 +1,116 @@
+/** Gives the verbs for users a cluster on hosts. They work while hosts are down, because the quorum keeps users and rights. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+
+import { parseProperties } from '../../broker/config/properties-file.ts'
+import { systemClock } from '../../broker/runtime/clock.ts'
+import { certificatesIn } from '../../broker/runtime/pem.ts'
+import { decodeText } from '../../broker/runtime/text-file.ts'
+import { authorityPlace, issueUserCertificate } from '../certificates/cluster-authority.ts'
+import { readHostCertificates } from '../certificates/host-certificates.ts'
+import { parseClusterFile } from '../cluster-file/cluster-file.ts'
+import { bootstrapByListener, bootstrapOf } from '../cluster-file/inventory.ts'
+import type { TlsFiles } from '../cluster-file/security.ts'
+import { audited } from '../hosts/audit.ts'
+import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import type { Node } from '../hosts/node.ts'
+import type { Progress } from '../operator/progress.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { CLIENTS } from '../plan/security.ts'
+import { presentHosts } from '../steps/present-hosts.ts'
+import type { PlannedHost } from '../steps/services.ts'
+import { imageOn, send } from '../steps/users.ts'
+import { isSecure, reported, type UserCluster } from '../users/user-cluster.ts'
+import { replaceFile } from './file-edit.ts'
+import type { HostsOptions } from './planned-hosts.ts'
+import { withHosts } from './with-hosts.ts'
+
+/** `verb` is for the locks and the audit log. */
+export function withUsersOnHosts<T>(
+  target: HostsTarget,
+  options: HostsOptions & { readonly verb: string; readonly locks: boolean },
+  work: (cluster: UserCluster) => Promise<T>,
+): Promise<T> {
+  const onNodes = async (nodes: readonly Node[]): Promise<T> => {
+    const hosts = await presentHosts(nodes)
+    const run = (assertLocked: () => void): Promise<T> =>
+      work(usersOnHosts(hosts, target, { ...options, assertLocked }))
+    return options.locks ? whileLocked(hosts, options.verb, run) : run(() => {})
+  }
+  return withHosts(target, options, onNodes, () => true)
+}
+
+interface Run {
+  readonly verb: string
+  readonly progress: Progress
+  readonly assertLocked: () => void
+}
+
+export function usersOnHosts(
+  hosts: readonly PlannedHost[],
+  target: HostsTarget,
+  { verb, progress, assertLocked }: Run,
+): UserCluster {
+  const file = settingsOf(target)
+  const all = hosts.map(({ plan }) => parseProperties(plan.serverProperties))
+  const withAudit = <T>(meant: readonly string[], work: (made: string[]) => Promise<T>): Promise<T> => {
+    const made: string[] = []
+    return audited(
+      hosts,
+      verb,
+      systemClock,
+      () => meant,
+      () => made,
+      () => work(made),
+    )
+  }
+  return {
+    file,
+    // Clients can log in only once all brokers are secure.
+    properties: all.find((properties) => !isSecure({ properties })) ?? all[0]!,
+    bootstrap: { [CLIENTS]: bootstrapOf(target.inventory), ...bootstrapByListener(target.inventory) },
+    howToSecure: 'npm run provision -- secure',
+    image: () => imageOn(hosts),
+    trust: () => (file.tls === undefined ? trustOf(hosts) : ownTrust(file.tls)),
+    issue(user) {
+      const deed = `issued a certificate for ${user}`
+      return withAudit([deed], async (made) => {
+        const pem = await issueUserCertificate(authorityPlace(target), hosts, user, systemClock.now())
+        made.push(deed)
+        return pem
+      })
+    },
+    async edit(change) {
+      // A cluster may have only an inventory.
+      if (target.clusterFile === undefined) return
+      const text = change(decodeText(await readFile(file.path)))
+      parseClusterFile(text, file.path, file.environment)
+      await replaceFile(file.path, text)
+      progress.line(`  changed users in ${path.basename(file.path)}`)
+    },
+    change: (changes) =>
+      withAudit(
+        changes.map(({ done }) => done),
+        async (made) => {
+          for (const change of changes) {
+            assertLocked()
+            await reported(progress, change, () => send(hosts, change.request))
+            made.push(change.done)
+          }
+        },
+      ),
+  }
+}
+
+/** There are two authorities while one replaces the other. */
+async function trustOf(nodes: readonly Node[]): Promise<string> {
+  const found = await Promise.all(nodes.map(readHostCertificates))
+  return [...new Set(found.flatMap(({ trust }) => certificatesIn(trust?.text ?? '')))].join('')
+}
+
+async function ownTrust({ authority }: TlsFiles): Promise<string | undefined> {
+  if (authority === undefined) return undefined
+  const trust = certificatesIn(await readFile(authority).then(decodeText, () => '')).join('')
+  if (trust !== '') return trust
+  throw new ProvisionError(`tls.authority: ${authority} cannot be read, or has no certificate in PEM format`)
+}

@@ -1,0 +1,135 @@
+/** Gives the verbs for users the cluster on this machine. Its users.yaml has what cluster.yaml has for hosts. */
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+
+import { ClusterMetadata } from '../../broker/metadata/cluster-metadata.ts'
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { openStore } from '../../broker/metadata/open-store.ts'
+import { asTyped } from '../../broker/runtime/as-typed.ts'
+import { systemClock } from '../../broker/runtime/clock.ts'
+import { silentLogger } from '../../broker/runtime/logger.ts'
+import { decodeText } from '../../broker/runtime/text-file.ts'
+import { carryOutRequest } from '../../tools/users.ts'
+import { replaceFile } from '../apply/file-edit.ts'
+import { parseUsersFile } from '../cluster-file/cluster-file.ts'
+import type { UsersFile } from '../cluster-file/security.ts'
+import { hostAndPort } from '../operator/host-and-port.ts'
+import type { Progress } from '../operator/progress.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { BROKERS, CLIENTS } from '../plan/security.ts'
+import { differencesFrom, firstUserOf, remarksOn } from '../users/differences.ts'
+import { addFirstUser, type Credentials } from '../users/manage.ts'
+import { reported, type UserCluster } from '../users/user-cluster.ts'
+import { settingsOf } from './broker-settings.ts'
+import { withFolderLock } from './folder-lock.ts'
+import { presentCluster, type LocalCluster } from './local-cluster.ts'
+
+const OPEN_TIMEOUT_MS = 10_000
+
+const NEW_FILE = `# The keys users, topics and oauth, as in cluster.yaml (docs/security/README.md). After a change: npm run provision
+users:
+  admin: { admin: true }
+`
+
+export function withUsersHere<T>(
+  folder: string,
+  { progress, locks }: { readonly progress: Progress; readonly locks: boolean },
+  work: (cluster: UserCluster) => Promise<T>,
+): Promise<T> {
+  const run = async (): Promise<T> => work(await usersHere(await presentCluster(folder), progress))
+  return locks ? withFolderLock(folder, run) : run()
+}
+
+export interface UsersResult {
+  readonly changes: readonly string[]
+  /** What differs from users.yaml and is left to the operator. */
+  readonly remarks: readonly string[]
+  /** Only from the run that has set the cluster's first password. */
+  readonly firstUser?: Credentials
+}
+
+/** Returns what `applyUsers` would do. */
+export async function planUsers(cluster: LocalCluster): Promise<UsersResult> {
+  const [file, image] = [await readUsersFile(cluster), await readImage(cluster)]
+  const changes = differencesFrom(file, image, true).map(
+    ({ kind, name, before, after }) => `change ${kind} ${name}: ${before ?? 'none'} → ${after ?? 'none'}`,
+  )
+  const first = firstUserOf(file, image)
+  if (first !== undefined) return { changes: [...changes, `set the password of ${first}`], remarks: [] }
+  return { changes, remarks: remarksOn(file, image, true) }
+}
+
+/** Makes a running secure cluster match its users.yaml. */
+export async function applyUsers(cluster: LocalCluster, progress: Progress): Promise<UsersResult> {
+  await ensureFile(cluster)
+  const users = await usersHere(cluster, progress)
+  const image = await users.image()
+  const due = differencesFrom(users.file, image, true)
+  await users.change(due)
+  const first = firstUserOf(users.file, image)
+  const firstUser = first === undefined ? undefined : await addFirstUser(users, first)
+  return {
+    changes: [...due.map(({ done }) => done), ...(firstUser?.changes ?? [])],
+    remarks: remarksOn(await readUsersFile(cluster), await users.image(), true),
+    ...(firstUser && { firstUser }),
+  }
+}
+
+async function usersHere(cluster: LocalCluster, progress: Progress): Promise<UserCluster> {
+  const bootstrap: Record<string, string[]> = {}
+  for (const { name, advertised, port } of cluster.brokers.flatMap((broker) => cluster.listeners(broker))) {
+    if (name !== BROKERS)
+      (bootstrap[name === 'PLAINTEXT' ? CLIENTS : name] ??= []).push(hostAndPort(advertised, port))
+  }
+  return {
+    file: await readUsersFile(cluster),
+    properties: await settingsOf(cluster, cluster.brokers[0]!),
+    bootstrap,
+    howToSecure: 'npm run provision -- --secure',
+    async image() {
+      const image = await readImage(cluster)
+      if (image === undefined)
+        throw new ProvisionError('the cluster has never run. To start it: npm run provision')
+      return image
+    },
+    trust: () => readFile(cluster.certificates(cluster.brokers[0]!).trust, 'utf8'),
+    issue: async (user) => (await import('./certificates-local.ts')).issueForUser(cluster, user),
+    async edit(change) {
+      await ensureFile(cluster)
+      const text = change(await textOf(cluster))
+      parseUsersFile(text, cluster.usersFile)
+      await replaceFile(cluster.usersFile, text)
+      progress.line(`  changed users in ${cluster.usersFile}`)
+    },
+    async change(changes) {
+      const route = await cluster.route()
+      for (const change of changes)
+        await reported(progress, change, () => carryOutRequest(route, change.request))
+    },
+  }
+}
+
+export async function readUsersFile(cluster: LocalCluster): Promise<UsersFile> {
+  return parseUsersFile(await textOf(cluster), cluster.usersFile)
+}
+
+async function textOf({ usersFile }: LocalCluster): Promise<string> {
+  return existsSync(usersFile) ? decodeText(await readFile(usersFile)) : NEW_FILE
+}
+
+async function ensureFile({ usersFile }: LocalCluster): Promise<void> {
+  if (!existsSync(usersFile)) await writeFile(usersFile, asTyped(NEW_FILE))
+}
+
+/** Reads the metadata from the disk. Does not open a missing file, because that would create it. */
+export async function readImage(cluster: LocalCluster): Promise<MetadataImage | undefined> {
+  if (!existsSync(cluster.metadataFile)) return undefined
+  const store = openStore(`embedded:${cluster.metadataFile}`, { clock: systemClock, logger: silentLogger })
+  const metadata = new ClusterMetadata({ store, clock: systemClock, logger: silentLogger })
+  try {
+    await metadata.open(OPEN_TIMEOUT_MS)
+    return metadata.image
+  } finally {
+    await metadata.close()
+  }
+}

@@ -1,0 +1,62 @@
+/** Compares the users' rights and the topics of cluster.yaml with the cluster. A tool on a host makes the changes. */
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import type { AdminRequest } from '../../tools/users.ts'
+import type { UsersFile } from '../cluster-file/security.ts'
+import { ask } from '../cluster/broker-admin.ts'
+import { viewFromAny } from '../cluster/cluster-view.ts'
+import type { Node } from '../hosts/node.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import type { Pending } from '../plan/difference.ts'
+import { plannedMode } from '../plan/plan.ts'
+import { differencesFrom, firstUserOf, remarksOn, type Change } from '../users/differences.ts'
+import type { PlannedHost } from './services.ts'
+
+export interface UsersLook {
+  readonly pending: readonly Pending[]
+  readonly remarks: readonly string[]
+  /** The user who gets the cluster's first password. Only a verb that prints the password may set it. */
+  readonly firstUser: string | undefined
+}
+
+/** `image` is undefined if the cluster is new or stopped. Each change then compares again once the cluster runs. */
+export function lookAtUsers(
+  hosts: readonly PlannedHost[],
+  file: UsersFile,
+  image: MetadataImage | undefined,
+): UsersLook {
+  const secure = plannedMode(hosts[0]!.plan) !== 'none'
+  let later: MetadataImage | undefined
+  const dueNow = async (name: string): Promise<readonly Change[]> => {
+    later ??= await imageOn(hosts)
+    return differencesFrom(file, later, secure).filter((one) => one.name === name)
+  }
+  const pending = differencesFrom(file, image, secure).map(({ request, ...found }): Pending => ({
+    ...found,
+    async carryOut() {
+      for (const one of image === undefined ? await dueNow(found.name) : [{ request }])
+        await send(hosts, one.request)
+    },
+  }))
+  return {
+    pending,
+    remarks: image === undefined ? [] : remarksOn(file, image, secure),
+    firstUser: secure ? firstUserOf(file, image) : undefined,
+  }
+}
+
+/** Returns why some brokers have not confirmed the change. */
+export async function send(nodes: readonly Node[], request: AdminRequest): Promise<readonly string[]> {
+  return (await ask<{ unconfirmed: readonly string[] }>(nodes[0]!, nodes, ['users'], JSON.stringify(request)))
+    .unconfirmed
+}
+
+export async function imageOn(nodes: readonly Node[]): Promise<MetadataImage> {
+  const view = await viewFromAny(
+    nodes,
+    nodes.map(({ inventory }) => inventory),
+  )
+  if (view?.image !== undefined) return view.image
+  throw new ProvisionError(
+    'the quorum, which keeps users and rights, does not answer. See: npm run provision -- status',
+  )
+}

@@ -1,0 +1,88 @@
+/** Explains whether a user may do something. It decides with the brokers' own rule, from the ACLs that the cluster has now. */
+import path from 'node:path'
+
+import type { Acl, Operation, ResourceType } from '../../broker/protocol/acl-codes.ts'
+import { decide } from '../../broker/security/acl-rule.ts'
+import { userText } from '../cluster-file/edit.ts'
+import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
+import { quote } from '../commands/shell.ts'
+import { GRANTS, entryOf, ruleText, wantedAcls, withGroup } from './rights.ts'
+import { isSecure, superUsersOf, type UserCluster } from './user-cluster.ts'
+
+export interface Question {
+  readonly user: string
+  readonly operation: Operation
+  readonly type: ResourceType
+  readonly name: string
+  /** The client's address. With `*`, only the rules for all addresses count. */
+  readonly host: string
+}
+
+export interface Verdict {
+  readonly allowed: boolean
+  /** The ACL that decides, if one does. */
+  readonly rule: Acl | null
+  /** The reason, and what would change the answer. */
+  readonly explanation: readonly string[]
+}
+
+export async function explainAccess(
+  cluster: Pick<UserCluster, 'file' | 'properties' | 'image'>,
+  question: Question,
+): Promise<Verdict> {
+  if (!isSecure(cluster))
+    return {
+      allowed: true,
+      rule: null,
+      explanation: ['The cluster is not secure, so every client may do everything.'],
+    }
+  const { properties, file } = cluster
+  const acls = [...(await cluster.image()).acls.values()].flat()
+  const options = {
+    superUsers: superUsersOf(properties),
+    allowIfNoAcl: properties.get('allow.everyone.if.no.acl.found')?.toLowerCase() === 'true',
+  }
+  const { allowed, reason, acl } = decide(acls, question, options)
+  const explanation: string[] = []
+  if (acl !== undefined) {
+    explanation.push(`This rule of ${acl.principal} decides: ${ruleText(acl)}`)
+    if (!allowed) explanation.push('A rule that denies outweighs all others. kafka-acls --remove removes it.')
+  } else if (reason === 'super user') explanation.push('The user is in the setting super.users.')
+  else if (allowed) explanation.push('It has no ACLs, and allow.everyone.if.no.acl.found is true.')
+  else explanation.push('No rule allows it.', ...cureFor(file, question))
+  const hosts = question.host === '*' ? [...new Set(acls.map(({ host }) => host))] : []
+  const others = hosts.filter((host) => decide(acls, { ...question, host }, options).allowed !== allowed)
+  if (others.length > 0)
+    explanation.push(`The answer differs for ${others.join(', ')}. Ask with --from ${others[0]}`)
+  return { allowed, rule: acl ?? null, explanation }
+}
+
+function cureFor(file: UsersFile, question: Question): string[] {
+  const { user, name } = question
+  if (user === 'ANONYMOUS')
+    return ['The client does not log in. Give it a user: npm run provision -- add-user NAME']
+  const fileName = path.basename(file.path)
+  const allows = (entry: UserSettings): boolean => decide(wantedAcls(user, entry), question).allowed
+  const listed = entryOf(file, user)
+  if (listed !== undefined && allows(listed))
+    return [`${fileName} allows it, but the cluster does not have that yet. Run: npm run provision`]
+  const list = GRANTS.find((grant) => grant.type === question.type && allows({ [grant.list]: [name] }))?.list
+  const warning =
+    list === undefined
+      ? [`In ${fileName}, only an administrator has this right, together with all others.`]
+      : []
+  if (listed === undefined) {
+    const option = list === undefined ? '--admin' : `--${list} ${quote(name)}`
+    return [
+      ...warning,
+      `${fileName} has no user ${user}. To add one: npm run provision -- add-user ${quote(user)} ${option}`,
+    ]
+  }
+  const more =
+    list === undefined ? { admin: true } : { [list]: [...(withGroup(user, listed)[list] ?? []), name] }
+  return [
+    ...warning,
+    `Write this under users in ${file.path}, and run npm run provision:`,
+    `  ${user}: ${userText({ ...listed, ...more })}`,
+  ]
+}

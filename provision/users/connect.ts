@@ -1,0 +1,142 @@
+/** Chooses the listener and the login of a user, and returns the settings for a client. */
+import { certificatesIn, keyIn } from '../../broker/runtime/pem.ts'
+import type { UserSettings } from '../cluster-file/security.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { PROTOCOL_MAP } from '../plan/security.ts'
+import { entryOf, withGroup } from './rights.ts'
+import {
+  mechanismOf,
+  protocolOf,
+  snippetOf,
+  variablesOf,
+  type Client,
+  type ClientLogin,
+  type Mechanism,
+} from './snippets.ts'
+import { demandSecurity, isSecure, noSuchUser, type UserCluster } from './user-cluster.ts'
+
+export interface Wishes {
+  readonly client: Client
+  /** By default, SCRAM-SHA-512 for a password. */
+  readonly mechanism?: Mechanism
+  /** By default, the first listener that takes the user's login. */
+  readonly listener?: string
+}
+
+export interface ClientSettings {
+  /** Null on a cluster without users. */
+  readonly user: string | null
+  readonly client: Client
+  readonly listener: string
+  readonly bootstrap: readonly string[]
+  readonly securityProtocol: string
+  readonly mechanism: Mechanism | null
+  /** The certificates to trust, as PEM. */
+  readonly authority: string | null
+  /** The environment variables that the snippet reads. */
+  readonly variables: readonly string[]
+  readonly snippet: string
+}
+
+interface Who {
+  readonly name: string
+  readonly user: UserSettings
+  /** A password to write into the snippet. */
+  readonly password?: string | undefined
+}
+
+/** Without a name, takes the only user of the file. */
+export async function connectAs(
+  cluster: UserCluster,
+  named: string | undefined,
+  wishes: Wishes,
+): Promise<ClientSettings> {
+  if (!isSecure(cluster)) return connect(cluster, { name: named ?? 'app', user: {} }, wishes)
+  const names = Object.keys(cluster.file.users ?? {})
+  const name = named ?? (names.length === 1 ? names[0] : undefined)
+  if (name === undefined) {
+    throw new ProvisionError(
+      names.length === 0
+        ? 'clients need a user. To add one: npm run provision -- add-user NAME --write TOPIC --read TOPIC'
+        : `name one of the users (${names.join(', ')}): npm run provision -- connect ${names[0]}`,
+    )
+  }
+  const user = entryOf(cluster.file, name)
+  if (user === undefined && !(await cluster.image()).credentials.has(name)) throw noSuchUser(cluster, name)
+  return connect(cluster, { name, user: user ?? {} }, wishes)
+}
+
+/** A user who logs in by certificate gets a new one. */
+export async function connect(cluster: UserCluster, who: Who, wishes: Wishes): Promise<ClientSettings> {
+  const { client } = wishes
+  const listener = checkWishes(cluster, who.user, wishes)
+  const bootstrap = cluster.bootstrap[listener]!
+  const trust = isSecure(cluster) ? await cluster.trust() : undefined
+  const login = await loginOf(cluster, who, wishes)
+  const { write = [], read = [], groups = [], admin = false } = withGroup(who.name, who.user)
+  const group = exampleOf(groups, who.name)
+  const topic = exampleOf([...write, ...read], 'hello')
+  const isOnlyGroup = !admin && groups.length === 1 && groups[0] === group
+  return {
+    user: isSecure(cluster) ? who.name : null,
+    client,
+    listener,
+    bootstrap,
+    securityProtocol: protocolOf(login),
+    mechanism: mechanismOf(login) ?? null,
+    authority: trust ?? null,
+    variables: variablesOf(login),
+    snippet: snippetOf(client, { bootstrap, login, trust, topic, group, isOnlyGroup }),
+  }
+}
+
+/** A name that the first of these patterns allows. */
+function exampleOf([pattern = '*']: readonly string[], otherwise: string): string {
+  return pattern === '*' ? otherwise : pattern.replace(/\*$/, '1')
+}
+
+async function loginOf(
+  cluster: UserCluster,
+  { name, user, password }: Who,
+  { mechanism = 'SCRAM-SHA-512' }: Wishes,
+): Promise<ClientLogin> {
+  if (!isSecure(cluster)) return { by: 'nothing' }
+  if (user.login === 'oauth' || mechanism === 'OAUTHBEARER') return { by: 'oauth' }
+  if (user.login !== 'certificate') return { by: 'password', mechanism, user: name, password }
+  const pem = await cluster.issue(name)
+  return { by: 'certificate', key: keyIn(pem)!.trim(), certificate: certificatesIn(pem)[0]!.trim() }
+}
+
+/** Returns the name of the listener. Throws ProvisionError if the user cannot connect in this way. */
+export function checkWishes(
+  cluster: UserCluster,
+  { login = 'password' }: UserSettings,
+  { mechanism, listener }: Wishes,
+): string {
+  const { properties, file } = cluster
+  if (mechanism !== undefined) {
+    demandSecurity(cluster)
+    if (login !== (mechanism === 'OAUTHBEARER' ? 'oauth' : 'password'))
+      throw new ProvisionError(
+        `the user logs in by ${login}, so ${mechanism} cannot work. Leave out --mechanism.`,
+      )
+  }
+  const lacks = (what: string, lines: string): ProvisionError =>
+    new ProvisionError(
+      `the brokers take no ${what} yet. Write this into ${file.path}, and run npm run provision:\n  ${lines}`,
+    )
+  if (login === 'oauth' && !properties.has('sasl.oauthbearer.jwks.endpoint.url'))
+    throw lacks('tokens', 'oauth: { issuer: …, audience: …, jwksUrl: … }')
+  const protocols = properties.get(PROTOCOL_MAP)?.split(',') ?? []
+  const fitting = Object.keys(cluster.bootstrap).filter(
+    (name) =>
+      !isSecure(cluster) || protocols.includes(`${name}:${login === 'certificate' ? 'SSL' : 'SASL_SSL'}`),
+  )
+  if (fitting.length === 0)
+    throw lacks('certificates', 'listeners: { MTLS: { port: 9095, login: certificate } }')
+  const chosen = listener?.toUpperCase() ?? fitting[0]!
+  if (fitting.includes(chosen)) return chosen
+  throw new ProvisionError(
+    `there is no listener ${chosen} for this client. Choose one of: ${fitting.join(', ')}`,
+  )
+}

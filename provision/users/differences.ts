@@ -1,0 +1,182 @@
+/**
+ * Compares the users and topics of cluster.yaml with a cluster, as pure functions. The file decides what its users are allowed.
+ * Other users, all rules that deny, and other topics are left as they are. No topic is ever deleted.
+ */
+import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+
+import type { MetadataImage, TopicImage } from '../../broker/metadata/image.ts'
+import type { Acl } from '../../broker/protocol/acl-codes.ts'
+import type { AdminRequest } from '../../tools/users.ts'
+import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/security.ts'
+import { quote } from '../commands/shell.ts'
+import type { Found } from '../plan/difference.ts'
+import { aclsByUser, entryOf, rulesText, wantedAcls } from './rights.ts'
+
+export interface Change {
+  readonly request: AdminRequest
+  /** The report after the change. It has no secrets. */
+  readonly done: string
+}
+
+export type UsersDifference = Found & Change
+
+/** `image` is undefined for a new cluster. A cluster that is not secure gets only its topics. */
+export function differencesFrom(
+  file: UsersFile,
+  image: MetadataImage | undefined,
+  isSecure: boolean,
+): UsersDifference[] {
+  const present = image && aclsByUser(image)
+  const users = isSecure ? Object.entries(file.users ?? {}) : []
+  return [
+    // Rights come first, so that a topic that brokers refuse does not hold up a revocation.
+    ...users.flatMap(([name, user]) => rightsDifferences(name, user, present?.get(name))),
+    ...Object.entries(file.topics ?? {}).flatMap(([name, topic]) =>
+      topicDifferences(name, topic, image?.topics.get(name)),
+    ),
+  ]
+}
+
+export function rightsDifferences(
+  name: string,
+  user: UserSettings,
+  acls: readonly Acl[] = [],
+): UsersDifference[] {
+  const wanted = wantedAcls(name, user)
+  const present = acls.filter(({ permission }) => permission === 'allow')
+  const [grant, revoke] = [missingIn(present, wanted), missingIn(wanted, present)]
+  if (grant.length + revoke.length === 0) return []
+  const deeds = [
+    ...(grant.length === 0
+      ? []
+      : [`granted ${name}: ${user.admin === true ? 'everything' : rulesText(grant)}`]),
+    ...(revoke.length === 0 ? [] : [`revoked from ${name}: ${rulesText(revoke)}`]),
+  ]
+  return [
+    {
+      kind: 'acl',
+      name: `User:${name}`,
+      before: rulesText(revoke) || null,
+      after: rulesText(grant) || null,
+      done: deeds.join('; '),
+      request: { to: 'change rights', grant, revoke },
+    },
+  ]
+}
+
+function missingIn(these: readonly Acl[], acls: readonly Acl[]): Acl[] {
+  return acls.filter((acl) => !these.some((other) => isDeepStrictEqual(acl, other)))
+}
+
+export function topicDifferences(
+  topic: string,
+  wanted: TopicSettings,
+  present?: TopicImage,
+): UsersDifference[] {
+  const { partitions = -1, replicas = -1 } = wanted
+  const differing = Object.entries(wanted.settings ?? {})
+    .map(([key, value]) => [key, String(value)] as const)
+    .filter(([key, value]) => present?.configs.get(key) !== value)
+  const settings = Object.fromEntries(differing)
+  const lines = differing.map((pair) => pair.join('='))
+  const difference = (before: string | null, after: string, request: AdminRequest): UsersDifference => {
+    const done = `${before === null ? 'created' : 'changed'} topic ${topic}: ${after}`
+    return { kind: 'topic', name: topic, before, after, done, request }
+  }
+  if (present === undefined) {
+    const counts = Object.entries({ partitions, replicas }).flatMap(([what, count]) =>
+      count < 0 ? [] : [`${count} ${what}`],
+    )
+    const after = [...counts, ...lines].join(', ') || "the brokers' defaults"
+    return [difference(null, after, { to: 'create topic', topic, partitions, replicas, settings })]
+  }
+  const found: UsersDifference[] = []
+  const count = present.partitions.length
+  if (partitions > count)
+    found.push(
+      difference(`${count} partitions`, `${partitions} partitions`, { to: 'grow topic', topic, partitions }),
+    )
+  if (differing.length > 0) {
+    const before = differing.map(([key]) => `${key}=${present.configs.get(key) ?? '(default)'}`)
+    found.push(difference(before.join(', '), lines.join(', '), { to: 'change topic', topic, settings }))
+  }
+  return found
+}
+
+/** Describes what differs from the file and is left to the operator. */
+export function remarksOn(file: UsersFile, image: MetadataImage | undefined, isSecure: boolean): string[] {
+  const topics = Object.entries(file.topics ?? {}).flatMap(([name, wanted]) => {
+    const present = image?.topics.get(name)
+    return present === undefined ? [] : topicRemarks(wanted, present)
+  })
+  if (isSecure) return [...userRemarks(file, image), ...topics]
+  if (Object.keys(file.users ?? {}).length === 0) return topics
+  return ['users have no effect, because the cluster is not secure: npm run provision -- secure', ...topics]
+}
+
+function topicRemarks({ partitions = Infinity, replicas }: TopicSettings, present: TopicImage): string[] {
+  const remarks: string[] = []
+  const has = `topic ${present.name} has`
+  if (partitions < present.partitions.length)
+    remarks.push(`${has} ${present.partitions.length} partitions, not ${partitions}. A topic cannot shrink`)
+  const other = present.partitions.find(
+    (one) => one.replicas.length - one.removingReplicas.length !== replicas,
+  )
+  if (replicas !== undefined && other !== undefined)
+    remarks.push(
+      `${has} ${other.replicas.length} replicas, not ${replicas}. kafka-reassign-partitions changes that`,
+    )
+  return remarks
+}
+
+function userRemarks(file: UsersFile, image: MetadataImage | undefined): string[] {
+  const fileName = path.basename(file.path)
+  const present = image && aclsByUser(image)
+  const names = new Set([
+    ...Object.keys(file.users ?? {}),
+    ...(present?.keys() ?? []),
+    ...(image?.credentials.keys() ?? []),
+  ])
+  // `security` decides the rights of clients without a login.
+  names.delete('ANONYMOUS')
+  return [...names].flatMap((name) => {
+    const { allow = [], deny = [] } = Object.groupBy(present?.get(name) ?? [], ({ permission }) => permission)
+    if (name === '*')
+      return [`all users have rules that are not in ${fileName}: ${rulesText([...allow, ...deny])}`]
+    const remarks = deny.length === 0 ? [] : [`user ${name} has rules from kafka-acls: ${rulesText(deny)}`]
+    const hasPassword = image?.credentials.has(name) === true
+    const user = entryOf(file, name)
+    if (user === undefined) {
+      const has = [
+        ...(hasPassword ? ['a password'] : []),
+        ...(allow.length === 0 ? [] : [`rights (${rulesText(allow)})`]),
+      ]
+      const remove = `To remove the user: npm run provision -- remove-user ${quote(name)}`
+      if (has.length > 0)
+        remarks.push(`user ${name} is not in ${fileName}, but has ${has.join(' and ')}. ${remove}`)
+    } else if (!usesPassword(user)) {
+      const remove = 'To end that, run remove-user and then add-user'
+      if (hasPassword)
+        remarks.push(`user ${name} has login: ${user.login}, but an old password still works. ${remove}`)
+    } else if (!hasPassword) {
+      remarks.push(`user ${name} has no password yet: npm run provision -- reset-password ${name}`)
+    }
+    return remarks
+  })
+}
+
+export function usesPassword({ login = 'password' }: UserSettings): boolean {
+  return login === 'password'
+}
+
+/**
+ * The user who gets the first password of a new secure cluster. It is the first one in the file. If the
+ * file has no key `users` and the cluster has no users, it is a new administrator.
+ */
+export function firstUserOf({ users }: UsersFile, image: MetadataImage | undefined): string | undefined {
+  if (image !== undefined && image.credentials.size > 0) return undefined
+  if (users !== undefined) return Object.keys(users).find((name) => usesPassword(users[name]!))
+  const hasOthers = image !== undefined && [...aclsByUser(image).keys()].some((name) => name !== 'ANONYMOUS')
+  return hasOthers ? undefined : 'admin'
+}

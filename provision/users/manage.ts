@@ -1,0 +1,183 @@
+/**
+ * Adds and removes users, and sets their passwords, in the same way on hosts and on this machine. A password never leaves this
+ * process, except to the operator: brokers get its salted hash. If a run ends early, the same command completes it.
+ */
+import { randomBytes } from 'node:crypto'
+import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import {
+  MIN_ITERATIONS,
+  SCRAM_MECHANISMS,
+  saltPassword,
+  type ScramMechanism,
+} from '../../broker/security/credentials.ts'
+import { userText, withUser, withoutUser } from '../cluster-file/edit.ts'
+import type { UserSettings } from '../cluster-file/security.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { checkWishes, connect, type ClientSettings, type Wishes } from './connect.ts'
+import { rightsDifferences, topicDifferences, usesPassword, type Change } from './differences.ts'
+import { aclsByUser, entryOf, rulesText } from './rights.ts'
+import { demandSecurity, noSuchUser, superUsersOf, type UserCluster } from './user-cluster.ts'
+
+export interface Credentials extends ClientSettings {
+  readonly changes: readonly string[]
+  /** Only a password that was made here. */
+  readonly password?: string
+}
+
+export interface PasswordWishes extends Wishes {
+  /** By default, a random one. */
+  readonly password?: string | undefined
+}
+
+/** Also creates the missing topics that the user may write, because the user may not create them. */
+export async function addUser(
+  cluster: UserCluster,
+  name: string,
+  given: UserSettings,
+  wishes: PasswordWishes,
+): Promise<Credentials> {
+  demandSecurity(cluster)
+  const { file } = cluster
+  const image = await cluster.image()
+  refuseExisting(cluster, image, name, given)
+  const listed = entryOf(file, name)
+  const user = listed ?? given
+  if (wishes.password !== undefined) demandPasswordLogin(name, user)
+  checkWishes(cluster, user, wishes)
+  if (listed === undefined)
+    await cluster.edit((text) => withUser(text, name, user, path.basename(file.path), file.environment))
+  const topics = (user.write ?? []).filter(
+    (topic) => !topic.endsWith('*') && !topic.startsWith('__') && !image.topics.has(topic),
+  )
+  return admit(cluster, name, user, wishes, [
+    ...rightsDifferences(name, user, aclsByUser(image).get(name)),
+    ...topics.flatMap((topic) => topicDifferences(topic, file.topics?.[topic] ?? {})),
+  ])
+}
+
+function refuseExisting(
+  { file }: UserCluster,
+  image: MetadataImage,
+  name: string,
+  given: UserSettings,
+): void {
+  const listed = entryOf(file, name)
+  const hasRights =
+    aclsByUser(image)
+      .get(name)
+      ?.some(({ permission }) => permission === 'allow') === true
+  const differs = Object.keys(given).length > 0 && !isDeepStrictEqual(listed, given)
+  if (!image.credentials.has(name) && !(listed === undefined ? hasRights : differs)) return
+  const fileName = path.basename(file.path)
+  throw new ProvisionError(
+    `the user ${name} exists already${listed === undefined ? `, but not in ${fileName}` : `: ${userText(listed)}`}. Nothing was changed.\n` +
+      `For other rights, write them under users in ${file.path}, and run: npm run provision\n` +
+      `For a new password: npm run provision -- reset-password ${name}`,
+  )
+}
+
+/** Gives the first user a password. Without users in the file, this one becomes an administrator. */
+export function addFirstUser(cluster: UserCluster, name: string): Promise<Credentials> {
+  return addUser(cluster, name, entryOf(cluster.file, name) ?? { admin: true }, { client: 'java' })
+}
+
+export async function resetPassword(
+  cluster: UserCluster,
+  name: string,
+  wishes: PasswordWishes,
+): Promise<Credentials> {
+  demandSecurity(cluster)
+  const image = await cluster.image()
+  const user = entryOf(cluster.file, name) ?? (image.credentials.has(name) ? {} : undefined)
+  if (user === undefined) throw noSuchUser(cluster, name)
+  demandPasswordLogin(name, user)
+  return admit(cluster, name, user, wishes, [])
+}
+
+function demandPasswordLogin(name: string, user: UserSettings): void {
+  if (usesPassword(user)) return
+  throw new ProvisionError(
+    `the user ${name} logs in by ${user.login}, and has no password. Nothing was changed.`,
+  )
+}
+
+/** Sets the password last, so that nothing can fail between that and showing it. */
+async function admit(
+  cluster: UserCluster,
+  name: string,
+  user: UserSettings,
+  wishes: PasswordWishes,
+  others: readonly Change[],
+): Promise<Credentials> {
+  // Hexadecimal digits need no escaping in any client's settings.
+  const made =
+    usesPassword(user) && wishes.password === undefined ? randomBytes(16).toString('hex') : undefined
+  const password = made ?? wishes.password
+  const settings = await connect(cluster, { name, user, password: made }, wishes)
+  const changes = password === undefined ? others : [...others, await passwordChange(name, password)]
+  await cluster.change(changes)
+  return {
+    ...settings,
+    changes: changes.map(({ done }) => done),
+    ...(made !== undefined && { password: made }),
+  }
+}
+
+async function passwordChange(user: string, password: string): Promise<Change> {
+  const passwords = (Object.keys(SCRAM_MECHANISMS) as ScramMechanism[]).map(async (name) => {
+    const salt = randomBytes(24)
+    const salted = await saltPassword(name, password, salt, MIN_ITERATIONS)
+    const bytes = { salt: salt.toString('base64'), salted: salted.toString('base64') }
+    return { mechanism: SCRAM_MECHANISMS[name].code, iterations: MIN_ITERATIONS, ...bytes }
+  })
+  return {
+    request: { to: 'set password', user, passwords: await Promise.all(passwords) },
+    done: `set the password of ${user}`,
+  }
+}
+
+export interface Removal {
+  readonly user: string
+  readonly changes: readonly string[]
+  /** What the user can still do. */
+  readonly remarks: readonly string[]
+}
+
+/** Changes the cluster before the file, so that a problem with the file does not keep the user in. */
+export async function removeUser(cluster: UserCluster, name: string): Promise<Removal> {
+  demandSecurity(cluster)
+  if (name === 'ANONYMOUS')
+    throw new ProvisionError(
+      'ANONYMOUS is every client without a login. To shut them out: npm run provision -- secure --require',
+    )
+  const { file, properties } = cluster
+  const image = await cluster.image()
+  const acls = aclsByUser(image)
+  const password: Change = {
+    request: { to: 'remove password', user: name },
+    done: `removed the password of ${name}`,
+  }
+  const changes = [
+    ...(image.credentials.has(name) ? [password] : []),
+    ...rightsDifferences(name, {}, acls.get(name)),
+  ]
+  const listed = entryOf(file, name)
+  if (name === '*' || (listed === undefined && changes.length === 0)) throw noSuchUser(cluster, name)
+  await cluster.change(changes)
+  if (listed !== undefined)
+    await cluster.edit((text) => withoutUser(text, name, path.basename(file.path), file.environment))
+  const remarks: string[] = []
+  if (listed === undefined ? !image.credentials.has(name) : !usesPassword(listed)) {
+    const common = acls.get('*')?.filter(({ permission }) => permission === 'allow') ?? []
+    remarks.push(
+      `Certificates and tokens of ${name} stay valid until they expire. Do not give this name to another user.`,
+    )
+    if (common.length > 0) remarks.push(`They keep the rights of all users: ${rulesText(common)}`)
+  }
+  if (superUsersOf(properties).has(`User:${name}`))
+    remarks.push(`${name} is still in the setting super.users. Remove the name there.`)
+  return { user: name, changes: changes.map(({ done }) => done), remarks }
+}

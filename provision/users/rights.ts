@@ -1,0 +1,66 @@
+/** Turns a user's entry in cluster.yaml into Kafka's ACLs, and ACLs into words. The functions are pure. */
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../../broker/protocol/acl-codes.ts'
+import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
+
+/** What each list of an entry allows. In Kafka, both `read` and `write` include `describe`. */
+export const GRANTS = [
+  { list: 'read', operation: 'read', type: 'Topic' },
+  { list: 'write', operation: 'write', type: 'Topic' },
+  { list: 'groups', operation: 'read', type: 'Group' },
+  { list: 'transactions', operation: 'write', type: 'TransactionalId' },
+] as const
+
+export function entryOf({ users = {} }: Pick<UsersFile, 'users'>, name: string): UserSettings | undefined {
+  return Object.hasOwn(users, name) ? users[name] : undefined
+}
+
+/** Fills in the group of a reader, because most consumers cannot work without one. */
+export function withGroup(name: string, user: UserSettings): UserSettings {
+  return user.groups === undefined && (user.read ?? []).length > 0 ? { ...user, groups: [name] } : user
+}
+
+export function wantedAcls(name: string, user: UserSettings): Acl[] {
+  const allow = (operation: Acl['operation'], resourceType: ResourceType, pattern: string): Acl => {
+    const isPrefix = pattern !== '*' && pattern.endsWith('*')
+    return {
+      resourceType,
+      resourceName: isPrefix ? pattern.slice(0, -1) : pattern,
+      patternType: isPrefix ? 'prefixed' : 'literal',
+      principal: `User:${name}`,
+      host: '*',
+      operation,
+      permission: 'allow',
+    }
+  }
+  if (user.admin === true) {
+    const types = Object.keys(RESOURCE_CODES) as ResourceType[]
+    return types.map((type) => allow('all', type, type === 'Cluster' ? CLUSTER_NAME : '*'))
+  }
+  const lists = withGroup(name, user)
+  return GRANTS.flatMap(({ list, operation, type }) =>
+    (lists[list] ?? []).map((pattern) => allow(operation, type, pattern)),
+  )
+}
+
+/** The cluster's ACLs by user. The user `*` stands for all users. */
+export function aclsByUser({ acls }: Pick<MetadataImage, 'acls'>): Map<string, Acl[]> {
+  return Map.groupBy([...acls.values()].flat(), ({ principal }) => principal.replace(/^User:/, ''))
+}
+
+/** "write Topic:orders", "deny read Group:shop-* from 10.0.0.7". */
+export function ruleText({
+  permission,
+  operation,
+  resourceType,
+  resourceName,
+  patternType,
+  host,
+}: Acl): string {
+  const resource = `${resourceType}:${resourceName}${patternType === 'prefixed' ? '*' : ''}`
+  return `${permission === 'deny' ? 'deny ' : ''}${operation} ${resource}${host === '*' ? '' : ` from ${host}`}`
+}
+
+export function rulesText(acls: readonly Acl[]): string {
+  return acls.map(ruleText).join(', ')
+}

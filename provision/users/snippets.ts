@@ -1,0 +1,370 @@
+/**
+ * Writes the settings with which a client connects, as a whole file in the client's language. Certificates are inline, so the
+ * file works on any machine. The functions are pure.
+ */
+
+export const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'] as const
+export type Mechanism = (typeof MECHANISMS)[number]
+
+export type ClientLogin =
+  | { readonly by: 'nothing' }
+  | PasswordLogin
+  | { readonly by: 'oauth' }
+  /** Both are PEM. */
+  | { readonly by: 'certificate'; readonly key: string; readonly certificate: string }
+
+interface PasswordLogin {
+  readonly by: 'password'
+  readonly mechanism: Exclude<Mechanism, 'OAUTHBEARER'>
+  /** Like the password, the name must need no escaping in any language. */
+  readonly user: string
+  /** Undefined if the client takes it from the environment. */
+  readonly password: string | undefined
+}
+
+export interface Connection {
+  readonly bootstrap: readonly string[]
+  /** Every login but `nothing` comes with TLS. */
+  readonly login: ClientLogin
+  /** The authorities to trust, as PEM. Undefined if the client's usual authorities will do. */
+  readonly trust: string | undefined
+  /** A topic and a group for the examples. */
+  readonly topic: string
+  readonly group: string
+  /** The user may join no other group. */
+  readonly isOnlyGroup: boolean
+}
+
+export const PASSWORD = 'KAFKA_PASSWORD'
+const TOKEN_URL = 'KAFKA_TOKEN_URL'
+const CLIENT_ID = 'KAFKA_CLIENT_ID'
+const CLIENT_SECRET = 'KAFKA_CLIENT_SECRET'
+
+const WRITERS = { java, kcat, kafkajs, platformatic, python, go }
+export type Client = keyof typeof WRITERS
+export const CLIENT_NAMES = Object.keys(WRITERS) as readonly Client[]
+
+/** A line, or several. `false` stands for a line that this connection does not need. */
+type Lines = readonly (string | false)[]
+
+export function snippetOf(client: Client, connection: Connection): string {
+  return WRITERS[client]({ ...connection, trust: connection.trust?.trim() })
+    .filter((line) => line !== false)
+    .join('\n')
+}
+
+export function protocolOf({ by }: ClientLogin): 'PLAINTEXT' | 'SSL' | 'SASL_SSL' {
+  if (by === 'nothing') return 'PLAINTEXT'
+  return by === 'certificate' ? 'SSL' : 'SASL_SSL'
+}
+
+export function mechanismOf(login: ClientLogin): Mechanism | undefined {
+  if (login.by === 'oauth') return 'OAUTHBEARER'
+  return login.by === 'password' ? login.mechanism : undefined
+}
+
+/** The environment variables that a snippet reads. */
+export function variablesOf(login: ClientLogin): string[] {
+  if (login.by === 'oauth') return [TOKEN_URL, CLIENT_ID, CLIENT_SECRET]
+  return login.by === 'password' && login.password === undefined ? [PASSWORD] : []
+}
+
+/** The comment at the top: how to use the file, and where its secret is. */
+function heading(mark: string, login: ClientLogin, usage: Lines): Lines {
+  const variables = variablesOf(login).join(', ')
+  const secret =
+    variables === ''
+      ? `This file has a ${login.by === 'password' ? 'password' : 'private key'}. Keep it out of git.`
+      : `Set ${variables} in the environment.`
+  return [...usage, login.by !== 'nothing' && secret].map((line) => line !== false && `${mark} ${line}`)
+}
+
+function quoted(texts: readonly string[], quote: string): string {
+  return texts.map((text) => `${quote}${text}${quote}`).join(', ')
+}
+
+function java({ bootstrap, login, trust, topic, group, isOnlyGroup }: Connection): Lines {
+  const common = `--bootstrap-server ${bootstrap[0]} --command-config client.properties --topic ${topic}`
+  return [
+    ...heading('#', login, [
+      "client.properties, for Java clients and Kafka's tools:",
+      `  kafka-console-producer.sh ${common}`,
+      `  kafka-console-consumer.sh ${common} --group ${group} --from-beginning`,
+      login.by === 'oauth' &&
+        `Start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=$${TOKEN_URL}`,
+    ]),
+    `bootstrap.servers=${bootstrap.join(',')}`,
+    isOnlyGroup && `group.id=${group}`,
+    `security.protocol=${protocolOf(login)}`,
+    variablesOf(login).length > 0 &&
+      'config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+    ...javaLogin(login),
+    trust !== undefined && `ssl.truststore.type=PEM\nssl.truststore.certificates=${oneLine(trust)}`,
+  ]
+}
+
+function javaLogin(login: ClientLogin): Lines {
+  const security = 'org.apache.kafka.common.security'
+  if (login.by === 'nothing') return []
+  if (login.by === 'certificate') {
+    return [
+      'ssl.keystore.type=PEM',
+      `ssl.keystore.key=${oneLine(login.key)}`,
+      `ssl.keystore.certificate.chain=${oneLine(login.certificate)}`,
+    ]
+  }
+  if (login.by === 'oauth') {
+    return [
+      'sasl.mechanism=OAUTHBEARER',
+      `sasl.login.callback.handler.class=${security}.oauthbearer.OAuthBearerLoginCallbackHandler`,
+      `sasl.oauthbearer.token.endpoint.url=\${env:${TOKEN_URL}}`,
+      `sasl.jaas.config=${security}.oauthbearer.OAuthBearerLoginModule required clientId="\${env:${CLIENT_ID}}" clientSecret="\${env:${CLIENT_SECRET}}";`,
+    ]
+  }
+  const { mechanism, user, password = `\${env:${PASSWORD}}` } = login
+  const module = mechanism === 'PLAIN' ? 'plain.PlainLoginModule' : 'scram.ScramLoginModule'
+  return [
+    `sasl.mechanism=${mechanism}`,
+    `sasl.jaas.config=${security}.${module} required username="${user}" password="${password}";`,
+  ]
+}
+
+function oneLine(pem: string): string {
+  return pem.trim().replaceAll(/\r?\n/g, String.raw`\n`)
+}
+
+/**
+ * This is a script, because a value in kcat's own file cannot have several lines, as a certificate has. Secrets reach kcat
+ * through file descriptors, so other users of the machine do not see them among its arguments.
+ */
+function kcat({ bootstrap, login, trust, topic, group }: Connection): Lines {
+  const hasKey = login.by === 'certificate'
+  return [
+    '#!/bin/sh',
+    ...heading('#', login, [
+      'kcat.sh runs kcat with these settings, which all clients on librdkafka understand:',
+      `  echo 'first record' | sh kcat.sh -P -t ${topic}`,
+      `  sh kcat.sh -C -t ${topic} -e`,
+      `  sh kcat.sh -G ${group} ${topic}`,
+      login.by === 'oauth' && 'kcat -V must list the feature oidc.',
+    ]),
+    'kcat -F /dev/fd/3 \\',
+    trust !== undefined && `  -X ssl.ca.pem='${trust}' \\`,
+    hasKey && `  -X ssl.certificate.pem='${login.certificate}' \\`,
+    `  "$@" 3<<SETTINGS${hasKey ? ' 4<<KEY' : ''}`,
+    `bootstrap.servers=${bootstrap.join(',')}`,
+    `security.protocol=${protocolOf(login)}`,
+    login.by === 'password' &&
+      `sasl.mechanism=${login.mechanism}
+sasl.username=${login.user}
+sasl.password=${login.password ?? `\${${PASSWORD}:?}`}`,
+    login.by === 'oauth' &&
+      `sasl.mechanism=OAUTHBEARER
+sasl.oauthbearer.method=oidc
+sasl.oauthbearer.token.endpoint.url=\${${TOKEN_URL}:?}
+sasl.oauthbearer.client.id=\${${CLIENT_ID}:?}
+sasl.oauthbearer.client.secret=\${${CLIENT_SECRET}:?}`,
+    hasKey && 'ssl.key.location=/dev/fd/4',
+    'SETTINGS',
+    hasKey && `${login.key}\nKEY`,
+  ]
+}
+
+const JAVASCRIPT_TOKEN = `
+async function token() {
+  const { ${TOKEN_URL}, ${CLIENT_ID}, ${CLIENT_SECRET} } = process.env
+  const response = await fetch(${TOKEN_URL}, {
+    method: 'POST',
+    body: new URLSearchParams({ grant_type: 'client_credentials', client_id: ${CLIENT_ID}, client_secret: ${CLIENT_SECRET} }),
+    signal: AbortSignal.timeout(10_000),
+  })
+  if (!response.ok) throw new Error(\`the issuer gave no token: \${response.status}\`)
+  return (await response.json()).access_token
+}`
+
+function kafkajs(connection: Connection): Lines {
+  const { bootstrap, login, group } = connection
+  return [
+    ...heading('//', login, [
+      'kafka-config.mjs, for kafkajs:',
+      "  import { config } from './kafka-config.mjs'",
+      `  const consumer = new Kafka(config).consumer({ groupId: '${group}' })`,
+    ]),
+    'export const config = {',
+    `  brokers: [${quoted(bootstrap, "'")}],`,
+    login.by === 'password' && javascriptSasl(login.mechanism.toLowerCase(), login),
+    login.by === 'oauth' &&
+      "  sasl: { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: await token() }) },",
+    ...javascriptTls('ssl', connection),
+    '}',
+    login.by === 'oauth' && JAVASCRIPT_TOKEN,
+  ]
+}
+
+function platformatic(connection: Connection): Lines {
+  const { bootstrap, login, group } = connection
+  return [
+    ...heading('//', login, [
+      'kafka-config.mjs, for @platformatic/kafka:',
+      "  import { config } from './kafka-config.mjs'",
+      `  const consumer = new Consumer({ ...config, groupId: '${group}' })`,
+    ]),
+    'export const config = {',
+    "  clientId: 'app',",
+    `  bootstrapBrokers: [${quoted(bootstrap, "'")}],`,
+    login.by === 'password' && javascriptSasl(login.mechanism, login),
+    login.by === 'oauth' && "  sasl: { mechanism: 'OAUTHBEARER', token },",
+    ...javascriptTls('tls', connection),
+    '}',
+    login.by === 'oauth' && JAVASCRIPT_TOKEN,
+  ]
+}
+
+function javascriptSasl(mechanism: string, { user, password }: PasswordLogin): string {
+  const value = password === undefined ? `process.env.${PASSWORD}` : `'${password}'`
+  return `  sasl: { mechanism: '${mechanism}', username: '${user}', password: ${value} },`
+}
+
+function javascriptTls(field: string, { login, trust }: Connection): Lines {
+  if (login.by === 'nothing') return []
+  return [
+    `  ${field}: {`,
+    trust !== undefined && `    ca: \`${trust}\`,`,
+    login.by === 'certificate' && `    cert: \`${login.certificate}\`,\n    key: \`${login.key}\`,`,
+    '  },',
+  ]
+}
+
+const PYTHON_TOKEN = `from urllib.parse import urlencode
+from urllib.request import urlopen
+
+from kafka.net.sasl.oauth import AbstractTokenProvider
+
+
+class Tokens(AbstractTokenProvider):
+    def token(self):
+        form = {
+            "grant_type": "client_credentials",
+            "client_id": os.environ["${CLIENT_ID}"],
+            "client_secret": os.environ["${CLIENT_SECRET}"],
+        }
+        with urlopen(os.environ["${TOKEN_URL}"], urlencode(form).encode(), timeout=10) as response:
+            return json.load(response)["access_token"]
+`
+
+function python({ bootstrap, login, trust, topic, group }: Connection): Lines {
+  const hasTls = login.by !== 'nothing'
+  return [
+    ...heading('#', login, [
+      'kafka_config.py, for kafka-python:',
+      '  from kafka_config import config',
+      `  consumer = KafkaConsumer("${topic}", group_id="${group}", **config)`,
+    ]),
+    login.by === 'oauth' && 'import json',
+    variablesOf(login).length > 0 && 'import os',
+    hasTls && 'import ssl',
+    login.by === 'certificate' && 'import tempfile',
+    login.by === 'oauth' && PYTHON_TOKEN,
+    hasTls &&
+      `\ncontext = ssl.create_default_context(${trust === undefined ? '' : `cadata="""${trust}"""`})\n`,
+    login.by === 'certificate' &&
+      `# Python loads a private key only from a file.
+with tempfile.TemporaryDirectory() as folder:
+    with open(f"{folder}/own.pem", "w") as own:
+        own.write("""${login.key}\n${login.certificate}""")
+    context.load_cert_chain(own.name)
+`,
+    'config = {',
+    `    "bootstrap_servers": [${quoted(bootstrap, '"')}],`,
+    `    "security_protocol": "${protocolOf(login)}",`,
+    hasTls && '    "ssl_context": context,',
+    login.by === 'password' &&
+      `    "sasl_mechanism": "${login.mechanism}",
+    "sasl_plain_username": "${login.user}",
+    "sasl_plain_password": ${login.password === undefined ? `os.environ["${PASSWORD}"]` : `"${login.password}"`},`,
+    login.by === 'oauth' &&
+      '    "sasl_mechanism": "OAUTHBEARER",\n    "sasl_oauth_token_provider": Tokens(),',
+    '}',
+  ]
+}
+
+const GO_TOKEN = `
+func kafkaToken(context.Context) (oauth.Auth, error) {
+	client := http.Client{Timeout: 10 * time.Second}
+	response, err := client.PostForm(os.Getenv("${TOKEN_URL}"), url.Values{
+		"grant_type":    {"client_credentials"},
+		"client_id":     {os.Getenv("${CLIENT_ID}")},
+		"client_secret": {os.Getenv("${CLIENT_SECRET}")},
+	})
+	if err != nil {
+		return oauth.Auth{}, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return oauth.Auth{}, fmt.Errorf("the issuer gave no token: %s", response.Status)
+	}
+	var answer struct {
+		Token string \`json:"access_token"\`
+	}
+	err = json.NewDecoder(response.Body).Decode(&answer)
+	return oauth.Auth{Token: answer.Token}, err
+}`
+
+const GO_PACKAGES = [
+  'context',
+  'crypto/tls',
+  'crypto/x509',
+  'encoding/json',
+  'fmt',
+  ...['kgo', 'sasl/oauth', 'sasl/plain', 'sasl/scram'].map((name) => `github.com/twmb/franz-go/pkg/${name}`),
+  'net/http',
+  'net/url',
+  'os',
+  'time',
+]
+
+function go({ bootstrap, login, trust, topic, group }: Connection): Lines {
+  const hasTls = login.by !== 'nothing'
+  const code = [
+    'func kafkaOptions() []kgo.Opt {',
+    hasTls && `\tconfig := &tls.Config{${trust === undefined ? '' : 'RootCAs: x509.NewCertPool()'}}`,
+    trust !== undefined && `\tconfig.RootCAs.AppendCertsFromPEM([]byte(\`${trust}\`))`,
+    login.by === 'certificate' &&
+      `	own, err := tls.X509KeyPair([]byte(\`${login.certificate}\`), []byte(\`${login.key}\`))
+	if err != nil {
+		panic(err)
+	}
+	config.Certificates = []tls.Certificate{own}`,
+    '\treturn []kgo.Opt{',
+    `\t\tkgo.SeedBrokers(${quoted(bootstrap, '"')}),`,
+    hasTls && '\t\tkgo.DialTLSConfig(config),',
+    login.by === 'password' && `\t\tkgo.SASL(${goMechanism(login)}),`,
+    login.by === 'oauth' && '\t\tkgo.SASL(oauth.Oauth(kafkaToken)),',
+    '\t}\n}',
+    login.by === 'oauth' && GO_TOKEN,
+  ]
+  // Go refuses an import that the code does not use.
+  const used = new Set(
+    code
+      .join('\n')
+      .replaceAll(/"[^"]*"/g, '')
+      .match(/\w+(?=\.)/g),
+  )
+  return [
+    ...heading('//', login, [
+      'kafka_options.go, for franz-go:',
+      `kgo.NewClient(append(kafkaOptions(), kgo.ConsumerGroup("${group}"), kgo.ConsumeTopics("${topic}"))...)`,
+    ]),
+    'package main\n\nimport (',
+    ...GO_PACKAGES.map((name) => used.has(name.split('/').at(-1)!) && `\t"${name}"`),
+    ')\n',
+    ...code,
+  ]
+}
+
+function goMechanism({ mechanism, user, password }: PasswordLogin): string {
+  const auth = `Auth{User: "${user}", Pass: ${password === undefined ? `os.Getenv("${PASSWORD}")` : `"${password}"`}}`
+  return mechanism === 'PLAIN'
+    ? `plain.${auth}.AsMechanism()`
+    : `scram.${auth}.AsSha${mechanism.slice(-3)}Mechanism()`
+}

@@ -1,0 +1,71 @@
+/** What the verbs for users need of a cluster. Hosts and the cluster on this machine both provide it. */
+import { nearestKey } from '../../broker/config/nearest-key.ts'
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import type { UsersFile } from '../cluster-file/security.ts'
+import type { Progress } from '../operator/progress.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { securityModeOf } from '../plan/security.ts'
+import type { Change } from './differences.ts'
+
+/** All functions throw ProvisionError. */
+export interface UserCluster {
+  readonly file: UsersFile
+  /** The server.properties of one broker. */
+  readonly properties: ReadonlyMap<string, string>
+  /** The addresses for clients, by listener. CLIENTS is the first. */
+  readonly bootstrap: Readonly<Record<string, readonly string[]>>
+  /** The command that makes this cluster secure. */
+  readonly howToSecure: string
+  image(): Promise<MetadataImage>
+  /** The authorities that clients must trust, as PEM. Undefined if they trust them already. */
+  trust(): Promise<string | undefined>
+  /** Returns a new private key and its certificate, as PEM. */
+  issue(user: string): Promise<string>
+  /** Replaces the file, unless the new text has mistakes. */
+  edit(change: (text: string) => string): Promise<void>
+  /** Makes the changes one after another. When it returns, every broker that works has them. */
+  change(changes: readonly Change[]): Promise<void>
+}
+
+export function isSecure({ properties }: Pick<UserCluster, 'properties'>): boolean {
+  return securityModeOf(properties) !== 'none'
+}
+
+export function demandSecurity(cluster: UserCluster): void {
+  if (isSecure(cluster)) return
+  throw new ProvisionError(
+    `the cluster has no users, because it lets in every client. Nothing was changed. To make it secure: ${cluster.howToSecure}`,
+  )
+}
+
+export function superUsersOf(properties: UserCluster['properties']): Set<string> {
+  return new Set(
+    properties
+      .get('super.users')
+      ?.split(';')
+      .map((principal) => principal.trim()),
+  )
+}
+
+export function noSuchUser({ file }: UserCluster, name: string): ProvisionError {
+  const names = Object.keys(file.users ?? {})
+  const nearest = nearestKey(name, names)
+  const hint =
+    nearest === undefined ? `${file.path} has ${names.join(', ') || 'no users'}.` : `Did you mean ${nearest}?`
+  return new ProvisionError(`there is no user ${name}. ${hint}`)
+}
+
+/** Makes one change as a step of the progress. `send` returns why some brokers have not confirmed it. */
+export async function reported(
+  progress: Progress,
+  { done }: Change,
+  send: () => Promise<readonly string[]>,
+): Promise<void> {
+  const unconfirmed = await progress.step('users', async (result) => {
+    const failures = await send()
+    result(done)
+    return failures
+  })
+  for (const failure of unconfirmed)
+    progress.line(`  one broker gets this only when it works again: ${failure}`)
+}

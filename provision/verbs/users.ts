@@ -1,0 +1,299 @@
+/**
+ * The verbs for users: `add-user`, `reset-password`, `remove-user`, `connect` and `access`. Their progress goes to standard
+ * error, so that standard output can be redirected into a client's file.
+ */
+import { open } from 'node:fs/promises'
+import { isIP } from 'node:net'
+import process from 'node:process'
+import { buffer } from 'node:stream/consumers'
+
+import { Argument, InvalidArgumentError, Option } from 'commander'
+
+import {
+  CLUSTER_NAME,
+  OPERATION_CODES,
+  RESOURCE_CODES,
+  type Operation,
+  type ResourceType,
+} from '../../broker/protocol/acl-codes.ts'
+import { asTyped } from '../../broker/runtime/as-typed.ts'
+import { decodeText } from '../../broker/runtime/text-file.ts'
+import { userProblem } from '../cluster-file/cluster-file.ts'
+import { LOGINS, type UserSettings } from '../cluster-file/security.ts'
+import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
+import { createProgress, silentProgress, type Progress } from '../operator/progress.ts'
+import { UsageError } from '../operator/provision-error.ts'
+import type { Question } from '../users/access.ts'
+import type { Wishes } from '../users/connect.ts'
+import type { Credentials } from '../users/manage.ts'
+import { CLIENT_NAMES, MECHANISMS, PASSWORD } from '../users/snippets.ts'
+import type { UserCluster } from '../users/user-cluster.ts'
+import { clusterNameOption, verb, type Place, type VerbOf, type VerbParts } from './verb.ts'
+
+/** Runs `work` with the cluster that the command line is for. */
+type WithCluster = <T>(work: (cluster: UserCluster) => Promise<T>) => Promise<T>
+
+interface UserVerbParts<O> extends Omit<VerbParts<O>, 'hosts' | 'local'> {
+  readonly locks: boolean
+  readonly perform: (
+    withCluster: WithCluster,
+    options: O,
+    words: readonly string[],
+    progress: Progress,
+  ) => Promise<Outcome>
+}
+
+function userVerb<O extends object>({ locks, perform, options = [], ...parts }: UserVerbParts<O>): VerbOf<O> {
+  const action = (place: Place, given: O, words: readonly string[]): Promise<Outcome> => {
+    const errors = {
+      isTTY: process.stderr.isTTY,
+      write: (text: string) => process.stderr.write(asTyped(text)),
+    }
+    const progress = place.progress === silentProgress ? silentProgress : createProgress(errors)
+    const withCluster: WithCluster = async (work) => {
+      if (place.kind === 'local') {
+        const { withUsersHere } = await import('../local/users-local.ts')
+        return withUsersHere(place.folder, { progress, locks }, work)
+      }
+      const { withUsersOnHosts } = await import('../apply/users-on-hosts.ts')
+      return withUsersOnHosts(place.target, { ...place, progress, locks, verb: parts.name }, work)
+    }
+    return perform(withCluster, given, words, progress)
+  }
+  return verb<O>({ ...parts, options: [...options, clusterNameOption()], hosts: action, local: action })
+}
+
+interface PasswordOptions extends Wishes {
+  readonly passwordStdin?: true
+}
+
+const ENTRY_FIELDS = ['write', 'read', 'groups', 'transactions', 'admin', 'login'] as const
+
+export const addUser = userVerb<UserSettings & PasswordOptions>({
+  name: 'add-user',
+  summary: 'add a user with rights, and print the settings for a client',
+  description:
+    'Adds a user to cluster.yaml and to the cluster, and waits until every broker knows the user. Creates the topics of --write ' +
+    'if they are missing. Prints the settings for a client, with a random password that is shown only this once.\n\n' +
+    'Commas separate names, and a * at the end of a name makes it a prefix. For example:\n' +
+    "add-user shop --write orders --read 'payments-*'",
+  arguments: [new Argument('<user>', 'the name of the new user')],
+  options: [
+    listOption('--write <topics>', 'topics that the user may write'),
+    listOption('--read <topics>', 'topics that the user may read'),
+    listOption(
+      '--groups <groups>',
+      "consumer groups that the user may join (default with --read: the user's name)",
+    ),
+    listOption('--transactions <ids>', 'transactional ids that the user may use'),
+    new Option('--admin', 'the user may do everything'),
+    new Option('--login <kind>', 'how the user logs in, if not by password').choices(LOGINS),
+    passwordOption(),
+    ...clientOptions(),
+  ],
+  locks: true,
+  async perform(withCluster, options, [name], progress) {
+    const user: UserSettings = Object.fromEntries(
+      ENTRY_FIELDS.filter((key) => key in options).map((key) => [key, options[key]]),
+    )
+    checkUser(name!, user)
+    const wishes = { ...options, password: await passwordOf(options) }
+    const { addUser } = await import('../users/manage.ts')
+    return admitted(await withCluster((cluster) => addUser(cluster, name!, user, wishes)), progress)
+  },
+})
+
+export const resetPassword = userVerb<PasswordOptions>({
+  name: 'reset-password',
+  summary: 'give a user a new password',
+  description:
+    'Gives a user a new random password, and prints it once, in the settings for a client. The old password stops working at once, ' +
+    'and brokers close the connections that used it.',
+  arguments: [new Argument('<user>', 'the name of the user')],
+  options: [passwordOption(), ...clientOptions()],
+  locks: true,
+  async perform(withCluster, options, [name], progress) {
+    checkUser(name!)
+    const wishes = { ...options, password: await passwordOf(options) }
+    const { resetPassword } = await import('../users/manage.ts')
+    return admitted(await withCluster((cluster) => resetPassword(cluster, name!, wishes)), progress)
+  },
+})
+
+export const removeUser = userVerb({
+  name: 'remove-user',
+  summary: "remove a user's password and rights",
+  description:
+    "Removes a user's password and rights from the cluster, and the user's entry from cluster.yaml. Clients that are connected " +
+    'lose their access at once. Topics and consumer groups stay.',
+  arguments: [new Argument('<user>', 'the name of the user')],
+  locks: true,
+  async perform(withCluster, _options, [name]) {
+    const { removeUser } = await import('../users/manage.ts')
+    const removal = await withCluster((cluster) => removeUser(cluster, name!))
+    const text = [`The user ${name} is removed.`, ...removal.remarks].join('\n')
+    return { exitCode: EXIT_CODES.done, text, json: { ok: true, ...removal } }
+  },
+})
+
+export const connect = userVerb<Wishes & { readonly output?: string }>({
+  name: 'connect',
+  summary: 'print the settings with which a client connects',
+  description:
+    'Prints a complete file for a client: addresses, login, and the certificate to trust. Its first lines say how to use it. ' +
+    `It takes the password from the environment variable ${PASSWORD}. A user who logs in by certificate gets a new one each time.\n\n` +
+    'For example: connect shop --client kcat --output kcat.sh',
+  arguments: [new Argument('[user]', 'needed if the cluster has several users')],
+  options: [
+    ...clientOptions(),
+    new Option('--output <file>', 'write the settings into a file that only you can read'),
+  ],
+  locks: false,
+  async perform(withCluster, { output, ...wishes }, [name], progress) {
+    if (name !== undefined) checkUser(name)
+    const { connectAs } = await import('../users/connect.ts')
+    const settings = await withCluster((cluster) => connectAs(cluster, name, wishes))
+    if (output === undefined) warnOfNpm(progress)
+    else await writePrivately(output, `${settings.snippet}\n`)
+    const text =
+      output === undefined ? settings.snippet : `Wrote ${output}. Its first lines say how to use it.`
+    return { exitCode: EXIT_CODES.done, text, json: { ok: true, ...settings } }
+  },
+})
+
+export const access = userVerb<{ readonly from?: string }>({
+  name: 'access',
+  summary: 'say whether a user may do something, and why',
+  description:
+    'Says whether a user may do something, and names the rule that decides or the line that cluster.yaml lacks. Changes nothing.\n\n' +
+    'For example: access shop write orders, or: access shop read Group:billing\n\n' +
+    'Exit code: 0 for yes, 3 for no, 1 if it could not find out.',
+  arguments: [
+    new Argument('<user>', 'the name of the user'),
+    new Argument('<operation>', Object.keys(OPERATION_CODES).join(', ')),
+    new Argument('<name>', 'a topic, or Group:NAME, TransactionalId:NAME, or Cluster:'),
+  ],
+  options: [
+    new Option('--from <address>', "the client's IP address, for rules that name one").argParser(
+      parseAddress,
+    ),
+  ],
+  locks: false,
+  async perform(withCluster, { from = '*' }, words) {
+    const question = questionOf(words, from)
+    const { explainAccess } = await import('../users/access.ts')
+    const verdict = await withCluster((cluster) => explainAccess(cluster, question))
+    const { user, operation, type, name } = question
+    const answer = `${verdict.allowed ? `yes: ${user} may` : `no: ${user} may not`} ${operation} ${type}:${name}`
+    return {
+      exitCode: verdict.allowed ? EXIT_CODES.done : EXIT_CODES.unwell,
+      text: [answer, ...verdict.explanation].join('\n'),
+      json: { ok: true, ...question, ...verdict },
+    }
+  },
+})
+
+/** The end of the output of a run that has made the first user. `again` is how commands for this cluster begin. */
+export function firstUserText(
+  { user, password, snippet }: Credentials,
+  again = 'npm run provision -- ',
+): string {
+  return `
+${snippet}
+
+The lines above let the user ${user} in. The password is shown only this once. For other clients, and more users:
+
+  export ${PASSWORD}=${password}
+  ${again}connect ${user} --client kcat --output kcat.sh && sh kcat.sh -L
+  ${again}add-user NAME --write TOPIC --read TOPIC`
+}
+
+function admitted(credentials: Credentials, progress: Progress): Outcome {
+  if (credentials.password !== undefined)
+    progress.line('The settings have the password. It is shown only this once.')
+  progress.line(
+    `For other clients: npm run provision -- connect ${credentials.user} --client ${CLIENT_NAMES.join('|')}\n`,
+  )
+  warnOfNpm(progress)
+  return { exitCode: EXIT_CODES.done, text: credentials.snippet, json: { ok: true, ...credentials } }
+}
+
+function warnOfNpm(progress: Progress): void {
+  const { npm_lifecycle_event: script, npm_config_loglevel: level } = process.env
+  if (process.stdout.isTTY || script !== 'provision' || level === 'silent') return
+  progress.line(
+    'npm has put two lines that begin with > before the settings. Delete them, or use: npm run -s provision',
+  )
+}
+
+async function writePrivately(file: string, text: string): Promise<void> {
+  const handle = await open(file, 'w', 0o600)
+  try {
+    // The file may have existed, or may be a device such as /dev/stdout.
+    if ((await handle.stat()).isFile()) await handle.chmod(0o600)
+    await handle.writeFile(text)
+  } finally {
+    await handle.close()
+  }
+}
+
+function checkUser(name: string, user: UserSettings = {}): void {
+  const problem = userProblem(name, user)
+  if (problem !== undefined) throw new UsageError(problem)
+}
+
+async function passwordOf({ passwordStdin }: PasswordOptions): Promise<string | undefined> {
+  if (passwordStdin !== true) return undefined
+  // A terminal would show the password while it is typed.
+  const password = process.stdin.isTTY ? '' : decodeText(await buffer(process.stdin)).replace(/\r?\n$/, '')
+  if (/^\P{Cc}{1,1024}$/u.test(password)) return password
+  throw new UsageError(
+    '--password-stdin needs one line with the password, from a pipe or a file. Nothing was changed.',
+  )
+}
+
+function questionOf([user, operation, resource]: readonly string[], host: string): Question {
+  const colon = resource!.indexOf(':')
+  const type = colon < 0 ? 'Topic' : oneOf<ResourceType>(resource!.slice(0, colon), RESOURCE_CODES)
+  const name = type === 'Cluster' ? CLUSTER_NAME : resource!.slice(colon + 1)
+  return {
+    user: user!.replace(/^User:/, ''),
+    operation: oneOf<Operation>(operation!, OPERATION_CODES),
+    type,
+    name,
+    host,
+  }
+}
+
+/** Also takes the spellings of Kafka's tools: DescribeConfigs, DESCRIBE_CONFIGS, transactional-id. */
+function oneOf<Word extends string>(typed: string, codes: Readonly<Record<Word, number>>): Word {
+  const words = Object.keys(codes) as Word[]
+  const found = words.find((word) => word.toLowerCase() === typed.toLowerCase().replaceAll(/[-_]/g, ''))
+  if (found === undefined) throw new UsageError(`${typed} is none of ${words.join(', ')}`)
+  return found
+}
+
+function parseAddress(text: string): string {
+  if (isIP(text) === 0) throw new InvalidArgumentError('It must be an IP address.')
+  return text
+}
+
+function listOption(flags: string, description: string): Option {
+  return new Option(flags, description).argParser((text, earlier: readonly string[] | undefined) => [
+    ...new Set([...(earlier ?? []), ...text.split(',').map((name) => name.trim())]),
+  ])
+}
+
+function passwordOption(): Option {
+  return new Option('--password-stdin', 'read the password from standard input, instead of making one')
+}
+
+function clientOptions(): Option[] {
+  return [
+    new Option('--client <name>', 'the client; python is kafka-python, go is franz-go')
+      .choices(CLIENT_NAMES)
+      .default('java'),
+    new Option('--mechanism <name>', 'the SASL mechanism, if not the first of these').choices(MECHANISMS),
+    new Option('--listener <name>', "the listener (default: the first that takes the user's login)"),
+  ]
+}
