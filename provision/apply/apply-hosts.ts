@@ -20,6 +20,8 @@ import { hostsInTurn, scheduleOf } from './schedule.ts'
 import * as services from '../steps/services.ts'
 import type { ServiceStart, PlannedHost, ServiceChange } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
+import { admitFirstUser, firstUserDifference } from './users-on-hosts.ts'
+import type { Credentials } from '../users/manage.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
 import { plannedMode } from '../plan/plan.ts'
 import type { SecurityMode } from '../plan/security.ts'
@@ -34,6 +36,10 @@ export interface ProvisionHostsResult {
   readonly changes: readonly Difference[]
   readonly started: readonly UnitOnNode[]
   readonly restarted: readonly UnitOnNode[]
+  /** Users and topics that differ from cluster.yaml, and are left to the operator. */
+  readonly remarks: readonly string[]
+  /** Only from the run that has created a secure cluster. */
+  readonly firstUser?: Credentials
 }
 
 export interface UnitOnNode {
@@ -80,7 +86,18 @@ export async function provisionHosts(
       const { changes, deeds, clusterId } = await carryOut(hosts, look, roll, 'apply')
       const bootstrap = bootstrapOf(target.inventory)
       const others = bootstrapByListener(target.inventory)
-      return { cluster, clusterId, bootstrap, bootstrapByListener: others, changes, ...sorted(deeds) }
+      const { firstUser, remarks = [] } = look.users ?? {}
+      const users =
+        firstUser === undefined ? { remarks } : await admitFirstUser(hosts, target, firstUser, roll)
+      return {
+        cluster,
+        clusterId,
+        bootstrap,
+        bootstrapByListener: others,
+        changes,
+        ...sorted(deeds),
+        ...users,
+      }
     }),
   )
 }
@@ -102,7 +119,7 @@ export async function planHosts(
       cluster: target.inventory.cluster,
       security: plannedMode(hosts[0]!.plan),
       nodes: hosts.map(({ inventory: { id, name } }) => ({ id, name })),
-      differences: differencesOf(look),
+      differences: [...differencesOf(look), ...firstUserDifference(hosts, look.users?.firstUser)],
       services: look.services,
       order: orderOf(hosts, look),
       unavailable: unavailableDuring(hosts, look),

@@ -32,6 +32,7 @@ import { lookAtSettings } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { UNITS, lookAtUnits, startedSettings, unitStates, type UnitStates } from '../steps/units.ts'
 import { lookAtUser } from '../steps/user.ts'
+import { lookAtUsers, type UsersLook } from '../steps/users.ts'
 
 export const STEPS = [
   'user',
@@ -46,6 +47,7 @@ export const STEPS = [
   'members',
   'anonymous',
   'runtime',
+  'users',
 ] as const
 export type StepName = (typeof STEPS)[number]
 
@@ -61,6 +63,8 @@ export interface ClusterLook {
   readonly services: readonly ServiceChange[]
   /** Notices about things that brokerkit does not change. */
   readonly remarks: readonly string[]
+  /** Its changes and remarks are among those above. Only a new cluster has a first user. */
+  readonly users?: UsersLook
   /** Why some quorum members, and all brokers, must not start. Undefined if all may start. */
   readonly withheld?: string
   /** Undefined if no host has a release. Then nothing has been provisioned yet. */
@@ -98,10 +102,13 @@ export async function lookAtCluster(
     step: 'anonymous',
     pending,
   }))
+  const users = lookAtUsers(hosts, file, view?.image)
+  const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
   return {
-    changes: [...looks.flatMap(({ changes }) => changes), ...members, ...anonymous, ...settings],
+    changes: [...looks.flatMap(({ changes }) => changes), ...members, ...anonymous, ...settings, ...rights],
     services,
-    remarks: [...looks.flatMap(({ remarks }) => remarks), ...(runtime?.remarks ?? [])],
+    remarks: [...looks.flatMap(({ remarks }) => remarks), ...(runtime?.remarks ?? []), ...users.remarks],
+    users: looks.some(({ hasServed }) => hasServed) ? { ...users, firstUser: undefined } : users,
     ...(withheld !== undefined && { withheld }),
     view,
   }

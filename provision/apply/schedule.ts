@@ -67,6 +67,7 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     ...controllerLast(turns, view?.image).map(restart),
     // A setting of running brokers can only be changed once they run.
     ...stageOf('runtime'),
+    ...stageOf('users'),
   ]
 }
 

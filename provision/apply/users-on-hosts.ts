@@ -16,10 +16,13 @@ import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import type { Difference } from '../plan/difference.ts'
 import { CLIENTS } from '../plan/security.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import type { PlannedHost } from '../steps/services.ts'
 import { imageOn, send } from '../steps/users.ts'
+import { lacksPassword, usesPassword } from '../users/differences.ts'
+import { addFirstUser, type Credentials } from '../users/manage.ts'
 import { isSecure, reported, type UserCluster } from '../users/user-cluster.ts'
 import { replaceFile } from './file-edit.ts'
 import type { HostsOptions } from './planned-hosts.ts'
@@ -46,7 +49,41 @@ interface Run {
   readonly assertLocked: () => void
 }
 
-export function usersOnHosts(
+/** What `plan` shows for `admitFirstUser`. */
+export function firstUserDifference([host]: readonly Node[], name: string | undefined): Difference[] {
+  if (name === undefined) return []
+  const after = 'the first user, with a password that apply prints once'
+  return [
+    {
+      node: host!.inventory.id,
+      step: 'users',
+      kind: 'user',
+      name,
+      before: null,
+      after,
+      what: `set the password of ${name}`,
+    },
+  ]
+}
+
+/** Ends the run that has created a secure cluster. */
+export async function admitFirstUser(
+  hosts: readonly PlannedHost[],
+  target: HostsTarget,
+  name: string,
+  run: Omit<Run, 'verb'>,
+): Promise<{ remarks: string[]; firstUser: Credentials }> {
+  const cluster = usersOnHosts(hosts, target, { ...run, verb: 'apply' })
+  const others = Object.entries(cluster.file.users ?? {}).filter(
+    ([other, user]) => other !== name && usesPassword(user),
+  )
+  return {
+    firstUser: await addFirstUser(cluster, name),
+    remarks: others.map(([other]) => lacksPassword(other)),
+  }
+}
+
+function usersOnHosts(
   hosts: readonly PlannedHost[],
   target: HostsTarget,
   { verb, progress, assertLocked }: Run,

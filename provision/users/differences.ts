@@ -160,10 +160,14 @@ function userRemarks(file: UsersFile, image: MetadataImage | undefined): string[
       if (hasPassword)
         remarks.push(`user ${name} has login: ${user.login}, but an old password still works. ${remove}`)
     } else if (!hasPassword) {
-      remarks.push(`user ${name} has no password yet: npm run provision -- reset-password ${name}`)
+      remarks.push(lacksPassword(name))
     }
     return remarks
   })
+}
+
+export function lacksPassword(name: string): string {
+  return `user ${name} has no password yet: npm run provision -- reset-password ${name}`
 }
 
 export function usesPassword({ login = 'password' }: UserSettings): boolean {

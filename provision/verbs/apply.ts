@@ -50,6 +50,7 @@ function provisioned(result: ProvisionHostsResult): Outcome {
       ...changes,
       `${counts}. Clients connect to\n\n  ${result.bootstrap.join(',')}`,
       ...Object.entries(result.bootstrapByListener).map(([name, all]) => `  ${all.join(',')}  (${name})`),
+      `\nThe settings for a client: npm run provision -- connect${usersText(result)}`,
     ].join('\n'),
     json: { ok: true, ...result, changed },
   }

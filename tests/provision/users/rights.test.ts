@@ -1,0 +1,116 @@
+/** Users and topics of the file against a cluster's metadata: what changes, what is left, and what `access` says. */
+import { ImageFold } from '../../../broker/metadata/image-fold.ts'
+import type { MetadataImage, PartitionImage } from '../../../broker/metadata/image.ts'
+import { aclKey, encodeAcls } from '../../../broker/metadata/security-keys.ts'
+import type { Acl } from '../../../broker/protocol/acl-codes.ts'
+import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { parseUsersFile } from '../../../provision/cluster-file/cluster-file.ts'
+import type { UsersFile } from '../../../provision/cluster-file/security.ts'
+import { explainAccess, type Question } from '../../../provision/users/access.ts'
+import { differencesFrom, firstUserOf, remarksOn } from '../../../provision/users/differences.ts'
+import { wantedAcls } from '../../../provision/users/rights.ts'
+
+const fileOf = (text: string): UsersFile => parseUsersFile(text, 'users.yaml')
+const writes = (user: string, topic: string): Acl => wantedAcls(user, { write: [topic] })[0]!
+
+function imageWith(acls: readonly Acl[]): MetadataImage {
+  const fold = new ImageFold(silentLogger)
+  const changes = [...Map.groupBy(acls, (acl) => aclKey(acl))].map(([key, all]) => {
+    return { key, entry: { key, value: encodeAcls(all), createRevision: 1, modRevision: 1 } }
+  })
+  fold.apply({ revision: 1, reset: true, changes })
+  return fold.image
+}
+
+const IMAGE = imageWith([
+  writes('shop', 'pay-*'),
+  { ...writes('shop', 'pay-out'), permission: 'deny' },
+  { ...writes('shop', 'logs'), host: '10.0.0.7' },
+  writes('former', 'orders'),
+  writes('ANONYMOUS', '*'),
+])
+const FILE = fileOf('users: { shop: { write: ["pay-*"], read: [orders], transactions: [t] } }')
+
+test('the file decides what its users are allowed, and leaves all other rules', () => {
+  expect(differencesFrom(FILE, IMAGE, true).map(({ done }) => done)).toEqual([
+    'granted shop: read Topic:orders, read Group:shop, write TransactionalId:t; revoked from shop: write Topic:logs from 10.0.0.7',
+  ])
+  expect(remarksOn(FILE, IMAGE, true)).toEqual([
+    'user shop has rules from kafka-acls: deny write Topic:pay-out',
+    'user shop has no password yet: npm run provision -- reset-password shop',
+    'user former is not in users.yaml, but has rights (write Topic:orders). To remove the user: npm run provision -- remove-user former',
+  ])
+})
+
+test('a plain cluster gets topics, but no users', () => {
+  const file = { ...FILE, topics: { orders: { partitions: 2 } } }
+  expect(differencesFrom(file, undefined, false).map(({ done }) => done)).toEqual([
+    'created topic orders: 2 partitions',
+  ])
+  expect(remarksOn(file, undefined, false)).toEqual([expect.stringContaining('users have no effect')])
+})
+
+test('a topic is neither shrunk, moved nor deleted, and keeps its other settings', () => {
+  const partition = { replicas: [1], removingReplicas: [] } as Partial<PartitionImage> as PartitionImage
+  const topic = {
+    name: 'orders',
+    id: '',
+    revision: 1,
+    partitions: [partition, partition],
+    configs: new Map([['retention.ms', '1']]),
+  }
+  const image = {
+    ...imageWith([]),
+    topics: new Map([
+      ['orders', topic],
+      ['other', topic],
+    ]),
+  }
+  const file = fileOf('topics: { orders: { partitions: 1, replicas: 3 } }')
+  expect(differencesFrom(file, image, true)).toEqual([])
+  expect(remarksOn(file, image, true)).toEqual([
+    expect.stringContaining('2 partitions, not 1'),
+    expect.stringContaining('1 replicas, not 3'),
+  ])
+})
+
+test('an administrator is made up only if neither the file nor the cluster has users', () => {
+  expect(firstUserOf(fileOf(''), undefined)).toBe('admin')
+  expect(firstUserOf(fileOf(''), IMAGE)).toBeUndefined()
+  expect(firstUserOf(fileOf('users: {}'), undefined)).toBeUndefined()
+  expect(firstUserOf(fileOf('users: { a: { login: certificate }, b: {} }'), undefined)).toBe('b')
+})
+
+test.each<[Partial<Question>, boolean, string]>([
+  [{ name: 'pay-in', operation: 'describe' }, true, 'decides: write Topic:pay-*'],
+  [{ name: 'pay-out' }, false, 'decides: deny write Topic:pay-out'],
+  [{ name: 'logs' }, false, 'Ask with --from 10.0.0.7'],
+  [{ name: 'logs', host: '10.0.0.7' }, true, 'from 10.0.0.7'],
+  [{}, false, 'shop: { write: ["pay-*", orders], read: [orders], transactions: [t] }'],
+  [{ operation: 'read' }, false, 'the cluster does not have that yet'],
+  [{ operation: 'read', type: 'Group', name: 'g' }, false, 'groups: [shop, g]'],
+  [{ operation: 'delete' }, false, 'only an administrator'],
+  [{ user: 'constructor' }, false, 'add-user constructor --write orders'],
+  [{ user: 'root' }, true, 'super.users'],
+])('access answers %j with %s and a reason', async (asked, allowed, reason) => {
+  const properties = new Map([
+    ['inter.broker.listener.name', 'BROKERS'],
+    ['super.users', 'User:a; User:root'],
+  ])
+  const question: Question = {
+    user: 'shop',
+    operation: 'write',
+    type: 'Topic',
+    name: 'orders',
+    host: '*',
+    ...asked,
+  }
+  const verdict = await explainAccess(
+    { file: FILE, properties, image: () => Promise.resolve(IMAGE) },
+    question,
+  )
+  expect([verdict.allowed, verdict.explanation.join('\n')]).toEqual([
+    allowed,
+    expect.stringContaining(reason),
+  ])
+})
