@@ -56,6 +56,7 @@ import { Metrics } from './runtime/metrics.ts'
 import { watchProcess } from './runtime/process-metrics.ts'
 import { reportClock } from './runtime/report-clock.ts'
 import { Security } from './security/security.ts'
+import { checkBrokerRights, checkSecuritySettings } from './security/start-checks.ts'
 import { startCleaning } from './storage/cleaner/start-cleaning.ts'
 import { recallClock, rememberClock } from './storage/directories/clock-memory.ts'
 import type { DirectoryLock } from './storage/directories/directory-lock.ts'
@@ -171,9 +172,12 @@ export class BrokerServer {
   async #start(): Promise<void> {
     const { config } = this.#options
     const startedMs = this.#options.clock.monotonicMs()
+    for (const warning of checkSecuritySettings(config))
+      this.#logger.warn({ warning }, 'check this security setting')
     if (config.listeners.some(({ securityProtocol }) => usesTls(securityProtocol))) await this.#openTls()
     const { metadata, clusterId } = await this.#openMetadata()
     this.#metadata = metadata
+    await checkBrokerRights({ config, metadata, certificate: this.#tls?.certificate, logger: this.#logger })
     const clock = new BrokerClock(this.#options.clock, recallClock(this.#options))
     const logs = await this.#openLogs(metadata, clusterId, clock)
     this.#watchClock(clock, logs)
@@ -385,6 +389,7 @@ export class BrokerServer {
         new Listener({
           network: this.#network,
           config: listener,
+          isForBrokersOnly: config.isForBrokersOnly(listener.name),
           handshakes: this.#tls?.handshakesOf(listener.name),
           serve,
           overlaps,

@@ -113,17 +113,15 @@ export class Config {
     return counts ? this.ofListener(name).get('ssl.client.auth') : 'none'
   }
 
-  /**
-   * Whether the listener now also accepts plain text and clients without a login. A dynamic setting alone cannot open
-   * the inter-broker listener.
-   */
+  /** Whether the listener now also accepts plain text and clients without a login. */
   isSecurityOptional(listener: string): boolean {
-    const isIn = (values: Values): boolean => {
-      const names = (values.get('security.optional.listeners') ?? []) as readonly string[]
-      return names.some((name) => name.toUpperCase() === listener.toUpperCase())
-    }
-    if (!isIn(this.#values) || this.isForBrokersOnly(listener)) return false
-    return listener !== this.interBrokerListener || isIn(this.#given.static)
+    return isOptionalIn(this.#values, listener) && this.mayBeOptional(listener)
+  }
+
+  /** A dynamic setting alone cannot open the inter-broker listener. */
+  mayBeOptional(listener: string): boolean {
+    if (listener !== this.interBrokerListener) return true
+    return !this.isForBrokersOnly(listener) && isOptionalIn(this.#given.static, listener)
   }
 
   /** Whether a listener uses TLS or SASL. */
@@ -161,8 +159,8 @@ export class Config {
   ): void {
     const before = this.#values
     this.#revision += 1
-    this.#given.dynamicCluster = parseDynamic(settings.cluster, problem)
-    this.#given.dynamicBroker = parseDynamic(settings.broker, problem)
+    this.#given.dynamicCluster = parseDynamic(this, settings.cluster, problem)
+    this.#given.dynamicBroker = parseDynamic(this, settings.broker, problem)
     this.#values = inUse(SOURCES.toReversed().flatMap((source) => [...this.#given[source]]))
     const keys = new Set([...before.keys(), ...this.#values.keys()])
     const changed = [...keys].filter((key) => !isDeepStrictEqual(before.get(key), this.#values.get(key)))
@@ -188,6 +186,11 @@ export class Config {
   topic(overrides: ReadonlyMap<string, string>): TopicConfig {
     return new TopicConfig(this, overrides)
   }
+}
+
+function isOptionalIn(values: Values, listener: string): boolean {
+  const names = (values.get('security.optional.listeners') ?? []) as readonly string[]
+  return names.some((name) => name.toUpperCase() === listener.toUpperCase())
 }
 
 /** If a key is repeated, the last value counts. */

@@ -35,7 +35,11 @@ export function splitKey(name: string): { scope: string; key: ListenerKey } | un
 export function rowOfSetting(name: string): KeyRow | undefined {
   if (isBrokerKey(name)) return BROKER_KEYS[name]
   const key = splitKey(name)?.key
-  return key && LISTENER_KEYS[key]
+  if (key === undefined) return undefined
+  // As in Apache Kafka, the files of a listener can change while the broker runs.
+  return /store\.(location|type)$/.test(key)
+    ? { ...LISTENER_KEYS[key], dynamic: 'cluster' }
+    : LISTENER_KEYS[key]
 }
 
 export function isSecuritySetting(name: string): boolean {

@@ -29,6 +29,16 @@ export function peerEndpointOf(broker: Registered, config: Config): Endpoint | u
   return needsTls && !usesTls(endpoint?.securityProtocol ?? '') ? undefined : endpoint
 }
 
+/** Why security must stay optional for now: some broker can be reached only by a former listener. */
+export function whyStillOptional(brokers: Iterable<BrokerRegistration>, config: Config): string | undefined {
+  const name = config.interBrokerListener
+  const behind = [...brokers].find((broker) => endpointOf(broker, name, config) !== named(broker, name))
+  return (
+    behind &&
+    `broker ${behind.id} has no listener ${name} yet, and would be cut off: restart it with that listener first`
+  )
+}
+
 /** Adds the endpoint by which brokers that have not restarted yet find this broker. */
 export function withFormerEndpoint(endpoints: readonly Endpoint[], config: Config): readonly Endpoint[] {
   const [name, former] = config.formerListenerNames.entries().next().value ?? []

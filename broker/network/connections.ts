@@ -57,6 +57,8 @@ export class Connections {
   readonly #addressRates: AddressRates
   /** Number of connections of each address. Connections that wait to be served count, too. */
   readonly #byAddress = new Map<string, number>()
+  /** Number of all connections. Unfinished TLS handshakes count, too. */
+  #accepted = 0
   /** When the rate allows the next connection. In the past while connections arrive more slowly. */
   #nextDueMs = 0
   #onEmpty: () => void = () => {}
@@ -77,7 +79,7 @@ export class Connections {
     const ofAddress = this.#byAddress.get(address) ?? 0
     if (this.#limits.isMember(address)) return undefined
     if (ofAddress === 0 && isLoopback(address) && this.#letsNobodyIn(address)) return undefined
-    if (this.#open.size >= this.#limits.all()) return 'max.connections'
+    if (this.#accepted >= this.#limits.all()) return 'max.connections'
     if (ofAddress >= this.#limits.ofAddress(address)) return 'max.connections.per.ip'
     const waitMs = this.#nextDueMs - this.#clock.monotonicMs()
     if (waitMs > MAX_DELAY_MS || this.#limits.rate() === 0) return 'max.connection.creation.rate'
@@ -105,7 +107,9 @@ export class Connections {
   /** Counts a connection of this address from the moment it was accepted. The returned function removes it. */
   count(address: string): () => void {
     this.#byAddress.set(address, (this.#byAddress.get(address) ?? 0) + 1)
+    this.#accepted += 1
     return () => {
+      this.#accepted -= 1
       const left = (this.#byAddress.get(address) ?? 0) - 1
       if (left > 0) this.#byAddress.set(address, left)
       else this.#byAddress.delete(address)

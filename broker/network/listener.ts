@@ -19,6 +19,8 @@ export interface ListenerOptions {
   readonly network?: Network
   /** Set if the listener uses TLS. */
   readonly handshakes?: Handshakes | undefined
+  /** Limits on connections do not apply to a listener that accepts only brokers. */
+  readonly isForBrokersOnly?: boolean
   readonly serve: Serve
   readonly overlaps?: Overlaps
   readonly onOpen?: OnOpen
@@ -81,7 +83,9 @@ export class Listener {
     const clientHost = socket.remoteAddress?.replace(/^::ffff:/, '')
     // Without an address, the connection is already closed again.
     if (clientHost === undefined) return void socket.destroy()
-    const refusal = takesKeptBack(socket) ? 'open files' : connections.refusal(clientHost)
+    if (takesKeptBack(socket)) return this.#refuse(socket, clientHost, 'open files')
+    if (this.#options.isForBrokersOnly) return this.#admit(socket, clientHost)
+    const refusal = connections.refusal(clientHost)
     if (refusal !== undefined) return this.#refuse(socket, clientHost, refusal)
     this.#refusing = false
     socket.once('close', connections.count(clientHost))

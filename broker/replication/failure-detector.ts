@@ -4,7 +4,7 @@
  */
 import type { Duplex } from 'node:stream'
 
-import { usesTls } from '../config/listeners.ts'
+import { usesSasl, usesTls } from '../config/listeners.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { BrokerRegistration, Endpoint } from '../metadata/image.ts'
 import { type Network, tcp } from '../network/network.ts'
@@ -81,6 +81,9 @@ const TICKS_BETWEEN_QUESTIONS = 2
  * after each further SILENT_TICKS.
  */
 const SILENT_TICKS = 4
+
+/** A SASL listener closes a connection without a login after 10 s. So it is replaced after this many answers. */
+const ANSWERS_WITHOUT_LOGIN = 4
 
 /**
  * How long a broker is in doubt. Within this time a dead broker is noticed and others lead in its place, even
@@ -229,10 +232,15 @@ export class PeerWatch {
       broke()
       this.#lost(watched, refused)
     })
+    let answersLeft = usesSasl(endpoint.securityProtocol) ? ANSWERS_WITHOUT_LOGIN : Infinity
     // The content does not matter, only that the broker answers.
     socket.on('data', () => {
       watched.asked = false
       watched.ticks = 0
+      answersLeft -= 1
+      if (answersLeft > 0) return
+      wasConnected = false
+      socket.destroy()
     })
   }
 

@@ -1,4 +1,5 @@
 /** All TLS of one broker: its listeners and its connections to other brokers. A broker without TLS never loads this. */
+import type { X509Certificate } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import type { Config } from '../../config/config.ts'
 import { usesTls } from '../../config/listeners.ts'
@@ -65,6 +66,11 @@ export class BrokerTls {
         ([listener, { certificates }]) => [listener, certificates.msLeft / 1000] as const,
       ),
     )
+  }
+
+  /** The certificate that this broker shows to other brokers. */
+  get certificate(): X509Certificate | undefined {
+    return this.#listeners.get(this.#options.config.interBrokerListener)?.certificates.context.chain[0]
   }
 
   /** Undefined for a listener without TLS. */

@@ -8,18 +8,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { ConfigError } from '../../config/config-error.ts'
 import type { ListenerKey, SettingsOfListener } from '../../config/listener-keys.ts'
 import { decodeText } from '../../runtime/text-file.ts'
+import { PasswordError, readJavaStore, type Store } from './java-stores.ts'
 
 const MAX_FILE_BYTES = 4 * 1024 * 1024
 const FORMATS = ['PEM', 'PKCS12', 'JKS']
-
-/** The content of a file. Certificates are DER. */
-export interface Store {
-  /** Decrypts the first private key, and fails if the password is wrong. Undefined if there is no key. */
-  readonly openKey: ((password: string) => KeyObject | Promise<KeyObject>) | undefined
-  readonly certificates: readonly Buffer[]
-  /** The certificates that count if the file is a truststore. */
-  readonly trusted: readonly Buffer[]
-}
 
 export interface Keystore {
   readonly key: KeyObject
@@ -95,6 +87,13 @@ async function contentOf(path: string): Promise<Buffer> {
 }
 
 async function readStore(bytes: Buffer, settings: SettingsOfListener, kind: StoreKind): Promise<Store> {
+  const password = `ssl.${kind}.password` as const
+  const store = await readJavaStore(bytes, settings.get(password)).catch((error: unknown) => {
+    throw error instanceof PasswordError
+      ? new ConfigError(`${passwordProblem(settings, password)}, or the file is damaged`)
+      : error
+  })
+  if (store !== undefined) return store
   const text = decodeText(bytes)
   if (text.includes('-----BEGIN ')) return readPem(text)
   const type = settings.get(kind === 'keystore' ? 'ssl.keystore.type' : 'ssl.truststore.type')
