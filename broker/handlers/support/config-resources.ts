@@ -2,14 +2,15 @@
  * Checks and stores new settings of topics, groups, this broker, and all brokers together (a broker with an empty
  * name). AlterConfigs and IncrementalAlterConfigs compute the new settings and pass them to this file.
  */
-import { BROKER_KEYS, isBrokerKey } from '../../config/broker-keys.ts'
+import { whyRefused } from '../../config/dynamic-settings.ts'
 import { checkGroupSettings, GROUP_KEYS, isGroupKey } from '../../config/group-keys.ts'
-import { InvalidValueError, type KeyRow, parseNewValue } from '../../config/key-row.ts'
+import type { KeyRow } from '../../config/key-row.ts'
 import { whyIgnored } from '../../config/ignored-key.ts'
-import { rowWithoutEffect } from '../../config/keys/kafka-without-effect.ts'
+import { rowOfSetting } from '../../config/listener-keys.ts'
 import { checkTopicConfigs, checkTopicConfigsTogether } from '../../config/topic-config.ts'
 import { isTopicKey, TOPIC_KEYS } from '../../config/topic-keys.ts'
 import { alterSettings, type Settings, settingsAt } from '../../metadata/alter-settings.ts'
+import { whyStillOptional } from '../../metadata/endpoints.ts'
 import { brokerConfigKey, groupConfigKey, topicConfigKey, topicKey } from '../../metadata/keys.ts'
 import type { Condition } from '../../metadata/store.ts'
 import { KafkaError } from '../../protocol/errors.ts'
@@ -202,8 +203,8 @@ function brokerResource(name: string, context: RequestContext): Resource {
   const broker = name === '' ? '' : String(ownBrokerId(name, context))
   return {
     key: brokerConfigKey(broker),
-    rowOf: (key) => (isBrokerKey(key) ? BROKER_KEYS[key] : undefined),
-    check: (settings) => settings.flatMap(([key, value]) => checkBrokerSetting(key, value)),
+    rowOf: rowOfSetting,
+    check: (settings) => settings.flatMap(([key, value]) => checkBrokerSetting(key, value, context)),
     guards: () => [],
   }
 }
@@ -221,20 +222,19 @@ export function ownBrokerId(name: string, { brokerId }: RequestContext): number 
  * Returns the setting if it has no effect, and throws if it is invalid. Unknown keys are stored, because Apache Kafka
  * stores the keys of its plug-ins.
  */
-function checkBrokerSetting(key: string, value: string): IgnoredSetting[] {
-  const row: KeyRow | undefined = isBrokerKey(key) ? BROKER_KEYS[key] : rowWithoutEffect(key)
-  if (row === undefined) return [{ key, reason: whyIgnored(key) }]
-  if (row.dynamic === undefined) {
-    throw invalid(`${key} is read once, when a broker starts: set it in server.properties and restart`)
-  }
-  try {
-    parseNewValue(row, value)
-    const reason = isBrokerKey(key) ? row.withoutEffect : whyIgnored(key)
-    return reason === undefined ? [] : [{ key, reason }]
-  } catch (error) {
-    if (error instanceof InvalidValueError) throw invalid(`${key}=${value}: ${error.message}`)
-    throw error
-  }
+function checkBrokerSetting(
+  key: string,
+  value: string,
+  { config, metadata }: RequestContext,
+): IgnoredSetting[] {
+  const endsOptional = key === 'security.optional.listeners' && /^[\s,]*$/.test(value)
+  const refusal = endsOptional
+    ? whyStillOptional(metadata.image.brokers.values(), config)
+    : whyRefused(config, key, value)
+  if (refusal !== undefined) throw invalid(refusal)
+  const row = rowOfSetting(key)
+  const reason = row === undefined ? whyIgnored(key) : row.withoutEffect
+  return reason === undefined ? [] : [{ key, reason }]
 }
 
 function invalid(detail: string): KafkaError {
