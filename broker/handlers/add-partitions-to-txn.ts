@@ -98,22 +98,14 @@ function asKnown(error: ErrorName, apiVersion: number): ErrorName {
   return isUnknown ? 'INVALID_PRODUCER_EPOCH' : error
 }
 
-export const addPartitionsToTxnFailed: ErrorResponse<typeof AddPartitionsToTxn> = (request, error) => {
-  const results = (topics: typeof request.v3AndBelowTopics) =>
-    topics.map(({ name, partitions }) => ({
-      name,
-      resultsByPartition: partitions.map((partitionIndex) => ({
-        partitionIndex,
-        partitionErrorCode: error.code,
-      })),
-    }))
-  return {
-    throttleTimeMs: 0,
-    errorCode: error.code,
-    resultsByTopicV3AndBelow: results(request.v3AndBelowTopics),
-    resultsByTransaction: request.transactions.map(({ transactionalId, topics }) => ({
-      transactionalId,
-      topicResults: results(topics),
+export const addPartitionsToTxnFailed: ErrorResponse<typeof AddPartitionsToTxn> = (request, error) => ({
+  throttleTimeMs: 0,
+  errorCode: error.code,
+  resultsByTopicV3AndBelow: request.v3AndBelowTopics.map(({ name, partitions }) => ({
+    name,
+    resultsByPartition: partitions.map((partitionIndex) => ({
+      partitionIndex,
+      partitionErrorCode: error.code,
     })),
-  }
-}
+  })),
+})

@@ -16,6 +16,7 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/imag
 import { errorCode, KafkaError } from '../protocol/errors.ts'
 import { inTurns } from '../runtime/event-loop.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
+import { auditChanges } from './support/audit-summaries.ts'
 import { type BrokerView, brokersOf, controllerOf } from './support/cluster-view.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { viewPartition } from './support/partition-view.ts'
@@ -146,7 +147,9 @@ function describeByName(name: string | null, request: Request, context: RequestC
     throw error
   }
   // Each internal topic is created by the part of the broker that uses it, with special settings.
-  if (creates && !isInternalTopic(name)) context.topics.createAutomatically(name)
+  if (creates && !isInternalTopic(name)) {
+    context.topics.createAutomatically(name, () => auditChanges(context, 'Metadata', [{ topic: name }]))
+  }
   return {
     ...missing(asked, errorCode('UNKNOWN_TOPIC_OR_PARTITION')),
     topicAuthorizedOperations: operationsOn(name, request, context),

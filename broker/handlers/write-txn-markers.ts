@@ -12,6 +12,7 @@ import { encodeEndMarker } from '../protocol/control-records.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { auditChanges } from './support/audit-summaries.ts'
 import { answerPartition } from './support/each-partition.ts'
 import { demandOnCluster, hasOnCluster } from './support/rights.ts'
 
@@ -73,6 +74,16 @@ async function writeMarker(
   if (topic === OFFSETS_TOPIC) {
     context.groups.endTransaction(index, producerId, producerEpoch, transactionResult)
   }
+  if (mayBeCoordinator(context)) return
+  const transaction = transactionResult ? 'committed' : 'aborted'
+  auditChanges(context, 'WriteTxnMarkers', [{ topic, partition: index, producerId, transaction }])
+}
+
+/** The markers of coordinators are no administrative changes. Without a login, any client may be a coordinator. */
+function mayBeCoordinator(context: RequestContext): boolean {
+  const { listener, config, identity } = context
+  const comesLikeBroker = listener === config.interBrokerListener || identity.provenBy === 'nothing'
+  return comesLikeBroker && hasOnCluster(context, 'clusterAction')
 }
 
 export const writeTxnMarkersFailed: ErrorResponse<typeof WriteTxnMarkers> = (request, error) => ({

@@ -58,11 +58,12 @@ export class TopicCreator {
   }
 
   /** Creates a topic with the broker's defaults in the background. Clients see the result in the metadata. */
-  createAutomatically(name: string): void {
+  createAutomatically(name: string, onCreated?: () => void): void {
     if (this.#pending.has(name) || this.#pending.size >= MAX_AUTOMATIC) return
     this.#pending.add(name)
     void this.#automatic
       .run(() => this.#createWithDefaults(name))
+      .then(onCreated)
       .catch((error: unknown) => this.#logFailure(name, error))
       .finally(() => this.#pending.delete(name))
   }

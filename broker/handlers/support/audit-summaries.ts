@@ -2,8 +2,8 @@
  * Says what an administrative request has changed, for the audit log. A change that timed out may still happen, so it
  * is listed as unconfirmed. The authorizer logs refused requests.
  */
-import { BROKER_KEYS, isBrokerKey } from '../../config/broker-keys.ts'
 import { isGroupKey } from '../../config/group-keys.ts'
+import { rowOfSetting } from '../../config/listener-keys.ts'
 import { isTopicKey } from '../../config/topic-keys.ts'
 import type { AlterConfigs } from '../../protocol/apis/alter-configs.ts'
 import type { AlterPartitionReassignments } from '../../protocol/apis/alter-partition-reassignments.ts'
@@ -18,6 +18,7 @@ import type { IncrementalAlterConfigs } from '../../protocol/apis/incremental-al
 import type { OffsetDelete } from '../../protocol/apis/offset-delete.ts'
 import { errorCode } from '../../protocol/errors.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../../protocol/schema.ts'
+import type { RequestContext } from '../context.ts'
 import { RESOURCE } from './config-resources.ts'
 import { byPartition } from './each-partition.ts'
 
@@ -27,6 +28,13 @@ export interface Changes {
 
 /** Returns what has changed, without secrets. Returns undefined if nothing has changed. */
 export type Audit<A extends AnyApi> = (request: RequestOf<A>, response: ResponseOf<A>) => Changes | undefined
+
+/** Writes changes into the audit log, with the client as their author. */
+export function auditChanges(context: RequestContext, api: string, changed: readonly object[]): void {
+  const { security, identity, clientHost, listener, clientId } = context
+  const author = { client: clientHost, listener, clientId, principal: `User:${identity.user}` }
+  security.audit.recordChanges({ ...author, api }, changed)
+}
 
 const TIMED_OUT = errorCode('REQUEST_TIMED_OUT')
 
@@ -61,9 +69,8 @@ function partitionChanges(
 
 /** Hides passwords. An unknown key may belong to a plug-in and hold one too. */
 function shownValue(key: string, value: string | null): string | null {
-  const isPublic = isBrokerKey(key)
-    ? BROKER_KEYS[key].type !== 'password'
-    : isTopicKey(key) || isGroupKey(key)
+  const row = rowOfSetting(key)
+  const isPublic = row === undefined ? isTopicKey(key) || isGroupKey(key) : row.type !== 'password'
   return isPublic || value === null ? value : '(hidden)'
 }
 
