@@ -81,6 +81,22 @@ export const ALLOWED: readonly Allowed[] = [
     reason: 'where log.retention.ms is given, the hours that it stands in for are not shown',
   },
   {
+    case: 'security: *ACL* the wrong code *',
+    path: '*',
+    reason: 'Apache Kafka trips over the code, or closes the connection; here the error says what is wrong',
+  },
+  {
+    case: 'security: *token*',
+    path: /CreateDelegationToken v3\.\w*rincipalName$|\.expiryTimestampMs$/,
+    ours: ['', -1],
+    reason: 'beside an error there are no names and no time',
+  },
+  {
+    case: 'rights: every API *',
+    path: /\.(tokenRequesterPrincipalName|expiryTimestampMs)$|ListPartitionReassignments v0\.topics$|JoinGroup v5\.memberId$|DescribeUserScramCredentials v0\.results\./,
+    reason: 'the refusals are equal, but repeat other parts of the request',
+  },
+  {
     case: 'quotas: a rate that is no number',
     path: '*.errorCode',
     reason: 'Apache Kafka takes it, and holds clients to it; here it is refused',

@@ -16,6 +16,8 @@ import { produce } from './areas/produce.ts'
 import { quotas } from './areas/quotas.ts'
 import { reassignments } from './areas/reassignments.ts'
 import { refusedCommits } from './areas/refused-commits.ts'
+import { rights } from './areas/rights.ts'
+import { security } from './areas/security.ts'
 import { transactions } from './areas/transactions.ts'
 import { topics } from './areas/topics.ts'
 import type { Area } from './case.ts'
@@ -39,6 +41,8 @@ export const AREAS: readonly Area[] = [
   transactions,
   refusedCommits,
   groups,
+  security,
+  rights,
   // Quotas come last, because they would affect all later areas.
   quotas,
 ]

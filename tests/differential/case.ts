@@ -1,4 +1,4 @@
-/** The requests of the differential test: areas of cases, each with a few requests over one connection. */
+/** The requests of the differential test: areas of cases, each with requests over one connection for each user. */
 import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
 import { encodeRequestHeader } from '../../broker/protocol/headers.ts'
 import type { AnyApi, RequestToSend } from '../../broker/protocol/schema.ts'
@@ -15,6 +15,10 @@ export interface Step {
   readonly eventually: boolean
   /** Repeat the request until the answer, as text, contains this. */
   readonly until?: string
+  /** The user who sends the request. Default: a super user without a login. */
+  readonly user?: string
+  /** Compare only the errors of the answer, and which of these texts it contains. */
+  readonly mentions?: readonly string[]
 }
 
 export interface TopicSpec {
@@ -57,6 +61,15 @@ export function eventually(step: Step): Step {
 /** Repeats the request until its answer shows the effect of an earlier request. */
 export function untilItShows(text: string, step: Step): Step {
   return { ...step, eventually: true, until: text }
+}
+
+export function by(user: string, step: Step): Step {
+  return { ...step, user }
+}
+
+/** For answers that also show what other cases have left behind, or that another area compares in full. */
+export function mentions(texts: readonly string[], step: Step): Step {
+  return { ...step, mentions: texts }
 }
 
 /** A request without an answer in the protocol. The comparison checks whether the connection stays open. */

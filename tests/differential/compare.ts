@@ -13,6 +13,8 @@ export interface Allowed {
   /** "area: case". In this field and in the path, * stands for any text. */
   readonly case: string
   readonly path: string | RegExp
+  /** The values that our broker may have there. Default: any. */
+  readonly ours?: readonly unknown[]
   readonly reason: string
 }
 
@@ -50,7 +52,10 @@ export function judge(found: readonly Difference[], allowed: readonly Allowed[])
 function matcherOf(entry: Allowed): (difference: Difference) => boolean {
   const caseName = pattern(entry.case)
   const path = pattern(entry.path)
-  return (difference) => caseName.test(difference.case) && path.test(difference.path)
+  return (difference) =>
+    caseName.test(difference.case) &&
+    path.test(difference.path) &&
+    (entry.ours?.includes(difference.ours) ?? true)
 }
 
 function pattern(wildcards: string | RegExp): RegExp {

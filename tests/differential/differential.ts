@@ -3,12 +3,15 @@
  * covers codes and structure, but not texts. A difference fails the test unless the list of allowed differences has it.
  */
 import type { KafkaTools } from '../setup/kafka-tools.ts'
+import { freePorts } from '../support/free-ports.ts'
 import { type KafkaServer, startKafkaServer } from '../support/kafka-server.ts'
-import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
+import type { BrokerProcess } from '../support/start-broker.ts'
 import { AREAS } from './areas.ts'
+import { USERS } from './areas/rights.ts'
 import type { Area, Step } from './case.ts'
 import { type Difference, differences } from './compare.ts'
 import { MOST_MEMBERS } from './limits.ts'
+import { PORT_COUNT, securitySettings, startBrokerWithUsers } from './logins.ts'
 import { Target } from './target.ts'
 
 /** Settings of both brokers. They prevent delays, and changes of the data during the run. */
@@ -28,18 +31,20 @@ export class Differential {
   private constructor(broker: BrokerProcess, kafka: KafkaServer) {
     this.#broker = broker
     this.#kafka = kafka
-    this.#targets = { ours: new Target(broker.address), kafka: new Target(kafka.address) }
+    this.#targets = { ours: new Target(broker.port), kafka: new Target(kafka.port) }
   }
 
   static async start(tools: KafkaTools): Promise<Differential> {
+    const port = await freePorts(PORT_COUNT)
     const kafka = await startKafkaServer(tools, {
-      overrides: SETTINGS,
+      port,
+      overrides: { ...SETTINGS, ...securitySettings(port, USERS, { withController: true }) },
       jvm: ['-Xmx512m', '-XX:+UseSerialGC'],
       // This feature would set min.insync.replicas for the cluster, and the answers would show that setting.
       features: { 'eligible.leader.replicas.version': 0 },
     })
     try {
-      return new Differential(await startBroker({ overrides: SETTINGS }), kafka)
+      return new Differential(await startBrokerWithUsers(USERS, SETTINGS), kafka)
     } catch (error) {
       await kafka.stop()
       throw error

@@ -19,6 +19,10 @@ type Rule = (value: unknown, scene: Scene) => unknown
 
 const text: Rule = () => '(text)'
 const time: Rule = (value) => (typeof value === 'number' && value >= RUN_BEGINS_MS ? '(now)' : value)
+const hoursAhead: Rule = (value) =>
+  typeof value === 'number' && value >= RUN_BEGINS_MS
+    ? `(in ${Math.round((value - Date.now()) / 3_600_000)} h)`
+    : value
 const given: Rule = (value) => (typeof value === 'number' && value > 0 ? '(given)' : value)
 const errorByName: Rule = (value) => errorName(value as number)
 const generated: Rule = (value) =>
@@ -47,6 +51,14 @@ const RULES: Readonly<Record<string, Rule>> = {
   lastFetchTimestamp: time,
   lastCaughtUpTimestamp: time,
   transactionStartTimeMs: time,
+  tokenId: generated,
+  hmac: (value) => `(${(value as Buffer).length} bytes)`,
+  issueTimestamp: hoursAhead,
+  issueTimestampMs: hoursAhead,
+  expiryTimestamp: hoursAhead,
+  expiryTimestampMs: hoursAhead,
+  maxTimestamp: hoursAhead,
+  maxTimestampMs: hoursAhead,
 }
 
 /** Fields that identify the elements of an array of structs. The first field that exists counts. */
@@ -66,6 +78,7 @@ const IDENTITY = [
   'nodeId',
   'brokerId',
   'memberId',
+  'user',
 ]
 
 export function normalise(value: unknown, scene: Scene, field = ''): unknown {
@@ -76,6 +89,14 @@ export function normalise(value: unknown, scene: Scene, field = ''): unknown {
   if (Array.isArray(value)) return normaliseArray(value, scene)
   if (!isStruct(value)) return value
   return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, normalise(part, scene, name)]))
+}
+
+/** The names of all errors in a normalised answer, sorted and without repetitions. */
+export function errorsIn(outcome: unknown): string[] {
+  const names = JSON.stringify(outcome)
+    .matchAll(/[eE]rrorCode":(?:"(\w+)"|(-?\d+))/g)
+    .map(([, name, code]) => name ?? errorName(Number(code)))
+  return [...new Set(names)].filter((name) => name !== 'NONE').toSorted()
 }
 
 function isStruct(value: unknown): value is Record<string, unknown> {

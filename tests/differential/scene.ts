@@ -4,6 +4,7 @@ import { ZERO_UUID } from '../../broker/protocol/schema.ts'
 export class Scene {
   readonly #topicIds = new Map<string, string>()
   readonly #topicNames = new Map<string, string>()
+  readonly #tokens = new Map<unknown, Buffer>()
   /** The latest id of each kind in an answer: "producerId", "memberId", "sessionId", "generationId". */
   readonly #latest = new Map<string, unknown>()
 
@@ -16,6 +17,11 @@ export class Scene {
 
   topicName(id: string): string | undefined {
     return this.#topicNames.get(id)
+  }
+
+  /** The HMAC of the owner's latest delegation token. If the owner has none, no token has the result. */
+  tokenOf(owner: string): Buffer {
+    return this.#tokens.get(owner) ?? Buffer.alloc(64)
   }
 
   #number(field: string): number {
@@ -63,6 +69,8 @@ export class Scene {
       this.#topicIds.set(name, id)
       this.#topicNames.set(id, name)
     }
+    const hmac = struct['hmac']
+    if (Buffer.isBuffer(hmac) && hmac.length > 0) this.#tokens.set(struct['principalName'], hmac)
     const epoch = struct['producerEpoch']
     if (typeof epoch === 'number' && epoch >= 0) this.#latest.set('producerEpoch', epoch)
     const memberEpoch = struct['memberEpoch']

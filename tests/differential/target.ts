@@ -4,10 +4,11 @@ import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
 import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
 import { decodeResponseHeader } from '../../broker/protocol/headers.ts'
 import { ByteReader } from '../../broker/protocol/reader.ts'
-import { TestClient } from '../support/test-client.ts'
+import type { TestClient } from '../support/test-client.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { ask, type Area, type Step, type TopicSpec } from './case.ts'
-import { normalise } from './normalise.ts'
+import { connectAs } from './logins.ts'
+import { errorsIn, normalise } from './normalise.ts'
 import { Scene } from './scene.ts'
 
 /** Errors that say that the broker is not ready yet. */
@@ -16,12 +17,12 @@ const NOT_YET =
 const EVENTUALLY_MS = 60_000
 
 export class Target {
-  readonly #address: string
+  readonly #port: number
   readonly #scene = new Scene()
   #correlationId = 0
 
-  constructor(address: string) {
-    this.#address = address
+  constructor(port: number) {
+    this.#port = port
   }
 
   /** Creates the topics of an area, and sends the requests that must come before its cases. */
@@ -36,15 +37,17 @@ export class Target {
 
   /** The outcome of each step, keyed by its number and label. Opens a new connection if the broker has closed one. */
   async run(steps: readonly Step[]): Promise<Record<string, unknown>[]> {
-    let client = await TestClient.connect(this.#address)
+    const clients = new Map<string | undefined, TestClient>()
     const outcomes: Record<string, unknown>[] = []
     try {
       for (const [index, step] of steps.entries()) {
-        if (client.isClosed) client = await TestClient.connect(this.#address)
-        outcomes.push({ [`${index + 1} ${step.label}`]: await this.#outcome(client, step) })
+        let client = clients.get(step.user)
+        if (client === undefined || client.isClosed) client = await connectAs(step.user, this.#port)
+        clients.set(step.user, client)
+        outcomes.push({ [`${index + 1} ${step.label}`]: compared(await this.#outcome(client, step), step) })
       }
     } finally {
-      client.close()
+      for (const client of clients.values()) client.close()
     }
     return outcomes
   }
@@ -92,6 +95,15 @@ export class Target {
     } catch (error) {
       return `an answer that cannot be read: ${(error as Error).message}`
     }
+  }
+}
+
+function compared(outcome: unknown, { mentions }: Step): unknown {
+  if (mentions === undefined || typeof outcome === 'string') return outcome
+  const text = JSON.stringify(outcome)
+  return {
+    errors: errorsIn(outcome).map((errorCode) => ({ errorCode })),
+    mentions: mentions.filter((each) => text.includes(each)),
   }
 }
 

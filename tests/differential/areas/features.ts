@@ -1,10 +1,7 @@
 /**
- * UpdateFeatures, DescribeQuorum, and ACL requests to a cluster without security. No case changes a feature, because
+ * UpdateFeatures, DescribeQuorum, and SASL requests to a listener without logins. No case changes a feature, because
  * later areas need all features.
  */
-import { CreateAcls } from '../../../broker/protocol/apis/create-acls.ts'
-import { DeleteAcls } from '../../../broker/protocol/apis/delete-acls.ts'
-import { DescribeAcls } from '../../../broker/protocol/apis/describe-acls.ts'
 import { DescribeQuorum } from '../../../broker/protocol/apis/describe-quorum.ts'
 import { SaslAuthenticate } from '../../../broker/protocol/apis/sasl-authenticate.ts'
 import { SaslHandshake } from '../../../broker/protocol/apis/sasl-handshake.ts'
@@ -15,26 +12,6 @@ const UPGRADE = 1
 const SAFE_DOWNGRADE = 2
 const UNSAFE_DOWNGRADE = 3
 const METADATA = '__cluster_metadata'
-
-/** Allows every user to read the topic "t". */
-const ACL = {
-  resourceType: 2,
-  resourceName: 't',
-  principal: 'User:*',
-  host: '*',
-  operation: 3,
-  permissionType: 3,
-}
-const ANY = 1
-const ANY_ACL = {
-  resourceTypeFilter: ANY,
-  resourceNameFilter: null,
-  patternTypeFilter: ANY,
-  principalFilter: null,
-  hostFilter: null,
-  operation: ANY,
-  permissionType: ANY,
-}
 
 type Update = readonly [feature: string, level: number, upgradeType: number]
 
@@ -112,11 +89,6 @@ export const features: Area = {
       ask(SaslHandshake, 1, { mechanism: 'PLAIN' }),
       ask(SaslAuthenticate, 2, { authBytes: Buffer.from('\0user\0password') }),
     ],
-    'all ACLs': ask(DescribeAcls, 3, ANY_ACL),
-    'all ACLs, in version 1': ask(DescribeAcls, 1, ANY_ACL),
-    'new ACLs': ask(CreateAcls, 3, { creations: [ACL, { ...ACL, resourceName: 'u' }] }),
-    'no new ACLs': ask(CreateAcls, 2, { creations: [] }),
-    'ACLs taken back': ask(DeleteAcls, 3, { filters: [ANY_ACL] }),
     'SASL messages in version 0': ask(SaslAuthenticate, 0, { authBytes: Buffer.alloc(0) }),
   },
 }
