@@ -1,6 +1,7 @@
 /**
  * Removes a cluster from its hosts: services, units, settings, releases and kernel values. Records and the quorum's
- * data stay, with the user that owns them, unless `deleteData` is set. The audit log always stays.
+ * data stay, with the user that owns them and the key of their volume, unless `deleteData` is set. The audit log always
+ * stays.
  *
  * It looks first, like everything that changes hosts. So the next run completes a killed one, and a run after that
  * changes nothing.
@@ -9,6 +10,7 @@ import path from 'node:path'
 
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
+import { KEY_FILE } from '../commands/encryption.ts'
 import { KERNEL_BEFORE, restoreKernel } from '../commands/kernel.ts'
 import * as removal from '../commands/removal.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'
@@ -19,6 +21,7 @@ import { FOOTPRINT } from './footprint.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { lookForErasure } from '../steps/encryption.ts'
 import { stopWhereRunning } from '../steps/services.ts'
 import { KERNEL_FILES } from '../steps/kernel.ts'
 import type { Node } from '../hosts/node.ts'
@@ -140,6 +143,7 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
       deleteData,
     )),
   )
+  if (deleteData) pending.push(...(await lookForErasure(node)))
   pending.push(...(await lookAtUser(node, deleteData)))
   return { node, running, pending }
 }
@@ -261,7 +265,7 @@ async function stopAll(
 
 async function leftOn(nodes: readonly Node[], deleteData: boolean): Promise<string[]> {
   const { audit, data, user } = FOOTPRINT
-  const look = removal.lookForPaths([audit, ...(deleteData ? [user.home] : [])], data)
+  const look = removal.lookForPaths([audit, KEY_FILE, ...(deleteData ? [user.home] : [])], data)
   const found = await Promise.all(
     nodes.map(async ({ host }) => [host.name, removal.parsePaths((await host.run(look)).stdout)] as const),
   )

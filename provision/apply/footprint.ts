@@ -2,8 +2,9 @@
  * Lists all that brokerkit puts on a host, so that `destroy` can remove it. A step that puts something new on a host
  * adds it here. `tests/provision/apply.test.ts` compares a whole run with this list.
  *
- * Three things are not listed, because they are removed in other ways: the line of the data device in /etc/fstab
- * (commands/device.ts), kernel values (commands/kernel.ts), and /run/brokerkit*, which a reboot removes.
+ * Some things are not listed, because they are removed in other ways: the line of the data device in /etc/fstab
+ * (commands/device.ts), its line in /etc/crypttab and its key (steps/encryption.ts), kernel values (commands/kernel.ts),
+ * and /run/brokerkit*, which a reboot removes.
  */
 import { AUDIT_FOLDER } from '../commands/audit.ts'
 import { STATE_FOLDER } from '../commands/kernel.ts'

@@ -36,8 +36,9 @@ import { lookAtUsers, type UsersLook } from '../steps/users.ts'
 
 export const STEPS = [
   'user',
-  'device',
+  // Before the device: an encrypted volume takes the read-ahead of its disk when it opens.
   'kernel',
+  'device',
   'release',
   'settings',
   'certificates',
@@ -215,12 +216,13 @@ async function lookAtState(host: PlannedHost, asked = unitStates(host)): Promise
 async function lookAtHost(host: ReleasedHost, file: ClusterFile, options: LookOptions): Promise<HostLook> {
   const states = unitStates(host)
   const kernel = lookAtKernel(host)
+  const device = lookAtDevice(host, file)
   const certificates = lookAtCertificates(host, systemClock.now())
   const [state, ...found] = await Promise.all([
     lookAtState(host, states),
     lookAtUser(host, file.kafkaUser.sudo),
-    lookAtDevice(host),
     kernel.then(({ pending }) => pending),
+    device.then(({ pending }) => pending),
     lookAtRelease(host, host.release, options),
     lookAtSettings(host, host.plan),
     certificates.then(({ pending }) => pending),
@@ -232,7 +234,12 @@ async function lookAtHost(host: ReleasedHost, file: ClusterFile, options: LookOp
     pendings.map((pending): PlannedChange => ({ host, step: STEPS[index]!, pending })),
   )
   const repaired = changes.some(({ pending }) => pending.restarts === true)
-  const remarks = [...(await kernel).remarks, ...(await certificates).remarks, ...dropIns(host, state.units)]
+  const remarks = [
+    ...(await kernel).remarks,
+    ...(await device).remarks,
+    ...(await certificates).remarks,
+    ...dropIns(host, state.units),
+  ]
   return { ...state, changes, repaired, remarks }
 }
 

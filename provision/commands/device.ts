@@ -3,6 +3,13 @@ import type { Access } from './files.ts'
 import { asRoot, script, type Command } from './shell.ts'
 
 export const FSTAB = '/etc/fstab'
+export const LABEL = 'brokerkit-logs'
+export const FORMAT_TIMEOUT_MS = 300_000
+export const MAKE_FILE_SYSTEM = `mkfs.ext4 -q -m 0 -L ${LABEL}`
+/** Ends a script unless blkid recognizes nothing on the device $1. Only its exit code 2 means that. */
+export const REFUSE_UNLESS_BLANK = `if found=$(blkid -p "$1") || [ $? != 2 ]; then echo "$1 is not empty: $found" >&2; exit 1; fi`
+/** Replaces the table $2 with the file $new. */
+export const REPLACE_TABLE = `chmod 0644 "$new"; sync "$new"; mv -f "$new" "$2"; sync "$(dirname "$2")"`
 
 export interface FoundDevice {
   /** The real device behind the configured name. Undefined if it does not exist. */
@@ -10,7 +17,7 @@ export interface FoundDevice {
   /** "ext4", "xfs", …, or "partitions". Undefined if the device is empty. */
   readonly fileSystem: string | undefined
   readonly uuid: string | undefined
-  /** The device that is mounted on the folder. */
+  /** The real device that is mounted on the folder. */
   readonly mounted: string | undefined
   /** The entry in fstab that mounts the folder at boot. */
   readonly atBoot: { readonly source: string; readonly options: readonly string[] } | undefined
@@ -29,7 +36,7 @@ type=$(probe TYPE); if [ -z "$type" ] && [ -n "$(probe PTTYPE)" ]; then type=par
 echo "fileSystem $type"
 echo "uuid $(probe UUID)"
 source=$(findmnt -nro SOURCE --mountpoint "$2" || true)
-echo "mounted $source"
+echo "mounted $(readlink -e "$source" || echo "$source")"
 if [ -z "$source" ] && [ -d "$2" ]; then echo "hidden $(ls -A "$2" | head -n 1)"; fi
 echo "atBoot $(findmnt --tab-file "$3" -nro SOURCE,OPTIONS --mountpoint "$2" | head -n 1)"`,
       device,
@@ -39,12 +46,17 @@ echo "atBoot $(findmnt --tab-file "$3" -nro SOURCE,OPTIONS --mountpoint "$2" | h
   )
 }
 
-export function parseDevice(stdout: string): FoundDevice {
+/** Reads "key value" lines. A key without a value is left out. */
+export function parseValues(stdout: string): ReadonlyMap<string, string> {
   const lines = stdout.split('\n').map((line): [string, string] => {
     const at = line.indexOf(' ')
     return [line.slice(0, at), line.slice(at + 1).trim()]
   })
-  const values = new Map(lines.filter(([, value]) => value !== ''))
+  return new Map(lines.filter(([, value]) => value !== ''))
+}
+
+export function parseDevice(stdout: string): FoundDevice {
+  const values = parseValues(stdout)
   const [source, options] = (values.get('atBoot') ?? '').split(' ')
   return {
     device: values.get('device'),
@@ -59,27 +71,22 @@ export function parseDevice(stdout: string): FoundDevice {
 
 /** Refuses a device on which blkid recognizes anything, because mkfs asks for confirmation only at a terminal. */
 export function makeFileSystem(device: string): Command {
-  return asRoot(
-    script(
-      `if found=$(blkid -p "$1"); then echo "$1 is not empty: $found" >&2; exit 1; fi
-mkfs.ext4 -q -m 0 -L brokerkit-logs "$1" < /dev/null`,
-      device,
-    ),
-  )
+  return asRoot(script(`${REFUSE_UNLESS_BLANK}\n${MAKE_FILE_SYSTEM} "$1" < /dev/null`, device))
 }
 
 /**
  * Adds the device to fstab, and removes an older line for the folder. The line names the UUID, because device names
- * change. A host also boots without the device, but the broker's unit does not start without the mount. Reload systemd
- * afterwards.
+ * change. A name in /dev/mapper does not change, and shows systemd which volume it must open first. A host also boots
+ * without the device, but the broker's unit does not start without the mount. Reload systemd afterwards.
  */
 export function mountAtBoot(device: string, folder: string, table = FSTAB): Command {
   return asRoot(
     script(
       `${withoutFolder}
 uuid=$(blkid -p -s UUID -o value "$3"); type=$(blkid -p -s TYPE -o value "$3")
-echo "UUID=$uuid $1 $type noatime,nofail,x-systemd.device-timeout=60s 0 2" >> "$new"
-${replaceTable}`,
+case $3 in /dev/mapper/*) source=$3 ;; *) source=UUID=$uuid ;; esac
+echo "$source $1 $type noatime,nofail,x-systemd.device-timeout=60s 0 2" >> "$new"
+${REPLACE_TABLE}`,
       folder,
       table,
       device,
@@ -89,12 +96,11 @@ ${replaceTable}`,
 
 /** Removes the folder's line from fstab. Reload systemd afterwards. */
 export function forgetMount(folder: string, table = FSTAB): Command {
-  return asRoot(script(`${withoutFolder}\n${replaceTable}`, folder, table))
+  return asRoot(script(`${withoutFolder}\n${REPLACE_TABLE}`, folder, table))
 }
 
 const withoutFolder = `new=$(mktemp "$2.XXXXXX")
 grep -vE "^[[:space:]]*[^#[:space:]]+[[:space:]]+$1[[:space:]]" "$2" > "$new" || [ $? = 1 ]`
-const replaceTable = `chmod 0644 "$new"; sync "$new"; mv -f "$new" "$2"`
 
 /**
  * Mounts the folder and gives it to the broker, because the root of a new file system belongs to root.

@@ -1,71 +1,111 @@
 /**
- * Prepares the data device that the inventory names: creates its file system and mounts it at every boot. Existing data
- * is safe: only an empty device is formatted, and no device is mounted over files.
+ * Prepares the data device that the inventory names: encrypts it, creates its file system and mounts it at every boot.
+ * Existing data is safe: only an empty device is formatted, and no device is mounted over files.
  */
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import * as devices from '../commands/device.ts'
 import type { FoundDevice } from '../commands/device.ts'
+import { MAPPED_DEVICE } from '../commands/encryption.ts'
 import { reloadUnits } from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
-import { HostError, type Host } from '../ssh/host.ts'
+import { HostError } from '../ssh/host.ts'
 import { LOG_ACCESS, LOG_FOLDER } from '../commands/host-layout.ts'
-import type { Look, Node } from '../hosts/node.ts'
+import type { Node } from '../hosts/node.ts'
+import {
+  ENCRYPTION_PAGE,
+  deviceChange,
+  encryptionOf,
+  lacking,
+  lookAtNewVolume,
+  lookAtVolume,
+  lookForNoVolume,
+  type DataDevice,
+  type DeviceLook,
+} from './encryption.ts'
+import { RecoveryKeys } from './recovery-keys.ts'
 
-const FORMAT_TIMEOUT_MS = 300_000
 /** The file system that an empty device gets. */
 const MADE = 'ext4'
 const USABLE = [MADE, 'xfs']
 
-export async function lookAtDevice({ host, inventory }: Node): Look {
+export async function lookAtDevice(
+  node: Node,
+  file: Pick<ClusterFile, 'path' | 'name' | 'aws'>,
+): Promise<DeviceLook> {
+  const { host, inventory } = node
   const name = inventory.dataDevice
-  if (name === undefined) return []
-  const found = devices.parseDevice((await host.run(devices.lookAtDevice(name, LOG_FOLDER))).stdout)
-  const device = usable(host, name, found)
+  if (name === undefined) return { pending: [], remarks: [] }
+  const [{ stdout }, encryption] = await Promise.all([
+    host.run(devices.lookAtDevice(name, LOG_FOLDER)),
+    encryptionOf(node),
+  ])
+  const found = devices.parseDevice(stdout)
+  const device = { host, name, encryption }
+  const real = usable(device, found)
+  // EBS encrypts the volumes on AWS. With LUKS, a new instance and each snapshot would need a file of the control machine.
+  const encrypt = inventory.encrypt ?? (file.aws === undefined ? undefined : false)
+  const { volume } = encryption
+  const keys = new RecoveryKeys(file)
+  const encrypted = ({ pending, remarks }: DeviceLook): DeviceLook => {
+    return { pending: [...pending, ...mounting(device, found, MAPPED_DEVICE)], remarks }
+  }
+  if (volume?.isEmpty === false) return encrypted(await lookAtVolume(device, volume.uuid, keys))
+  const isEmpty = found.fileSystem === undefined || volume !== undefined
+  if (isEmpty && encrypt !== false) return encrypted(lookAtNewVolume(device, keys))
+  if (encrypt === true) {
+    throw new HostError(
+      `${host.name}: ${name} (dataDevice) holds ${found.fileSystem} without encryption, and only an empty device can be encrypted. ` +
+        `Nothing was changed. Remove "encrypt: true" from the node until you have emptied the device: ${ENCRYPTION_PAGE}`,
+    )
+  }
+  const texts = { before: 'blank', after: MADE, done: `made a file system on ${name}` }
+  const format = isEmpty ? [deviceChange(device, texts, devices.makeFileSystem(real))] : []
+  return {
+    pending: [...lookForNoVolume(device), ...format, ...mounting(device, found, real)],
+    remarks: encrypt === false ? [] : [notEncrypted(device)],
+  }
+}
+
+/** The changes that mount the file system on `source`, now and at every boot. */
+function mounting(device: DataDevice, found: FoundDevice, source: string): Pending[] {
+  const { name } = device
+  const { uuid, atBoot, mounted } = found
   const pending: Pending[] = []
-  const differs = (before: string, after: string, done: string, carryOut: () => Promise<unknown>): void =>
-    void pending.push({
-      kind: 'device',
-      name,
-      before,
-      after,
-      done,
-      carryOut: () => carryOut().then(() => {}),
-    })
-  if (found.fileSystem === undefined) {
-    const timeoutMs = FORMAT_TIMEOUT_MS
-    differs('blank', MADE, `made a file system on ${name}`, () =>
-      host.run(devices.makeFileSystem(device), { timeoutMs }),
-    )
-  }
-  if (!isMountedAtBoot(found)) {
+  const inTable = source === MAPPED_DEVICE ? source : `UUID=${uuid}`
+  if (atBoot?.source !== inTable || !atBoot.options.includes('nofail')) {
     const after = `mounted on ${LOG_FOLDER} at boot, by its UUID`
-    differs(atBootText(found), after, `mounts ${name} on ${LOG_FOLDER} at boot`, async () => {
-      await host.run(devices.mountAtBoot(device, LOG_FOLDER))
-      await host.run(reloadUnits())
-    })
+    const texts = { before: atBootText(found), after, done: `mounts ${name} on ${LOG_FOLDER} at boot` }
+    pending.push(deviceChange(device, texts, devices.mountAtBoot(source, LOG_FOLDER), reloadUnits()))
   }
-  if (found.mounted === undefined) {
+  if (mounted === undefined) {
     const after = `mounted on ${LOG_FOLDER}`
-    differs(`not ${after}`, after, `mounted ${name} on ${LOG_FOLDER}`, () =>
-      host.run(devices.mount(LOG_FOLDER, LOG_ACCESS)),
-    )
+    const texts = { before: `not ${after}`, after, done: `mounted ${name} on ${LOG_FOLDER}` }
+    pending.push(deviceChange(device, texts, devices.mount(LOG_FOLDER, LOG_ACCESS)))
   }
   return pending
 }
 
 /** Returns the real device. Throws if brokerkit must not use the device or the folder. */
-function usable(host: Host, name: string, { device, fileSystem, mounted, hidden }: FoundDevice): string {
+function usable(
+  { host, name, encryption }: DataDevice,
+  { device, fileSystem, mounted, hidden }: FoundDevice,
+): string {
   if (device === undefined) {
     throw new HostError(
       `${host.name}: there is no block device ${name} (dataDevice); is the volume attached?`,
     )
   }
-  if (fileSystem !== undefined && !USABLE.includes(fileSystem)) {
+  if (fileSystem !== undefined && !USABLE.includes(fileSystem) && encryption.volume === undefined) {
+    const content =
+      fileSystem === 'crypto_LUKS'
+        ? 'a LUKS volume that brokerkit did not make'
+        : `${fileSystem}, not ${USABLE.join(' or ')}`
     throw new HostError(
-      `${host.name}: ${name} holds ${fileSystem}, not ${USABLE.join(' or ')}. If nothing on it is needed, ` +
+      `${host.name}: ${name} holds ${content}. If nothing on it is needed, ` +
         `run "wipefs --all ${name}" on the host and provision again.`,
     )
   }
-  if (mounted !== undefined && mounted !== device) {
+  if (mounted !== undefined && mounted !== (encryption.opened ?? device)) {
     throw new HostError(
       `${host.name}: ${mounted} is mounted on ${LOG_FOLDER}, not ${name} (dataDevice: ${device}). Set dataDevice to ` +
         `the one that holds this node's records, or stop the broker and unmount the other.`,
@@ -80,8 +120,12 @@ function usable(host: Host, name: string, { device, fileSystem, mounted, hidden 
   return device
 }
 
-function isMountedAtBoot({ uuid, atBoot }: FoundDevice): boolean {
-  return uuid !== undefined && atBoot?.source === `UUID=${uuid}` && atBoot.options.includes('nofail')
+function notEncrypted({ host, name, encryption }: DataDevice): string {
+  const lacks = lacking(encryption)
+  return (
+    `${host.name}: ${name} is not encrypted${lacks === undefined ? '' : `, and ${lacks}`}. ` +
+    `To encrypt it, see ${ENCRYPTION_PAGE}. To keep it so, write "encrypt: false" beside the dataDevice`
+  )
 }
 
 function atBootText({ atBoot }: FoundDevice): string {

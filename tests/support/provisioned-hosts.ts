@@ -310,7 +310,7 @@ export class ProvisionedHosts {
         id,
         address,
         hostKeys: hostKeys ?? [hostKey],
-        ...(onVolumes === true && volume !== undefined && { dataDevice: volume }),
+        ...(onVolumes === true && volume !== undefined && { dataDevice: volume, encrypt: false }),
       })),
       ssh: { identityFile: this.machines.identityFile },
       quorum: { etcd: { file: this.#etcd } },

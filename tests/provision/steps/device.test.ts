@@ -1,13 +1,19 @@
 import { lookAtDevice } from '../../../provision/steps/device.ts'
-import type { Node } from '../../../provision/hosts/node.ts'
+import type { Look, Node } from '../../../provision/hosts/node.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 
 const DEVICE = '/dev/disk/by-id/nvme-vol1'
+/** A look asks for the device and for its encryption. */
+const QUESTIONS = 2
+
+async function changesOf(node: Node): Look {
+  return (await lookAtDevice(node, { name: 'b', path: 'cluster.yaml' })).pending
+}
 
 /** Looks at the device, makes all changes that it needs, and returns their descriptions. */
 async function ensure(node: Node): Promise<string[]> {
   const done: string[] = []
-  for (const pending of await lookAtDevice(node)) {
+  for (const pending of await changesOf(node)) {
     await pending.carryOut()
     done.push(pending.done)
   }
@@ -25,6 +31,7 @@ function nodeThatSees(look: string): Node & { host: ScriptedHost } {
     address: '10.0.1.11',
     hostKeys: [],
     dataDevice: DEVICE,
+    encrypt: false,
   }
   return { inventory, host: new ScriptedHost([[/^sudo -n -- sh -euc 'if ! real=/, look]]) }
 }
@@ -41,9 +48,9 @@ test('an empty device is formatted, and mounted now and at every boot', async ()
     `mounts ${DEVICE} on /home/kafka/logs at boot`,
     `mounted ${DEVICE} on /home/kafka/logs`,
   ])
-  expect(node.host.ran[1]).toMatch(/mkfs.ext4 .* \/dev\/nvme1n1$/)
-  expect(node.host.ran[2]).toMatch(/UUID=[\s\S]* \/home\/kafka\/logs \/etc\/fstab \/dev\/nvme1n1$/)
-  expect(node.host.ran[3]).toContain('daemon-reload')
+  expect(node.host.ran[2]).toMatch(/mkfs.ext4 .* \/dev\/nvme1n1$/)
+  expect(node.host.ran[3]).toMatch(/UUID=[\s\S]* \/home\/kafka\/logs \/etc\/fstab \/dev\/nvme1n1$/)
+  expect(node.host.ran[4]).toContain('daemon-reload')
 })
 
 test.each([
@@ -57,18 +64,18 @@ test.each([
 
 test('a look at a device changes nothing, and describes each planned change', async () => {
   const node = nodeThatSees(BLANK)
-  expect((await lookAtDevice(node)).map(({ name, before, after }) => [name, before, after])).toEqual([
+  expect((await changesOf(node)).map(({ name, before, after }) => [name, before, after])).toEqual([
     [DEVICE, 'blank', 'ext4'],
     [DEVICE, 'not mounted at boot', 'mounted on /home/kafka/logs at boot, by its UUID'],
     [DEVICE, 'not mounted on /home/kafka/logs', 'mounted on /home/kafka/logs'],
   ])
-  expect(node.host.ran).toHaveLength(1)
+  expect(node.host.ran).toHaveLength(QUESTIONS)
 })
 
 test('a device that is already mounted is left alone', async () => {
   const node = nodeThatSees(MOUNTED)
   expect(await ensure(node)).toEqual([])
-  expect(node.host.ran).toHaveLength(1)
+  expect(node.host.ran).toHaveLength(QUESTIONS)
 })
 
 test.each([
@@ -76,7 +83,7 @@ test.each([
   ['a name that may change', AT_BOOT.replace('UUID=0a-0b', '/dev/nvme1n1')],
   ['without nofail, so that a boot would stop there', AT_BOOT.replace(',nofail', '')],
 ])('a line in fstab that is %s is replaced', async (_, look) => {
-  const [first] = await lookAtDevice(nodeThatSees(look))
+  const [first] = await changesOf(nodeThatSees(look))
   expect(first).toMatchObject({
     before: expect.stringMatching(/^\S+ mounted on \/home\/kafka\/logs at boot \(noatime/),
     after: 'mounted on /home/kafka/logs at boot, by its UUID',
@@ -104,7 +111,7 @@ test.each([
 ])('%s is refused, and nothing is changed', async (_, look, message) => {
   const node = nodeThatSees(look)
   await expect(ensure(node)).rejects.toThrow(message)
-  expect(node.host.ran).toHaveLength(1)
+  expect(node.host.ran).toHaveLength(QUESTIONS)
 })
 
 test('a node without a data device is not looked at', async () => {

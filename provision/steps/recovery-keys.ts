@@ -1,0 +1,64 @@
+/**
+ * Keeps the recovery keys of encrypted volumes on the control machine, in .brokerkit/NAME/recovery-keys/UUID.key. Each volume
+ * has its own file. brokerkit never replaces or deletes one, because a snapshot may outlive its volume.
+ */
+import { randomBytes } from 'node:crypto'
+import { chmod, mkdir, open, readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+
+import { decodeText } from '../../broker/runtime/text-file.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { clusterFolder } from '../cluster-file/inventory.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+
+export class RecoveryKeys {
+  readonly folder: string
+
+  constructor(file: Pick<ClusterFile, 'path' | 'name'>) {
+    this.folder = path.join(clusterFolder(file), 'recovery-keys')
+  }
+
+  fileOf(uuid: string): string {
+    return path.join(this.folder, `${encodeURIComponent(uuid)}.key`)
+  }
+
+  /** Undefined if the file is missing or empty. A person may have written it from a copy, with any editor. */
+  async read(uuid: string): Promise<string | undefined> {
+    const file = this.fileOf(uuid)
+    const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return Buffer.alloc(0)
+      throw new ProvisionError(`${file} cannot be read: ${error.message}`)
+    })
+    return decodeText(bytes).trim() || undefined
+  }
+
+  /**
+   * Makes a key of 256 bits, and returns it once it would survive a power cut. The file has no line break, so that
+   * `cryptsetup --key-file` takes it as it is.
+   */
+  async make(uuid: string): Promise<string> {
+    const key = Array.from({ length: 8 }, () => randomBytes(4).toString('hex')).join('-')
+    try {
+      await mkdir(this.folder, { recursive: true, mode: 0o700 })
+      await chmod(this.folder, 0o700)
+      await writeFile(path.join(this.folder, '.gitignore'), '*\n')
+      await writeFile(this.fileOf(uuid), key, { flag: 'wx', mode: 0o600, flush: true })
+      // Each folder below the one with cluster.yaml may be new.
+      for (const up of ['.', '..', '../..', '../../..']) await syncFolder(path.join(this.folder, up))
+    } catch (error) {
+      throw new ProvisionError(
+        `the recovery key cannot be stored in ${this.folder}, so the volume was not formatted: ${(error as Error).message}`,
+      )
+    }
+    return key
+  }
+}
+
+async function syncFolder(folder: string): Promise<void> {
+  const handle = await open(folder)
+  try {
+    await handle.sync()
+  } finally {
+    await handle.close()
+  }
+}

@@ -1,0 +1,422 @@
+/** What the step decides, on scripted hosts. `npm run soak` also runs the step on a virtual machine with dm-crypt. */
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import path from 'node:path'
+
+import { destroyHosts } from '../../../provision/apply/destroy-hosts.ts'
+import { parseClusterFile, type ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
+import { KEY_FILE, MAPPED_DEVICE, crypttabLine, whyLocked } from '../../../provision/commands/encryption.ts'
+import { BROKER_UNIT, LOG_FOLDER, MOUNT_UNIT } from '../../../provision/commands/host-layout.ts'
+import type { Node } from '../../../provision/hosts/node.ts'
+import { silentProgress } from '../../../provision/operator/progress.ts'
+import type { Pending } from '../../../provision/plan/difference.ts'
+import { render } from '../../../provision/plan/render.ts'
+import { unitTemplates } from '../../../provision/plan/unit-templates.ts'
+import type { Host } from '../../../provision/ssh/host.ts'
+import { lookAtDevice } from '../../../provision/steps/device.ts'
+import { ENCRYPTION_PAGE, encryptionOf, lookForErasure } from '../../../provision/steps/encryption.ts'
+import { lookAtKernel } from '../../../provision/steps/kernel.ts'
+import { RecoveryKeys } from '../../../provision/steps/recovery-keys.ts'
+import { lookAtUser } from '../../../provision/steps/user.ts'
+import { guestImage, type GuestImage } from '../../setup/guest-image.ts'
+import { GUEST_DEVICE, Guest } from '../../support/guest.ts'
+import { describeWith } from '../../support/requires.ts'
+import { ScriptedHost } from '../../support/scripted-host.ts'
+import { isSoak } from '../../support/soak.ts'
+import { tempFolder } from '../../support/temp-folder.ts'
+
+const newPath = tempFolder()
+
+/** Makes the changes, and returns their descriptions. */
+async function carryOut(pending: readonly Pending[]): Promise<string[]> {
+  for (const one of pending) await one.carryOut()
+  return pending.map(({ done }) => done)
+}
+
+async function ensure(node: Node, file: ClusterFile): Promise<string[]> {
+  return carryOut((await lookAtDevice(node, file)).pending)
+}
+
+describe('on a scripted host', () => {
+  const BLANK = 'device /dev/sdb\n'
+  const PLAIN = `${BLANK}fileSystem ext4\nuuid 0a\nmounted /dev/sdb\natBoot UUID=0a nofail\n`
+  const LUKS = `${BLANK}fileSystem crypto_LUKS\nuuid 0a\n`
+  const MOUNTED = `${LUKS}mounted /dev/dm-0\natBoot ${MAPPED_DEVICE} nofail\n`
+  const OURS = 'label brokerkit-logs\nuuid 0a\n'
+  const CLOSED = `${OURS}key root:root 0400\nkeyFits yes\natBoot ${crypttabLine('0a')}\n`
+  const OPEN = `${CLOSED}opened /dev/dm-0\n`
+  let file: ClusterFile
+  let keys: RecoveryKeys
+
+  beforeEach(() => {
+    file = parseClusterFile(
+      '{ name: b, nodes: [{ id: 1, address: 10.0.1.11 }] }',
+      path.join(newPath('b'), 'cluster.yaml'),
+    )
+    keys = new RecoveryKeys(file)
+  })
+
+  function nodeWith(
+    device: string,
+    encryption: string,
+    { tried = 'fits', ...wish }: { tried?: string; encrypt?: boolean } = {},
+  ): Node & { host: ScriptedHost } {
+    const host = new ScriptedHost([
+      [/if ! real=/, device],
+      [/# look at the volume/, encryption],
+      [/echo fits/, tried],
+    ])
+    const ssh = { sshHost: '10.0.1.11', sshPort: 22, sshUser: 'ubuntu', hostKeys: [] }
+    return {
+      host,
+      inventory: { id: 1, name: 'b-1', address: '10.0.1.11', ...ssh, dataDevice: '/dev/sdb', ...wish },
+    }
+  }
+
+  test.each([
+    ['a blank device', BLANK, ''],
+    ['the empty volume of a killed run', LUKS, OURS.replace('logs', 'empty')],
+  ])('%s is encrypted, and the recovery key travels by stdin only', async (_, device, encryption) => {
+    const node = nodeWith(device, encryption)
+    const { pending } = await lookAtDevice(node, file)
+    expect(existsSync(keys.folder)).toBe(false)
+    expect(await carryOut(pending)).toEqual([
+      `encrypted /dev/sdb; keep a copy of its recovery key in ${keys.folder}`,
+      'opens /dev/sdb at boot',
+      'opened /dev/sdb',
+      'mounts /dev/sdb on /home/kafka/logs at boot',
+      'mounted /dev/sdb on /home/kafka/logs',
+    ])
+    const uuid = node.host.ran
+      .find((text) => text.includes('luksFormat'))!
+      .split(' ')
+      .at(-1)!
+    const key = readFileSync(keys.fileOf(uuid), 'utf8')
+    expect(new Set(node.host.sent)).toEqual(new Set([key]))
+    expect(JSON.stringify([node.host.ran, pending])).not.toContain(key)
+    expect(statSync(keys.fileOf(uuid)).mode & 0o777).toBe(0o600)
+    expect(readdirSync(keys.folder)).toContain('.gitignore')
+  })
+
+  test('nothing is formatted if the recovery key cannot be stored', async () => {
+    mkdirSync(path.dirname(keys.folder), { recursive: true })
+    writeFileSync(keys.folder, '')
+    const node = nodeWith(BLANK, '')
+    await expect(ensure(node, file)).rejects.toThrow('so the volume was not formatted')
+    expect(node.host.ran).toHaveLength(2)
+  })
+
+  test.each([
+    [
+      'a host without cryptsetup',
+      BLANK,
+      'lacks cryptsetup',
+      /lacks the package cryptsetup.*"encrypt: false"/,
+    ],
+    [
+      'a host without dm-crypt',
+      BLANK,
+      'lacks  dm-crypt',
+      /lacks the kernel module dm-crypt.*"encrypt: false"/,
+    ],
+    [
+      'a moved volume without cryptsetup',
+      LUKS,
+      `${OURS}lacks cryptsetup`,
+      /is encrypted, and the host lacks/,
+    ],
+    ['a foreign LUKS volume', LUKS, '', /a LUKS volume that brokerkit did not make/],
+    ['a volume without any key', LUKS, OURS, /recovery-keys\/0a.key is missing/],
+    ['a plain volume that must be encrypted', PLAIN, '', /holds ext4 without encryption/],
+    ['a blank device while the old volume is mounted', `${BLANK}mounted /dev/dm-0`, '', /dm-0 is mounted on/],
+  ])('the look refuses %s', async (_, device, encryption, message) => {
+    await expect(lookAtDevice(nodeWith(device, encryption, { encrypt: true }), file)).rejects.toThrow(message)
+  })
+
+  test('a moved volume gets the key of its new host, by a recovery key that an editor has saved', async () => {
+    const key = await keys.make('0a')
+    writeFileSync(keys.fileOf('0a'), `\uFEFF${key}\r\n`, 'utf16le')
+    await expect(lookAtDevice(nodeWith(LUKS, OURS, { tried: '' }), file)).rejects.toThrow(
+      '0a.key does not fit',
+    )
+    const node = nodeWith(LUKS, OURS, { encrypt: false })
+    expect(await ensure(node, file)).toContain("used the recovery key of /dev/sdb to add this host's key")
+    expect(node.host.sent).toEqual([key, key])
+    expect(node.host.ran.join('\n')).not.toMatch(/mkfs|luksFormat|wipefs/)
+  })
+
+  test.each([
+    [
+      'a plain volume',
+      PLAIN,
+      'lacks cryptsetup',
+      'is not encrypted, and the host lacks the package cryptsetup',
+    ],
+    ['an open volume without its recovery key', MOUNTED, OPEN, '0a.key is missing'],
+  ])('%s stays as it is, with a remark', async (_, device, encryption, remark) => {
+    expect(await lookAtDevice(nodeWith(device, encryption), file)).toEqual({
+      pending: [],
+      remarks: [expect.stringContaining(remark)],
+    })
+  })
+
+  test('a key file that others can read gets its mode back', async () => {
+    expect(await ensure(nodeWith(MOUNTED, OPEN.replace('0400', '0644')), file)).toEqual([
+      `set owner and mode of ${KEY_FILE}`,
+    ])
+  })
+
+  test('a volume on AWS gets no LUKS and no remark', async () => {
+    const onAws = parseClusterFile(
+      readFileSync(path.resolve(import.meta.dirname, '../../../examples/aws.yaml'), 'utf8'),
+      file.path,
+    )
+    const { pending, remarks } = await lookAtDevice(nodeWith(BLANK, ''), onAws)
+    expect([pending[0]!.after, remarks]).toEqual(['ext4', []])
+  })
+
+  test.each([
+    ['the volume in crypttab', OPEN, true],
+    ['the volume of another host', OURS, false],
+    ['a volume in place of the one in crypttab', OPEN.replace('uuid 0a', 'uuid 0b'), false],
+  ])('destroy erases only its own volume: %s', async (_, encryption, isErased) => {
+    const host = new ScriptedHost([
+      [/# look at the volume/, encryption],
+      [/kind=link/, 'absent'],
+    ])
+    const done = await carryOut(await lookForErasure({ ...nodeWith('', ''), host }))
+    expect(done.includes('erased /dev/sdb')).toBe(isErased)
+  })
+
+  test.each([
+    [undefined, ''],
+    [undefined, OPEN],
+    ['closed', CLOSED],
+    ['key', CLOSED.replace('keyFits yes', '')],
+    ['missing', CLOSED.replace(OURS, '')],
+  ])('the reason for a locked volume is %s', async (why, encryption) => {
+    expect(whyLocked(await encryptionOf(nodeWith('', encryption)))).toBe(why)
+  })
+})
+
+/** The commands of a section of the manual. */
+function documented(heading: string): string {
+  const page = readFileSync(path.resolve(import.meta.dirname, '../../..', ENCRYPTION_PAGE), 'utf8')
+  return /```sh\n([^`]+)```/.exec(page.split(`## ${heading}\n`)[1]!)![1]!
+}
+
+/** Looks, and makes changes until the run dies after `commands` commands. Returns whether it died. */
+async function diesAfter(
+  commands: number,
+  { host, inventory }: Node,
+  look: (node: Node) => Promise<readonly Pending[]>,
+): Promise<boolean> {
+  const death = new Error('killed')
+  let left = Infinity
+  const dying: Host = {
+    name: host.name,
+    run: (...asked) => ((left -= 1) < 0 ? Promise.reject(death) : host.run(...asked)),
+    attempt: (...asked) => host.attempt(...asked),
+    hold: (...asked) => host.hold(...asked),
+    close: () => {},
+  }
+  const pending = await look({ inventory, host: dying })
+  left = commands
+  await carryOut(pending).catch((error: unknown) => {
+    if (error !== death) throw error
+  })
+  return left < 0
+}
+
+/** The tests build on each other, in this order. The guest boots four times. */
+function onGuest(image: GuestImage): void {
+  const TIMEOUT_MS = 900_000
+  const RECORD = 'a record that nobody else may read'
+  const WRITE = `echo ${RECORD} > ${LOG_FOLDER}/record; sync ${LOG_FOLDER}/record`
+  const READ = `cat ${LOG_FOLDER}/record`
+  const READ_AHEAD = `lsblk -dno RA ${MAPPED_DEVICE}`
+  const AFTER_BOOT = 'systemctl is-system-running --wait > /dev/null || true'
+  let guest: Guest
+
+  const isReadable = (): boolean => readFileSync(guest.volumeFile).includes(RECORD)
+  const look = (node = guest.node) => lookAtDevice(node, guest.file)
+  const destroy = (deleteData: boolean) =>
+    destroyHosts(guest.target, { progress: silentProgress, deleteData, confirm: async () => true })
+  const recoveryFile = async (): Promise<string> =>
+    new RecoveryKeys(guest.file).fileOf(await guest.run('cryptsetup luksUUID $DEVICE'))
+
+  /** Installs the broker's unit with its real dependencies. In place of a broker, root notes each start in the log folder. */
+  async function installBrokerUnit(): Promise<void> {
+    const [head] = (await unitTemplates())[BROKER_UNIT].split('[Service]')
+    const unit = render(BROKER_UNIT, head!, {
+      nodeId: 1,
+      cluster: 'guest',
+      mountUnit: MOUNT_UNIT,
+      dataMount: LOG_FOLDER,
+    })
+    const rest = `[Service]\nType=oneshot\nExecStart=touch ${LOG_FOLDER}/started\n[Install]\nWantedBy=multi-user.target\n`
+    await guest.run(
+      `cat > /etc/systemd/system/${BROKER_UNIT}; systemctl enable --no-reload broker; sync`,
+      unit + rest,
+    )
+  }
+
+  beforeAll(async () => {
+    guest = await Guest.make(image, newPath('guest'))
+    await guest.boot()
+    await carryOut(await lookAtUser(guest.node, false))
+    await carryOut((await lookAtKernel(guest.node)).pending)
+    await installBrokerUnit()
+  }, TIMEOUT_MS)
+
+  afterAll(() => guest.cutPower())
+
+  test(
+    'a plain volume shows its records, and stays plain until the operator empties it',
+    async () => {
+      await ensure({ ...guest.node, inventory: { ...guest.node.inventory, encrypt: false } }, guest.file)
+      await guest.run(WRITE)
+      expect(isReadable()).toBe(true)
+      expect(await look()).toEqual({ pending: [], remarks: [expect.stringContaining('is not encrypted. ')] })
+      await guest.run(documented('Encrypt a volume that is in use'))
+      expect(isReadable()).toBe(false)
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'runs that die after each command encrypt the volume, and the raw device shows no record',
+    async () => {
+      const died: boolean[] = []
+      // The second run starts again with the empty volume of the first, so it needs two commands to get further.
+      for (const commands of [1, 2, 1, 1, 1, 1, 1])
+        died.push(await diesAfter(commands, guest.node, async (node) => (await look(node)).pending))
+      expect(died).toEqual([true, true, true, true, true, true, false])
+      expect(await look()).toEqual({ pending: [], remarks: [] })
+      expect(await guest.run(`${WRITE}; stat -c '%U %a' ${KEY_FILE}`)).toBe('root 400')
+      expect(isReadable()).toBe(false)
+      expect(await guest.run(READ_AHEAD)).toBe('512')
+      expect(await guest.run('journalctl --all')).not.toContain(readFileSync(await recoveryFile(), 'utf8'))
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'the boot after a power cut opens and mounts the volume before the broker starts',
+    async () => {
+      await guest.boot()
+      expect(await guest.run(`${AFTER_BOOT}; ls ${LOG_FOLDER}; ${READ}`)).toBe(`record\nstarted\n${RECORD}`)
+      expect(await guest.run(READ_AHEAD)).toBe('512')
+      expect(await look()).toEqual({ pending: [], remarks: [] })
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'the volume grows while it is mounted',
+    async () => {
+      await guest.growVolume(128)
+      await guest.run(documented('Grow a volume'))
+      expect(Number(await guest.run(`findmnt -bno SIZE ${LOG_FOLDER}`))).toBeGreaterThan(90 * 2 ** 20)
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'the operator replaces the recovery key',
+    async () => {
+      const key = await guest.run(documented('Replace a recovery key'))
+      expect((await look()).remarks).toEqual([expect.stringContaining('does not fit')])
+      writeFileSync(await recoveryFile(), `${key}\n`)
+      expect(await look()).toEqual({ pending: [], remarks: [] })
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'without the volume the host boots, and the broker does not start',
+    async () => {
+      await guest.boot({ withVolume: false })
+      expect(await guest.run(`${AFTER_BOOT}; systemctl status broker || true`)).toContain(
+        `AssertPathIsMountPoint=${LOG_FOLDER} was not met`,
+      )
+      expect(await guest.run(`stat -c '%U %a' ${LOG_FOLDER}; ls -A ${LOG_FOLDER}`)).toBe('root 555')
+      expect(whyLocked(await encryptionOf(guest.node))).toBe('missing')
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'with a damaged key nothing waits for a passphrase, and the next run mends the key',
+    async () => {
+      await guest.run(`echo damaged > ${KEY_FILE}`)
+      await guest.attachVolume()
+      await expect(guest.run('systemctl start broker')).rejects.toThrow('Assertion failed')
+      expect(whyLocked(await encryptionOf(guest.node))).toBe('key')
+      await ensure(guest.node, guest.file)
+      expect(await guest.run(`systemctl start broker; ${READ}`)).toBe(RECORD)
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'destroy keeps the volume and its key',
+    async () => {
+      expect((await destroy(false)).left).toEqual([expect.stringContaining(KEY_FILE)])
+      expect(await look()).toEqual({ pending: [], remarks: [] })
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'a new machine opens the volume only with the recovery key',
+    async () => {
+      const file = await recoveryFile()
+      await guest.replaceMachine()
+      await guest.boot()
+      await carryOut(await lookAtUser(guest.node, false))
+      renameSync(file, `${file}.copy`)
+      await expect(look()).rejects.toThrow(`${file} is missing`)
+      renameSync(`${file}.copy`, file)
+      await guest.run(documented('Move a volume to a new machine'), readFileSync(file, 'utf8'))
+      expect((await look()).pending).toHaveLength(3)
+      await guest.run(`umount ${LOG_FOLDER}; cryptsetup close ${MAPPED_DEVICE}`)
+      expect(await ensure(guest.node, guest.file)).toHaveLength(5)
+      expect(await guest.run(READ)).toBe(RECORD)
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'destroy --delete-data leaves a blank device and no key',
+    async () => {
+      expect((await destroy(true)).changes.map(({ what }) => what)).toContain(`erased ${GUEST_DEVICE}`)
+      const traces =
+        'blkid -p $DEVICE || true; grep -h brokerkit /etc/fstab /etc/crypttab || true; ls /etc/cryptsetup-keys.d'
+      expect(await guest.run(`${traces}; ls /dev/mapper`)).toBe('control')
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'the device is encrypted again in one run, and the next destroy completes a killed one',
+    async () => {
+      await carryOut(await lookAtUser(guest.node, false))
+      expect(await ensure(guest.node, guest.file)).toHaveLength(5)
+      await guest.run(`umount ${LOG_FOLDER}`)
+      expect(await diesAfter(2, guest.node, lookForErasure)).toBe(true)
+      await destroy(true)
+      expect(await encryptionOf(guest.node)).toEqual({ lacks: [] })
+    },
+    TIMEOUT_MS,
+  )
+}
+
+if (isSoak) await describeWith(guestImage, 'on a virtual machine', onGuest)

@@ -1,0 +1,130 @@
+/**
+ * A virtual machine with its own kernel and a data volume. The systemd hosts share this machine's kernel, so they cannot show what
+ * a boot does with devices. QEMU emulates the processor, which is slow. The guest reaches no network, and its SSH port is on
+ * loopback.
+ */
+import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+
+import { execa, type Subprocess } from 'execa'
+
+import { parseClusterFile, type ClusterFile } from '../../provision/cluster-file/cluster-file.ts'
+import { inventoryFromClusterFile } from '../../provision/cluster-file/inventory.ts'
+import { asRoot, script } from '../../provision/commands/shell.ts'
+import { connectWherePossible, type HostsTarget } from '../../provision/hosts/fleet.ts'
+import type { Node } from '../../provision/hosts/node.ts'
+import { QEMU, type GuestImage } from '../setup/guest-image.ts'
+import { freePorts } from './free-ports.ts'
+import { waitUntil } from './wait-until.ts'
+
+export const GUEST_DEVICE = '/dev/disk/by-id/virtio-data'
+const VOLUME = 'virtio-blk-pci,drive=data,serial=data'
+const VOLUME_MIB = 64
+const TIMEOUT_MS = 300_000
+
+export class Guest {
+  /** A cluster with the guest as its only node. */
+  readonly file: ClusterFile
+  readonly target: HostsTarget
+  /** The raw bytes of the data volume. */
+  readonly volumeFile: string
+  readonly #image: GuestImage
+  readonly #folder: string
+  #qemu: (Pick<Subprocess, 'stdin' | 'kill'> & Promise<unknown>) | undefined
+  #node: Node | undefined
+
+  private constructor(image: GuestImage, folder: string, port: number) {
+    const hostKeys = [readFileSync(image.hostKeyFile, 'utf8').trim()]
+    const nodes = [
+      { id: 1, address: '10.0.2.15', sshAddress: '127.0.0.1', hostKeys, dataDevice: GUEST_DEVICE },
+    ]
+    const ssh = { user: 'ubuntu', port, identityFile: image.identityFile }
+    this.file = parseClusterFile(
+      JSON.stringify({ name: 'guest', nodes, ssh }),
+      path.join(folder, 'cluster.yaml'),
+    )
+    this.target = { inventory: inventoryFromClusterFile(this.file)!, clusterFile: this.file }
+    this.volumeFile = path.join(folder, 'data')
+    this.#image = image
+    this.#folder = folder
+  }
+
+  /** Makes a guest with a blank volume in a new folder. It does not run yet. */
+  static async make(image: GuestImage, folder: string): Promise<Guest> {
+    mkdirSync(folder)
+    const guest = new Guest(image, folder, await freePorts(1))
+    writeFileSync(guest.volumeFile, '')
+    truncateSync(guest.volumeFile, VOLUME_MIB * 2 ** 20)
+    await guest.replaceMachine()
+    return guest
+  }
+
+  get node(): Node {
+    if (this.#node === undefined) throw new Error('the guest does not run')
+    return this.#node
+  }
+
+  /** Switches the guest off and gives it a new system disk. The volume stays. */
+  async replaceMachine(): Promise<void> {
+    await this.cutPower()
+    await execa('cp', ['--sparse=always', this.#image.systemDisk, path.join(this.#folder, 'system')])
+  }
+
+  /** Cuts the power of a running guest first. Resolves once SSH answers. */
+  async boot({ withVolume = true } = {}): Promise<void> {
+    await this.cutPower()
+    const { sshPort } = this.target.inventory.nodes[0]!
+    const options = [
+      '-accel tcg -m 384 -nodefaults -display none -monitor stdio -serial file:console -device virtio-rng-pci',
+      '-drive id=system,file=system,format=raw,if=none -device nvme,drive=system,serial=system',
+      '-drive id=data,file=data,format=raw,if=none',
+      `-nic user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`,
+      ...(withVolume ? [`-device ${VOLUME}`] : []),
+    ].flatMap((line) => line.split(' '))
+    const kernel =
+      'root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet mitigations=off no_timer_check cryptomgr.notests'
+    const qemu = execa(QEMU, [...options, '-kernel', this.#image.kernel, '-append', kernel], {
+      cwd: this.#folder,
+      reject: false,
+    })
+    this.#qemu = qemu
+    let ended: string | undefined
+    void qemu.then(({ stderr }) => (ended = stderr))
+    const answers = async (): Promise<boolean> => {
+      if (ended !== undefined) throw new Error(`QEMU has ended: ${ended}`)
+      this.#node = (await connectWherePossible(this.target)).reached[0]
+      return this.#node !== undefined
+    }
+    await waitUntil(answers, 'the guest answers on SSH', TIMEOUT_MS)
+  }
+
+  async cutPower(): Promise<void> {
+    this.#node?.host.close()
+    this.#qemu?.kill('SIGKILL')
+    await this.#qemu
+    this.#node = this.#qemu = undefined
+  }
+
+  /** Runs shell text as root, with the volume's name in $DEVICE. Returns its output. */
+  async run(text: string, stdin = ''): Promise<string> {
+    const command = asRoot(script(`DEVICE=$1\n${text}`, GUEST_DEVICE))
+    return (await this.node.host.run(command, { stdin, timeoutMs: TIMEOUT_MS })).stdout.trim()
+  }
+
+  attachVolume(): Promise<void> {
+    return this.#change(`device_add ${VOLUME}`, '[ -b $DEVICE ]')
+  }
+
+  growVolume(sizeMiB: number): Promise<void> {
+    return this.#change(
+      `block_resize data ${sizeMiB}M`,
+      `[ $(blockdev --getsize64 $DEVICE) = ${sizeMiB * 2 ** 20} ]`,
+    )
+  }
+
+  /** Sends a command to QEMU's monitor, and waits until a shell condition holds in the guest. */
+  async #change(command: string, condition: string): Promise<void> {
+    this.#qemu!.stdin!.write(`${command}\n`)
+    await this.run(`until ${condition}; do sleep 1; done`)
+  }
+}
