@@ -18,6 +18,8 @@ export interface ClusterView {
   readonly members: readonly MemberView[]
   /** Undefined if no member of the quorum answers. */
   readonly image: MetadataImage | undefined
+  /** The keys from which the image was made. They contain secrets. */
+  readonly tree?: QuorumView['tree']
 }
 
 export interface MemberView {
@@ -88,6 +90,7 @@ export function parseView({ members, known, tree }: QuorumView, nodes: readonly 
       known: known?.find(({ name }) => name === memberName(id)),
     })),
     image: tree === undefined ? undefined : imageOf(tree),
+    tree,
   }
 }
 

@@ -15,6 +15,8 @@ import { printOutcome, readConfig, withQuorum } from './open-quorum.ts'
 
 /** One operation is the condition that no other program has written the cluster's id. */
 const AT_ONCE = MAX_OPERATIONS - 1
+/** etcd refuses a transaction above 1.5 MiB, and the ACLs of one resource can take 256 KiB. */
+const BYTES_AT_ONCE = 512 * 1024
 
 async function load([properties]: readonly string[]): Promise<object> {
   if (properties === undefined) throw new Error('usage: load-metadata.ts SERVER.PROPERTIES < ENTRIES')
@@ -25,8 +27,8 @@ async function load([properties]: readonly string[]): Promise<object> {
     const there = found.find(({ key }) => isLasting(key))
     if (there !== undefined)
       throw new Error(`the quorum is not empty: it has ${there.key}. Nothing was written`)
-    for (let at = 0; at < entries.length; at += AT_ONCE) {
-      const changes = entries.slice(at, at + AT_ONCE).map(([key, value]) => ({ key, value }))
+    for (const batch of batchesOf(entries)) {
+      const changes = batch.map(([key, value]) => ({ key, value }))
       const conditions = [{ key: CLUSTER_ID_KEY, modRevision: 0 }]
       const { committed } = await store.commit({ conditions, changes })
       if (!committed) throw new Error(`another program has written ${CLUSTER_ID_KEY} in the meantime`)
@@ -39,6 +41,21 @@ async function load([properties]: readonly string[]): Promise<object> {
       throw new Error(`the quorum does not have the value of ${missing[0]} that was written`)
     return { keys: entries.length, revision }
   })
+}
+
+function batchesOf(entries: readonly KeyValue[]): KeyValue[][] {
+  const batches: KeyValue[][] = []
+  let bytes = Infinity
+  for (const entry of entries) {
+    const size = Buffer.byteLength(entry.join(''))
+    if (bytes + size > BYTES_AT_ONCE || batches.at(-1)?.length === AT_ONCE) {
+      batches.push([])
+      bytes = 0
+    }
+    batches.at(-1)!.push(entry)
+    bytes += size
+  }
+  return batches
 }
 
 await printOutcome(() => load(process.argv.slice(2)))

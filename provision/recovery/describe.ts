@@ -1,6 +1,7 @@
 /** Describes the metadata that was found, for people and for programs, before anything is written. */
 import { formatTable } from '../operator/table.ts'
 import type { Rebuilt, RebuiltTopic } from './rebuild.ts'
+import type { AccessChanges } from './restored-access.ts'
 
 export interface Finding {
   readonly cluster: string
@@ -8,6 +9,7 @@ export interface Finding {
   /** Where the snapshot is and when it was taken. Null if there is none. */
   readonly snapshot: { readonly place: string; readonly takenAt: string } | null
   readonly topics: readonly TopicSummary[]
+  readonly access: AccessChanges
   readonly losses: readonly string[]
   readonly remarks: readonly string[]
 }
@@ -30,12 +32,14 @@ export function findingOf(
   rebuilt: Rebuilt,
   snapshot: { readonly place: string; readonly content: { readonly takenAt: string } } | undefined,
   remarks: readonly string[],
+  access: AccessChanges,
 ): Finding {
   return {
     cluster,
     clusterId: rebuilt.clusterId,
     snapshot: snapshot === undefined ? null : { place: snapshot.place, takenAt: snapshot.content.takenAt },
     topics: rebuilt.topics.map(summaryOf),
+    access,
     losses: rebuilt.losses,
     remarks: [...remarks, ...rebuilt.remarks],
   }
@@ -48,7 +52,7 @@ function summaryOf({ name, id, partitions, settingsKnown }: RebuiltTopic): Topic
   return { name, id, partitions: partitions.length, replicas, records, settingsKnown }
 }
 
-export function describeFinding({ cluster, clusterId, snapshot, topics, losses, remarks }: Finding): string {
+export function describeFinding({ cluster, clusterId, snapshot, topics, access, losses, remarks }: Finding): string {
   const source =
     snapshot === null
       ? 'There is no snapshot, so settings of topics and brokers, and quotas, are lost'
@@ -69,10 +73,16 @@ export function describeFinding({ cluster, clusterId, snapshot, topics, losses, 
     '',
     ...shortened(formatTable(rows).split('\n')),
     ...(remarks.length === 0 ? [] : ['', ...shortened(remarks)]),
-    ...(losses.length === 0
-      ? []
-      : ['', 'LOST, or perhaps lost:', ...shortened(losses).map((line) => `  ${line}`)]),
+    ...section('Not restored, because this cluster requires security:', access.leftOut),
+    ...section('Access that ends (--keep-users keeps it):', shortened(access.goesAway)),
+    // Never shortened, because the operator agrees to each line.
+    ...section('ACCESS THAT COMES BACK (--keep-users prevents that):', access.comesBack),
+    ...section('LOST, or perhaps lost:', shortened(losses)),
   ].join('\n')
+}
+
+function section(title: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${line}`)]
 }
 
 function shortened(lines: readonly string[]): string[] {

@@ -24,6 +24,8 @@ export type Source =
 export interface Gathered {
   readonly nodes: readonly (NodeEvidence & { readonly host: Node; readonly bootId?: string })[]
   readonly snapshot?: Placed
+  /** Reads the newest snapshot on the hosts, whatever the source. */
+  readonly newest: () => Promise<Placed | undefined>
   readonly remarks: readonly string[]
 }
 
@@ -52,7 +54,8 @@ export async function gather(nodes: readonly Node[], target: HostsTarget, source
     source.kind === 'read'
       ? source.snapshot
       : await choose(source, await candidates(source, readings, nodes, target, remarks), ids, nodes)
-  return { nodes: found, ...(snapshot && { snapshot }), remarks }
+  const newest: Gathered['newest'] = () => choose({ kind: 'newest' }, onHosts(readings, nodes), ids, nodes)
+  return { nodes: found, ...(snapshot && { snapshot }), newest, remarks }
 }
 
 async function read({ inventory, host }: Node): Promise<NodeReading> {
@@ -83,17 +86,20 @@ async function candidates(
 ): Promise<Candidate[]> {
   if (source.kind === 'none') return []
   if (source.kind === 'file') return [await candidateHere(source.path)]
-  const onHosts = readings.flatMap(({ snapshots }, index) =>
+  const here = (await backupsHere(target)).map((file) =>
+    candidateHere(file).catch((error: Error) => void remarks.push(`${error.message}. This file is ignored`)),
+  )
+  return [...onHosts(readings, nodes), ...(await Promise.all(here)).filter((one) => one !== undefined)]
+}
+
+function onHosts(readings: readonly NodeReading[], nodes: readonly Node[]): Candidate[] {
+  return readings.flatMap(({ snapshots }, index) =>
     snapshots.map((snapshot): Candidate => ({
       ...snapshot,
       place: `${snapshot.path} of ${nodes[index]!.host.name}`,
       read: async () => (await fetchSnapshot(nodes[index]!, snapshot.path)).snapshot,
     })),
   )
-  const here = (await backupsHere(target)).map((file) =>
-    candidateHere(file).catch((error: Error) => void remarks.push(`${error.message}. This file is ignored`)),
-  )
-  return [...onHosts, ...(await Promise.all(here)).filter((one) => one !== undefined)]
 }
 
 /** Keeps only the time and the cluster id, because there may be many files. `read` reads the file again. */

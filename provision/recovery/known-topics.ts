@@ -9,7 +9,7 @@ export interface Known {
   readonly states: ReadonlyMap<string, ReadonlyMap<number, keys.PartitionState>>
   readonly controllerEpoch: number
   readonly lastProducerId: number
-  /** Settings of brokers and groups, and quotas, unchanged. */
+  /** Settings of brokers and groups, quotas, users, ACLs and delegation tokens, unchanged. */
   readonly others: readonly KeyValue[]
 }
 
@@ -46,6 +46,8 @@ export function knownFrom(snapshot: MetadataSnapshot | undefined): Known {
       case 'brokerConfig':
       case 'groupConfig':
       case 'quota':
+      case 'acls':
+      case 'token':
         others.push([key, value])
         break
       case 'broker':
@@ -57,7 +59,7 @@ export function knownFrom(snapshot: MetadataSnapshot | undefined): Known {
   return { topics, topicConfigs, states, controllerEpoch, lastProducerId, others }
 }
 
-function readable<T>(text: string, decode: (text: string) => T): T | undefined {
+export function readable<T>(text: string, decode: (text: string) => T): T | undefined {
   try {
     return decode(text)
   } catch {

@@ -7,11 +7,14 @@
  * So until then the logs do not change. Afterwards the next run only starts the services that do not run. A restore always
  * starts from the beginning, because only its backup says what the metadata should be.
  */
+import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { COMPLETE_SINCE, encodeCompleteSince } from '../../broker/storage/directories/completeness.ts'
 import { audited } from '../hosts/audit.ts'
 import { backUpReplaced } from '../cluster/backups.ts'
 import { quorumAlarm, viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
+import { securityModeOn } from '../cluster/security-mode.ts'
+import { asUser } from '../commands/shell.ts'
 import { loadMetadata } from '../commands/backups.ts'
 import { putFile } from '../commands/files.ts'
 import { isRunning } from '../commands/units.ts'
@@ -29,12 +32,15 @@ import { beginQuorum, settleLater, type FreshQuorum } from './fresh-quorum.ts'
 import { newToken } from '../plan/quorum-token.ts'
 import { gather, type Gathered, type Source } from './gather.ts'
 import { rebuild, type Rebuilt } from './rebuild.ts'
+import { restoredAccess } from './restored-access.ts'
 
 export interface MakeAnewOptions extends HostsOptions {
   readonly verb: 'restore' | 'recover-quorum'
   readonly source: Source
   /** Go on although records are lost or may be lost. */
   readonly acceptLoss: boolean
+  /** Keep the present users, ACLs and delegation tokens. */
+  readonly keepUsers: boolean
   /** Gets what was found, and returns whether to go on. */
   readonly confirm: (finding: Finding) => Promise<boolean>
 }
@@ -48,6 +54,8 @@ export interface MadeAnew extends Finding {
 /** A broker that was killed reads its logs before it registers. */
 const START_TIMEOUT_MS = 15 * 60_000
 const LOAD_TIMEOUT_MS = 5 * 60_000
+const USERS_UNKNOWN =
+  'The present users and ACLs are not known. Check them afterwards: docs/runbooks/backups.md, "Users, ACLs and tokens"'
 
 interface Found {
   readonly gathered: Gathered
@@ -62,7 +70,7 @@ export async function makeAnew(target: HostsTarget, options: MakeAnewOptions): P
     whileLocked(nodes, verb, async (assertLocked) => {
       const view = await viewFromAny(nodes, target.inventory.nodes)
       if (verb === 'recover-quorum') refuseAlarmed(view)
-      const found = await progress.step('read', (result) => look(nodes, target, options, result))
+      const found = await progress.step('read', (result) => look(nodes, target, options, view, result))
       if (verb === 'recover-quorum' && view?.image?.clusterId === found.rebuilt.clusterId)
         return complete(nodes, target, progress, found)
       refuseLosses(options, found, 'Nothing was changed.')
@@ -105,7 +113,8 @@ function refuseAlarmed(view: ClusterView | undefined): void {
 async function look(
   nodes: readonly Node[],
   target: HostsTarget,
-  { source, verb }: MakeAnewOptions,
+  { source, verb, keepUsers }: MakeAnewOptions,
+  view: ClusterView | undefined,
   result: (text: string) => void,
 ): Promise<Found> {
   const gathered = await gather(nodes, target, source)
@@ -128,7 +137,27 @@ async function look(
   result(
     `${logs.length} logs, ${snapshot === undefined ? 'no snapshot' : `snapshot of ${snapshot.content.takenAt}`}`,
   )
-  return { gathered, rebuilt, finding: findingOf(target.inventory.cluster, rebuilt, snapshot, remarks) }
+  const [mode, present] = await Promise.all([securityModeOn(nodes), presentTree(view, rebuilt, gathered)])
+  if (keepUsers && present === undefined) {
+    throw new ProvisionError(
+      'neither the quorum nor a snapshot on the hosts has the present users. Run this again without --keep-users',
+    )
+  }
+  const { entries, changes } = restoredAccess(rebuilt.entries, { present, mode, keepUsers, nowMs: systemClock.now() })
+  const isSecure = mode !== undefined && mode !== 'none'
+  const unknown = isSecure && present === undefined ? [USERS_UNKNOWN] : []
+  const finding = findingOf(target.inventory.cluster, rebuilt, snapshot, [...unknown, ...remarks], changes)
+  return { gathered, rebuilt: { ...rebuilt, entries }, finding }
+}
+
+/** Returns the quorum's keys if it knows this cluster, and otherwise the newest copy of them on the hosts. */
+async function presentTree(
+  view: ClusterView | undefined,
+  { clusterId }: Rebuilt,
+  { newest }: Gathered,
+): Promise<readonly KeyValue[] | undefined> {
+  if (view?.image?.clusterId !== clusterId) return (await newest())?.content.entries
+  return view.tree?.entries.map(({ key, value }) => [key, value])
 }
 
 /**
@@ -188,8 +217,10 @@ async function carryOut(
 ): Promise<MadeAnew> {
   const { progress } = options
   const { cluster } = target.inventory
+  // Users may have changed while the operator read the question.
+  const view = await viewFromAny(nodes, target.inventory.nodes)
   await progress.step('stop', () => stopAll(nodes))
-  const found = await progress.step('read again', (result) => look(nodes, target, options, result))
+  const found = await progress.step('read again', (result) => look(nodes, target, options, view, result))
   refuseLosses(
     options,
     found,
@@ -218,7 +249,7 @@ async function stopAll(nodes: readonly Node[]): Promise<void> {
 
 /**
  * Writes into each log directory that it has lost no records, so that in-sync replicas need not wait for each other. This
- * statement is valid until the machine reboots.
+ * statement is valid until the machine reboots. Root does not write it, because a broker may have put links there.
  */
 async function vouch({ nodes }: Gathered): Promise<void> {
   const access = { owner: `${USER}:${USER}`, mode: '0640' }
@@ -226,7 +257,7 @@ async function vouch({ nodes }: Gathered): Promise<void> {
     nodes.map(async ({ host: { host }, bootId, directories }) => {
       for (const { path, problem } of directories) {
         if (bootId === undefined || problem !== undefined) continue
-        await host.run(putFile(`${path}/${COMPLETE_SINCE}`, access), {
+        await host.run(asUser(USER, putFile(`${path}/${COMPLETE_SINCE}`, access)), {
           stdin: encodeCompleteSince(bootId, 0),
         })
       }

@@ -8,12 +8,14 @@ import { clusterNameOption, type HostsPlace } from './verb.ts'
 export interface RecoveryOptions {
   readonly yes?: true
   readonly acceptLoss?: true
+  readonly keepUsers?: true
 }
 
 export function recoveryOptions(): Option[] {
   return [
     new Option('--yes', 'do not ask'),
     new Option('--accept-loss', 'go on even if records are lost, or may be lost'),
+    new Option('--keep-users', 'keep the present users, passwords, ACLs and delegation tokens'),
     clusterNameOption(),
   ]
 }
@@ -22,7 +24,7 @@ export async function madeAnew(
   { target, ...place }: HostsPlace,
   verb: 'restore' | 'recover-quorum',
   source: Source,
-  { yes = false, acceptLoss = false }: { yes?: boolean; acceptLoss?: boolean },
+  { yes = false, acceptLoss = false, keepUsers = false }: Partial<Record<keyof RecoveryOptions, boolean>>,
 ): Promise<Outcome> {
   const [{ makeAnew }, { ask }] = [
     await import('../recovery/make-anew.ts'),
@@ -33,6 +35,7 @@ export async function madeAnew(
     verb,
     source,
     acceptLoss,
+    keepUsers,
     confirm: (finding) => ask(finding, place.progress, { yes }),
   })
   const aside = made.setAside.map(

@@ -11,9 +11,9 @@ export const restore = verb<RecoveryOptions & { readonly from?: string }>({
   name: 'restore',
   summary: 'rebuild the quorum from a backup; no record is lost',
   description:
-    'Rebuilds the quorum from a backup. Topics, assignments, settings and quotas become those of the backup. ' +
+    'Rebuilds the quorum from a backup. Topics, assignments, settings, quotas, users and ACLs become those of the backup. ' +
     'Topics that are newer than the backup stay. No record is lost: the logs decide who leads. ' +
-    'Shows what it found, and asks before it changes anything.',
+    'Shows what it found, also removed users and revoked rights that would come back, and asks before it changes anything.',
   options: [
     new Option(
       '--from <file>',
