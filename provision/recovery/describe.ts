@@ -52,7 +52,15 @@ function summaryOf({ name, id, partitions, settingsKnown }: RebuiltTopic): Topic
   return { name, id, partitions: partitions.length, replicas, records, settingsKnown }
 }
 
-export function describeFinding({ cluster, clusterId, snapshot, topics, access, losses, remarks }: Finding): string {
+export function describeFinding({
+  cluster,
+  clusterId,
+  snapshot,
+  topics,
+  access,
+  losses,
+  remarks,
+}: Finding): string {
   const source =
     snapshot === null
       ? 'There is no snapshot, so settings of topics and brokers, and quotas, are lost'

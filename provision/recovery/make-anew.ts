@@ -143,7 +143,12 @@ async function look(
       'neither the quorum nor a snapshot on the hosts has the present users. Run this again without --keep-users',
     )
   }
-  const { entries, changes } = restoredAccess(rebuilt.entries, { present, mode, keepUsers, nowMs: systemClock.now() })
+  const { entries, changes } = restoredAccess(rebuilt.entries, {
+    present,
+    mode,
+    keepUsers,
+    nowMs: systemClock.now(),
+  })
   const isSecure = mode !== undefined && mode !== 'none'
   const unknown = isSecure && present === undefined ? [USERS_UNKNOWN] : []
   const finding = findingOf(target.inventory.cluster, rebuilt, snapshot, [...unknown, ...remarks], changes)

@@ -48,14 +48,18 @@ export function restoredAccess(
   const [now, next] = [accessOf(present ?? entries, nowMs), accessOf(entries, nowMs)]
   const comesBack = [
     ...onlyIn(next.users, now.users, (user) => `the removed user ${user}`),
-    ...onlyIn(next.passwords, now.passwords, (user) => (now.users.has(user) ? `an old password of ${user}` : [])),
+    ...onlyIn(next.passwords, now.passwords, (user) =>
+      now.users.has(user) ? `an old password of ${user}` : [],
+    ),
     ...onlyIn(next.tokens, now.tokens, (token) => `the ended ${token}`),
     ...onlyIn(next.allow, now.allow, (acl) => `the revoked ACL "${acl}"`),
     ...onlyIn(now.deny, next.deny, (acl) => `what the newer ACL "${acl}" forbids`),
   ]
   const goesAway = [
     ...onlyIn(now.users, next.users, (user) => `the user ${user}`),
-    ...onlyIn(now.passwords, next.passwords, (user) => (next.users.has(user) ? `the present password of ${user}` : [])),
+    ...onlyIn(now.passwords, next.passwords, (user) =>
+      next.users.has(user) ? `the present password of ${user}` : [],
+    ),
     ...onlyIn(now.tokens, next.tokens, (token) => `the ${token}`),
     ...onlyIn(now.allow, next.allow, (acl) => `the ACL "${acl}"`),
     ...onlyIn(next.deny, now.deny, (acl) => `what the older ACL "${acl}" forbids`),
@@ -65,7 +69,9 @@ export function restoredAccess(
 
 /** A user's key also has the user's quotas. */
 function isAccess([key]: KeyValue): boolean {
-  return (securityKeys.userOf(key) ?? securityKeys.aclResourceOf(key) ?? securityKeys.tokenIdOf(key)) !== undefined
+  return (
+    (securityKeys.userOf(key) ?? securityKeys.aclResourceOf(key) ?? securityKeys.tokenIdOf(key)) !== undefined
+  )
 }
 
 /** Removes dynamic values of the optional listeners, so that the hosts' files decide. Returns what was left out. */
@@ -76,7 +82,8 @@ function fitListeners(tree: Tree, mode: SecurityMode): string[] {
     const settings = new Map(readable(value, keys.decodeConfigs))
     const listeners = settings.get(OPTIONAL_LISTENERS)
     if (settings.delete(OPTIONAL_LISTENERS)) tree.set(key, keys.encodeConfigs(settings))
-    if (listeners && mode === 'required') leftOut.push(inLine(`the setting ${OPTIONAL_LISTENERS}=${listeners}`))
+    if (listeners && mode === 'required')
+      leftOut.push(inLine(`the setting ${OPTIONAL_LISTENERS}=${listeners}`))
   }
   if (mode === 'required') {
     // `secure --require` may have ended before it changed the file of every host.
@@ -94,7 +101,10 @@ function fitAnonymous(tree: Tree, mode: SecurityMode): string[] {
     const acls = tree.has(key) ? aclsIn([key, tree.get(key)!]) : []
     // An unreadable value may contain a denial, so it stays.
     if (acls === undefined) return []
-    const wanted = [...acls.filter((acl) => !isAnonymousAcl(acl)), ...(mode === 'optional' ? [anonymous] : [])]
+    const wanted = [
+      ...acls.filter((acl) => !isAnonymousAcl(acl)),
+      ...(mode === 'optional' ? [anonymous] : []),
+    ]
     if (wanted.length === 0) tree.delete(key)
     else tree.set(key, securityKeys.encodeAcls(wanted))
     return wanted.length < acls.length ? [`the ACL "${aclText(anonymous)}"`] : []
@@ -110,7 +120,10 @@ function accessOf(
 ): Record<'users' | 'passwords' | 'tokens' | Acl['permission'], Named> {
   const named = (names: Iterable<string>): Named => new Map(Array.from(names, (name) => [name, name]))
   const passwords = new Map(entries.flatMap(passwordsIn))
-  const acls = Object.groupBy(entries.flatMap((entry) => aclsIn(entry) ?? []), ({ permission }) => permission)
+  const acls = Object.groupBy(
+    entries.flatMap((entry) => aclsIn(entry) ?? []),
+    ({ permission }) => permission,
+  )
   return {
     users: named(passwords.values()),
     passwords,
@@ -138,7 +151,15 @@ function aclsIn([key, value]: KeyValue): Acl[] | undefined {
   return resource && readable(value, (text) => securityKeys.decodeAcls(resource, text))
 }
 
-function aclText({ permission, principal, operation, resourceType, resourceName, patternType, host }: Acl): string {
+function aclText({
+  permission,
+  principal,
+  operation,
+  resourceType,
+  resourceName,
+  patternType,
+  host,
+}: Acl): string {
   const resource = `${patternType === 'prefixed' ? 'prefix ' : ''}${resourceType}:${resourceName}`
   return `${permission} ${principal} ${operation} on ${resource}${host === '*' ? '' : ` from ${host}`}`
 }

@@ -6,7 +6,7 @@ export const doctor = verb({
   name: 'doctor',
   summary: 'explain each problem and name the command that fixes it',
   description:
-    'Explains each problem and names the command that fixes it. Also looks for problems in the logs of the services. Changes nothing.',
+    'Explains each problem and names the command that fixes it. Also looks for problems in the logs of the services, and explains why clients were turned away. Changes nothing.',
   async hosts({ target, progress }) {
     const [{ gatherFacts }, { diagnose }, { isHealthy }, { formatFindings }] = await Promise.all([
       import('../watch/gather.ts'),

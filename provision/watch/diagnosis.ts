@@ -1,14 +1,14 @@
 /**
  * Decides from the facts what is wrong, as a pure function. Each area has a function, and the larger ones have their own file.
  * known-problems.ts has the explanation of each kind of problem. A problem that only follows from another one is left out, so
- * that the first finding is the one to fix first. There is at most one finding of a kind for each node.
+ * that the first finding is the one to fix first. Equal problems of a node are one finding.
  */
-import { WARNED_DAYS } from '../certificates/expiry.ts'
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { clockFinding } from '../steps/preflight.ts'
+import { clientProblems } from './client-problems.ts'
 import { diskProblems } from './disk-problems.ts'
-import type { ClusterFacts, NodeFacts, SeenNode } from './facts.ts'
+import { isSeen, namesOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
 import { SEVERITIES, type Finding } from './finding.ts'
 import {
   KNOWN_PROBLEMS,
@@ -20,9 +20,15 @@ import {
 import { partitionProblems } from './partition-problems.ts'
 import { quorumProblems } from './quorum-problems.ts'
 import { quorumState } from './quorum-state.ts'
+import { hasExpiredBetweenNodes, modeInEffect, securityProblems } from './security-problems.ts'
 import { hasEnded, lastSaid, serviceProblems } from './service-problems.ts'
 
-const DAY_MS = 86_400_000
+/** How an expired certificate looks from the other nodes. */
+const AFTER_EXPIRY: ReadonlySet<ProblemKind> = new Set([
+  'node-cut-off',
+  'quorum-without-majority',
+  'quorum-member-unwell',
+])
 
 /** Returns all findings, the most severe first. */
 export function diagnose(facts: ClusterFacts): Finding[] {
@@ -35,8 +41,9 @@ export function diagnose(facts: ClusterFacts): Finding[] {
         ...(node.host.vitals.release === undefined
           ? [releaseMissing(node, facts)]
           : serviceProblems(node, facts)),
-        ...certificateProblems(node, facts.nowMs),
       ]),
+    ...securityProblems(facts),
+    ...clientProblems(facts),
     ...clockProblems(facts),
     ...releaseProblems(facts),
     ...quorumProblems(facts),
@@ -46,7 +53,9 @@ export function diagnose(facts: ClusterFacts): Finding[] {
   ]
   const cutOff = new Set(problems.flatMap(({ kind, node }) => (kind === 'node-cut-off' ? [node?.id] : [])))
   const broken = problems.some(({ kind }) => kind === 'release-broken')
+  const hasExpired = hasExpiredBetweenNodes(facts)
   return problems
+    .filter(({ kind }) => !(hasExpired && AFTER_EXPIRY.has(kind)))
     .filter(({ kind, node }) => !(kind === 'quorum-member-unwell' && cutOff.has(node?.id)))
     .filter(({ kind }) => !(kind === 'releases-mixed' && broken))
     .filter((problem, index, all) => index === all.findIndex((other) => isSame(problem, other)))
@@ -55,7 +64,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
 }
 
 function isSame(a: Problem, b: Problem): boolean {
-  return a.kind === b.kind && a.node?.id === b.node?.id
+  return a.kind === b.kind && a.node?.id === b.node?.id && a.about === b.about
 }
 
 function rank({ severity, kind }: Finding): number {
@@ -74,10 +83,6 @@ function explained({ kind, node, text, ...special }: Problem, { nodes }: Cluster
     why: special.why ?? why,
     command: special.command ?? command(`${place.ssh} --`, place),
   }
-}
-
-function isSeen(node: NodeFacts): node is SeenNode {
-  return node.host !== undefined
 }
 
 function unreachable({ nodes, view }: ClusterFacts): Problem[] {
@@ -138,19 +143,6 @@ function releaseMissing(node: SeenNode, { view }: ClusterFacts): Problem {
   return { kind: 'release-missing', node, text, command }
 }
 
-function certificateProblems(node: SeenNode, nowMs: number): Problem[] {
-  return node.host.certificates.flatMap(({ use, path, expiresMs, isAuthority }): Problem[] => {
-    const days = Math.floor((expiresMs - nowMs) / DAY_MS)
-    if (days >= WARNED_DAYS) return []
-    const what = `the certificate of ${use} on node ${node.id} (${path})`
-    if (isAuthority === true)
-      return [{ kind: 'authority-expires', node, text: `${what} expires in ${days} days` }]
-    return expiresMs <= nowMs
-      ? [{ kind: 'certificate-expired', node, text: `${what} has expired` }]
-      : [{ kind: 'certificate-expires', node, text: `${what} expires in ${days} days` }]
-  })
-}
-
 function clockProblems({ nodes }: ClusterFacts): Problem[] {
   const clocks = new Map(nodes.filter(isSeen).map(({ id, host }) => [`node ${id}`, host.clock]))
   const found = clockFinding(clocks)
@@ -201,9 +193,10 @@ function driftProblems({ drift }: ClusterFacts): Problem[] {
 }
 
 /** Finds access that a cluster does not need. These are only notices, because somebody may want it. */
-function accessProblems({ nodes }: ClusterFacts): Problem[] {
+function accessProblems(facts: ClusterFacts): Problem[] {
+  const { nodes } = facts
   const rooted = nodes.filter(({ host }) => host?.vitals.kafkaIsRoot === true)
-  const open = nodes.filter(({ internet }) => internet.length > 0)
+  const open = modeInEffect(facts) === 'required' ? [] : nodes.filter(({ internet }) => internet.length > 0)
   return [
     ...(rooted.length === 0
       ? []
@@ -222,9 +215,4 @@ function accessProblems({ nodes }: ClusterFacts): Problem[] {
           },
         ]),
   ]
-}
-
-function namesOf(nodes: readonly NodeFacts[]): string {
-  const ids = nodes.map(({ id }) => String(id))
-  return ids.length === 1 ? `node ${ids[0]}` : `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
 }

@@ -2,6 +2,8 @@
  * What `status` and `doctor` know about a cluster on hosts. gather.ts collects these facts. Everything that is concluded from
  * them is a pure function.
  */
+import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import type { SecurityMode } from '../plan/security.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { Vitals } from '../commands/vitals.ts'
 import type { ClockOffset } from '../steps/preflight.ts'
@@ -59,6 +61,18 @@ export interface HostFacts {
   readonly logBytes: number | undefined
   /** The last lines of each service's output, and of systemd's messages about it. */
   readonly lastWords: readonly LogLine[]
+  readonly security: SecurityFacts
+}
+
+export interface SecurityFacts {
+  /** The mode in server.properties. Undefined if there is no such file. */
+  readonly mode: SecurityMode | undefined
+  /** The broker's clients without TLS or login. Undefined if its list cannot be read. */
+  readonly unsecured: readonly UnsecuredClient[] | undefined
+  /** The addresses of the nodes whose port for brokers this host cannot connect to. */
+  readonly unreached: readonly string[]
+  /** The broker's last lines about its certificates, and about clients that it has turned away. */
+  readonly words: readonly LogLine[]
 }
 
 export interface CertificateFacts {
@@ -68,4 +82,15 @@ export interface CertificateFacts {
   readonly expiresMs: number
   /** Whether this is the certificate of the authority. */
   readonly isAuthority?: boolean
+  /** The operator has put it on the host, so the kit cannot renew it. `path` names a setting if there is no file. */
+  readonly isOwn?: boolean
+}
+
+export function isSeen(node: NodeFacts): node is SeenNode {
+  return node.host !== undefined
+}
+
+export function namesOf(nodes: readonly NodeFacts[]): string {
+  const ids = nodes.map(({ id }) => String(id))
+  return ids.length === 1 ? `node ${ids[0]}` : `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
 }

@@ -28,6 +28,7 @@ import type { Node } from '../hosts/node.ts'
 import { UNITS, unitStates } from '../steps/units.ts'
 import { forecast, type TopicGrowth } from './disk-forecast.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
+import { lookAtSecurity } from './gather-security.ts'
 
 const DISK_USE_PROGRAM = path.join(import.meta.dirname, '../on-host/disk-use.ts')
 
@@ -47,7 +48,9 @@ export async function gatherFacts(target: HostsTarget): Promise<ClusterFacts> {
   try {
     const [view, looks] = await Promise.all([
       firstView(connecting, nodes),
-      Promise.all(connecting.map((connection) => connection.then(lookAtHost).catch(messageOf))),
+      Promise.all(
+        connecting.map((connection) => connection.then((node) => lookAtHost(node, nodes)).catch(messageOf)),
+      ),
     ])
     const uses = looks.flatMap((look) => (typeof look === 'string' ? [] : (look.use ?? [])))
     return {
@@ -94,9 +97,9 @@ function hostFacts(id: number, { use, ...look }: HostLook, image: MetadataImage 
   }
 }
 
-async function lookAtHost(node: Node): Promise<HostLook> {
+async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<HostLook> {
   const { host } = node
-  const [units, certificates, vitals, clock, loss, meta, use, ...lastWords] = await Promise.all([
+  const [units, certificates, vitals, clock, loss, meta, use, security, ...lastWords] = await Promise.all([
     unitStates(node),
     readHostCertificates(node),
     host
@@ -106,6 +109,7 @@ async function lookAtHost(node: Node): Promise<HostLook> {
     memberLoss(node),
     host.attempt(readText(`${LOG_FOLDER}/meta.properties`)),
     diskUse(node),
+    lookAtSecurity(node, nodes),
     ...UNITS.map((unit) => readLastWords(node, unit)),
   ])
   return {
@@ -115,6 +119,7 @@ async function lookAtHost(node: Node): Promise<HostLook> {
     memberLoss: loss,
     logCluster: /^cluster\.id=(\S+)/m.exec(meta.stdout)?.[1],
     use,
+    security,
     lastWords: lastWords.flat(),
     certificates: certificatesOf(certificates).map(({ use, path, certificate }) => {
       return { use, path, expiresMs: certificate.validToDate.getTime(), isAuthority: certificate.ca }

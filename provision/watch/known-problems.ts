@@ -18,11 +18,18 @@ const APPLY = `${PROVISION} apply`
 /** Not apply, because that would install the release of this checkout, which may be the one that was rolled back. */
 const ROLLBACK = `to go back to the previous release: ${PROVISION} rollback; to go on to the release of this checkout: ${PROVISION} upgrade`
 const LOGS = `${PROVISION} logs --since 1h --no-follow`
+const CONNECT = `give the client the settings from: ${PROVISION} connect USER`
 const QUORUM_RUNBOOK = 'docs/runbooks/quorum.md'
 
 const start: KnownProblem['command'] = (_on, { id }) => `${PROVISION} start --node ${id}`
 
 export const KNOWN_PROBLEMS = {
+  'certificate-expired': {
+    severity: 'critical',
+    cause: 'it was not renewed in time, or a clock is wrong.',
+    why: 'new connections with it fail. Open connections still work, so do not restart anything.',
+    command: () => `${PROVISION} rotate-certs`,
+  },
   'host-unreachable': {
     severity: 'critical',
     cause:
@@ -40,9 +47,15 @@ export const KNOWN_PROBLEMS = {
   'node-cut-off': {
     severity: 'critical',
     cause:
-      'a firewall or a network fault between the nodes. Each node must reach ports 9092, 2379 and 2380 of the others.',
+      'a firewall or a network fault between the nodes. Each node must reach ports 9091, 9092, 2379 and 2380 of the others.',
     why: 'its broker neither leads nor follows partitions, and its vote in the quorum is missing.',
     command: (on) => `${on} sudo tail -n 20 /home/kafka/kafka/quorum.log`,
+  },
+  'brokers-port-blocked': {
+    severity: 'critical',
+    cause: 'a firewall between the nodes. Secure brokers replicate through this port.',
+    why: 'followers fall behind, and writes with acks=all are refused when too few are in sync.',
+    command: () => 'open TCP port 9091 between the nodes, and to nobody else. On AWS: npm run deploy',
   },
   'disk-full': {
     severity: 'critical',
@@ -103,23 +116,48 @@ export const KNOWN_PROBLEMS = {
     command: (on) =>
       `${on} timedatectl; if the clock is wrong, correct it; if it is right, there is nothing to do`,
   },
-  'certificate-expired': {
-    severity: 'critical',
-    cause: 'it was not renewed in time, or a clock is wrong.',
-    why: 'brokers and quorum members refuse new connections from each other.',
-    command: () => `${PROVISION} rotate-certs`,
-  },
   'certificate-expires': {
     severity: 'warning',
-    cause: 'certificates are valid for 825 days.',
-    why: 'once it has expired, brokers and quorum members refuse new connections from each other.',
+    cause: "every certificate has an end. The kit's certificates are valid for 825 days.",
+    why: 'once it has expired, new connections with it fail.',
     command: () => `${PROVISION} rotate-certs`,
   },
   'authority-expires': {
     severity: 'warning',
-    cause: "the authority that signs the cluster's certificates is valid for ten years.",
+    cause: "every authority has an end. The kit's authorities are valid for ten years.",
     why: 'once it has expired, every certificate that it signed is refused, even a new one.',
     command: () => `${PROVISION} rotate-certs --new-ca`,
+  },
+  'keystore-unreadable': {
+    severity: 'warning',
+    cause: 'the file is missing, damaged or not readable by the user kafka, or its password is wrong.',
+    why: 'a running broker keeps its old certificates, but no broker starts with this file.',
+    command: () => `if the file is your own, correct it on the node. In any case: ${APPLY}`,
+  },
+  'certificate-other-address': {
+    severity: 'notice',
+    cause: 'the certificate was issued for other names, or the address of the node has changed.',
+    why: 'clients that check the address refuse to connect. Most clients do.',
+    command: () => `if the certificate is your own, get one with that address. Otherwise: ${APPLY}`,
+  },
+  'security-not-enforced': {
+    severity: 'warning',
+    cause:
+      'secure stopped halfway, or somebody has changed security.optional.listeners or server.properties.',
+    why: 'clients can connect without TLS and without a login.',
+    command: () => `${PROVISION} secure --require`,
+  },
+  'security-unfinished': {
+    severity: 'notice',
+    cause: 'secure is running or stopped halfway, or somebody has changed security.optional.listeners.',
+    why: 'some brokers refuse clients that other brokers accept.',
+    command: () => `${PROVISION} secure`,
+  },
+  'oauth-keys-unreachable': {
+    severity: 'warning',
+    cause: 'the identity provider is down, or the node cannot reach oauth.jwksUrl.',
+    why: 'the broker refuses tokens that are signed with a key that it does not have.',
+    command: (on) => `check oauth.jwksUrl in cluster.yaml, then try it from the node: ${on} curl -sS URL`,
   },
   'quorum-full': {
     severity: 'critical',
@@ -234,7 +272,8 @@ export const KNOWN_PROBLEMS = {
     severity: 'critical',
     cause: 'another process listens on a port that the service needs.',
     why: 'the service cannot start.',
-    command: (on) => `${on} 'sudo ss -ltnp "( sport = :9092 or sport = :2379 or sport = :2380 )"'`,
+    command: (on) =>
+      `${on} 'sudo ss -ltnp "( sport = :9091 or sport = :9092 or sport = :2379 or sport = :2380 )"'`,
   },
   'permission-denied': {
     severity: 'critical',
@@ -336,10 +375,10 @@ export const KNOWN_PROBLEMS = {
   },
   'open-to-internet': {
     severity: 'notice',
-    cause: 'the nodes have public addresses, and listeners have neither passwords nor encryption.',
+    cause: 'the nodes have public addresses, and clients need neither a login nor TLS.',
     why: 'without a firewall, anybody can read, change and delete all records.',
     command: () =>
-      `open port 9092 in your firewall only to your own clients, then set accept: [public] in cluster.yaml; or give the nodes private ` +
+      `require both (docs/runbooks/secure.md); or open port 9092 in your firewall only to your own clients, then set accept: [public] in cluster.yaml; or give the nodes private ` +
       `addresses: ${PROVISION} set-address NODE NEW_ADDRESS`,
   },
   'kafka-is-root': {
@@ -347,6 +386,24 @@ export const KNOWN_PROBLEMS = {
     cause: 'cluster.yaml has kafkaUser.sudo: true, or had it when the node was made.',
     why: 'anybody who can run a command as kafka can change anything on the machine. Broker and quorum do not need this.',
     command: () => `set kafkaUser: { sudo: false } in cluster.yaml, then: ${APPLY}`,
+  },
+  'client-tls-fails': {
+    severity: 'notice',
+    cause: "the client's TLS settings do not fit the listener, or it is no Kafka client.",
+    why: 'this client cannot connect. Other clients are not affected.',
+    command: () => CONNECT,
+  },
+  'client-login-fails': {
+    severity: 'notice',
+    cause: "the client's SASL settings do not fit the listener.",
+    why: 'this client cannot connect. Other clients are not affected.',
+    command: () => CONNECT,
+  },
+  'client-refused': {
+    severity: 'notice',
+    cause: 'no ACL allows this, or an ACL denies it.',
+    why: 'these requests of the user fail. That may be what you want.',
+    command: () => `${PROVISION} logs --audit`,
   },
   drift: {
     severity: 'notice',
@@ -364,6 +421,8 @@ export interface Problem {
   readonly kind: ProblemKind
   /** Undefined if the problem concerns the whole cluster. */
   readonly node?: NodeFacts
+  /** Tells problems of the same kind and node apart, if each needs its own finding. */
+  readonly about?: string
   /** In one line. */
   readonly text: string
   /** This field and the next ones replace the usual texts of this kind of problem. */

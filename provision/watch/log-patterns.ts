@@ -21,6 +21,17 @@ export const LOG_PATTERNS: readonly LogPattern[] = [
   { kind: 'disk-below-reserve', pattern: /free space is below the reserve/, unit: BROKER_UNIT },
   { kind: 'disk-failing', pattern: /EIO: |input\/output error|EROFS|read-only file system/i },
   { kind: 'disk-damages', pattern: /damaged batch|batch is damaged/, unit: BROKER_UNIT },
+  {
+    kind: 'keystore-unreadable',
+    pattern:
+      /ssl\.(?:key|trust)store\.\S+ cannot be used|keystore and truststore would refuse|refuses the keystore/,
+    unit: BROKER_UNIT,
+  },
+  {
+    kind: 'oauth-keys-unreachable',
+    pattern: /cannot fetch the keys at sasl\.oauthbearer/,
+    unit: BROKER_UNIT,
+  },
   { kind: 'port-taken', pattern: /EADDRINUSE|address already in use/i },
   { kind: 'wrong-setting', pattern: /server\.properties(?::\d+)?: |^metrics\.listener: /, unit: BROKER_UNIT },
   { kind: 'address-missing', pattern: /EADDRNOTAVAIL|cannot assign requested address/i },

@@ -30,6 +30,9 @@ export function metadataSummary(image: MetadataImage): object {
     ),
     groupsWithConfigs: image.groupConfigs.size,
     clientQuotas: image.clientQuotas.size,
+    scramUsers: image.credentials.size,
+    resourcesWithAcls: image.acls.size,
+    delegationTokens: image.tokens.size,
   }
 }
 

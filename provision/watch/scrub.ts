@@ -12,6 +12,8 @@ const REST_OF_KEY = /^[\w+/=\s\\]*-----END [A-Z ]*PRIVATE KEY-----/
 /** Any option of a JAAS line may be a password, such as `user_alice`. */
 const JAAS_OPTIONS = /(LoginModule\s+(?:required|requisite|sufficient|optional)\b).+/gi
 const JWT = /\beyJ[\w-]+\.[\w-]+\.[\w-]*/g
+/** The recovery key of an encrypted volume. */
+const RECOVERY_KEY = /[\da-f]{8}(?:-[\da-f]{8}){7}/g
 const NAMED =
   /((?:password|passphrase|secret|credential|jaas|hmac|(?:api|stored|server|keystore|recovery)[._-]?key|\bsalt|(?:access|auth|session|bearer)[._-]?token)[\w.-]*(?:\\?["'])?\s*[=:]\s*)(\\?"(?:[^"\\]|\\[^"])*\\?"|'[^']*'|[^\s,;}&"']+)/gi
 const URL_LOGIN = /(\b[a-z][\w+.-]*:\/\/)[^/\s:@]+:[^/\s@]+@/gi
@@ -38,6 +40,7 @@ export function scrub(text: string, secrets: readonly string[]): string {
   }
   return maskText(clean)
     .replaceAll(JAAS_OPTIONS, `$1 ${MASK}`)
+    .replaceAll(RECOVERY_KEY, MASK)
     .replaceAll(JWT, MASK)
     .replaceAll(NAMED, `$1${MASK}`)
     .replaceAll(URL_LOGIN, `$1${MASK}@`)

@@ -19,10 +19,7 @@ import type { Node } from '../hosts/node.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { judge, type DiskFigures, type NetworkFigures, type SelfTest } from './self-test-verdict.ts'
 
-/**
- * The firewall opens this port between the nodes, like 9092. It is reserved for a listener between brokers. As long as there is
- * none, the port is free.
- */
+/** The stack's firewall opens this port between the nodes, and no listener may use it. */
 export const SELF_TEST_PORT = 9093
 
 const MIB = 2 ** 20

@@ -36,6 +36,7 @@ const COMING_BACK: ReadonlySet<ProblemKind> = new Set(['out-of-memory', 'heap-ex
 const TRIED_MS = 10_000
 const EVENT_MS = 60 * 60_000
 const SAID_MS = 10 * 60_000
+const ABOUT_CLIENT = /"(?:client|clientId|group|groupId|transactionalId)":/
 const MAX_SHOWN_CHARS = 200
 
 export function serviceProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
@@ -126,7 +127,8 @@ function saidProblems(node: SeenNode, unit: Unit, { nowMs, view }: ClusterFacts)
   return saidNow(units[unit], wordsOf(node.host, unit))
     .toReversed()
     .flatMap(({ text, timeMs }): Problem[] => {
-      const kind = kindOf(unit, text)
+      // The other fields of such a line have text that a client has chosen.
+      const kind = kindOf(unit, ABOUT_CLIENT.test(text) ? messageOf(text) : text)
       if (kind === undefined || MEASURED.has(kind) || (kind === 'quorum-mixed' && isWhole)) return []
       if (hostMs - timeMs! > (EVENTS.has(kind) ? EVENT_MS : SAID_MS)) return []
       return [{ kind, node, text: `${unit} on node ${node.id} says: ${shortened(messageOf(text))}` }]

@@ -1,5 +1,6 @@
 /** Formats a status for a screen of 80 columns. */
 import type { HostsStatus, NodeStatus } from './status.ts'
+import { formatUnsecuredClients } from '../cluster/unsecured-clients.ts'
 import { formatTable } from '../operator/table.ts'
 import { hanging } from './hanging.ts'
 
@@ -7,11 +8,24 @@ const WIDTH = 80
 /** Longer addresses (IPv6, names) are cut, so that each row fits on one line. */
 const ADDRESS_WIDTH = 15
 const SHOWN_PROBLEMS = 12
+const MODES = {
+  none: 'none: plain text, no logins (docs/runbooks/secure.md)',
+  optional: 'optional: clients can still connect without TLS or login',
+  required: 'required: TLS, logins and ACLs',
+} as const
 
-export function formatStatus(status: HostsStatus): string {
+export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
   const { cluster, clusterId, healthy } = status
   const title = `cluster ${cluster} (${clusterId ?? 'not answering'}): ${healthy ? 'all is well' : 'not well'}`
-  return [title, '', nodeTable(status), '', formatTable(summary(status)), ...problemLines(status)].join('\n')
+  return [
+    title,
+    '',
+    nodeTable(status),
+    '',
+    formatTable(summary(status)),
+    ...migrationLines(status, nowMs),
+    ...problemLines(status),
+  ].join('\n')
 }
 
 function nodeTable({ nodes, controller, quorum }: HostsStatus): string {
@@ -63,7 +77,7 @@ function offset(ms: number): string {
 }
 
 function summary(status: HostsStatus): string[][] {
-  const { quorum, nodes, partitions, underReplicated, underMinIsr, offline, drift } = status
+  const { quorum, nodes, partitions, underReplicated, underMinIsr, offline, drift, security } = status
   const registered = nodes.filter(({ registered }) => registered).length
   const healthy = quorum.members.filter((member) => member.healthy).length
   const sizes = quorum.members.flatMap(({ dbBytes }) => dbBytes ?? [])
@@ -79,6 +93,7 @@ function summary(status: HostsStatus): string[][] {
       'partitions',
       `${partitions}; ${underReplicated} under-replicated, ${underMinIsr} below min.insync, ${offline} without leader`,
     ],
+    ['security', security.mode === null ? 'not known' : MODES[security.mode]],
     [
       'drift',
       drift === null
@@ -86,6 +101,19 @@ function summary(status: HostsStatus): string[][] {
         : `apply would make ${drift} ${drift === 1 ? 'change' : 'changes'}`,
     ],
   ]
+}
+
+function migrationLines(
+  { security: { unsecuredClients, unreadNodes } }: HostsStatus,
+  nowMs: number,
+): string[] {
+  if (unsecuredClients === null) return []
+  const title = 'Clients without TLS or login in the last 24 hours:'
+  const isEmpty = unsecuredClients.length === 0
+  const list = isEmpty ? [`${title} none`] : [title, formatUnsecuredClients(unsecuredClients, nowMs)]
+  if (unreadNodes.length > 0)
+    return ['', ...list, `The clients of node ${unreadNodes.join(', ')} are not known.`]
+  return ['', ...list, ...(isEmpty ? ['To refuse such clients: npm run provision -- secure --require'] : [])]
 }
 
 function sizeText(bytes: number): string {

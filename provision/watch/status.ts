@@ -2,6 +2,9 @@
  * Builds the status of a cluster on hosts: the object that `status --json` prints and docs/status.md describes. Only
  * add fields. Never remove one or change its meaning.
  */
+import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import { mergeClients } from '../cluster/unsecured-clients.ts'
+import type { SecurityMode } from '../plan/security.ts'
 import { quorumLeader } from '../cluster/cluster-view.ts'
 import { usedPercent } from '../commands/vitals.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
@@ -12,6 +15,7 @@ import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { isHealthy, type Finding } from './finding.ts'
 import { gatherFacts } from './gather.ts'
 import { countPartitions, type PartitionCounts } from './partition-problems.ts'
+import { certificatesOn, modeInEffect } from './security-problems.ts'
 
 export interface HostsStatus extends PartitionCounts {
   readonly cluster: string
@@ -22,12 +26,22 @@ export interface HostsStatus extends PartitionCounts {
   /** The id of the broker that is the controller. */
   readonly controller: number | null
   readonly quorum: QuorumStatus
+  readonly security: SecurityStatus
   readonly nodes: readonly NodeStatus[]
   /** The number of changes that `apply` would make. Null if this was not checked. */
   readonly drift: number | null
   /** Descriptions of all problems. `findings` has their kinds, which `doctor` can explain. */
   readonly problems: readonly string[]
   readonly findings: readonly Pick<Finding, 'kind' | 'severity' | 'node'>[]
+}
+
+export interface SecurityStatus {
+  /** The most open mode of all brokers. Null if no host shows one. */
+  readonly mode: SecurityMode | null
+  /** The clients without TLS or login in the last 24 hours, the latest first. Null unless the mode is `optional`. */
+  readonly unsecuredClients: readonly UnsecuredClient[] | null
+  /** The nodes whose clients are missing from that list. */
+  readonly unreadNodes: readonly number[]
 }
 
 export interface QuorumStatus {
@@ -96,6 +110,9 @@ const OF_DOCTOR = new Set([
   'clock-jumped',
   'kafka-is-root',
   'open-to-internet',
+  'client-tls-fails',
+  'client-login-fails',
+  'client-refused',
 ])
 const MIB = 2 ** 20
 const DAY_MS = 86_400_000
@@ -126,11 +143,22 @@ export function statusFrom(
     bootstrap,
     controller: image?.controller?.brokerId ?? null,
     quorum: quorumStatus(facts),
+    security: securityStatus(facts),
     nodes: nodes.map((node) => nodeStatus(node, facts)),
     ...countPartitions(image, facts.minInsyncReplicas),
     drift,
     problems: findings.map(({ problem }) => problem),
     findings: findings.map(({ kind, severity, node }) => ({ kind, severity, node })),
+  }
+}
+
+function securityStatus(facts: ClusterFacts): SecurityStatus {
+  const mode = modeInEffect(facts) ?? null
+  if (mode !== 'optional') return { mode, unsecuredClients: null, unreadNodes: [] }
+  return {
+    mode,
+    unsecuredClients: mergeClients(facts.nodes.flatMap(({ host }) => host?.security.unsecured ?? [])),
+    unreadNodes: facts.nodes.filter(({ host }) => host?.security.unsecured === undefined).map(({ id }) => id),
   }
 }
 
@@ -156,7 +184,7 @@ function nodeStatus({ id, name, address, host }: NodeFacts, { view, nowMs }: Clu
     return { ...place, quorum: 'unreachable', broker: 'unreachable', ...unknown }
   }
   const [quorum, broker] = [host.units[QUORUM_UNIT], host.units[BROKER_UNIT]]
-  const expires = host.certificates.map(({ expiresMs }) => expiresMs)
+  const expires = certificatesOn(host).map(({ expiresMs }) => expiresMs)
   return {
     ...place,
     quorum: quorum.active,

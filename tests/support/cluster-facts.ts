@@ -24,6 +24,8 @@ export interface ClusterState {
   readonly short?: readonly number[]
   /** The partitions of the topic "orders", whose replicas are 1, 2, 3. */
   readonly partitions?: readonly { readonly leader: number; readonly isr: readonly number[] }[]
+  /** More keys of the tree, or other values. */
+  readonly entries?: Readonly<Record<string, string>>
   readonly controller?: number
   /** null: the metadata has no cluster id. */
   readonly clusterId?: string | null
@@ -52,6 +54,7 @@ export function viewOf(
     short = [],
     partitions = [],
     controller = 1,
+    entries: others = {},
     clusterId = CLUSTER_ID,
   }: ClusterState = {},
   asked = MEMBERS,
@@ -69,7 +72,12 @@ export function viewOf(
       encodePartitionState({ leader, leaderEpoch: 0, isr }, 1),
     ]),
   ]
-  const entries = values.map(([key, value], i) => ({ key, value, createRevision: i + 1, modRevision: i + 1 }))
+  const entries = [...new Map([...values, ...Object.entries(others)])].map(([key, value], i) => ({
+    key,
+    value,
+    createRevision: i + 1,
+    modRevision: i + 1,
+  }))
   return parseView({ members: asked, tree: { revision: 100, entries } }, NODES)
 }
 
@@ -120,6 +128,7 @@ export function host(
     forecast: { growsBytesPerDay: GIB, daysUntilReserve: 75 },
     certificates: [],
     lastWords: [],
+    security: { mode: 'none', unsecured: [], unreached: [], words: [] },
     memberLoss: undefined,
     logCluster: CLUSTER_ID,
     logBytes: 15 * GIB,

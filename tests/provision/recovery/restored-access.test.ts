@@ -9,7 +9,12 @@ import { CLUSTER_ID, NOW_MS } from '../../support/cluster-facts.ts'
 
 function user(name: string, password: string): KeyValue {
   const key = Buffer.alloc(32, password)
-  const credential = securityKeys.encodeCredential({ salt: key, storedKey: key, serverKey: key, iterations: 4_096 })
+  const credential = securityKeys.encodeCredential({
+    salt: key,
+    storedKey: key,
+    serverKey: key,
+    iterations: 4_096,
+  })
   return [securityKeys.userKey(name), keys.encodeConfigs(new Map([['SCRAM-SHA-256', credential]]))]
 }
 
@@ -19,12 +24,18 @@ function read(resourceName: string, permission: Acl['permission'] = 'allow'): Ac
 }
 
 function acls(...all: readonly Acl[]): KeyValue[] {
-  return Array.from(Map.groupBy(all, securityKeys.aclKey), ([key, same]) => [key, securityKeys.encodeAcls(same)])
+  return Array.from(Map.groupBy(all, securityKeys.aclKey), ([key, same]) => [
+    key,
+    securityKeys.encodeAcls(same),
+  ])
 }
 
 function token(id: string, expiresMs: number): KeyValue {
   const people = { owner: 'shop', requester: 'shop', renewers: [], endsWithUsers: [] }
-  return [securityKeys.tokenKey(id), securityKeys.encodeToken({ id, ...people, issuedMs: 0, expiresMs, maxMs: expiresMs })]
+  return [
+    securityKeys.tokenKey(id),
+    securityKeys.encodeToken({ id, ...people, issuedMs: 0, expiresMs, maxMs: expiresMs }),
+  ]
 }
 
 function settings(broker: string, values: Record<string, string>): KeyValue {
@@ -50,7 +61,12 @@ const BACKUP = [
   token('expired', NOW_MS),
   ...acls(read('wages'), read('orders', 'deny')),
 ]
-const PRESENT = [...SAME, user('shop', 'new'), user('newer', 'a'), ...acls(read('orders'), read('cards', 'deny'))]
+const PRESENT = [
+  ...SAME,
+  user('shop', 'new'),
+  user('newer', 'a'),
+  ...acls(read('orders'), read('cards', 'deny')),
+]
 
 test("a restore has the backup's users, ACLs and tokens, and lists each difference", () => {
   expect(restore(BACKUP, { present: PRESENT })).toEqual({
@@ -87,13 +103,19 @@ test('a backup from the migration does not open a cluster that requires security
   const open = settings('2', { [OPTIONAL_LISTENERS]: 'CLIENTS', 'log.retention.ms': '1' })
   const { tree, leftOut } = restore([open, ...acls(...ANONYMOUS_ACLS, read('*'))], { mode: 'required' })
   expect(tree).toEqual(
-    new Map([settings('', { [OPTIONAL_LISTENERS]: '' }), settings('2', { 'log.retention.ms': '1' }), ...acls(read('*'))]),
+    new Map([
+      settings('', { [OPTIONAL_LISTENERS]: '' }),
+      settings('2', { 'log.retention.ms': '1' }),
+      ...acls(read('*')),
+    ]),
   )
   expect(leftOut).toContain('the setting security.optional.listeners=CLIENTS')
   expect(leftOut).toContain('the ACL "allow User:ANONYMOUS all on Topic:*"')
 })
 
 test('no backup locks plain clients out while security is optional', () => {
-  const { tree } = restore([settings('', { [OPTIONAL_LISTENERS]: '' }), ...acls(read('*'))], { mode: 'optional' })
+  const { tree } = restore([settings('', { [OPTIONAL_LISTENERS]: '' }), ...acls(read('*'))], {
+    mode: 'optional',
+  })
   expect(tree).toEqual(new Map([settings('', {}), ...acls(read('*'), ...ANONYMOUS_ACLS)]))
 })

@@ -1,11 +1,19 @@
-import type { ClusterFacts } from '../../../provision/watch/facts.ts'
+import { decodeBroker, encodeBroker, encodeConfigs } from '../../../broker/metadata/keys.ts'
+import type { ClusterFacts, HostFacts, SecurityFacts } from '../../../provision/watch/facts.ts'
 import { isHealthy, type Finding } from '../../../provision/watch/finding.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
 import { PROBLEM_KINDS, type ProblemKind } from '../../../provision/watch/known-problems.ts'
 import { LOG_PATTERNS } from '../../../provision/watch/log-patterns.ts'
 import { parseLastWords, parseLine } from '../../../provision/commands/log-line.ts'
-import { BROKER_UNIT, QUORUM_UNIT, type Unit } from '../../../provision/commands/host-layout.ts'
+import {
+  BROKER_UNIT,
+  CERTIFICATE_FILES,
+  CLIENT_CERTIFICATE_FILES,
+  QUORUM_UNIT,
+  type Unit,
+} from '../../../provision/commands/host-layout.ts'
 import { GIB, NOW_MS, facts, host, node, unit, viewOf, viewWithout } from '../../support/cluster-facts.ts'
+import { encodedBroker } from '../../support/fake-brokers.ts'
 
 const DAY_MS = 86_400_000
 const disk = host().vitals.logs
@@ -42,6 +50,44 @@ function releasesDiffer({ nodes, ...others }: ClusterFacts): ClusterFacts {
     one.id === 2 ? one : node(one.id, host({ vitals: { ...host().vitals, release: 'older' } })),
   )
   return { ...others, nodes: older }
+}
+
+/** Returns a secure cluster in which node 2 has these facts. */
+function secure(
+  second: Partial<SecurityFacts>,
+  fields: Partial<HostFacts> = {},
+  view = viewOf(),
+): ClusterFacts {
+  const security = { ...host().security, mode: 'required' } as const
+  const hosts = [
+    host({ security }),
+    host({ ...fields, security: { ...security, ...second } }),
+    host({ security }),
+  ]
+  return facts(undefined, { view, nodes: hosts.map((one, index) => node(index + 1, one)) })
+}
+
+/** Returns a secure cluster in which broker 2 has logged this. */
+function logged(line: object, minutesAgo = 1): ClusterFacts {
+  const timeMs = NOW_MS - minutesAgo * 60_000
+  return secure({
+    words: [{ unit: BROKER_UNIT, timeMs, text: JSON.stringify({ ...line, time: new Date(timeMs) }) }],
+  })
+}
+
+const REFUSED = {
+  msg: 'access refused',
+  principal: 'User:shop',
+  operation: 'read',
+  resourceType: 'Group',
+  resourceName: 'a',
+}
+const OPENED = { '/config/brokers/2': encodeConfigs(new Map([['security.optional.listeners', 'CLIENTS']])) }
+const LISTENING = {
+  '/brokers/ids/3': encodeBroker({
+    ...decodeBroker(encodedBroker()),
+    endpoints: [{ listener: 'BROKERS', host: '10.0.1.13', port: 9091, securityProtocol: 'SSL' }],
+  }),
 }
 
 const withoutNode2 = { view: viewWithout(2) }
@@ -121,7 +167,12 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     facts(
       host({
         certificates: [
-          { use: 'the authority', path: '/ca.pem', expiresMs: NOW_MS + 10 * DAY_MS, isAuthority: true },
+          {
+            use: 'the authority',
+            path: CERTIFICATE_FILES.trust,
+            expiresMs: NOW_MS + 10 * DAY_MS,
+            isAuthority: true,
+          },
         ],
       }),
     ),
@@ -363,7 +414,69 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     said(BROKER_UNIT, '{"msg":"elected leaders that were not in sync, records may be lost"}'),
     {},
   ],
+  [
+    'brokers-port-blocked',
+    secure({ unreached: ['10.0.1.11', '10.0.1.13'] }, {}, viewOf({ entries: LISTENING })),
+    { problem: 'node 2 cannot connect to port 9091 of node 3' },
+  ],
+  [
+    'security-not-enforced',
+    secure({}, {}, viewOf({ entries: OPENED })),
+    { severity: 'warning', problem: 'security should be required, but is optional on node 2' },
+  ],
+  [
+    'security-unfinished',
+    facts(host({ security: { ...host().security, mode: 'optional' } })),
+    { severity: 'notice', problem: 'security should be optional, but is none on nodes 1 and 3' },
+  ],
+  [
+    'keystore-unreadable',
+    ended(BROKER_UNIT, 'broker cannot start: ssl.keystore.location=/a.jks cannot be used: permission denied'),
+    { severity: 'critical' },
+  ],
+  [
+    'certificate-other-address',
+    logged({
+      part: 'tls',
+      listener: 'A',
+      address: 'b',
+      msg: 'the certificate does not name the advertised address; …',
+    }),
+    { problem: 'the certificate of listener A on node 2 is not for b' },
+  ],
+  [
+    'oauth-keys-unreachable',
+    said(BROKER_UNIT, '{"msg":"cannot fetch the keys at sasl.oauthbearer.jwks.endpoint.url"}'),
+    {},
+  ],
+  [
+    'client-tls-fails',
+    logged({ msg: 'TLS handshake failed', problem: 'timeout', reason: '…' }),
+    { severity: 'notice' },
+  ],
+  [
+    'client-login-fails',
+    logged({ msg: 'login failed', reason: 'the token expired at 12:00 (claim exp)' }),
+    { command: expect.stringContaining('a new token') },
+  ],
+  ['client-refused', logged(REFUSED), { command: 'npm run provision -- access shop read Group:a' }],
 ]
+
+test.each([
+  [CERTIFICATE_FILES[BROKER_UNIT], /rotate-certs$/],
+  [CERTIFICATE_FILES.trust, /rotate-certs --new-ca --clients-ready$/],
+  [CLIENT_CERTIFICATE_FILES.usersTrust, /rotate-certs --new-users-ca$/],
+  [CLIENT_CERTIFICATE_FILES.forClients, /under tls, then .* apply$/],
+])('an expired %s is named first, with its own command', (path, command) => {
+  const certificates = [{ use: 'it', path, expiresMs: NOW_MS, isAuthority: path.includes('ca.pem') }]
+  const [first] = diagnose(secure({}, { certificates }, viewWithout(2)))
+  expect(first).toMatchObject({ kind: 'certificate-expired', command: expect.stringMatching(command) })
+})
+
+test('old mistakes of clients are forgotten, and a client id cannot fake a problem', () => {
+  expect(diagnose(logged(REFUSED, 16))).toEqual([])
+  expect(diagnose(said(BROKER_UNIT, '{"clientId":"EIO: ","msg":"connection closed"}'))).toEqual([])
+})
 
 test.each(cases)('%s is found, with its cause and remedy (%#)', (kind, found, expected) => {
   const findings = diagnose(found).filter((finding) => finding.kind === kind)

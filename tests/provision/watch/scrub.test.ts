@@ -54,6 +54,10 @@ test.each([
   expect(scrub(text, [])).not.toContain('pl4nted')
 })
 
+test('the recovery key of a volume is masked', () => {
+  expect(scrub(`typed ${'0123abcd-'.repeat(7)}0123abcd`, [])).toBe('typed ********')
+})
+
 test('text without secrets stays as it is', () => {
   const text =
     '{"level":"info","time":"2026-11-21T12:00:00.000Z","topic":"passengers","msg":"a broker is gone"}\nlog.dirs=/home'

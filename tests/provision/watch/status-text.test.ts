@@ -20,6 +20,7 @@ test('status fits on one screen of 80 columns', () => {
     'quorum      3 of 3 members healthy, node 2 leads, database 1.1 MiB',
     'brokers     3 of 3 registered, release 3f2a91c8d0e1',
     'partitions  1; 0 under-replicated, 0 below min.insync, 0 without leader',
+    'security    none: plain text, no logins (docs/runbooks/secure.md)',
     'drift       apply would make 0 changes',
   ])
 })
@@ -95,4 +96,25 @@ test('doctor explains a finding by its problem, cause, importance and remedy', (
     '          are unavailable.',
     '  do      npm run provision -- start --node 2',
   ])
+})
+
+test('during a migration, status lists unsecured clients, and advises --require only if no node has one', () => {
+  const client = {
+    address: '10.0.2.7',
+    clientId: 'shop',
+    library: '',
+    lacks: ['login'],
+    lastSeenMs: 0,
+  } as const
+  const textWith = (...lists: ((typeof client)[] | undefined)[]): string => {
+    const nodes = lists.map((unsecured, index) =>
+      node(index + 1, host({ security: { ...host().security, mode: 'optional', unsecured } })),
+    )
+    return formatStatus(statusFrom(facts(undefined, { nodes }), BOOTSTRAP, null), 120_000)
+  }
+  expect(textWith([client], [client], [])).toMatch(
+    /all is well.*security +optional.* seen\n10\.0\.2\.7 +shop +- +login +2m ago$/s,
+  )
+  expect(textWith([], [], [])).toMatch(/: none\n.* secure --require$/)
+  expect(textWith([], undefined, [])).toMatch(/: none\nThe clients of node 2 are not known\.$/)
 })

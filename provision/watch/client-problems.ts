@@ -1,0 +1,161 @@
+/**
+ * Explains from the brokers' recent log why clients were turned away. These findings are only notices, because any client can
+ * cause them. Clients choose their ids and names. So these never decide what is found, and only plain names go into commands.
+ */
+import { parseLine, type ParsedLine } from '../commands/log-line.ts'
+import { inLine } from '../operator/printable.ts'
+import { BROKERS } from '../plan/security.ts'
+import { isSeen, type ClusterFacts } from './facts.ts'
+import type { Problem, ProblemKind } from './known-problems.ts'
+
+const RECENT_MS = 15 * 60_000
+const MAX_NAME_CHARS = 80
+const MAX_REASON_CHARS = 200
+const PLAIN_NAME = /^\w[\w.@-]*$/
+const PROVISION = 'npm run provision --'
+
+/** Returns a field of the log line as text. Empty if there is none. */
+type Field = (name: string) => string
+
+interface Mistake {
+  readonly kind: Extract<ProblemKind, `client-${string}`>
+  /** Matches the beginning of "MESSAGE: PROBLEM" or "MESSAGE: REASON". The first mistake that matches counts. */
+  readonly said: RegExp
+  readonly cause?: string
+  readonly command?: (field: Field) => string
+}
+
+const MISTAKES: readonly Mistake[] = [
+  {
+    kind: 'client-tls-fails',
+    said: /^TLS handshake failed: (distrusted|hung up)/,
+    cause:
+      "the client does not trust this cluster's authority, or uses an address that the certificate does not name. connect prints both.",
+  },
+  {
+    kind: 'client-tls-fails',
+    said: /^TLS handshake failed: plain text/,
+    cause: 'the client uses no TLS, and this listener requires it.',
+    command: (field) =>
+      `set security.protocol=${plain(field('protocol'), 'SASL_SSL')} in the client. For all its settings: ${PROVISION} connect USER`,
+  },
+  {
+    kind: 'client-tls-fails',
+    said: /^connection closed: [^:]+: the client speaks TLS/,
+    cause: 'the client uses TLS, and this listener has none.',
+    command: () =>
+      `set security.protocol=PLAINTEXT in the client, or give the cluster TLS: ${PROVISION} secure`,
+  },
+  {
+    kind: 'client-tls-fails',
+    said: /^TLS handshake failed: (no certificate|expired|foreign authority|wrong purpose|not a broker)/,
+    cause:
+      'the client has no valid certificate for this listener, or uses the wrong port. connect prints the port and a new certificate.',
+  },
+  {
+    kind: 'client-tls-fails',
+    said: /^TLS handshake failed: (old protocol|no shared cipher)/,
+    cause: "the client's TLS library is too old, or its settings forbid TLS 1.2 and 1.3.",
+    command: () =>
+      'update the client, or remove ssl.enabled.protocols and ssl.cipher.suites from its settings',
+  },
+  {
+    kind: 'client-tls-fails',
+    said: /^TLS handshake failed: (our certificate expired|not yet valid)/,
+    cause: 'a certificate has expired, or a clock is wrong.',
+    command: () => `if no expired certificate is named above, correct the client's clock`,
+  },
+  { kind: 'client-tls-fails', said: /^TLS handshake failed/ },
+  {
+    kind: 'client-login-fails',
+    said: /^login failed: (sent \w+ before logging in|did not log in)/,
+    cause: 'the client does not log in. It needs security.protocol=SASL_SSL, a user and a password.',
+  },
+  {
+    kind: 'client-login-fails',
+    said: /^login failed: (the mechanism is not enabled|the user has no password for)/,
+    cause: "the client's sasl.mechanism does not fit. The default of many clients is GSSAPI.",
+  },
+  {
+    kind: 'client-login-fails',
+    said: /^login failed: wrong password/,
+    cause: 'the client has an old or mistyped password, or somebody guesses.',
+    command: (field) =>
+      `give the client the right password. If it is lost (this cuts off all clients of the user): ${PROVISION} reset-password ${plain(field('user'), 'USER')}`,
+  },
+  {
+    kind: 'client-login-fails',
+    said: /^login failed: unknown user/,
+    cause: 'the name is mistyped, the user was removed, or somebody guesses.',
+    command: (field) =>
+      `correct the name in the client. If the user should exist: ${PROVISION} add-user ${plain(field('user'), 'USER')}`,
+  },
+  {
+    kind: 'client-login-fails',
+    said: /^login failed: the (delegation )?token/,
+    cause: "the client's token has expired, or is not meant for this cluster.",
+    command: () =>
+      'get the client a new token. If that fails too, check the clocks, and oauth in cluster.yaml',
+  },
+  { kind: 'client-login-fails', said: /^login failed: ./ },
+  {
+    kind: 'client-refused',
+    said: /^access refused/,
+    command: (field) => {
+      const user = plain(field('principal').replace(/^User:/, ''), 'USER')
+      const resource = `${plain(field('resourceType'), 'TYPE')}:${plain(field('resourceName'), 'NAME')}`
+      return `${PROVISION} access ${user} ${plain(field('operation'), 'OPERATION')} ${resource}`
+    },
+  },
+]
+
+/** Returns one problem for each mistake, with its latest case. */
+export function clientProblems({ nodes, nowMs }: ClusterFacts): Problem[] {
+  const lines = nodes
+    .filter(isSeen)
+    .flatMap(({ host }) =>
+      host.security.words.filter(({ timeMs = 0 }) => nowMs + host.clock.clockOffsetMs - timeMs < RECENT_MS),
+    )
+    .toSorted((a, b) => b.timeMs! - a.timeMs!)
+    .map(({ text }) => fieldsOf(parseLine(text)))
+    // Other lines only count what the broker has left out.
+    .filter((field) => field('reason') !== '' || field('operation') !== '')
+    .filter(
+      (field) => field('listener') !== BROKERS || !nodes.some(({ address }) => address === field('client')),
+    )
+  const cases = Map.groupBy(lines, (field) =>
+    MISTAKES.find(({ said }) => said.test(`${field('message')}: ${field('problem') || field('reason')}`)),
+  )
+  return [...cases].flatMap(([mistake, same]) => (mistake === undefined ? [] : [problemOf(mistake, same)]))
+}
+
+function fieldsOf({ message, fields }: ParsedLine): Field {
+  const all: ParsedLine['fields'] = { ...fields, message }
+  return (name) => (typeof all[name] === 'string' ? all[name] : '')
+}
+
+function problemOf({ kind, said, cause, command }: Mistake, cases: readonly Field[]): Problem {
+  const latest = cases[0]!
+  const others = new Set(cases.map(textOf)).size - 1
+  return {
+    kind,
+    about: said.source,
+    text: `${textOf(latest)}${others === 0 ? '' : ` (and ${others} more like it)`}`,
+    ...(cause !== undefined && { cause }),
+    ...(command !== undefined && { command: command(latest) }),
+  }
+}
+
+function textOf(field: Field): string {
+  const name = (key: string): string => inLine(field(key), MAX_NAME_CHARS)
+  const quoted = (lead: string, key: string): string =>
+    field(key) === '' ? '' : `${lead} ${JSON.stringify(name(key))}`
+  const who = `client${quoted('', 'clientId')} at ${name('client')}${quoted(', user', 'user')}${quoted(', certificate', 'subject')}`
+  return field('operation') === ''
+    ? `${who}: ${inLine(field('reason'), MAX_REASON_CHARS)}`
+    : `${who}: ${name('principal')} may not ${name('operation')} ${quoted(name('resourceType'), 'resourceName')}`
+}
+
+function plain(name: string, placeholder: string): string {
+  return PLAIN_NAME.test(name) ? name : placeholder
+}

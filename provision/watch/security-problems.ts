@@ -1,0 +1,174 @@
+/** Finds the security mode that is in effect, and problems with it, with certificates, and with the port for brokers. */
+import { renewalOf, WARNED_DAYS } from '../certificates/expiry.ts'
+import { BROKER_UNIT, BROKERS_PORT, CERTIFICATE_FILES } from '../commands/host-layout.ts'
+import { parseLine, type ParsedLine } from '../commands/log-line.ts'
+import { isRunning } from '../commands/units.ts'
+import { inLine } from '../operator/printable.ts'
+import {
+  BROKERS,
+  OPTIONAL_LISTENERS,
+  SECURITY_MODES,
+  securityModeOf,
+  strictest,
+  type SecurityMode,
+} from '../plan/security.ts'
+import { saidNow } from '../steps/last-words.ts'
+import { startedSettings } from '../steps/units.ts'
+import {
+  isSeen,
+  namesOf,
+  type CertificateFacts,
+  type ClusterFacts,
+  type HostFacts,
+  type SeenNode,
+} from './facts.ts'
+import type { Problem } from './known-problems.ts'
+
+const DAY_MS = 86_400_000
+/** A broker that started within this time may have opened its port after the other nodes tried it. */
+const JUST_STARTED_MS = 10_000
+const REFUSED_FILES = 'the new keystore or truststore cannot be used'
+const LOADED = 'certificate loaded'
+/** The broker repeats REFUSED_FILES every minute, and its warnings every hour. At the log level warn, only silence ends them. */
+const REFUSED_MS = 2 * 60_000
+const WARNED_MS = 65 * 60_000
+const MAX_SHOWN_CHARS = 300
+
+/** The most open mode of all brokers, because one open broker opens the cluster. Undefined if no host shows one. */
+export function modeInEffect(facts: ClusterFacts): SecurityMode | undefined {
+  const modes = new Set(facts.nodes.filter(isSeen).map((node) => modeOf(node, facts)))
+  return SECURITY_MODES.find((mode) => modes.has(mode))
+}
+
+/** A broker may have started with another file, and a dynamic setting overrides both. */
+function modeOf({ id, host }: SeenNode, { view }: ClusterFacts): SecurityMode | undefined {
+  const state = host.units[BROKER_UNIT]
+  const started = isRunning(state) ? startedSettings(state) : undefined
+  const mode = started === undefined ? host.security.mode : securityModeOf(started)
+  if (mode === undefined || mode === 'none') return mode
+  if (view?.image?.clusterId === undefined) return host.security.mode
+  const configs = view.image.brokerConfigs
+  const dynamic = configs.get(String(id))?.get(OPTIONAL_LISTENERS) ?? configs.get('')?.get(OPTIONAL_LISTENERS)
+  if (dynamic === undefined) return mode
+  return dynamic === '' ? 'required' : 'optional'
+}
+
+export function securityProblems(facts: ClusterFacts): Problem[] {
+  return [
+    ...modeProblems(facts),
+    ...facts.nodes
+      .filter(isSeen)
+      .flatMap((node) => [
+        ...expiryProblems(node, facts),
+        ...keystoreProblems(node),
+        ...portProblems(node, facts),
+      ]),
+  ]
+}
+
+function modeProblems(facts: ClusterFacts): Problem[] {
+  const nodes = facts.nodes.filter(isSeen)
+  const wanted = strictest(nodes.map(({ host }) => host.security.mode))
+  const others = nodes.filter((node) => (modeOf(node, facts) ?? wanted) !== wanted)
+  if (others.length === 0 || wanted === 'none') return []
+  const text = `security should be ${wanted}, but is ${modeOf(others[0]!, facts)} on ${namesOf(others)}`
+  if (wanted === 'optional') return [{ kind: 'security-unfinished', text }]
+  // `secure --require` refuses brokers without TLS.
+  const hasPlain = modeInEffect(facts) === 'none'
+  return [{ kind: 'security-not-enforced', text, ...(hasPlain && { command: 'npm run provision -- apply' }) }]
+}
+
+/** The kit's files, and the keystores that `broker.settings` names. Only the broker's log shows these. */
+export function certificatesOn(host: HostFacts): CertificateFacts[] {
+  const logged = standingWords(host).flatMap(({ fields: { listener, setting, path = setting, expires } }) =>
+    typeof expires !== 'string' || host.certificates.some((known) => known.path === path)
+      ? []
+      : [
+          {
+            use: `listener ${inLine(String(listener))}`,
+            path: inLine(String(path)),
+            expiresMs: Date.parse(expires),
+            isOwn: true,
+          },
+        ],
+  )
+  return [...host.certificates, ...logged]
+}
+
+/** What the broker has logged about each listener's certificates since it last loaded them, the newest line first. */
+function standingWords(host: HostFacts): ParsedLine[] {
+  const { seenMs = 0 } = host.units[BROKER_UNIT]
+  const lines = saidNow(host.units[BROKER_UNIT], host.security.words)
+    .map(({ text }) => parseLine(text))
+    .filter(({ fields }) => fields['part'] === 'tls' && !('client' in fields))
+    .filter(
+      ({ message, timeMs }) =>
+        message === LOADED || seenMs - timeMs! < (message.startsWith(REFUSED_FILES) ? REFUSED_MS : WARNED_MS),
+    )
+  return [...Map.groupBy(lines, ({ fields }) => fields['listener']).values()].flatMap((own) => {
+    const loaded = own.findLastIndex(({ message }) => message === LOADED)
+    return own.slice(Math.max(loaded, 0)).toReversed()
+  })
+}
+
+function expiryProblems(node: SeenNode, { nowMs }: ClusterFacts): Problem[] {
+  return certificatesOn(node.host).flatMap((certificate): Problem[] => {
+    const { use, path, expiresMs, isAuthority } = certificate
+    const days = Math.floor((expiresMs - nowMs) / DAY_MS)
+    if (days >= WARNED_DAYS) return []
+    const what = `the certificate of ${use} on node ${node.id} (${path})`
+    const hasExpired = expiresMs <= nowMs
+    const command = renewal(certificate, node, hasExpired)
+    const common = { node, command, about: command }
+    if (hasExpired) return [{ ...common, kind: 'certificate-expired', text: `${what} has expired` }]
+    const kind = isAuthority === true ? 'authority-expires' : 'certificate-expires'
+    return [{ ...common, kind, text: `${what} expires in ${days} days` }]
+  })
+}
+
+function renewal({ path, isOwn }: CertificateFacts, { id, host }: SeenNode, hasExpired: boolean): string {
+  if (isOwn === true) {
+    return path.startsWith('/')
+      ? `replace ${path} on node ${id}; the broker reads it without a restart`
+      : 'put the new certificate into cluster.yaml (broker.settings), then: npm run provision -- apply'
+  }
+  // A new authority usually waits until clients trust it. With an expired one, they cannot connect anyway.
+  const isUrgent = hasExpired && path === CERTIFICATE_FILES.trust && host.security.mode !== 'none'
+  return `${renewalOf(path)}${isUrgent ? ' --clients-ready' : ''}`
+}
+
+/** Whether a certificate that the nodes show to each other has expired. Then nodes cannot ask the quorum either. */
+export function hasExpiredBetweenNodes({ nodes, nowMs }: ClusterFacts): boolean {
+  const paths: readonly string[] = Object.values(CERTIFICATE_FILES)
+  return nodes.some(({ host }) =>
+    host?.certificates.some(({ path, expiresMs }) => paths.includes(path) && expiresMs <= nowMs),
+  )
+}
+
+function keystoreProblems(node: SeenNode): Problem[] {
+  return standingWords(node.host).flatMap(({ message, fields }): Problem[] => {
+    const shown = (name: string): string => inLine(String(fields[name]), MAX_SHOWN_CHARS)
+    if (message.startsWith(REFUSED_FILES)) {
+      const text = `broker ${node.id} keeps its old certificates: ${shown('reason')}`
+      return [{ kind: 'keystore-unreadable', node, text }]
+    }
+    if (!message.startsWith('the certificate does not name the advertised address')) return []
+    const text = `the certificate of listener ${shown('listener')} on node ${node.id} is not for ${shown('address')}`
+    return [{ kind: 'certificate-other-address', node, text }]
+  })
+}
+
+function portProblems(node: SeenNode, { nodes, view }: ClusterFacts): Problem[] {
+  const { active, startedMs = 0, seenMs = 0 } = node.host.units[BROKER_UNIT]
+  const broker = view?.image?.brokers.get(node.id)
+  const listens =
+    broker?.endpoints.some(({ listener }) => listener === BROKERS) === true && !broker.shuttingDown
+  if (!listens || active !== 'active' || seenMs - startedMs < JUST_STARTED_MS) return []
+  // A node that is cut off from everything is not registered, and has its own finding.
+  const from = nodes.filter(
+    ({ id, host }) => view?.image?.brokers.has(id) && host?.security.unreached.includes(node.address),
+  )
+  if (from.length === 0) return []
+  const text = `${namesOf(from)} cannot connect to port ${BROKERS_PORT} of node ${node.id}`
+  return [{ kind: 'brokers-port-blocked', node, text }]
+}
