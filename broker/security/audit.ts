@@ -8,19 +8,18 @@
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 
-const LEVELS = {
-  'login succeeded': 'info',
-  'login failed': 'warn',
-  'session ended': 'info',
-  'access refused': 'warn',
+/** `maxLines` limits the different lines in a minute. Anybody can cause a failed login, so its limit is lower. */
+const EVENTS = {
+  'login succeeded': { level: 'info', maxLines: 5000 },
+  'login failed': { level: 'warn', maxLines: 1000 },
+  'session ended': { level: 'info', maxLines: 5000 },
+  'access refused': { level: 'warn', maxLines: 5000 },
 } as const
 
-export type AuditEvent = keyof typeof LEVELS
+export type AuditEvent = keyof typeof EVENTS
 
 const WINDOW_MS = 60_000
-/** Limits on the different lines of one event in a minute. */
 const MAX_LINES_OF_CLIENT = 100
-const MAX_LINES = 5000
 /** Longer than the longest name of a topic. */
 const MAX_TEXT_CHARS = 300
 const MAX_LIST_ITEMS = 100
@@ -35,7 +34,7 @@ export interface Author {
 
 type Line = Author & Readonly<Record<string, unknown>>
 
-/** Stands for all further clients once an event has MAX_LINES. */
+/** Stands for all further clients once an event has reached its limit. */
 const OTHERS: Author = { client: '(others)' }
 
 export class AuditLog {
@@ -51,7 +50,8 @@ export class AuditLog {
   record(event: AuditEvent, line: Line): void {
     let lines = this.#events.get(event)
     if (lines === undefined) {
-      lines = new EventLines((fields) => this.#logger[LEVELS[event]](fields, event), this.#clock)
+      const { level, maxLines } = EVENTS[event]
+      lines = new EventLines((fields) => this.#logger[level](fields, event), maxLines, this.#clock)
       this.#events.set(event, lines)
     }
     lines.add(line)
@@ -86,19 +86,21 @@ interface Window {
 
 class EventLines {
   readonly #write: (fields: object) => void
+  readonly #maxLines: number
   readonly #clock: Clock
   readonly #windows = new Map<string, Window>()
   #lines = 0
   total = 0
 
-  constructor(write: (fields: object) => void, clock: Clock) {
+  constructor(write: (fields: object) => void, maxLines: number, clock: Clock) {
     this.#write = write
+    this.#maxLines = maxLines
     this.#clock = clock
   }
 
   add(line: Line): void {
     this.total += 1
-    const isFull = this.#lines >= MAX_LINES
+    const isFull = this.#lines >= this.#maxLines
     const window = this.#windowOf(isFull && !this.#windows.has(keyOf(line)) ? OTHERS : line)
     const json = shortJson(line)
     const repeats = window.repeats.get(json)

@@ -54,7 +54,7 @@ export class Security {
         return this.#rules.get(listener)
       },
       accessOf: (identity, clientHost) => this.#authorizer.accessOf(identity, clientHost),
-      unsecured: () => this.#unsecuredClients(),
+      onUnsecured: (client) => this.#unsecuredClients().add(client),
       audit: this.audit,
       clock,
     })
@@ -67,6 +67,7 @@ export class Security {
     for (const listener of config.listeners) this.#rules.set(listener.name, await this.#rulesOf(listener))
     if (!config.hasSecureListener || signal.aborted) return
     const review = (): Promise<void> => {
+      // An empty list shows the kit that no such client has come.
       if (this.#rules.values().some((rules) => rules?.isOptional())) this.#unsecuredClients()
       return inPortions(this.sessions.review())
     }

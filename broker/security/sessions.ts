@@ -37,7 +37,7 @@ export interface ListenerRules {
 export interface SessionsOptions {
   readonly rulesOf: (listener: string) => ListenerRules | undefined
   readonly accessOf: (identity: Identity, clientHost: string) => Access
-  readonly unsecured: () => UnsecuredClients
+  readonly onUnsecured: UnsecuredClients['add']
   readonly audit: AuditLog
   readonly clock: Clock
 }
@@ -219,7 +219,7 @@ export class Session {
     const { clientHost: address, restrict } = this.#connection
     restrict(undefined)
     const client = { address, clientId: this.#clientId, library: this.library, lacks }
-    this.#noteAsSeen = this.#options.unsecured().add(client)
+    this.#noteAsSeen = this.#options.onUnsecured(client)
   }
 
   #isLate(): boolean {

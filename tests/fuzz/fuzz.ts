@@ -1,6 +1,6 @@
 /**
  * A seeded fuzzer for all code that decodes data from the network: every message of every API, in both directions and
- * all versions, and record batches with their compressed records.
+ * all versions, record batches with their compressed records, and logins (logins.ts).
  *
  * The seed and the number of a case determine its input. There are three kinds: random bytes, a damaged valid encoding,
  * and a valid encoding, which must be encoded to equal bytes after decoding. Some inputs have very many small parts.
@@ -24,6 +24,7 @@ import { RecordCheck, recordRules } from '../../broker/storage/log/record-check.
 import { crowdedBatch } from '../support/crowded-batch.ts'
 import { storageConfig } from '../support/log-scene.ts'
 import { crowd, generateStruct } from './generate.ts'
+import { fuzzLogin } from './logins.ts'
 import { mutate } from './mutate.ts'
 import { Random } from './random.ts'
 
@@ -32,6 +33,8 @@ const MAX_VALUES_PER_BYTE = 40
 const MAX_CASE_MS = 1000
 const MAX_RECORD_BYTES = 1024 * 1024
 const CROWDED = 0.01
+/** A login costs as much as many other cases. */
+const LOGINS = 0.04
 
 const protocol = new URL('../../broker/protocol/', import.meta.url)
 
@@ -60,13 +63,16 @@ export class FuzzFailure extends Error {
 }
 
 /** Runs one case. Throws a FuzzFailure that says how to repeat it. */
-export function runCase(seed: number, index: number): void {
+export async function runCase(seed: number, index: number): Promise<void> {
   const random = new Random(seed, index)
   const before = process.threadCpuUsage()
   let what = 'a batch'
   try {
     if (random.chance(0.2)) {
       fuzzBatch(random)
+    } else if (random.chance(LOGINS)) {
+      what = 'a login'
+      await fuzzLogin(random)
     } else {
       const message = random.pick(MESSAGES)
       const version = message.versions.min + random.below(message.versions.max - message.versions.min + 1)

@@ -26,21 +26,21 @@ const {
   .opts<{ seed: number; minutes: number; cases: number; case?: number }>()
 const endMs = performance.now() + minutes * 60_000
 
-console.log(`seed ${seed}: ${MESSAGES.length} messages in all their versions, and record batches`)
+console.log(`seed ${seed}: ${MESSAGES.length} messages in all their versions, record batches and logins`)
 try {
-  if (only === undefined) fuzzUntil(endMs)
-  else runCase(seed, only)
+  if (only === undefined) await fuzzUntil(endMs)
+  else await runCase(seed, only)
 } catch (error) {
   if (!(error instanceof FuzzFailure)) throw error
   console.log(error.message)
   process.exitCode = 1
 }
 
-function fuzzUntil(deadlineMs: number): void {
+async function fuzzUntil(deadlineMs: number): Promise<void> {
   let progressMs = performance.now() + PROGRESS_EVERY_MS
   let index = 0
   for (; index < cases && performance.now() < deadlineMs; index += 1) {
-    runCase(seed, index)
+    await runCase(seed, index)
     if (performance.now() > progressMs) {
       console.log(`${index} cases`)
       progressMs += PROGRESS_EVERY_MS

@@ -17,6 +17,8 @@ import { LoginError, LoginUnavailableError, type Proof, type Step } from './mech
  * broker after the end.
  */
 const LATE_REQUEST_MS = 1000
+/** Clients on Node set a timer for the lifetime. A longer timer would fire at once, again and again. */
+const LONGEST_LIFETIME_MS = 2 ** 31 - 1
 
 export interface Mechanism {
   readonly start: Step
@@ -130,7 +132,7 @@ export class Login {
     this.#isBare = false
     this.#connection.restrict(undefined)
     audit.record('login succeeded', { ...this.#fields(), principal: `User:${user}`, provenBy })
-    return Number.isSafeInteger(lifetimeMs) ? lifetimeMs : 0
+    return lifetimeMs === Infinity ? 0 : Math.min(lifetimeMs, LONGEST_LIFETIME_MS)
   }
 
   async #fail(name: ErrorName, reason: string, cause?: LoginError): Promise<never> {

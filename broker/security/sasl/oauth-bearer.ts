@@ -157,7 +157,7 @@ export class ProviderKeys {
       'abort',
       repeat(
         clock,
-        () => refreshMs,
+        () => Math.max(refreshMs, FETCH_PAUSE_MS),
         () => this.#fetch(),
       ),
     )

@@ -17,9 +17,7 @@ import { waitUntil } from '../../support/wait-until.ts'
 const sessions = new Sessions({
   rulesOf: () => undefined,
   accessOf: () => FULL_ACCESS,
-  unsecured: () => {
-    throw new Error('no listener is optional')
-  },
+  onUnsecured: () => () => {},
   audit: new AuditLog(silentLogger, systemClock),
   clock: systemClock,
 })
