@@ -25,6 +25,7 @@ import type { ByteWriter, Part } from './protocol/writer.ts'
 import { unsupportedVersion } from './handlers/api-versions.ts'
 import type { BrokerParts, RequestContext } from './handlers/context.ts'
 import { type Route, ROUTES } from './handlers/registry.ts'
+import { auditChanges } from './handlers/support/audit-summaries.ts'
 import { throttled } from './handlers/support/throttling.ts'
 import type { Metrics, RequestOutcome } from './runtime/metrics.ts'
 import type { Login } from './security/sasl/login.ts'
@@ -73,7 +74,8 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
       if (quotas.active) busyMs = clock.monotonicMs() - startedMs
       const response = await handled
       if (response === null) outcome = 'unanswered'
-      else if (route.audit !== undefined) auditChanges(route, request, response, context)
+      else if (route.audit !== undefined)
+        auditChanges(context, api.name, route.audit(request, response)?.changes ?? [])
       const answered = answer(response)
       return answered instanceof Promise ? await answered : answered
     } catch (error) {
@@ -121,15 +123,6 @@ async function answerBareFrame(login: Login, message: Buffer): Promise<Answer> {
     if (error instanceof KafkaError) return 'close'
     throw error
   }
-}
-
-function auditChanges(route: Route, request: unknown, response: unknown, context: RequestContext): void {
-  const { security, identity, clientHost, listener, clientId } = context
-  const author = { client: clientHost, listener, clientId, principal: `User:${identity.user}` }
-  security.audit.recordChanges(
-    { ...author, api: route.api.name },
-    route.audit?.(request, response)?.changes ?? [],
-  )
 }
 
 type Prefix = Omit<RequestHeader, 'clientId'>

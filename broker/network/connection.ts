@@ -144,7 +144,11 @@ export class Connection {
     socket.on('error', (error) => this.#logger.debug({ err: error }, 'connection failed'))
     socket.on('close', () => this.#onClose())
     this.#scheduleIdleCheck(options.maxIdleMs)
-    options.onOpen?.(this.#info)
+    try {
+      options.onOpen?.(this.#info)
+    } catch (error) {
+      this.#refuse(error)
+    }
   }
 
   /** Takes no more requests. Lets the requests in process finish, sends their responses, and closes. */

@@ -5,6 +5,7 @@
  * and then counted, each client gets a limited number of different lines, and long texts are cut. Changes are always
  * written, because only clients with the right to them can cause these lines.
  */
+import { inPortions, type Steps } from '../protocol/steps.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 
@@ -57,8 +58,14 @@ export class AuditLog {
     lines.add(line)
   }
 
+  /** Very many changes take several turns of the event loop. */
   recordChanges(author: Line, changes: readonly unknown[]): void {
+    void inPortions(this.#writeChanges(author, changes))
+  }
+
+  *#writeChanges(author: Line, changes: readonly unknown[]): Steps<void> {
     for (let from = 0; from < changes.length; from += CHANGES_IN_LINE) {
+      if (from > 0) yield
       const line = { ...author, changes: changes.slice(from, from + CHANGES_IN_LINE) }
       this.#logger.info(JSON.parse(shortJson(line)) as object, 'cluster changed')
     }
@@ -146,6 +153,7 @@ function keyOf({ client, principal = '' }: Author): string {
 
 function shortJson(line: object): string {
   return JSON.stringify(line, (_name, value: unknown) => {
+    if (typeof value === 'bigint') return String(value)
     if (typeof value === 'string' && value.length > MAX_TEXT_CHARS)
       return `${value.slice(0, MAX_TEXT_CHARS)}…`
     if (Array.isArray(value) && value.length > MAX_LIST_ITEMS)

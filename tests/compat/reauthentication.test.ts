@@ -38,9 +38,11 @@ const kafkajs: Writer = async (address, name) => {
     logLevel: logLevel.NOTHING,
   }).producer()
   await producer.connect()
-  await writeSteadily((value) => producer.send({ topic: name, messages: [{ value }] })).finally(() =>
-    producer.disconnect(),
-  )
+  try {
+    await writeSteadily((value) => producer.send({ topic: name, messages: [{ value }] }))
+  } finally {
+    await producer.disconnect()
+  }
 }
 
 const platformatic: Writer = async (address, name) => {
@@ -51,9 +53,11 @@ const platformatic: Writer = async (address, name) => {
     serializers: stringSerializers,
     retries: 0,
   })
-  await writeSteadily((value) => producer.send({ messages: [{ topic: name, value }] })).finally(() =>
-    producer.close(),
-  )
+  try {
+    await writeSteadily((value) => producer.send({ messages: [{ topic: name, value }] }))
+  } finally {
+    await producer.close()
+  }
 }
 
 const PYTHON = `

@@ -1,5 +1,5 @@
 /** The dispatch, sessions and mechanisms of one SASL listener, without sockets and with a manual clock. */
-import { createLocalJWKSet, type JSONWebKeySet } from 'jose'
+import { createLocalJWKSet } from 'jose'
 import { createDispatch } from '../../broker/dispatch.ts'
 import type { BrokerParts } from '../../broker/handlers/context.ts'
 import type { Credentials } from '../../broker/metadata/security-keys.ts'
@@ -30,7 +30,7 @@ const SALTED = await saltPassword(ALICE.mechanism, ALICE.password, SALT, ITERATI
 /** A user of the JAAS options. */
 export const BOB = { mechanism: 'PLAIN', user: 'bob', password: 'password of bob' } as const
 export const PROVIDER = identityProvider()
-const keyOf = createLocalJWKSet(PROVIDER.jwks as JSONWebKeySet)
+const keyOf = createLocalJWKSet(PROVIDER.jwks)
 
 export class ClosedError extends Error {}
 

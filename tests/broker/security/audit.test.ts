@@ -1,6 +1,7 @@
 import { AuditLog } from '../../../broker/security/audit.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { type RecordedLine, recordingLogger } from '../../support/recording-logger.ts'
+import { waitUntil } from '../../support/wait-until.ts'
 
 function open(): { audit: AuditLog; clock: ManualClock; lines: RecordedLine[] } {
   const { logger, lines } = recordingLogger()
@@ -42,9 +43,10 @@ test('failures from very many addresses are bounded, and do not hide other event
   ])
 })
 
-test('every change is written', () => {
+test('every change is written', async () => {
   const { audit, lines } = open()
   const changes = Array.from({ length: 120 }, (_, topic) => ({ topic }))
   audit.recordChanges({ client: 'a' }, changes)
+  await waitUntil(() => lines.length === 3, 'the lines are written')
   expect(lines.flatMap(({ fields }) => fields['changes'])).toEqual(changes)
 })

@@ -14,7 +14,7 @@ const newPath = tempFolder()
 const clock = new ManualClock()
 const SHOP = { address: '10.0.0.1', clientId: 'shop', library: '', lacks: ['TLS'] } as const
 let directory: string
-beforeEach(() => void mkdirSync((directory = newPath('logs'))))
+beforeEach(() => mkdirSync((directory = newPath('logs'))))
 
 /** One run of a broker. Resolves with the content of the file afterwards. */
 async function run(work: (list: UnsecuredClients) => unknown): Promise<UnsecuredClient[]> {
