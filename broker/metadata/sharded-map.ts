@@ -6,16 +6,15 @@ const SHARDS = 256
 
 export class ShardedMap<V> implements Iterable<[string, V]> {
   readonly size: number
-  /** Has no empty shards, so maps with the same content are deeply equal. */
-  private readonly shards: ReadonlyMap<number, ReadonlyMap<string, V>>
+  readonly #shards: ReadonlyMap<number, ReadonlyMap<string, V>>
 
   constructor(shards: ReadonlyMap<number, ReadonlyMap<string, V>> = new Map()) {
-    this.shards = shards
+    this.#shards = shards
     this.size = shards.values().reduce((sum, { size }) => sum + size, 0)
   }
 
   get(key: string): V | undefined {
-    return this.shards.get(shardOf(key))?.get(key)
+    return this.#shards.get(shardOf(key))?.get(key)
   }
 
   has(key: string): boolean {
@@ -25,7 +24,7 @@ export class ShardedMap<V> implements Iterable<[string, V]> {
   /** Returns a map in which these keys have new values. A key whose value is undefined is left out. */
   with(keys: ReadonlySet<string>, valueOf: (key: string) => V | undefined): ShardedMap<V> {
     if (keys.size === 0) return this
-    const shards = new Map(this.shards)
+    const shards = new Map(this.#shards)
     for (const [index, changed] of Map.groupBy(keys, shardOf)) {
       const shard = new Map(shards.get(index))
       for (const key of changed) {
@@ -40,15 +39,15 @@ export class ShardedMap<V> implements Iterable<[string, V]> {
   }
 
   *[Symbol.iterator](): Generator<[string, V]> {
-    for (const shard of this.shards.values()) yield* shard
+    for (const shard of this.#shards.values()) yield* shard
   }
 
   *keys(): Generator<string> {
-    for (const shard of this.shards.values()) yield* shard.keys()
+    for (const shard of this.#shards.values()) yield* shard.keys()
   }
 
   *values(): Generator<V> {
-    for (const shard of this.shards.values()) yield* shard.values()
+    for (const shard of this.#shards.values()) yield* shard.values()
   }
 }
 

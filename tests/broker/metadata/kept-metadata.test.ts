@@ -11,9 +11,11 @@ import {
   encodePartitionState,
   encodeTopic,
 } from '../../../broker/metadata/keys.ts'
+import { encodeAcls } from '../../../broker/metadata/security-keys.ts'
 import { decodeSnapshot } from '../../../broker/metadata/snapshot.ts'
 import { silentLogger } from '../../../broker/runtime/logger.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
+import { acl, userValue } from '../../support/security-tree.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
@@ -108,6 +110,17 @@ test('updates the copy after changes to topics, but not to partition states', as
   const { mtimeMs } = statSync(file)
   await end()
   expect(statSync(file).mtimeMs).toBe(mtimeMs)
+})
+
+test('copies users and many ACLs into a file that only its owner can read', async () => {
+  const { put, end, kept, file } = scene(newFolder())
+  const value = encodeAcls([acl('allow jörg read Topic:t')])
+  const acls = Array.from({ length: 3_000 }, (_, n) => [`/kafka-acl/Topic/t${n}`, value] as const)
+  const entries = [CLUSTER, ['/config/users/alice', userValue()] as const, ...acls]
+  put(...entries)
+  await end()
+  expect(kept().entries).toEqual(entries)
+  expect(statSync(file).mode & 0o777).toBe(0o600)
 })
 
 test('writes no copy if the quorum has no cluster id', async () => {

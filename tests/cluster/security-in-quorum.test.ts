@@ -1,0 +1,99 @@
+/** A broker whose users, ACLs and tokens are in etcd. */
+import { jest } from '@jest/globals'
+
+import { aclToWire, ANY_ACL } from '../../broker/protocol/acl-codes.ts'
+import { AlterClientQuotas } from '../../broker/protocol/apis/alter-client-quotas.ts'
+import { CreateAcls } from '../../broker/protocol/apis/create-acls.ts'
+import { CreateDelegationToken } from '../../broker/protocol/apis/create-delegation-token.ts'
+import { DeleteAcls } from '../../broker/protocol/apis/delete-acls.ts'
+import { Metadata } from '../../broker/protocol/apis/metadata.ts'
+import { errorName } from '../../broker/protocol/errors.ts'
+import type { PasswordLogin } from '../../broker/security/sasl/client.ts'
+import { etcd } from '../setup/etcd.ts'
+import { type EtcdCluster, startEtcd } from '../support/etcd.ts'
+import { unpackFormerRelease } from '../support/former-release.ts'
+import { ADMIN, saslSettings } from '../support/logins.ts'
+import { describeWith } from '../support/requires.ts'
+import { acl } from '../support/security-tree.ts'
+import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+import { TestClient } from '../support/test-client.ts'
+import { WireClient } from '../support/wire-client.ts'
+
+jest.setTimeout(180_000)
+
+const ALICE: PasswordLogin = { mechanism: 'SCRAM-SHA-512', user: 'alice', password: 'secret of alice' }
+const folder = tempFolder()
+
+await describeWith(etcd, 'users, ACLs and tokens in etcd', (program) => {
+  let quorum: EtcdCluster
+  let broker: BrokerProcess
+  let admin: WireClient
+  let token: PasswordLogin
+
+  beforeAll(async () => {
+    quorum = await startEtcd(program, { members: 1 })
+    broker = await startBroker({
+      quorum: `${quorum.connect}/kafka`,
+      overrides: {
+        ...saslSettings(),
+        'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'delegation.token.secret.key': 'secret of the cluster',
+      },
+    })
+    admin = WireClient.secure([broker.address], { login: ADMIN })
+    for (const topic of ['orders', 'salaries']) await admin.createTopic(topic, { assignment: [[1]] })
+    await admin.setPassword(ALICE.user, ALICE.password)
+    await admin.sendToAny(CreateAcls, 3, { creations: [aclToWire(acl('allow alice read Topic:orders'))] })
+    const { tokenId, hmac } = await admin.sendToAny(CreateDelegationToken, 3, {
+      ownerPrincipalType: 'User',
+      ownerPrincipalName: 'alice',
+      renewers: [],
+      maxLifetimeMs: -1,
+    })
+    token = { mechanism: 'SCRAM-SHA-256', user: tokenId, password: hmac.toString('base64'), isToken: true }
+  })
+
+  afterAll(async () => {
+    await admin.close()
+    await broker.end('SIGKILL')
+    await broker.stop()
+    await quorum.stop()
+  })
+
+  async function topicsSeenBy(login: PasswordLogin): Promise<unknown[]> {
+    const client = await TestClient.secure(broker.address, { login })
+    const { topics } = await client.request(Metadata, 12, { topics: null }).finally(() => client.close())
+    return topics.map(({ name }) => name)
+  }
+
+  test('a broker of the former release tolerates the keys, and keeps a password when it sets a quota', async () => {
+    const release = folder('former-release')
+    unpackFormerRelease(release)
+    const former = await startBroker({ id: 2, quorum: `${quorum.connect}/kafka`, release })
+    const client = await TestClient.connect(former.address)
+    try {
+      const entity = [{ entityType: 'user', entityName: 'alice' }]
+      const ops = [{ key: 'producer_byte_rate', value: 1e9, remove: false }]
+      const { entries } = await client.request(AlterClientQuotas, 1, {
+        entries: [{ entity, ops }],
+        validateOnly: false,
+      })
+      expect(errorName(entries[0]!.errorCode)).toBe('NONE')
+      expect(former.logs.filter(({ level }) => level === 'error')).toEqual([])
+    } finally {
+      client.close()
+      await former.stop()
+    }
+    expect(await topicsSeenBy(ALICE)).toEqual(['orders'])
+  })
+
+  test('logins and ACLs work while the quorum is away, and changes fail', async () => {
+    await quorum.members[0]!.kill()
+    const { filterResults } = await admin.sendToAny(DeleteAcls, 3, { filters: [ANY_ACL] })
+    expect(errorName(filterResults[0]!.errorCode)).toBe('REQUEST_TIMED_OUT')
+    for (const login of [ALICE, { ...ALICE, mechanism: 'PLAIN' } as const, token])
+      expect(await topicsSeenBy(login)).toEqual(['orders'])
+    await expect(topicsSeenBy({ ...ALICE, password: 'wrong' })).rejects.toThrow('SASL_AUTHENTICATION_FAILED')
+  })
+})
