@@ -9,7 +9,7 @@ import type { RenewDelegationToken } from '../protocol/apis/renew-delegation-tok
 import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import { inTurns } from '../runtime/event-loop.ts'
-import { type DelegationToken, managersOf, type Tokens } from '../security/tokens.ts'
+import { type DelegationToken, usersOf, type Tokens } from '../security/tokens.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { type Audit, type Changes, changes } from './support/audit-summaries.ts'
 import { quorumErrors } from './support/quorum-errors.ts'
@@ -75,8 +75,8 @@ export const describeDelegationToken: Handler<typeof DescribeDelegationToken> = 
   const tokens = enabledTokens(context)
   const named = owners && new Set(usersAmong(owners))
   const isShown = (token: DelegationToken): boolean =>
-    (named === null || managersOf(token).some((manager) => named.has(manager))) &&
-    (managersOf(token).includes(user) ||
+    (named === null || usersOf(token).some((name) => named.has(name))) &&
+    (usersOf(token).includes(user) ||
       access.has('describeTokens', 'User', `${USER}:${token.owner}`) ||
       access.has('describe', 'DelegationToken', token.id))
   const described = await inTurns([...metadata.image.tokens.values()], TOKENS_PER_TURN, (token) => {

@@ -161,7 +161,8 @@ export class Tokens {
     if (!this.#idsByFingerprint.has(fingerprint)) await catchUp(this.#metadata)
     const token = this.#metadata.image.tokens.get(this.#idsByFingerprint.get(fingerprint) ?? '')
     if (token === undefined) throw new KafkaError('DELEGATION_TOKEN_NOT_FOUND')
-    if (!managersOf(token).includes(user)) throw new KafkaError('DELEGATION_TOKEN_OWNER_MISMATCH')
+    if (user !== token.owner && !token.renewers.includes(user))
+      throw new KafkaError('DELEGATION_TOKEN_OWNER_MISMATCH')
     return token
   }
 
@@ -202,8 +203,8 @@ export class Tokens {
   }
 }
 
-/** These users may see, renew and expire the token without any ACL. */
-export function managersOf({ owner, requester, renewers }: TokenUsers): string[] {
+/** These users may see the token without any ACL. As in Apache Kafka, the requester may not renew or expire it. */
+export function usersOf({ owner, requester, renewers }: TokenUsers): string[] {
   return [owner, requester, ...renewers]
 }
 
@@ -229,7 +230,7 @@ export async function removeEndedTokens(
 }
 
 function exceededLimit(token: DelegationToken, others: readonly DelegationToken[]): string | undefined {
-  const namesLength = managersOf(token).reduce((sum, { length }) => sum + length, 0)
+  const namesLength = usersOf(token).reduce((sum, { length }) => sum + length, 0)
   // The first comparison keeps huge names from being encoded.
   if (namesLength > MAX_TOKEN_BYTES || Buffer.byteLength(encodeToken(token)) > MAX_TOKEN_BYTES)
     return `the token is larger than ${MAX_TOKEN_BYTES} bytes; name fewer renewers`

@@ -332,6 +332,7 @@ describe('delegation tokens', () => {
       maxTimestampMs: token.issueTimestampMs + 7 * 86_400_000,
     })
     expect(audited).toEqual([{ tokenId, owner: 'bob', renewers: [], expiryTimestampMs }])
+    expect(await renew(by('scheduler'), token.hmac)).toBe('DELEGATION_TOKEN_OWNER_MISMATCH')
     expect(errorOf(await create(by('scheduler'), { ownerPrincipalName: 'admin' }))).toBe(
       'DELEGATION_TOKEN_AUTHORIZATION_FAILED',
     )
