@@ -2,7 +2,8 @@
  * Reads values of the tree, and says what holds if one cannot be read. A person may have damaged it, or a later release
  * may write it in a new form. Then the last readable value of the key stays in force. If there is none, for example
  * because the key was deleted and created again, each kind of value defines what holds. In no case is a record deleted
- * because of an unreadable value (docs/design/metadata.md).
+ * because of an unreadable value (docs/design/metadata.md). ACLs, credentials and tokens never keep an earlier value
+ * (security-fold.ts).
  */
 import { BROKER_KEYS } from '../config/broker-keys.ts'
 import { isDynamicKey } from '../config/dynamic-settings.ts'
@@ -113,9 +114,10 @@ export const BROKER_SETTINGS = settings(
     'log.cleanup.policy': 'delete',
     'log.retention.ms': '-1',
     'log.retention.bytes': '-1',
+    'security.optional.listeners': '',
     'unclean.leader.election.enable': 'false',
   },
-  'topics that do not say otherwise keep all of their records',
+  'topics that do not say otherwise keep all of their records, and security is optional on no listener',
 )
 
 export const GROUP_SETTINGS = settings(
