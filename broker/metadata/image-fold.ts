@@ -211,7 +211,9 @@ export class ImageFold {
       case 'quota':
         return this.#placeOfClient(meaning.entity, { key, entry }, changed, known)
       case 'acls':
-        changed.security.acls.add(key)
+        // Most ACLs are unchanged when the whole tree is read again, and there may be very many.
+        if (changed.reset && entry?.value === known.entries.get(key)?.value) changed.security.acls.delete(key)
+        else changed.security.acls.add(key)
         return
       case 'token':
         changed.security.tokens.add(meaning.id)

@@ -51,9 +51,11 @@ export class ShardedMap<V> implements Iterable<[string, V]> {
   }
 }
 
+const { imul } = Math
+
 /** FNV-1a. */
 function shardOf(key: string): number {
   let hash = 0x811c9dc5
-  for (let at = 0; at < key.length; at += 1) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193)
+  for (let at = 0; at < key.length; at += 1) hash = imul(hash ^ key.charCodeAt(at), 0x01000193)
   return (hash >>> 0) % SHARDS
 }

@@ -20,6 +20,7 @@ import {
 export interface Asker {
   /** The name without `User:`. */
   readonly user: string
+  /** `operations` and `allowsAny` need it as `shortAddress` returns it. */
   readonly host: string
 }
 
@@ -72,7 +73,9 @@ export class AclRule {
     this.#options = options
   }
 
-  add(acl: Acl): void {
+  add(given: Acl): void {
+    const host = shortAddress(given.host)
+    const acl = host === given.host ? given : { ...given, host }
     for (const key of this.#indexKeysOf(acl)) {
       const index = this.#indexes.get(key) ?? new ByResource()
       this.#indexes.set(key, index)
@@ -95,7 +98,8 @@ export class AclRule {
     return this.#options.superUsers?.has(`User:${user}`) === true
   }
 
-  decide({ operation, type, name, ...asker }: Question): Decision {
+  decide({ operation, type, name, user, host }: Question): Decision {
+    const asker = { user, host: shortAddress(host) }
     if (this.isSuperUser(asker.user)) return { allowed: true, reason: 'super user' }
     const allowed = (this.operations(asker, type, name) & bitOf(operation)) !== 0
     const acl = this.#applying(asker, type, name).find(
@@ -202,11 +206,11 @@ function isWildcard({ patternType, resourceName }: AclResource): boolean {
 }
 
 function isFor({ host }: Acl, clientHost: string): boolean {
-  return host === '*' || host === clientHost || shortAddress(host) === shortAddress(clientHost)
+  return host === '*' || host === clientHost
 }
 
 /** Java writes `0:0:0:0:0:0:0:1` where Node writes `::1`. This also drops a zone, and unwraps an IPv4 address. */
-function shortAddress(host: string): string {
+export function shortAddress(host: string): string {
   if (!host.includes(':') || !isIPv6(host)) return host
   const { address } = new SocketAddress({ address: host.replace(/%.*/, ''), family: 'ipv6' })
   return address.replace(/^::ffff:(?=\d+\.)/, '')

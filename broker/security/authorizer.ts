@@ -7,7 +7,7 @@ import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { Operation, ResourceType } from '../protocol/acl-codes.ts'
 import { type Access, FULL_ACCESS, type Identity } from './access.ts'
-import { AclRule, type Asker, bitOf } from './acl-rule.ts'
+import { AclRule, type Asker, bitOf, shortAddress } from './acl-rule.ts'
 
 /** After this many, new connections stop sharing with older ones. */
 const MAX_SHARED = 10_000
@@ -74,7 +74,12 @@ export class Authorizer {
     let access = this.#shared.get(key)
     if (access === undefined) {
       if (this.#shared.size >= MAX_SHARED) this.#shared.clear()
-      access = new AccessByAcls({ user, host: clientHost }, this.#rule, this.#memory, this.#onRefusal)
+      access = new AccessByAcls(
+        { user, host: shortAddress(clientHost) },
+        this.#rule,
+        this.#memory,
+        this.#onRefusal,
+      )
       this.#shared.set(key, access)
     }
     return access

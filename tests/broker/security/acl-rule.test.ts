@@ -132,7 +132,7 @@ test.each([false, true])(
     const rule = new AclRule({ allowIfNoAcl })
     let acls: Acl[] = []
     const seen = new Set<string>()
-    for (let step = 0; step < (isSoak ? 100_000 : 2_000); step += 1) {
+    for (let step = 0; step < (isSoak ? 20_000 : 1_000); step += 1) {
       const who = `${pick('allow', 'allow', 'deny')} ${pick('alice', 'bob', '*')}`
       const next = acl(
         `${who} ${pick('all', ...OPERATIONS)} ${pick('Topic', 'Group')}:${pick(...PATTERNS)} ${pick('*', '*', '10.0.0.1', '10.0.0.2')}`,

@@ -44,6 +44,12 @@ test('only connections of one user from one address share their answers', async 
   expect(authorizer.accessOf(ANONYMOUS, HOST).has('read', 'Topic', 't')).toBe(false)
 })
 
+test('a deny applies to an IPv6 address in any spelling', async () => {
+  const { authorizer } = await scene(['allow * read Topic:t', 'deny * read Topic:t fe80:0:0:0:0:0:0:1'])
+  const mayRead = (host: string): boolean => authorizer.accessOf(ALICE, host).has('read', 'Topic', 't')
+  expect(['fe80::1%eth0', 'fe80::2%eth0'].map(mayRead)).toEqual([false, true])
+})
+
 test('reports a refusal of `allows`, but not of `has`', async () => {
   const { access, refusals } = await scene(['allow alice read Topic:t'])
   access.has('delete', 'Topic', 't')
@@ -66,6 +72,9 @@ test('follows changes of ACLs and a restored quorum, and ignores other changes',
   await tree.put('/config/topics/t', '{"config":{}}')
   expect(answers()).toEqual([false, false, 0])
   await tree.putAcls(['allow alice write Topic:t'])
+  expect(answers()).toEqual([true, true, 1])
+  tree.store.deliver(tree.quorum.join(tree.store))
+  await tree.put('/config/topics/t', null)
   expect(answers()).toEqual([true, true, 1])
   tree.quorum.restore(backup)
   await tree.metadata.waitFor(({ acls }) => acls.size === 0, 10_000)
