@@ -42,6 +42,14 @@ aws:
   # Terraform's state, for all who work on the cluster; default: in .brokerkit/ beside this file.
   # state: { bucket: our-terraform-states }
 
+# Clients need TLS, a login and rights (docs/security/README.md). The first run prints the password of the first user,
+# and adds the user admin if there is none. npm run provision -- add-user adds more.
+# users:
+#   shop: { write: [orders], read: ['payments-*'], groups: ['shop-*'] }
+# topics:                         # created and grown, never deleted
+#   orders: { partitions: 12 }
+# security: required              # none: plain text, and every client may do everything
+
 # All that follows is optional; the values are the defaults.
 broker:
   settings: {} # lines for every broker's server.properties, as: log.retention.hours: 72

@@ -18,6 +18,7 @@ nodes:
     # hostName: broker.example.com  # a name that clients reach it by: brokers advertise it instead of the address
     # sshAddress: 203.0.113.5     # where this machine reaches the node, when not by its address
     # dataDevice: /dev/disk/by-id/scsi-0DATA   # an empty disk for the data; default: the root file system
+    # encrypt: false              # default: an empty dataDevice is encrypted
     # hostKeys: ['ssh-ed25519 AAAA…']          # default: what knownHosts says
 
 ssh:
@@ -25,6 +26,14 @@ ssh:
   identityFile: ~/.ssh/id_ed25519 # left out: as ~/.ssh/config says, and the SSH agent
   # port: 22
   # knownHosts: ~/.ssh/known_hosts
+
+# Clients need TLS, a login and rights (docs/security/README.md). The first run prints the password of the first user,
+# and adds the user admin if there is none. npm run provision -- add-user adds more.
+# users:
+#   shop: { write: [orders], read: ['payments-*'], groups: ['shop-*'] }
+# topics:                         # created and grown, never deleted
+#   orders: { partitions: 12 }
+# security: required              # none: plain text, and every client may do everything
 
 # All that follows is optional; the values are the defaults.
 broker:

@@ -23,7 +23,7 @@ import type { PlannedHost } from '../steps/services.ts'
 import { imageOn, send } from '../steps/users.ts'
 import { lacksPassword, usesPassword } from '../users/differences.ts'
 import { addFirstUser, type Credentials } from '../users/manage.ts'
-import { isSecure, reported, type UserCluster } from '../users/user-cluster.ts'
+import { changeInSteps, isSecure, type UserCluster } from '../users/user-cluster.ts'
 import { replaceFile } from './file-edit.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import { withHosts } from './with-hosts.ts'
@@ -90,6 +90,7 @@ function usersOnHosts(
 ): UserCluster {
   const file = settingsOf(target)
   const all = hosts.map(({ plan }) => parseProperties(plan.serverProperties))
+  const away = target.inventory.nodes.filter(({ id }) => !hosts.some(({ inventory }) => inventory.id === id))
   const withAudit = <T>(meant: readonly string[], work: (made: string[]) => Promise<T>): Promise<T> => {
     const made: string[] = []
     return audited(
@@ -128,13 +129,13 @@ function usersOnHosts(
     change: (changes) =>
       withAudit(
         changes.map(({ done }) => done),
-        async (made) => {
-          for (const change of changes) {
+        (made) =>
+          changeInSteps(progress, changes, async ({ request, done }) => {
             assertLocked()
-            await reported(progress, change, () => send(hosts, change.request))
-            made.push(change.done)
-          }
-        },
+            const unconfirmed = await send(hosts, request)
+            made.push(done)
+            return [...unconfirmed, ...away.map(({ id }) => `node ${id} cannot be reached`)]
+          }),
       ),
   }
 }

@@ -54,6 +54,7 @@ ${nodes.map((node, index) => existingNode(node, index)).join('')}    # For each 
     # hostName: broker.example.com  # a name that clients reach it by: brokers advertise it instead of the address
     # sshAddress: 203.0.113.5     # where this machine reaches the node, when not by its address
     # dataDevice: /dev/disk/by-id/scsi-0DATA   # an empty disk for the data; default: the root file system
+    # encrypt: false              # default: an empty dataDevice is encrypted
     # hostKeys: ['ssh-ed25519 AAAA…']          # default: what knownHosts says
 `,
     `ssh:
@@ -62,6 +63,7 @@ ${nodes.map((node, index) => existingNode(node, index)).join('')}    # For each 
   # port: 22
   # knownHosts: ~/.ssh/known_hosts
 `,
+    USERS,
     SERVICES,
     ENVIRONMENTS,
   ]
@@ -118,10 +120,20 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
   # Terraform's state, for all who work on the cluster; default: in .brokerkit/ beside this file.
   # state: { bucket: our-terraform-states }
 `.replace('demo-1.demo.internal', `${beginning.name}-1.${beginning.name}.internal`),
+    USERS,
     SERVICES,
     ENVIRONMENTS,
   ]
 }
+
+const USERS = `# Clients need TLS, a login and rights (docs/security/README.md). The first run prints the password of the first user,
+# and adds the user admin if there is none. npm run provision -- add-user adds more.
+# users:
+#   shop: { write: [orders], read: ['payments-*'], groups: ['shop-*'] }
+# topics:                         # created and grown, never deleted
+#   orders: { partitions: 12 }
+# security: required              # none: plain text, and every client may do everything
+`
 
 const SERVICES = `# All that follows is optional; the values are the defaults.
 broker:

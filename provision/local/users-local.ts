@@ -19,7 +19,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { BROKERS, CLIENTS } from '../plan/security.ts'
 import { differencesFrom, firstUserOf, remarksOn } from '../users/differences.ts'
 import { addFirstUser, type Credentials } from '../users/manage.ts'
-import { reported, type UserCluster } from '../users/user-cluster.ts'
+import { changeInSteps, type UserCluster } from '../users/user-cluster.ts'
 import { settingsOf } from './broker-settings.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { presentCluster, type LocalCluster } from './local-cluster.ts'
@@ -103,8 +103,7 @@ async function usersHere(cluster: LocalCluster, progress: Progress): Promise<Use
     },
     async change(changes) {
       const route = await cluster.route()
-      for (const change of changes)
-        await reported(progress, change, () => carryOutRequest(route, change.request))
+      return changeInSteps(progress, changes, ({ request }) => carryOutRequest(route, request))
     },
   }
 }

@@ -23,8 +23,8 @@ export interface UserCluster {
   issue(user: string): Promise<string>
   /** Replaces the file, unless the new text has mistakes. */
   edit(change: (text: string) => string): Promise<void>
-  /** Makes the changes one after another. When it returns, every broker that works has them. */
-  change(changes: readonly Change[]): Promise<void>
+  /** Makes the changes one after another. Returns why some brokers have not confirmed them. */
+  change(changes: readonly Change[]): Promise<string[]>
 }
 
 export function isSecure({ properties }: Pick<UserCluster, 'properties'>): boolean {
@@ -55,17 +55,20 @@ export function noSuchUser({ file }: UserCluster, name: string): ProvisionError 
   return new ProvisionError(`there is no user ${name}. ${hint}`)
 }
 
-/** Makes one change as a step of the progress. `send` returns why some brokers have not confirmed it. */
-export async function reported(
+/** Makes each change as a step of the progress. Like `send`, returns why some brokers have not confirmed them. */
+export async function changeInSteps(
   progress: Progress,
-  { done }: Change,
-  send: () => Promise<readonly string[]>,
-): Promise<void> {
-  const unconfirmed = await progress.step('users', async (result) => {
-    const failures = await send()
-    result(done)
-    return failures
-  })
+  changes: readonly Change[],
+  send: (change: Change) => Promise<readonly string[]>,
+): Promise<string[]> {
+  const unconfirmed = new Set<string>()
+  for (const change of changes) {
+    await progress.step('users', async (result) => {
+      for (const failure of await send(change)) unconfirmed.add(failure)
+      result(change.done)
+    })
+  }
   for (const failure of unconfirmed)
     progress.line(`  one broker gets this only when it works again: ${failure}`)
+  return [...unconfirmed]
 }

@@ -1,0 +1,196 @@
+/**
+ * Real clients write, and read in a group, with the files that `connect` prints, exactly as they are. Each client uses one kind of
+ * login. With `npm run soak`, each uses all of them, and plain text.
+ */
+import { once } from 'node:events'
+import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import path from 'node:path'
+import process from 'node:process'
+import { text } from 'node:stream/consumers'
+
+import { jest } from '@jest/globals'
+import { execa } from 'execa'
+import { SignJWT, exportJWK, generateKeyPair } from 'jose'
+import { stringify } from 'yaml'
+
+import { CLIENT_NAMES, type Client } from '../../provision/users/snippets.ts'
+import { confluentKafka } from '../setup/confluent-kafka.ts'
+import { buildWithFranzGo, franzGo } from '../setup/franz-go.ts'
+import { kafkaPython } from '../setup/kafka-python.ts'
+import { kafkaTools } from '../setup/kafka-tools.ts'
+import { kcat } from '../setup/kcat.ts'
+import { both, describeWith } from '../support/requires.ts'
+import { isSoak } from '../support/soak.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+import { JVM } from '../support/tool-jvm.ts'
+import { useLocalCluster } from '../support/use-local-cluster.ts'
+
+jest.setTimeout(300_000)
+
+const PROGRAMS = path.join(import.meta.dirname, 'clients/snippets')
+/** The words after `connect`. */
+const LOGINS = {
+  'SCRAM-SHA-512': 'shop',
+  'SCRAM-SHA-256': 'shop --mechanism SCRAM-SHA-256',
+  PLAIN: 'shop --mechanism PLAIN',
+  OAUTHBEARER: 'robot',
+  certificate: 'sensor',
+}
+type Login = keyof typeof LOGINS | 'nothing'
+const DIAGONAL: Readonly<Record<Client, Login>> = {
+  java: 'SCRAM-SHA-512',
+  kcat: 'certificate',
+  kafkajs: 'OAUTHBEARER',
+  platformatic: 'SCRAM-SHA-256',
+  python: 'PLAIN',
+  go: 'SCRAM-SHA-512',
+}
+const loginsOf = (client: Client): Login[] =>
+  isSoak ? [...(Object.keys(LOGINS) as Login[]), 'nothing'] : [DIAGONAL[client]]
+
+const newPath = tempFolder()
+const secure = useLocalCluster()
+const plain = isSoak ? useLocalCluster() : undefined
+const env = {
+  KAFKA_PASSWORD: "it's a $long, `odd` pass=word",
+  KAFKA_TOKEN_URL: '',
+  KAFKA_CLIENT_ID: 'robot',
+  KAFKA_CLIENT_SECRET: 'secret-of-robot',
+}
+
+const keys = await generateKeyPair('RS256')
+/** Gives tokens for client credentials, which come in the header or in the form (RFC 6749, section 2.3.1). */
+const issuer = createServer((request, response) => {
+  const answer = async (): Promise<object> => {
+    if (request.url === '/keys') return { keys: [{ ...(await exportJWK(keys.publicKey)), kid: 'one' }] }
+    const form = new URLSearchParams(await text(request))
+    const basic = request.headers.authorization?.replace('Basic ', '')
+    const shown = basic === undefined ? `${form.get('client_id')}:${form.get('client_secret')}` : atob(basic)
+    if (shown !== `robot:${env.KAFKA_CLIENT_SECRET}`) return { error: 'invalid_client' }
+    const token = new SignJWT({ sub: 'robot', iss: 'mock', aud: 'kafka' }).setProtectedHeader({
+      alg: 'RS256',
+      kid: 'one',
+    })
+    return { access_token: await token.setIssuedAt().setExpirationTime('1h').sign(keys.privateKey) }
+  }
+  void answer().then((body) =>
+    response.setHeader('content-type', 'application/json').end(JSON.stringify(body)),
+  )
+})
+
+beforeAll(async () => {
+  await once(issuer.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${(issuer.address() as AddressInfo).port}`
+  env.KAFKA_TOKEN_URL = `${url}/token`
+  await secure.run('--secure')
+  const rights = { write: ['by-*'], read: ['by-*'], groups: ['by-*'] }
+  const topics = CLIENT_NAMES.flatMap((client) =>
+    loginsOf(client).map((login) => [`by-${client}-${login}`, { partitions: 1 }] as const),
+  )
+  const file = {
+    oauth: { issuer: 'mock', audience: 'kafka', jwksUrl: `${url}/keys` },
+    users: {
+      shop: rights,
+      robot: { ...rights, login: 'oauth' },
+      sensor: { ...rights, login: 'certificate' },
+    },
+    topics: Object.fromEntries(topics),
+  }
+  writeFileSync(secure.usersFile, stringify(file))
+  await secure.run('apply')
+  await secure.run('reset-password shop --password-stdin', `${env.KAFKA_PASSWORD}\n`)
+  if (plain === undefined) return
+  // The topics stay when security is switched off.
+  await plain.run('--secure')
+  writeFileSync(plain.usersFile, stringify({ topics: file.topics }))
+  await plain.run('apply')
+  await plain.run('--no-secure')
+})
+afterAll(() => void issuer.close())
+
+async function run(program: string, args: readonly string[], input = '', more = {}): Promise<string> {
+  return (await execa(program, args, { input, env: { ...env, ...more }, timeout: 120_000 })).stdout
+}
+
+/** `use` writes `name` into the topic of this name, reads it in the group of this name, and returns it. */
+function testLogins(
+  client: Client,
+  fileName: string,
+  use: (file: string, name: string, bootstrap: string) => Promise<string>,
+): void {
+  test.each(loginsOf(client))('writes and reads, logged in by %s', async (login) => {
+    const file = path.join(newPath(client), fileName)
+    mkdirSync(path.dirname(file))
+    const snippet = await (login === 'nothing'
+      ? plain!.run(`connect --client ${client}`)
+      : secure.run(`connect ${LOGINS[login]} --client ${client}`))
+    writeFileSync(file, `${snippet}\n`)
+    const name = `by-${client}-${login}`
+    expect(await use(file, name, /127\.0\.0\.1:\d+/.exec(snippet)![0])).toBe(name)
+  })
+}
+
+await describeWith(kafkaTools, "Kafka's own tools", ({ java, classPath }) => {
+  testLogins('java', 'client.properties', async (file, name, bootstrap) => {
+    const start = [
+      ...JVM,
+      `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${env.KAFKA_TOKEN_URL}`,
+      '-cp',
+      classPath,
+    ]
+    const common = ['--bootstrap-server', bootstrap, '--command-config', file, '--topic', name]
+    await run(java, [...start, 'org.apache.kafka.tools.ConsoleProducer', ...common, '--sync'], `${name}\n`)
+    const reading = ['--group', name, '--from-beginning', '--max-messages', '1']
+    const printed = await run(java, [
+      ...start,
+      'org.apache.kafka.tools.consumer.ConsoleConsumer',
+      ...common,
+      ...reading,
+    ])
+    return printed.split('\n').at(-1)!
+  })
+})
+
+await describeWith(both(kcat, confluentKafka), 'kcat', ([, python]) => {
+  testLogins('kcat', 'kcat.sh', async (file, name) => {
+    // Debian builds librdkafka without the feature oidc. The one in Confluent's package has it.
+    const [library] = globSync(
+      path.join(python.path, '../../lib/*/site-packages/confluent_kafka.libs/librdkafka*'),
+    )
+    const more = name.endsWith('OAUTHBEARER') ? { LD_PRELOAD: library } : {}
+    // `timeout` ends kcat as well as the shell.
+    const script = ['100', 'sh', file]
+    await run('timeout', [...script, '-P', '-t', name], `${name}\n`, more)
+    return run(
+      'timeout',
+      [...script, '-c', '1', '-X', 'auto.offset.reset=earliest', '-G', name, name],
+      '',
+      more,
+    )
+  })
+})
+
+describe.each(['kafkajs', 'platformatic'] as const)('%s', (client) => {
+  testLogins(client, 'kafka-config.mjs', (file, name) =>
+    run(process.execPath, [path.join(PROGRAMS, 'main.ts'), client, file, name, name, name]),
+  )
+})
+
+await describeWith(kafkaPython, 'kafka-python', (python) => {
+  testLogins('python', 'kafka_config.py', (file, name) =>
+    run(python.path, [path.join(PROGRAMS, 'main.py'), name, name, name], '', {
+      PYTHONPATH: path.dirname(file),
+    }),
+  )
+})
+
+await describeWith(franzGo, 'franz-go', () => {
+  testLogins('go', 'kafka_options.go', async (file, name) => {
+    const program = path.join(path.dirname(file), 'main')
+    copyFileSync(path.join(PROGRAMS, 'main.go'), `${program}.go`)
+    await buildWithFranzGo([`${program}.go`, file], program)
+    return run(program, [name, name, name])
+  })
+})

@@ -1,0 +1,159 @@
+/** The verbs for users, as an operator types them, with a secure cluster on this machine. The tests build on each other. */
+import { appendFileSync, existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import process from 'node:process'
+
+import { jest } from '@jest/globals'
+import kafkajs, { type Kafka } from 'kafkajs'
+
+import type { ProvisionLocalResult } from '../../../provision/local/provision-local.ts'
+import type { Credentials } from '../../../provision/users/manage.ts'
+import { tempFolder } from '../../support/temp-folder.ts'
+import { useLocalCluster } from '../../support/use-local-cluster.ts'
+
+jest.setTimeout(300_000)
+
+const newPath = tempFolder()
+const { folder, usersFile, run, attempt } = useLocalCluster()
+const OWN_PASSWORD = 'größer als geheim'
+const passwords = [OWN_PASSWORD]
+let cluster: ProvisionLocalResult
+let shop: Credentials
+
+function clientOf({ user, password, authority, bootstrap }: Credentials, brokers = bootstrap): Kafka {
+  const sasl = { mechanism: 'scram-sha-512', username: user!, password: password! } as const
+  const patience = { connectionTimeout: 30_000, authenticationTimeout: 30_000 }
+  return new kafkajs.Kafka({
+    brokers: [...brokers],
+    ssl: { ca: authority! },
+    sasl,
+    ...patience,
+    logLevel: kafkajs.logLevel.NOTHING,
+  })
+}
+
+/** What each broker shows the user at the first attempt: topics, or the name of an error. */
+function seenAtEachBroker(user: Credentials, brokers = user.bootstrap): Promise<string[]> {
+  const seen = brokers.map(async (broker) => {
+    const admin = clientOf(user, [broker]).admin({ retry: { retries: 0 } })
+    try {
+      await admin.connect()
+      return (await admin.listTopics())
+        .filter((topic) => !topic.startsWith('__'))
+        .toSorted()
+        .join()
+    } catch (error) {
+      return /authentication failed/i.test(String(error)) ? 'refused' : String(error)
+    } finally {
+      await admin.disconnect()
+    }
+  })
+  return Promise.all(seen)
+}
+
+test('the first secure run ends with an administrator who can log in', async () => {
+  cluster = JSON.parse(await run('--secure --json')) as ProvisionLocalResult
+  const admin = cluster.firstUser!
+  passwords.push(admin.password!)
+  expect(admin.snippet).toContain(`username="admin" password="${admin.password}"`)
+  expect(await seenAtEachBroker(admin)).toEqual(['', '', ''])
+})
+
+test('add-user keeps comments, creates the topic, and the user writes and consumes in a group', async () => {
+  appendFileSync(usersFile, '# The end.\n')
+  const before = readFileSync(usersFile, 'utf8')
+  shop = JSON.parse(await run('add-user shop --write orders --read orders,pay-* --json')) as Credentials
+  passwords.push(shop.password!)
+  expect(await seenAtEachBroker(shop)).toEqual(['orders', 'orders', 'orders'])
+  const line = '  shop: { write: [orders], read: [orders, "pay-*"] }\n'
+  expect(readFileSync(usersFile, 'utf8')).toBe(before.replace('# The end', `${line}# The end`))
+  const [producer, consumer] = [
+    clientOf(shop).producer(),
+    clientOf(shop).consumer({ groupId: 'shop', maxWaitTimeInMs: 100 }),
+  ]
+  try {
+    await producer.connect()
+    await producer.send({ topic: 'orders', messages: [{ value: 'one' }] })
+    await expect(producer.send({ topic: 'other', messages: [{ value: 'two' }] })).rejects.toThrow(/authoriz/i)
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+    const { promise, resolve } = Promise.withResolvers<string>()
+    await consumer.run({ eachMessage: async ({ message }) => resolve(String(message.value)) })
+    expect(await promise).toBe('one')
+  } finally {
+    await Promise.all([producer.disconnect(), consumer.disconnect()])
+  }
+})
+
+test.each([
+  ['add-user shop --admin', 1, 'the user shop exists already'],
+  ['add-user ANONYMOUS --admin', 64, 'every client that does not log in'],
+  ['add-user robot --login oauth', 1, 'the brokers take no tokens yet'],
+  ['reset-password shop --password-stdin', 64, 'needs one line with the password'],
+  ['remove-user shopp', 1, 'Did you mean shop?'],
+])('%s is refused', async (line, exitCode, message) => {
+  const before = readFileSync(usersFile, 'utf8')
+  expect(await attempt(line)).toMatchObject({
+    exitCode,
+    stdout: '',
+    stderr: expect.stringContaining(message),
+  })
+  expect(readFileSync(usersFile, 'utf8')).toBe(before)
+})
+
+test('access names the missing line, plan shows it, and apply makes it true', async () => {
+  const refused = await attempt('access shop read Group:billing')
+  expect(refused.exitCode).toBe(3)
+  const line = refused.stdout.split('\n').at(-1)!
+  const topics = 'topics: { orders: { partitions: 4, settings: { retention.ms: 3600000 } }, pay-in: {} }'
+  writeFileSync(usersFile, `users:\n${line}\n${topics}\n`)
+  expect(await attempt('plan')).toMatchObject({
+    exitCode: 2,
+    stdout: expect.stringContaining('read Group:billing'),
+  })
+  expect(await run('apply')).toContain('npm run provision -- remove-user admin')
+  expect(await run('access shop read Group:billing')).toContain('decides: read Group:billing')
+  expect(await run('plan')).toContain('nothing to do')
+  expect(await seenAtEachBroker(cluster.firstUser!)).toEqual(Array(3).fill('orders,pay-in'))
+})
+
+test('after reset-password, every broker takes only the new password', async () => {
+  const { stdout, stderr } = await attempt(
+    'reset-password shop --password-stdin',
+    `\uFEFF${OWN_PASSWORD}\r\n`,
+  )
+  expect(stdout + stderr).not.toContain(OWN_PASSWORD)
+  expect(await seenAtEachBroker(shop)).toEqual(Array(3).fill('refused'))
+  shop = { ...shop, password: OWN_PASSWORD }
+  expect(await seenAtEachBroker(shop)).toEqual(Array(3).fill('orders,pay-in'))
+})
+
+test('connect takes the only user, and writes a private file', async () => {
+  const file = newPath('client.properties')
+  writeFileSync(file, '', { mode: 0o644 })
+  await run(`connect --output ${file}`)
+  expect(readFileSync(file, 'utf8')).toContain('username="shop" password="${env:KAFKA_PASSWORD}"')
+  expect(statSync(file).mode & 0o777).toBe(0o600)
+})
+
+test('remove-user works while a broker is down', async () => {
+  process.kill(cluster.brokers[0]!.pid, 'SIGKILL')
+  expect(await attempt('remove-user shop')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('only when it works again'),
+  })
+  expect(await seenAtEachBroker(shop, shop.bootstrap.slice(1))).toEqual(['refused', 'refused'])
+  expect(readFileSync(usersFile, 'utf8')).not.toContain('shop')
+  expect((await attempt('access shop write orders')).exitCode).toBe(3)
+})
+
+test('no file has a password, and destroy leaves no key', async () => {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !entry.name.endsWith('index'))
+    .map(({ parentPath, name }) => path.join(parentPath, name))
+  expect(files).toContain(path.join(folder, 'broker2/broker.log'))
+  const hasPassword = (file: string): boolean =>
+    existsSync(file) && passwords.some((password) => readFileSync(file).includes(password))
+  expect(files.filter(hasPassword)).toEqual([])
+  await run('destroy --yes')
+  expect(existsSync(folder)).toBe(false)
+})

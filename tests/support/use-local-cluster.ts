@@ -1,0 +1,47 @@
+/** A folder and ports for one cluster on this machine, with the real command. The cluster is destroyed after the tests. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import process from 'node:process'
+
+import { execa } from 'execa'
+
+import { freePorts } from './free-ports.ts'
+
+const MAIN = path.resolve(import.meta.dirname, '../../provision/main.ts')
+/** The ports of a secure cluster lie within this range. */
+const PORTS = 203
+
+export interface LocalCommand {
+  readonly folder: string
+  readonly usersFile: string
+  /** `line` has the words, with spaces between them. */
+  attempt(
+    this: void,
+    line: string,
+    input?: string,
+  ): Promise<{ exitCode?: number | undefined; stdout: string; stderr: string }>
+  /** Resolves to standard output. Rejects unless the exit code is 0. */
+  run(this: void, line: string, input?: string): Promise<string>
+}
+
+export function useLocalCluster(): LocalCommand {
+  const root = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-test-'))
+  const folder = path.join(root, 'cluster')
+  let port: number | undefined
+  const attempt: LocalCommand['attempt'] = async (line, input = '') => {
+    port ??= await freePorts(PORTS)
+    const words = [MAIN, '--local', '--folder', folder, '--port', String(port), ...line.split(' ')]
+    return execa(process.execPath, words, { input, reject: false, timeout: 240_000 })
+  }
+  const run: LocalCommand['run'] = async (line, input) => {
+    const { exitCode, stdout, stderr } = await attempt(line, input)
+    if (exitCode !== 0) throw new Error(`${line} exited with ${exitCode}:\n${stdout}\n${stderr}`)
+    return stdout
+  }
+  afterAll(async () => {
+    await run('destroy --yes')
+    rmSync(root, { recursive: true })
+  }, 120_000)
+  return { folder, usersFile: path.join(folder, 'users.yaml'), attempt, run }
+}
