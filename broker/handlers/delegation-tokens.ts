@@ -94,8 +94,10 @@ export const describeDelegationToken: Handler<typeof DescribeDelegationToken> = 
   return { errorCode: 0, tokens: described.flat(), throttleTimeMs: 0 }
 }
 
-function provenUser({ identity: { user, provenBy } }: RequestContext): string {
-  if (provenBy === 'nothing' || provenBy === 'token')
+function provenUser({ identity: { user, provenBy }, session }: RequestContext): string {
+  // A removed user's connection stays open for a moment. A token from that moment would not end with the user.
+  const isRevoked = session.login?.proof?.whyRevoked() !== undefined
+  if (provenBy === 'nothing' || provenBy === 'token' || isRevoked)
     throw new KafkaError('DELEGATION_TOKEN_REQUEST_NOT_ALLOWED')
   return user
 }

@@ -88,6 +88,17 @@ await describeWith(etcd, 'users, ACLs and tokens in etcd', (program) => {
     expect(await topicsSeenBy(ALICE)).toEqual(['orders'])
   })
 
+  test('a user who was just removed gets no token', async () => {
+    const login = { ...ALICE, user: 'leaver' }
+    await admin.setPassword(login.user, login.password)
+    const client = await TestClient.secure(broker.address, { login })
+    await admin.setPassword(login.user, null)
+    const outcome = await client
+      .request(CreateDelegationToken, 2, { renewers: [], maxLifetimeMs: -1 })
+      .then(({ errorCode }) => errorName(errorCode), String)
+    expect(outcome).toMatch(/DELEGATION_TOKEN_REQUEST_NOT_ALLOWED|has closed the connection/)
+  })
+
   test('logins and ACLs work while the quorum is away, and changes fail', async () => {
     await quorum.members[0]!.kill()
     const { filterResults } = await admin.sendToAny(DeleteAcls, 3, { filters: [ANY_ACL] })

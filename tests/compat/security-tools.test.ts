@@ -96,7 +96,9 @@ await describeWith(kafkaTools, 'a broker with logins and an authorizer', (tools)
       '--add --allow-principal User:alice --operation CreateTokens --user-principal User:job',
     )
     await run('kafka-acls', '--add --allow-principal User:job --producer --topic pay-out')
-    const created = await tokens('--create --max-life-time-period -1 --owner-principal User:job')
+    const created = await tokens(
+      '--create --max-life-time-period -1 --owner-principal User:job --renewer-principal User:alice',
+    )
     const [, id = '', hmac = ''] = /^(\S{22}) +(\S{88}) +User:job +User:alice/m.exec(created)!
     const login: PasswordLogin = { mechanism: 'SCRAM-SHA-256', user: id, password: hmac, isToken: true }
     expect(await topicsSeenBy(login)).toBe('pay-out')
