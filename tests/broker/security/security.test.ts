@@ -57,7 +57,7 @@ beforeAll(async () => {
       'sasl.oauthbearer.expected.audience': AUDIENCE,
       'delegation.token.secret.key': PLANTED,
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-      'super.users': 'User:admin;User:reader',
+      'super.users': 'User:admin;User:broker;User:reader',
       'metrics.listener': 'http://127.0.0.1:0',
     },
   })
