@@ -11,22 +11,22 @@ import type { TopicImage } from '../metadata/image.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { checkTopicName, isInternalTopic } from '../metadata/topic-names.ts'
-import { authorizedOperations } from './support/rights.ts'
+import { authorizedOperations, describable } from './support/rights.ts'
 
 type Request = RequestOf<typeof DescribeTopicPartitions>
 type Response = ResponseOf<typeof DescribeTopicPartitions>
 type TopicResponse = Response['topics'][number]
 
-export const describeTopicPartitions: Handler<typeof DescribeTopicPartitions> = (request, context) => {
+export const describeTopicPartitions: Handler<typeof DescribeTopicPartitions> = async (request, context) => {
   const { cursor } = request
   const { access } = context
   const names = namesFrom(request, context)
+  const permitted = await describable(context, 'Topic', names, (name) => name)
   // A forbidden topic is in the response only if the request names it.
   const named = request.topics.length === 0 ? [] : names
   const topics = named.filter((name) => !access.allows('describe', 'Topic', name)).map(forbidden)
   let left = pageSize(request, context)
-  for (const name of names) {
-    if (!access.has('describe', 'Topic', name)) continue
+  for (const name of permitted) {
     if (left === 0) return { throttleTimeMs: 0, topics, nextCursor: { topicName: name, partitionIndex: 0 } }
     const topic = context.metadata.image.topics.get(name)
     if (topic === undefined) {

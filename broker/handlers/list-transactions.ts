@@ -12,23 +12,24 @@ import {
 import type { ListTransactions } from '../protocol/apis/list-transactions.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { describable } from './support/rights.ts'
 
 type Request = RequestOf<typeof ListTransactions>
 type Filter = (transactionalId: string, metadata: TransactionMetadata) => boolean
 
-export const listTransactions: Handler<typeof ListTransactions> = (request, context) => {
+export const listTransactions: Handler<typeof ListTransactions> = async (request, context) => {
   const isWanted = filterOf(request, context)
+  const wanted = [...context.transactions.list()].filter(([id, metadata]) => isWanted(id, metadata))
+  const permitted = await describable(context, 'TransactionalId', wanted, ([id]) => id)
   return {
     throttleTimeMs: 0,
     errorCode: 0,
     unknownStateFilters: request.stateFilters.filter((name) => !isState(name)),
-    transactionStates: [...context.transactions.list()]
-      .filter(([id, metadata]) => isWanted(id, metadata))
-      .map(([transactionalId, { producerId, state }]) => ({
-        transactionalId,
-        producerId,
-        transactionState: state,
-      })),
+    transactionStates: permitted.map(([transactionalId, { producerId, state }]) => ({
+      transactionalId,
+      producerId,
+      transactionState: state,
+    })),
   }
 }
 
@@ -37,7 +38,7 @@ function isState(name: string): name is TransactionState {
 }
 
 /** An empty filter matches everything, and so does a negative duration. Throws INVALID_REGULAR_EXPRESSION. */
-function filterOf(request: Request, { clock, access }: RequestContext): Filter {
+function filterOf(request: Request, { clock }: RequestContext): Filter {
   const { durationFilter, transactionalIdPattern } = request
   const matches = transactionalIdPattern
     ? compilePattern(transactionalIdPattern, 'transactionalIdPattern')
@@ -49,8 +50,7 @@ function filterOf(request: Request, { clock, access }: RequestContext): Filter {
     (states.size === 0 || states.has(state)) &&
     (producerIds.size === 0 || producerIds.has(producerId)) &&
     (durationFilter < 0 || nowMs - startMs > durationFilter) &&
-    matches(transactionalId) &&
-    access.has('describe', 'TransactionalId', transactionalId)
+    matches(transactionalId)
 }
 
 export const listTransactionsFailed: ErrorResponse<typeof ListTransactions> = (_request, error) => ({

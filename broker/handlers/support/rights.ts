@@ -4,6 +4,8 @@
  */
 import { CLUSTER_NAME, type Operation, OPERATION_CODES, type ResourceType } from '../../protocol/acl-codes.ts'
 import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
+import { inTurns } from '../../runtime/event-loop.ts'
+import { FULL_ACCESS } from '../../security/access.ts'
 import type { RequestContext } from '../context.ts'
 
 export type Client = Pick<RequestContext, 'access' | 'identity'>
@@ -39,6 +41,21 @@ export function demandOnCluster(client: Client, operation: Operation): void {
 /** For a right on the cluster that can replace another right. Its absence does not go into the audit log. */
 export function hasOnCluster({ access }: Client, operation: Operation): boolean {
   return access.has(operation, 'Cluster', CLUSTER_NAME)
+}
+
+/** The first question about a name takes some microseconds. */
+const NAMES_PER_TURN = 1000
+
+/** The items of a long list that the client may describe. */
+export async function describable<Item>(
+  { access }: Client,
+  type: ResourceType,
+  items: readonly Item[],
+  nameOf: (item: Item) => string,
+): Promise<readonly Item[]> {
+  if (access === FULL_ACCESS) return items
+  const answers = await inTurns(items, NAMES_PER_TURN, (item) => access.has('describe', type, nameOf(item)))
+  return items.filter((_item, index) => answers[index])
 }
 
 const OPERATIONS_OF = {
