@@ -39,7 +39,8 @@ export class Differential {
     const kafka = await startKafkaServer(tools, {
       port,
       overrides: { ...SETTINGS, ...securitySettings(port, USERS, { withController: true }) },
-      jvm: ['-Xmx512m', '-XX:+UseSerialGC'],
+      // The run is too short to gain from the optimising compiler.
+      jvm: ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'],
       // This feature would set min.insync.replicas for the cluster, and the answers would show that setting.
       features: { 'eligible.leader.replicas.version': 0 },
     })

@@ -43,6 +43,8 @@ beforeAll(async () => {
   broker = await startBrokerWithUsers(['nobody', 'shop', 'reader'], {
     'group.initial.rebalance.delay.ms': '0',
     'group.consumer.assignment.interval.ms': '0',
+    'group.consumer.session.timeout.ms': '900000',
+    'group.consumer.max.session.timeout.ms': '900000',
     'log.retention.ms': '-1',
   })
   target = new Target(broker.port)
@@ -80,6 +82,11 @@ describe('every API', () => {
     ),
   )
 
+  let before: unknown
+  beforeAll(async () => {
+    before = await state()
+  })
+
   test('has a row in the table, which sends a request of this API', () => {
     const isTried = (api: string) =>
       EVERY_API[api]?.requests(names).some(({ answer }) => answer?.api.name === api)
@@ -89,7 +96,6 @@ describe('every API', () => {
   test.each(Object.entries(EVERY_API))(
     '%s shows a user without rights nothing, and changes nothing',
     async (_api, { refusals, requests }) => {
-      const before = await state()
       const outcomes = await runAs('nobody', requests(names))
       expect(errorsIn(outcomes)).toEqual(refusals.toSorted())
       expect(JSON.stringify(outcomes)).not.toMatch(

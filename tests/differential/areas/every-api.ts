@@ -95,7 +95,7 @@ export function setUp({ topic, group, consumers, transaction }: Names): Step[] {
     groups.commit(group, topic),
     groups.commit(group, FOREIGN),
     subscribe(consumers, { subscribedTopicNames: [topic] }),
-    transactions.init(transaction),
+    transactions.init(transaction, { transactionTimeoutMs: 900_000 }),
     transactions.add(transaction, { topic }),
   ]
 }

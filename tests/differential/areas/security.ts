@@ -136,7 +136,7 @@ export const security: Area = {
     'a token that does not exist': [renewToken('unknown'), expireToken('unknown')].map((step) =>
       by(ADMIN, step),
     ),
-    'a renewer that is no user': by(
+    'a token whose renewer is no user': by(
       ADMIN,
       createToken(null, { renewers: [{ principalType: 'Team', principalName: 'sales' }] }),
     ),
