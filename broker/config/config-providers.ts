@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { decodeText } from '../runtime/text-file.ts'
 import type { Given } from './config.ts'
+import { rowOfSetting } from './listener-keys.ts'
 import { parseProperties } from './properties-file.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -36,8 +37,9 @@ export function resolveReferences(given: Map<string, Given>, environment: Enviro
   const own = new Map([...given].filter(([key]) => key === PROVIDERS || key.startsWith(`${PROVIDERS}.`)))
   for (const key of own.keys()) given.delete(key)
   const names = (own.get(PROVIDERS)?.value ?? '').split(',').map((name) => name.trim())
-  const resolve = (name: string, wanted: Pick<Wanted, 'path' | 'key'>): string => {
-    if (!names.includes(name)) throw new Error(`${PROVIDERS} does not name ${name}`)
+  const resolve = (name: string, wanted: Pick<Wanted, 'path' | 'key'>, isSecret: boolean): string => {
+    if (!names.includes(name))
+      throw new Error(`${PROVIDERS} does not name ${isSecret ? 'the provider in its ${…}' : name}`)
     const providerClass = own.get(`${PROVIDERS}.${name}.class`)?.value.trim() ?? ''
     const read = KINDS[providerClass.replace('org.apache.kafka.common.config.provider.', '')]
     if (read === undefined)
@@ -54,7 +56,7 @@ export function resolveReferences(given: Map<string, Given>, environment: Enviro
       const value = one.value.replaceAll(
         REFERENCE,
         (_, name: string, from: string | undefined, wanted: string) =>
-          resolve(name, { path: from ?? '', key: wanted }),
+          resolve(name, { path: from ?? '', key: wanted }, rowOfSetting(key)?.type === 'password'),
       )
       given.set(key, { ...one, value })
     } catch (error) {

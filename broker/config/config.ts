@@ -267,8 +267,15 @@ function parseAll(given: readonly Given[]): {
   const warnings: string[] = []
   const problems: string[] = []
   const securityProblems: string[] = []
+  let isAfterSecret = false
   for (const { key, value, place, problem } of given) {
     const own = rowOfSetting(key)
+    // Each line of a pasted private key would become the name of an unknown setting.
+    if (isAfterSecret && own === undefined && !key.includes('.')) {
+      warnings.push(`${place}: this line seems to continue a secret; end the line before it with a backslash`)
+      continue
+    }
+    isAfterSecret = own?.type === 'password'
     const row = own ?? rowWithoutEffect(key)
     if (own === undefined) {
       others.set(key, value)

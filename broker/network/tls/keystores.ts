@@ -44,9 +44,19 @@ export async function readTruststore(settings: SettingsOfListener): Promise<X509
 
 export type StoreKind = 'keystore' | 'truststore'
 
-const INLINE = {
-  keystore: ['ssl.keystore.key', 'ssl.keystore.certificate.chain'],
-  truststore: ['ssl.truststore.certificates'],
+const KEYS = {
+  keystore: {
+    location: 'ssl.keystore.location',
+    type: 'ssl.keystore.type',
+    password: 'ssl.keystore.password',
+    inline: ['ssl.keystore.key', 'ssl.keystore.certificate.chain'],
+  },
+  truststore: {
+    location: 'ssl.truststore.location',
+    type: 'ssl.truststore.type',
+    password: 'ssl.truststore.password',
+    inline: ['ssl.truststore.certificates'],
+  },
 } as const
 
 /** The setting that gives a store, and its file unless the store is inline. A listener's own setting comes first. */
@@ -54,8 +64,8 @@ export function sourceOf(
   settings: SettingsOfListener,
   kind: StoreKind,
 ): { setting: string; path?: string } | undefined {
-  const location = `ssl.${kind}.location` as const
-  const given = [location, INLINE[kind][0]].filter((key) => settings.get(key))
+  const { location, inline } = KEYS[kind]
+  const given = [location, inline[0]].filter((key) => settings.get(key))
   const key = given.find((one) => settings.nameOf(one) !== one) ?? given[0]
   return key && { setting: settings.nameOf(key), ...(key === location && { path: settings.get(key)! }) }
 }
@@ -69,7 +79,8 @@ async function read<Result>(
   if (source === undefined) return undefined
   const { setting, path } = source
   try {
-    if (path === undefined) return await use(readPem(INLINE[kind].map((key) => settings.get(key)).join('\n')))
+    if (path === undefined)
+      return await use(readPem(KEYS[kind].inline.map((key) => settings.get(key)).join('\n')))
     return await use(await readStore(await contentOf(path), settings, kind))
   } catch (error) {
     const isFromSystem = 'syscall' in (error as Error)
@@ -87,7 +98,7 @@ async function contentOf(path: string): Promise<Buffer> {
 }
 
 async function readStore(bytes: Buffer, settings: SettingsOfListener, kind: StoreKind): Promise<Store> {
-  const password = `ssl.${kind}.password` as const
+  const { password } = KEYS[kind]
   const store = await readJavaStore(bytes, settings.get(password)).catch((error: unknown) => {
     throw error instanceof PasswordError
       ? new ConfigError(`${passwordProblem(settings, password)}, or the file is damaged`)
@@ -96,7 +107,7 @@ async function readStore(bytes: Buffer, settings: SettingsOfListener, kind: Stor
   if (store !== undefined) return store
   const text = decodeText(bytes)
   if (text.includes('-----BEGIN ')) return readPem(text)
-  const type = settings.get(kind === 'keystore' ? 'ssl.keystore.type' : 'ssl.truststore.type')
+  const type = settings.get(KEYS[kind].type)
   const advice = FORMATS.includes(type.toUpperCase())
     ? ''
     : `; convert it from ${type} with keytool -importkeystore -deststoretype PKCS12`

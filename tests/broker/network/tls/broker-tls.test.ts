@@ -1,7 +1,14 @@
 /** Three broker processes move from plain text to TLS, and go on as a secure cluster. Each test builds on the last. */
+import { once } from 'node:events'
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { connect as connectTcp, type Socket } from 'node:net'
 import path from 'node:path'
+import { connect, createSecureContext } from 'node:tls'
+import { kafkaTools } from '../../../setup/kafka-tools.ts'
 import { type TestAuthority, testAuthority } from '../../../support/certificates.ts'
+import { runKafkaTool } from '../../../support/kafka-tools-runner.ts'
+import { describeWith } from '../../../support/requires.ts'
+import { isSoak } from '../../../support/soak.ts'
 import { startCluster, type TestCluster } from '../../../support/start-cluster.ts'
 import { tempFolder } from '../../../support/temp-folder.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
@@ -12,6 +19,9 @@ const PARTITIONS = [0, 1, 2]
 const TIMEOUT_MS = 180_000
 const folder = tempFolder()('certificates')
 const authority = await testAuthority()
+const successor = await testAuthority('successor')
+const trust = { secureContext: createSecureContext({ ca: [authority.certificate, successor.certificate] }) }
+let secure: WireClient
 let cluster: TestCluster
 let plain: WireClient
 
@@ -41,7 +51,9 @@ async function startSecure(id: number, by = authority): Promise<void> {
   })
 }
 
-/** Waits until every broker knows that all replicas are in sync. */
+const requireSecurity = (): Promise<void> =>
+  secure.setBrokerConfig(cluster.address(1), '', 'security.optional.listeners', '')
+
 async function waitUntilWhole(client: WireClient): Promise<void> {
   await client.waitForBrokers(cluster.bootstrap)
   await client.waitForIsr(TOPIC, 3)
@@ -81,26 +93,170 @@ beforeAll(async () => {
   replace('ca.pem', authority.certificate)
   cluster = await startCluster({ overrides: { 'min.insync.replicas': '2' } })
   plain = new WireClient(cluster.bootstrap)
+  secure = WireClient.secure(cluster.bootstrap, { tls: trust })
   await plain.createTopic(TOPIC, { partitions: PARTITIONS.length })
   await waitUntilWhole(plain)
 }, TIMEOUT_MS)
 
+afterEach(() => {
+  const crashes = cluster.ids.flatMap((id) => cluster.broker(id).logged('broker failed'))
+  if (crashes.length > 0) throw new Error(JSON.stringify(crashes))
+})
+
 afterAll(async () => {
   await plain.close()
+  await secure.close()
   await cluster.stop()
 })
 
 test(
   'one rolling restart secures the brokers while a plain client writes',
   async () => {
+    let tooEarly: unknown
     await whileWriting(plain, async () => {
       for (const id of cluster.ids) {
         await cluster.shutdown(id)
         await startSecure(id)
         await waitUntilWhole(plain)
+        if (id === 1) tooEarly = await requireSecurity().catch(String)
       }
     })
+    expect(tooEarly).toContain('has no listener BROKERS yet')
     for (const id of cluster.ids) expect(cluster.broker(id).logged('TLS handshake failed')).toEqual([])
   },
   TIMEOUT_MS,
 )
+
+test(
+  'security becomes required without a restart',
+  async () => {
+    const failures = await whileWriting(secure, async () => {
+      await requireSecurity()
+      await waitUntil(
+        () =>
+          plain.partitions(TOPIC).then(
+            () => false,
+            () => true,
+          ),
+        'all brokers refuse plain text',
+      )
+    })
+    expect(failures).toEqual([])
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'a new authority replaces the old one without a failed write',
+  async () => {
+    const loads = (id: number): number => cluster.broker(id).logged('certificate loaded').length
+    const steps = [
+      () => replace('ca.pem', authority.certificate + successor.certificate),
+      () => Promise.all(cluster.ids.map((id) => issue(id, successor))),
+      () => replace('ca.pem', successor.certificate),
+    ]
+    const failures = await whileWriting(secure, async () => {
+      for (const step of steps) {
+        const before = cluster.ids.map(loads)
+        await step()
+        await waitUntil(
+          () => cluster.ids.every((id, index) => loads(id) >= before[index]! + 2),
+          'all listeners have the new files',
+        )
+      }
+    })
+    expect(failures).toEqual([])
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'the others notice a killed leader before its session ends, and take it back',
+  async () => {
+    const { leader } = (await secure.partitions(TOPIC))[0]!
+    await whileWriting(secure, async () => {
+      await cluster.kill(leader)
+      await waitUntil(
+        () => cluster.ids.some((id) => cluster.broker(id).logged('a broker is gone').length > 0),
+        'the death is noticed',
+      )
+      await secure.write(TOPIC, 0, ['0'])
+      await startSecure(leader, successor)
+      await waitUntilWhole(secure)
+    })
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  '500 slow handshakes and a storm of new ones do not hold up a client',
+  async () => {
+    const sockets: Socket[] = []
+    const target = { host: '127.0.0.1', port: cluster.broker(1).port }
+    const ask = (): Promise<unknown> => secure.partitions(TOPIC, cluster.address(1))
+    try {
+      while (sockets.length < 500 + (isSoak ? 1000 : 200)) {
+        sockets.push(connectTcp(target).on('error', () => {}))
+        await once(sockets.at(-1)!, 'connect')
+      }
+      for (const byte of [0x16, 3, 1, 2, 0, 1]) {
+        for (const socket of sockets.slice(0, 250)) socket.write(Buffer.of(byte))
+        await ask()
+      }
+      // The frozen broker finds all first records at once, and the request behind them.
+      await cluster.pause(1)
+      let finished = 0
+      const storm = sockets
+        .slice(500)
+        .map((socket) => once(connect({ ...trust, socket }), 'secureConnect').then(() => (finished += 1)))
+      const finishedBefore = ask().then(() => finished)
+      setImmediate(() => cluster.resume(1))
+      await Promise.all(storm)
+      expect(await finishedBefore).toBeLessThan(storm.length / 4)
+    } finally {
+      for (const socket of sockets) socket.destroy()
+    }
+  },
+  TIMEOUT_MS,
+)
+
+await describeWith(kafkaTools, "Java's client", (tools) => {
+  const alter = (properties: string, setting: string): Promise<string> =>
+    runKafkaTool(tools, 'kafka-configs', [
+      '--bootstrap-server',
+      cluster.address(1),
+      '--command-config',
+      replace('client.properties', `security.protocol=SSL\n${properties}`),
+      ...'--alter --entity-type brokers --entity-name 1 --add-config'.split(' '),
+      setting,
+    ])
+
+  test(
+    'and the broker both say that it lacks the authority',
+    async () => {
+      await expect(alter('', 'a=b')).rejects.toThrow('PKIX path building failed')
+      await waitUntil(
+        () => cluster.broker(1).logs.some((line) => line['problem'] === 'distrusted'),
+        'the broker says why',
+      )
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'names a new keystore with kafka-configs',
+    async () => {
+      const properties = `ssl.truststore.type=PEM\nssl.truststore.location=${folder}/ca.pem`
+      await alter(properties, `listener.name.clients.ssl.keystore.location=${await issue(9, successor)}`)
+      await waitUntil(
+        () => cluster.broker(1).logs.some((line) => line['subject'] === 'CN=shop broker 9'),
+        'the broker has loaded it',
+      )
+      await expect(alter(properties, 'listener.name.clients.ssl.key.password=planted')).rejects.toThrow(
+        'is a secret',
+      )
+      expect(JSON.stringify(cluster.broker(1).logs)).not.toContain('planted')
+    },
+    TIMEOUT_MS,
+  )
+})
