@@ -9,6 +9,7 @@
  * closes the parts, flushes the logs and marks them clean. Every step has a time limit, whatever the quorum does.
  */
 import { randomUUID } from 'node:crypto'
+import { Duplex } from 'node:stream'
 import type { Config } from './config/config.ts'
 import { usesTls } from './config/listeners.ts'
 import { BrokerChannels } from './coordinator/broker-channels.ts'
@@ -27,7 +28,7 @@ import { TopicCreator } from './metadata/topic-creator.ts'
 import { ClusterChanges } from './metadata/cluster-changes.ts'
 import { ClusterMetadata } from './metadata/cluster-metadata.ts'
 import { Controller } from './metadata/controller.ts'
-import { peerEndpointOf, withFormerEndpoint } from './metadata/endpoints.ts'
+import { endpointOf, peerEndpointOf, withFormerEndpoint } from './metadata/endpoints.ts'
 import { followDynamicSettings } from './metadata/follow-settings.ts'
 import { keepMetadata } from './metadata/kept-metadata.ts'
 import type { BrokerRegistration, Endpoint, MetadataImage, TopicImage } from './metadata/image.ts'
@@ -363,20 +364,22 @@ export class BrokerServer {
     return new TransactionVerification({ metadata, channels, logger: this.#logger })
   }
 
+  /** If the broker has no usable listener, the requests fail and say so. */
   #peer(broker: BrokerRegistration): Peer {
     const { config, clock } = this.#options
     const name = config.interBrokerListener
-    const endpoint = peerEndpointOf(broker, config)
-    if (endpoint === undefined) {
-      throw new Error(
-        `broker ${broker.id} has no listener ${name}, which inter.broker.listener.name asks for, or that listener lacks TLS`,
-      )
+    const endpoint = endpointOf(broker, name, config)
+    const connect = (): Duplex => {
+      const allowed = peerEndpointOf(broker, config)
+      if (allowed !== undefined) return this.#network.connect(allowed)
+      const reason = `broker ${broker.id} has no listener ${name} with this broker's protocol; check inter.broker.listener.name on both`
+      return new Duplex().destroy(new Error(reason))
     }
     const clientId = `broker-${config.brokerId}`
     const maxFrameBytes = config.get('socket.request.max.bytes')
-    const { host, port } = endpoint
-    const network = { ...this.#network, connect: () => this.#network.connect(endpoint) }
-    const logIn = this.#security?.loginAt(endpoint)
+    const { host, port } = endpoint ?? broker.endpoints[0] ?? { host: '', port: 0 }
+    const network = { ...this.#network, connect }
+    const logIn = endpoint && this.#security?.loginAt(endpoint)
     return new Peer({ host, port, logIn, clientId, maxFrameBytes, clock, network })
   }
 

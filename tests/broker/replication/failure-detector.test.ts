@@ -36,8 +36,12 @@ async function die(): Promise<void> {
   await closed
 }
 
-function brokers(port: number, epoch = 12): ReadonlyMap<number, BrokerRegistration> {
-  const endpoint = { listener: 'PLAINTEXT', securityProtocol: 'PLAINTEXT', host: '127.0.0.1', port }
+function brokers(
+  port: number,
+  epoch = 12,
+  securityProtocol = 'PLAINTEXT',
+): ReadonlyMap<number, BrokerRegistration> {
+  const endpoint = { listener: 'PLAINTEXT', securityProtocol, host: '127.0.0.1', port }
   const common = {
     epoch,
     endpoints: [endpoint],
@@ -159,6 +163,26 @@ describe('a broker that', () => {
     time.advance(20)
     await waitUntil(() => watch.inDoubt().size === 0, 'it is reached again')
     expect(gone).toEqual([])
+  })
+
+  test('refuses the certificate is never in doubt', async () => {
+    answers = false
+    watch.update(brokers(await listen(), 12, 'SSL'))
+    await waitUntil(() => questions === 1, 'it is asked')
+    const timers = time.pending
+    for (const socket of sockets.splice(0)) socket.resetAndDestroy()
+    await waitUntil(() => time.pending > timers, 'the next attempt is planned')
+    expect(watch.inDoubt().size).toBe(0)
+  })
+
+  test('wants a login gets a new connection in time, and is not in doubt meanwhile', async () => {
+    watch.update(brokers(await listen(), 12, 'SASL_PLAINTEXT'))
+    await waitUntil(() => {
+      expect(watch.inDoubt().size).toBe(0)
+      time.advance(TICK_MS)
+      return attempts > 1
+    }, 'the connection is replaced')
+    expect(questions).toBeLessThanOrEqual(5)
   })
 
   test('answers is never reported as silent', async () => {

@@ -260,3 +260,15 @@ await describeWith(kafkaTools, "Java's client", (tools) => {
     TIMEOUT_MS,
   )
 })
+
+test(
+  'a secure broker does not follow a plain one, and says why',
+  async () => {
+    const late = new WireClient([(await cluster.start(4)).address])
+    await late.createTopic('mixed', { assignment: [[4, 1]] }).finally(() => late.close())
+    const failures = (): string => JSON.stringify(cluster.broker(1).logged('cannot fetch from the leader'))
+    await waitUntil(() => failures().includes('broker 4 has no listener BROKERS'), 'the follower says why')
+    expect(await secure.partitions(TOPIC, cluster.address(1))).toHaveLength(PARTITIONS.length)
+  },
+  TIMEOUT_MS,
+)
