@@ -143,7 +143,9 @@ export class TlsContext {
       ...(isIP(host) === 0 && { servername: host }),
     })
     socket.cork()
-    return socket.once('secureConnect', () => socket.uncork()).on('error', () => socket.destroy())
+    socket.once('secureConnect', () => socket.uncork())
+    // Node leaves the socket open after some errors. `destroy` may emit `close` at once, before others get the error.
+    return socket.on('error', () => process.nextTick(() => socket.destroy()))
   }
 
   /** A broker's name replaces the check of its address. So a broker can move before it has a new certificate. */

@@ -49,9 +49,9 @@ test.each<[string, Entries]>([
 
 test('a broker whose authorizer would refuse everybody does not start', async () => {
   const broker = new BrokerProcess({ overrides: ACLS })
-  await expect(broker.started().finally(() => broker.stop())).rejects.toThrow(
-    /would refuse every client.*remove that line/,
-  )
+  const result = await broker.started().catch(String)
+  await broker.stop()
+  expect(result).toMatch(/would refuse every client.*remove that line/)
 })
 
 test('a broker without the right to replicate names its principal', async () => {

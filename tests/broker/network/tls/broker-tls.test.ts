@@ -171,16 +171,20 @@ test(
 )
 
 test(
-  'the others notice a killed leader before its session ends, and take it back',
+  'another broker leads after a kill, and the killed one catches up',
   async () => {
     const { leader } = (await secure.partitions(TOPIC))[0]!
     await whileWriting(secure, async () => {
       await cluster.kill(leader)
       await waitUntil(
-        () => cluster.ids.some((id) => cluster.broker(id).logged('a broker is gone').length > 0),
-        'the death is noticed',
+        () =>
+          secure.write(TOPIC, 0, ['0']).then(
+            () => true,
+            () => false,
+          ),
+        'another broker takes records',
       )
-      await secure.write(TOPIC, 0, ['0'])
+      expect((await secure.partitions(TOPIC))[0]!.leader).not.toBe(leader)
       await startSecure(leader, successor)
       await waitUntilWhole(secure)
     })
@@ -265,7 +269,8 @@ test(
   'a secure broker does not follow a plain one, and says why',
   async () => {
     const late = new WireClient([(await cluster.start(4)).address])
-    await late.createTopic('mixed', { assignment: [[4, 1]] }).finally(() => late.close())
+    await late.createTopic('mixed', { assignment: [[4, 1]] })
+    await late.close()
     const failures = (): string => JSON.stringify(cluster.broker(1).logged('cannot fetch from the leader'))
     await waitUntil(() => failures().includes('broker 4 has no listener BROKERS'), 'the follower says why')
     expect(await secure.partitions(TOPIC, cluster.address(1))).toHaveLength(PARTITIONS.length)

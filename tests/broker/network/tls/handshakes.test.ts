@@ -10,9 +10,13 @@ import { loadConfig } from '../../../../broker/config/config.ts'
 import { connectionLimits } from '../../../../broker/network/connection-limits.ts'
 import { Connections } from '../../../../broker/network/connections.ts'
 import { Listener } from '../../../../broker/network/listener.ts'
+import { tcp } from '../../../../broker/network/network.ts'
 import { RequestMemory } from '../../../../broker/network/request-memory.ts'
 import { BrokerTls } from '../../../../broker/network/tls/broker-tls.ts'
 import { HANDSHAKE_MS, MAX_UNFINISHED } from '../../../../broker/network/tls/handshakes.ts'
+import type { BrokerRegistration } from '../../../../broker/metadata/image.ts'
+import { PeerWatch } from '../../../../broker/replication/failure-detector.ts'
+import { systemClock } from '../../../../broker/runtime/clock.ts'
 import { BufferPool } from '../../../../broker/runtime/buffer-pool.ts'
 import { Metrics } from '../../../../broker/runtime/metrics.ts'
 import { kcat } from '../../../setup/kcat.ts'
@@ -94,6 +98,7 @@ async function listen(overrides: Readonly<Record<string, string>> = {}, leaf = b
     clock,
     metrics,
     brokerTls,
+    listener,
     keystore,
     truststore,
     address,
@@ -317,6 +322,30 @@ describe('settings', () => {
 })
 
 describe('between brokers', () => {
+  test('the failure detector notices at once that a broker is gone', async () => {
+    const { brokerTls, listener, address } = await listen(FOR_BROKERS)
+    const sockets: Duplex[] = []
+    const dial = (): Duplex => {
+      sockets.push(brokerTls.secure(tcp.connect(address), address))
+      return sockets.at(-1)!
+    }
+    const gone = Promise.withResolvers<BrokerRegistration>()
+    const watch = new PeerWatch({
+      brokerId: 1,
+      endpointOf: () => ({ ...address, listener: 'SSL', securityProtocol: 'SSL' }),
+      network: { ...tcp, connect: dial },
+      gone: gone.resolve,
+      silent: () => {},
+      clock: systemClock,
+    })
+    cleanUps.push(() => watch.close())
+    watch.update(new Map([[2, { id: 2, epoch: 1 } as BrokerRegistration]]))
+    await once(sockets[0]!, 'data')
+    listener.close()
+    sockets[0]!.destroy()
+    expect(await gone.promise).toMatchObject({ id: 2 })
+  })
+
   test('the listener takes brokers and nobody else, whatever other settings say', async () => {
     const { secure, plain } = await listen({
       ...FOR_BROKERS,

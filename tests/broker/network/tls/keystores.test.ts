@@ -56,8 +56,8 @@ function pkcs12(options = '', password = PASSWORD): string {
   return 's.p12'
 }
 
-/** A damaged file is read, or refused with a message that names it. The truststore has no checksum to stop it early. */
-async function fuzz(file: string): Promise<void> {
+/** Damages the file at random, and returns the errors that do not name it, or that show its content. */
+async function badErrorsOf(file: string): Promise<unknown[]> {
   const original = readFileSync(at(file))
   const refusals: unknown[] = []
   for (let seed = 1; seed <= (isSoak ? 3000 : 60); seed += 1) {
@@ -70,10 +70,8 @@ async function fuzz(file: string): Promise<void> {
     await trustedIn('store', {}).catch((error: unknown) => refusals.push(error))
   }
   expect(refusals.length).toBeGreaterThan(20)
-  for (const error of refusals) {
-    expect(error).toBeInstanceOf(ConfigError)
-    expect(String(error)).toMatch(/location=.*store cannot be used: (?!.*(planted|\w{30}))/)
-  }
+  const good = /location=.*store cannot be used: (?!.*(planted|\w{30}))/
+  return refusals.filter((error) => !(error instanceof ConfigError && good.test(error.message)))
 }
 
 beforeAll(() => {
@@ -138,7 +136,7 @@ describe('PEM', () => {
     await expect(chainIn(file)).rejects.toThrow(`ssl.keystore.location=${at(file)} cannot be used: ${reason}`)
   })
 
-  test('survives random damage', () => fuzz(fileWith(all())), 300_000)
+  test('survives random damage', () => expect(badErrorsOf(fileWith(all()))).resolves.toEqual([]), 300_000)
 })
 
 describe('PKCS12 of openssl', () => {
@@ -175,7 +173,7 @@ describe('PKCS12 of openssl', () => {
 
   test.each(['-certpbe NONE', '-legacy -certpbe PBE-SHA1-RC2-40'])(
     'survives random damage (%s)',
-    (options) => fuzz(pkcs12(`-noiter -nomac ${options}`)),
+    (options) => expect(badErrorsOf(pkcs12(`-noiter -nomac ${options}`))).resolves.toEqual([]),
     300_000,
   )
 })
@@ -204,7 +202,7 @@ await describeWith(kafkaTools, 'stores of keytool', () => {
       )
       if (type !== 'JKS') return
       expect(await trustedIn(file, {})).toHaveLength(2)
-      await fuzz(file)
+      expect(await badErrorsOf(file)).toEqual([])
     },
     300_000,
   )
