@@ -33,7 +33,7 @@ export async function dueCertificates(cluster: LocalCluster): Promise<DueFile[]>
       ...new Set(['localhost', ...cluster.listeners(broker).map(({ advertised }) => advertised)]),
     ]
     const wanted = { name: `broker ${broker.id}`, addresses, uses: ['server', 'client'] } as const
-    const found = { text: await textOf(path), isWhole: true, owner: '', mode: '600' }
+    const found = { text: await textOf(path), isWhole: true }
     if (flawOf(found, wanted, own.trust, nowMs + RENEWAL_MS) === undefined) continue
     due.push({ path, write: async () => replace(path, await own.issue(wanted, nowMs)) })
   }

@@ -16,13 +16,19 @@ import {
 import { userText, withUser, withoutUser } from '../cluster-file/edit.ts'
 import type { UserSettings } from '../cluster-file/security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { securityModeOf } from '../plan/security.ts'
 import { checkWishes, connect, type ClientSettings, type Wishes } from './connect.ts'
 import { rightsDifferences, topicDifferences, usesPassword, type Change } from './differences.ts'
 import { aclsByUser, entryOf, rulesText } from './rights.ts'
 import { demandSecurity, noSuchUser, superUsersOf, type UserCluster } from './user-cluster.ts'
 
-export interface Credentials extends ClientSettings {
+interface Changed {
   readonly changes: readonly string[]
+  /** Why some brokers have not confirmed the changes. They get them when they work again. */
+  readonly unconfirmed: readonly string[]
+}
+
+export interface Credentials extends ClientSettings, Changed {
   /** Only a password that was made here. */
   readonly password?: string
 }
@@ -104,7 +110,7 @@ function demandPasswordLogin(name: string, user: UserSettings): void {
   )
 }
 
-/** Sets the password last, so that nothing can fail between that and showing it. */
+/** Sets the password last, so that a run that fails earlier can be repeated. */
 async function admit(
   cluster: UserCluster,
   name: string,
@@ -118,10 +124,11 @@ async function admit(
   const password = made ?? wishes.password
   const settings = await connect(cluster, { name, user, password: made }, wishes)
   const changes = password === undefined ? others : [...others, await passwordChange(name, password)]
-  await cluster.change(changes)
+  const unconfirmed = await cluster.change(changes)
   return {
     ...settings,
     changes: changes.map(({ done }) => done),
+    unconfirmed,
     ...(made !== undefined && { password: made }),
   }
 }
@@ -139,9 +146,8 @@ async function passwordChange(user: string, password: string): Promise<Change> {
   }
 }
 
-export interface Removal {
+export interface Removal extends Changed {
   readonly user: string
-  readonly changes: readonly string[]
   /** What the user can still do. */
   readonly remarks: readonly string[]
 }
@@ -166,7 +172,7 @@ export async function removeUser(cluster: UserCluster, name: string): Promise<Re
   ]
   const listed = entryOf(file, name)
   if (name === '*' || (listed === undefined && changes.length === 0)) throw noSuchUser(cluster, name)
-  await cluster.change(changes)
+  const unconfirmed = await cluster.change(changes)
   if (listed !== undefined)
     await cluster.edit((text) => withoutUser(text, name, path.basename(file.path), file.environment))
   const remarks: string[] = []
@@ -177,7 +183,9 @@ export async function removeUser(cluster: UserCluster, name: string): Promise<Re
     )
     if (common.length > 0) remarks.push(`They keep the rights of all users: ${rulesText(common)}`)
   }
+  if (securityModeOf(properties) === 'optional')
+    remarks.push('Clients without a login still get in. To end that: npm run provision -- secure --require')
   if (superUsersOf(properties).has(`User:${name}`))
     remarks.push(`${name} is still in the setting super.users. Remove the name there.`)
-  return { user: name, changes: changes.map(({ done }) => done), remarks }
+  return { user: name, changes: changes.map(({ done }) => done), unconfirmed, remarks }
 }

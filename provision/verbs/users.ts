@@ -212,7 +212,7 @@ function admitted(credentials: Credentials, progress: Progress): Outcome {
   if (credentials.password !== undefined)
     progress.line('The settings have the password. It is shown only this once.')
   progress.line(
-    `For other clients: npm run provision -- connect ${credentials.user} --client ${CLIENT_NAMES.join('|')}\n`,
+    `For ${CLIENT_NAMES.join(', ')}: npm run provision -- connect ${credentials.user} --client NAME\n`,
   )
   warnOfNpm(progress)
   return { exitCode: EXIT_CODES.done, text: credentials.snippet, json: { ok: true, ...credentials } }

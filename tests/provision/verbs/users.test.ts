@@ -137,9 +137,8 @@ test('connect takes the only user, and writes a private file', async () => {
 
 test('remove-user works while a broker is down', async () => {
   process.kill(cluster.brokers[0]!.pid, 'SIGKILL')
-  expect(await attempt('remove-user shop')).toMatchObject({
-    exitCode: 0,
-    stderr: expect.stringContaining('only when it works again'),
+  expect(JSON.parse(await run('remove-user shop --json'))).toMatchObject({
+    unconfirmed: expect.arrayContaining([expect.stringContaining('ECONNREFUSED')]),
   })
   expect(await seenAtEachBroker(shop, shop.bootstrap.slice(1))).toEqual(['refused', 'refused'])
   expect(readFileSync(usersFile, 'utf8')).not.toContain('shop')
