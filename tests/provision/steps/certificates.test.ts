@@ -71,7 +71,7 @@ test("leaf certificates are issued for their node's address, for 825 days", asyn
     expect(leaf.validToDate.getTime() - leaf.validFromDate.getTime()).toBe(825 * DAY_MS)
   }
   expect([quorum.subject, broker.subject]).toEqual(['CN=demo quorum 1', 'CN=demo broker 1'])
-  expect([quorum.keyUsage.length, broker.keyUsage.length]).toEqual([2, 1])
+  expect([quorum.keyUsage.length, broker.keyUsage.length]).toEqual([2, 2])
 })
 
 test('a plan shows no private keys', async () => {
