@@ -2,12 +2,12 @@
  * Installs the certificates that only the listeners for clients use: the users' authority, and the operator's own certificate.
  * Brokers read both for each new connection, so a change needs no restart.
  */
-import { createPrivateKey } from 'node:crypto'
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 
 import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
-import type { Authority } from '../certificates/authority.ts'
+import { isVouchedFor, type Authority } from '../certificates/authority.ts'
 import {
   advertisedNames,
   dayOf,
@@ -49,7 +49,20 @@ export async function readOwnCertificate(tls: NonNullable<ClusterFile['tls']>): 
     throw new ProvisionError(
       `cluster.yaml: tls: ${tls.key} is not the key of the first certificate in ${tls.certificate}`,
     )
+  if (tls.authority !== undefined && !leadsTo(await read(tls.authority), chain)) {
+    throw new ProvisionError(
+      `cluster.yaml: tls: ${tls.authority} has issued no certificate in ${tls.certificate}, so clients would refuse it. Append the ` +
+        'intermediate certificates to that file, or name another authority',
+    )
+  }
   return [key.export({ type: 'pkcs8', format: 'pem' }), ...certificatesIn(chain)].join('')
+}
+
+/** Both are PEM. A self-signed certificate is its own authority. */
+function leadsTo(trust: string, chain: string): boolean {
+  return certificatesIn(chain).some(
+    (pem) => certificatesIn(trust).includes(pem) || isVouchedFor(new X509Certificate(pem), trust),
+  )
 }
 
 /** Throws ProvisionError instead of a change that would lock clients out. */

@@ -10,7 +10,7 @@ const WAITS_FOR_CLIENTS = `The hosts trust the new authority, but the brokers st
   2. Then finish: npm run provision -- rotate-certs --clients-ready
 Until then, a node that you add, replace or move gets a certificate of the new authority.`
 const USERS_NEED_CERTIFICATES =
-  'Each user with login: certificate now needs a new certificate: npm run provision -- reset-password USER'
+  'Each user with login: certificate now needs a new certificate: npm run provision -- connect USER'
 
 export const rotateCerts = verb<RotationWish>({
   name: 'rotate-certs',

@@ -47,12 +47,14 @@ export const secure = verb<SecureOptions>({
   ],
   async hosts({ target, without = [], ...options }, { acceptUnavailable = false, ...flags }) {
     const wish = switchOf(flags)
-    if (wish === undefined && without.length > 0)
-      throw new UsageError('secure needs all nodes. --without works only with --require and --allow-plain')
+    // A node that is left out could come back without security, and would then let everybody in.
+    const needsAll = wish?.mode !== 'optional'
+    if (needsAll && without.length > 0)
+      throw new UsageError('secure needs all nodes. --without works only with --allow-plain')
     const { secureHosts } = await import('../apply/secure.ts')
     const result = await secureHosts(
       target,
-      { ...options, acceptUnavailable, ...(wish && { without }) },
+      { ...options, acceptUnavailable, ...(!needsAll && { without }) },
       wish,
     )
     const changes = result.changes.map(({ node, step, what }) => `  node ${node}, ${step}: ${what}`)

@@ -178,12 +178,12 @@ test('apply closes a cluster that was opened in the quorum', async () => {
   expect([trial.fate.overrides.size, trial.fate.anonymousHasRights]).toEqual([0, false])
 })
 
-test('--require also closes a broker whose host cannot be reached, and writes cluster.yaml', async () => {
-  const [trial, file] = [await clusterWith('optional'), await newFile()]
+test('--allow-plain also opens a broker whose host cannot be reached, and writes cluster.yaml', async () => {
+  const [trial, file] = [await clusterWith('required'), await newFile()]
   trial.machine(1).reachableFor = 0
-  await switchTo(trial, 'required', file)
-  expect(servesPlain(trial)).toEqual([false, false, false])
-  expect(await readFile(file.path, 'utf8')).toMatch(/^security: required$/m)
+  await switchTo(trial, 'optional', file)
+  expect(servesPlain(trial)).toEqual([true, true, true])
+  expect(await readFile(file.path, 'utf8')).toMatch(/^security: optional$/m)
 })
 
 test('a rollback keeps the present security, and refuses a release without any', async () => {

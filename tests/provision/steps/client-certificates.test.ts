@@ -50,6 +50,10 @@ test('a certificate that clients would refuse reaches no host', async () => {
   await expect(applyOwn(trial, await ownFile(ALL, Date.UTC(2020)))).rejects.toThrow('expired on 2022')
   await expect(applyOwn(trial, await ownFile(), await ownFile())).rejects.toThrow('is not the key of')
   await expect(applyOwn(trial, newPath('missing.pem'))).rejects.toThrow('cannot be read')
+  const [key, authority] = [await ownFile(), await ownFile()]
+  await expect(readOwnCertificate({ certificate: key, key, authority })).rejects.toThrow(
+    'has issued no certificate',
+  )
   expect(trial.fate.commands).toBe(0)
 })
 
