@@ -1,17 +1,30 @@
 /**
- * Mutual TLS of the quorum on three hosts. Members refuse clients without a certificate. Certificates are renewed by the present
- * authority and by a new one, while a client writes. The tests build on each other, in this order.
+ * A new cluster on three hosts, which is secure by default. Users come and go. Quorum members refuse clients without a
+ * certificate. Certificates are renewed by the present authority and by a new one, while clients write. The tests build on each
+ * other, in this order.
  */
 import { X509Certificate } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
 
-import { rotateCertificatesOfHosts } from '../../provision/apply/rotate-hosts.ts'
+import { execa } from 'execa'
+
+import { rotateCertificatesOfHosts, type RotationWish } from '../../provision/apply/rotate-hosts.ts'
 import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../../provision/commands/host-layout.ts'
-import { describeWith } from '../support/requires.ts'
+import { Authority } from '../../provision/certificates/authority.ts'
+import { access, addUser, connect, removeUser, resetPassword } from '../../provision/verbs/users.ts'
+import { kcat as kcatProgram } from '../setup/kcat.ts'
+import type { Login } from '../support/ledger.ts'
+import { SECURE } from '../support/provisioned-hosts.ts'
+import { both, describeWith } from '../support/requires.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+import { underTraffic } from '../support/traffic.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
-await describeWith(hostsWithEtcd, 'certificates on three hosts', (needed) => {
-  const used = useHosts(needed)
+const newPath = tempFolder()
+
+await describeWith(both(hostsWithEtcd, kcatProgram), 'three secure hosts', ([needed, kcat]) => {
+  const used = useHosts(needed, { secure: true })
 
   const certificate = async (id: number, unit: typeof QUORUM_UNIT | typeof BROKER_UNIT) =>
     new X509Certificate(await used.trial.onHost(id, `sed -n '/BEGIN CERT/,$p' ${CERTIFICATE_FILES[unit]}`))
@@ -25,8 +38,8 @@ await describeWith(hostsWithEtcd, 'certificates on three hosts', (needed) => {
     return (await Promise.all(leafs)).map(({ serialNumber }) => serialNumber)
   }
 
-  const rotate = (newCa = false): ReturnType<typeof rotateCertificatesOfHosts> =>
-    rotateCertificatesOfHosts(used.trial.target(), used.trial.place(), { newCa })
+  const rotate = (wish: RotationWish = {}): ReturnType<typeof rotateCertificatesOfHosts> =>
+    rotateCertificatesOfHosts(used.trial.target(), used.trial.place(), wish)
 
   /** Runs `work` while a client writes. No send may fail, and no record may be lost. */
   async function underLoad<T>(work: () => Promise<T>): Promise<T> {
@@ -46,6 +59,42 @@ await describeWith(hostsWithEtcd, 'certificates on three hosts', (needed) => {
     ...(await used.trial.invocations(BROKER_UNIT)),
     ...(await used.trial.invocations(QUORUM_UNIT)),
   ]
+
+  /** Runs a printed snippet for kcat as it is, with one record as input. Resolves to all output. */
+  async function run({ text }: { readonly text: string }, ...words: readonly string[]): Promise<string> {
+    const env = { KAFKA_PASSWORD: (await used.trial.firstUser()).password }
+    const options = { env, input: 'one record\n', all: true, reject: false, timeout: 60_000 } as const
+    return (await execa('sh', ['-c', text, 'kcat.sh', ...words], options)).all
+  }
+
+  test('a client needs TLS and a login', async () => {
+    const admin = await connect.perform(used.trial.place(), { client: 'kcat' })
+    expect(await run(admin, '-L', '-m', '30')).toContain('3 brokers')
+    for (const port of [9091, 9092]) {
+      const plain = { text: `kcat -L -m 1 -b ${used.trial.host(1).address}:${port}` }
+      expect(await run(plain)).toContain('Failed to acquire metadata')
+    }
+  })
+
+  test('a user connects by the printed snippet, until the password is reset or the user is removed', async () => {
+    await used.trial.writeClusterFile()
+    const place = () => used.trial.placeOfFile()
+    const read = ['-C', '-t', 'orders', '-e', '-q']
+    const first = await addUser.perform(
+      await place(),
+      { client: 'kcat', write: ['orders'], read: ['orders'] },
+      ['shop'],
+    )
+    await run(first, '-P', '-t', 'orders')
+    expect(await run(first, '-P', '-t', TOPIC)).toContain('Topic authorization failed')
+    expect((await access.perform(await place(), {}, ['shop', 'write', 'orders'])).text).toMatch(/^yes/)
+    expect((await access.perform(await place(), {}, ['shop', 'write', TOPIC])).text).toMatch(/^no/)
+    const second = await resetPassword.perform(await place(), { client: 'kcat' }, ['shop'])
+    expect(await run(second, ...read)).toContain('one record')
+    expect(await run(first, '-L')).toContain('SASL authentication error')
+    await removeUser.perform(await place(), {}, ['shop'])
+    expect(await run(second, '-L')).toContain('SASL authentication error')
+  })
 
   test('only root and the services can read keys, and the audit log has none', async () => {
     const files = Object.values(CERTIFICATE_FILES).join(' ')
@@ -93,7 +142,13 @@ END
       await used.trial.onHost(1, `cat ${CERTIFICATE_FILES.trust}`),
       await used.trial.invocations(BROKER_UNIT),
     ]
-    await underLoad(() => rotate(true))
+    expect(await underLoad(() => rotate({ newCa: true }))).toMatchObject({ end: 'waits for clients' })
+    const { authority } = (await connect.perform(used.trial.place(), { client: 'kcat' })).json as Login
+    const login = { ...(await used.trial.firstUser()), authority }
+    await used.client.createTopic('ready', { partitions: 3 })
+    await underTraffic({ bootstrap: used.trial.bootstrap, topic: 'ready', kcat, login }, async () => {
+      expect(await rotate({ clientsReady: true })).toMatchObject({ end: 'done' })
+    })
     expect(await used.trial.invocations(BROKER_UNIT)).toEqual(brokers)
     const trusted = await used.trial.onHost(1, `cat ${CERTIFICATE_FILES.trust}`)
     expect(trusted.match(/BEGIN CERTIFICATE/g)).toHaveLength(1)
@@ -112,5 +167,25 @@ END
       [2, `issued ${CERTIFICATE_FILES[BROKER_UNIT]}`],
     ])
     expect(await restarts()).toEqual(processes)
+  })
+
+  test("a rolling restart adds the operator's certificate, OAuth and a listener for users' certificates", async () => {
+    const company = await Authority.make({ cluster: 'company', folder: newPath('company') }, Date.now())
+    const addresses = used.trial.hosts.map(({ address }) => address)
+    const [own, authority] = [newPath('own.pem'), newPath('company.pem')]
+    await writeFile(own, await company.issue({ name: 'kafka', addresses, uses: ['server'] }, Date.now()))
+    await writeFile(authority, company.trust)
+    used.trial.keys = {
+      tls: { certificate: own, key: own, authority },
+      oauth: { issuer: 'https://127.0.0.1:8443', audience: 'kafka', jwksUrl: 'https://127.0.0.1:8443/keys' },
+      listeners: { MACHINES: { port: 9094, login: 'certificate' } },
+      topics: { readings: { partitions: 2 } },
+      users: { ...SECURE.users, meter: { login: 'certificate', write: ['readings'] } },
+    }
+    expect((await used.trial.provision()).restarted).toHaveLength(3)
+    const snippetOf = (user: string) => connect.perform(used.trial.place(), { client: 'kcat' }, [user])
+    await run(await snippetOf('meter'), '-P', '-t', 'readings')
+    expect(await run(await snippetOf('admin'), '-C', '-t', 'readings', '-e')).toContain('one record')
+    expect(await used.trial.provision()).toMatchObject({ changes: [], restarted: [] })
   })
 })

@@ -20,7 +20,7 @@ await describeWith(hostsWithEtcd, 'provisioning that is killed', (needed) => {
   let second: SecondWriter
   // The writer stops before the hosts do. Otherwise it would ask them in vain for a minute.
   afterAll(() => second?.stop())
-  const used = useHosts(needed, { bare: true })
+  const used = useHosts(needed, { bare: true, secure: true })
 
   /** The release in use on each host, from the link to it. */
   const inUse = (): Promise<string[]> =>
@@ -47,11 +47,11 @@ await describeWith(hostsWithEtcd, 'provisioning that is killed', (needed) => {
   })
 
   test('two clients begin to write with acks=all', async () => {
+    await used.openLedger()
     await used.client.createTopic(SECOND_TOPIC, { replicationFactor: 3 })
     await used.client.waitForIsr(SECOND_TOPIC, 3)
-    await used.openLedger()
     used.ledger.startWriting()
-    second = new SecondWriter(used.trial.bootstrap, SECOND_TOPIC)
+    second = new SecondWriter(used.trial.bootstrap, SECOND_TOPIC, await used.trial.firstUser())
     second.start()
     await waitUntil(() => used.ledger.acknowledged.length > 0 && second.acknowledged > 0, 'both write')
     expect([used.ledger.failedSends, second.failedSends]).toEqual([0, 0])

@@ -13,7 +13,7 @@ import { waitUntil } from '../support/wait-until.ts'
 const ALONE = 'only-on-3'
 
 await describeWith(hostsWithEtcd, 'replacing, adding and removing nodes', (needed) => {
-  const used = useHosts(needed, { count: 4, nodes: [1, 2, 3], records: 2_000 })
+  const used = useHosts(needed, { count: 4, nodes: [1, 2, 3], records: 2_000, secure: true })
 
   const replace = () => replaceNode.perform(used.trial.place(), { node: 3, throttle: 100 })
 

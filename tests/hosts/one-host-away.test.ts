@@ -12,7 +12,7 @@ import { describeWith } from '../support/requires.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 
 await describeWith(hostsWithEtcd, 'three hosts, one of them away', (needed) => {
-  const used = useHosts(needed)
+  const used = useHosts(needed, { secure: true })
 
   const leader = async (): Promise<number> => (await used.client.partitions(TOPIC))[0]!.leader
 

@@ -3,13 +3,12 @@ import { QUORUM_UNIT } from '../../provision/commands/host-layout.ts'
 import { plan } from '../../provision/verbs/plan.ts'
 import { setAddress } from '../../provision/verbs/set-address.ts'
 import { describeWith } from '../support/requires.ts'
-import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
-import { WireClient } from '../support/wire-client.ts'
+import { clientOf, hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 
 await describeWith(hostsWithEtcd, 'addresses of three hosts', (needed) => {
   // Node 1 leads, and its open connections never lose their address. Otherwise kafkajs would ask a dead address for minutes, even
   // if another broker leads by then.
-  const used = useHosts(needed, { topic: { assignment: [[1, 2, 3]] }, records: 2_000 })
+  const used = useHosts(needed, { topic: { assignment: [[1, 2, 3]] }, records: 2_000, secure: true })
   beforeAll(() => used.trial.writeClusterFile())
 
   /** Another address in the network of the host. */
@@ -63,7 +62,7 @@ await describeWith(hostsWithEtcd, 'addresses of three hosts', (needed) => {
 
   test('no acknowledged record is lost', async () => {
     // The first client knows only the old addresses.
-    const client = new WireClient(used.trial.bootstrap)
+    const client = clientOf(used.trial.bootstrap, await used.trial.firstUser())
     await client.waitForIsr(TOPIC, 3)
     expect(await client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
     await client.close()

@@ -1,15 +1,41 @@
-/** This release takes over hosts that the first release provisioned, while a client writes. */
+/**
+ * This release takes over hosts that the first release provisioned, and secures them step by step, while clients write and read.
+ * The tests build on each other.
+ */
 import { execa } from 'execa'
 
+import { BROKER_UNIT } from '../../provision/commands/host-layout.ts'
+import { plan } from '../../provision/verbs/plan.ts'
+import { rollback } from '../../provision/verbs/rollback.ts'
+import { secure } from '../../provision/verbs/secure.ts'
+import { addUser } from '../../provision/verbs/users.ts'
+import { kcat as kcatProgram } from '../setup/kcat.ts'
 import { unpackFormerRelease } from '../support/former-release.ts'
-import { describeWith } from '../support/requires.ts'
+import type { Login } from '../support/ledger.ts'
+import { both, describeWith } from '../support/requires.ts'
 import { tempFolder } from '../support/temp-folder.ts'
+import { underTraffic } from '../support/traffic.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
+import { waitUntil } from '../support/wait-until.ts'
 
 const newPath = tempFolder()
 
-await describeWith(hostsWithEtcd, 'hosts of the first release', (needed) => {
+await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts of the first release', ([needed, kcat]) => {
   const used = useHosts(needed, { bare: true })
+
+  const runSecure = async (options: Parameters<typeof secure.perform>[1]) =>
+    secure.perform(await used.trial.placeOfFile(), options)
+  const takesPlainText = (): Promise<boolean> =>
+    used.client.partitions(TOPIC).then(
+      () => true,
+      () => false,
+    )
+
+  async function expectMode(security: string): Promise<void> {
+    const place = await used.trial.placeOfFile()
+    expect(place.target.clusterFile).toMatchObject({ security })
+    expect((await plan.perform(place, {})).json).toMatchObject({ security, differences: [], services: [] })
+  }
 
   test('are upgraded without a failed send or a lost record, and kafka keeps sudo', async () => {
     used.trial.keys = {}
@@ -22,11 +48,54 @@ await describeWith(hostsWithEtcd, 'hosts of the first release', (needed) => {
     const { changes, restarted } = await used.trial.provision()
     await used.ledger.stopWriting()
     expect(restarted.length).toBeGreaterThan(0)
-    expect(changes.map(({ what }) => what).filter((what) => /user|sudo|home of/.test(what))).toEqual([])
+    expect(changes.map(({ what }) => what).filter((what) => /user|sudo|home of|\.pem/.test(what))).toEqual([])
     expect(used.ledger.failedSends).toBe(0)
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
     expect((await used.trial.waitUntilHealthy()).problems).toEqual([])
     expect(await used.trial.onHost(1, 'runuser -u kafka -- sudo -n id -un')).toBe('root')
     expect(await used.trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })
+  })
+
+  test('secure is killed after each step, and plain clients keep working', async () => {
+    await used.client.createTopic('plain', { partitions: 3 })
+    await underTraffic({ bootstrap: used.trial.bootstrap, topic: 'plain', kcat }, async () => {
+      for (const step of [/✓ certificates/, /✓ anonymous/, /restarted broker/, /restarted broker/])
+        await used.trial.killedAt(step, 'secure')
+      await expect(runSecure({ require: true })).rejects.toThrow('has no TLS and no logins yet')
+      expect((await runSecure({})).json).toMatchObject({ deeds: [{ unit: BROKER_UNIT }] })
+    })
+    await expectMode('optional')
+  })
+
+  test('--require names the plain clients, and a rollback to the first release is refused', async () => {
+    const refusal = await runSecure({ require: true }).catch(String)
+    for (const kind of ['kafkajs', 'platformatic', 'kcat']) expect(refusal).toContain(`plain-${kind}`)
+    for (const { address } of used.trial.hosts) expect(refusal).not.toContain(`${address} `)
+    await expect(rollback.perform(await used.trial.placeOfFile(), {})).rejects.toThrow(
+      'has no TLS, logins or ACLs',
+    )
+  })
+
+  test('--require and --allow-plain are killed after each step, and clients with a login keep working', async () => {
+    await used.client.createTopic('shop', { partitions: 3 })
+    const rights = { write: ['shop'], read: ['shop'], groups: ['shop-*'] }
+    used.trial.keys = { security: 'optional', users: { shop: rights } }
+    await used.trial.writeClusterFile()
+    const login = (await addUser.perform(await used.trial.placeOfFile(), { client: 'kafkajs' }, ['shop']))
+      .json as Login
+    const brokers = await used.trial.invocations(BROKER_UNIT)
+    await underTraffic({ bootstrap: used.trial.bootstrap, topic: 'shop', kcat, login }, async () => {
+      for (const step of [/✓ settings/, /✓ runtime/])
+        await used.trial.killedAt(step, 'secure', 'require', 'acceptDisconnects')
+      await runSecure({ require: true })
+      await waitUntil(async () => !(await takesPlainText()), 'plain connections are closed', 60_000)
+      await expectMode('required')
+      for (const step of [/✓ settings/, /✓ anonymous/])
+        await used.trial.killedAt(step, 'secure', 'allowPlain')
+      await runSecure({ allowPlain: true })
+      await waitUntil(takesPlainText, 'plain clients get in again')
+    })
+    expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
+    expect(await used.trial.invocations(BROKER_UNIT)).toEqual(brokers)
   })
 })

@@ -33,7 +33,7 @@ END
 }
 
 await describeWith(both(hostsWithEtcd, ext4Disks), 'units on three hosts', ([needed]) => {
-  const used = useHosts(needed, { volumes: new Map([[3, VOLUME_MIB]]) })
+  const used = useHosts(needed, { secure: true, volumes: new Map([[3, VOLUME_MIB]]) })
 
   const leaderOf = async (): Promise<number> => (await used.client.partitions(TOPIC))[0]!.leader
 

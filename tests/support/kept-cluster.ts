@@ -10,31 +10,37 @@ import path from 'node:path'
 import type { EtcdProgram } from '../setup/etcd.ts'
 import type { HostsImage } from '../setup/hosts-image.ts'
 import { TOOLS_FOLDER } from '../setup/prerequisite.ts'
-import { CHECKOUT, ProvisionedHosts } from './provisioned-hosts.ts'
+import { CHECKOUT, ProvisionedHosts, SECURE } from './provisioned-hosts.ts'
 import { claimSubnet, type KeptHosts, subnetOf } from './systemd-hosts.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const PREFIX = 'hosts-cluster-'
 
 /** Returns a cluster that no other process uses at the moment. Makes one where there is none. */
-export async function keptCluster(image: HostsImage, etcd: EtcdProgram): Promise<KeptHosts> {
-  const own = `${PREFIX}${await digestOf(image, etcd)}-`
+export async function keptCluster(
+  image: HostsImage,
+  etcd: EtcdProgram,
+  isSecure = false,
+): Promise<KeptHosts> {
+  const present = `${PREFIX}${await digestOf(image, etcd)}-`
+  const own = `${present}${isSecure ? 'secure' : 'plain'}-`
   const folders = await readdir(TOOLS_FOLDER)
-  await removeFormer(folders.filter((name) => name.startsWith(PREFIX) && !name.startsWith(own)))
+  await removeFormer(folders.filter((name) => name.startsWith(PREFIX) && !name.startsWith(present)))
   for (const name of folders.filter((known) => known.startsWith(own))) {
     const subnet = await claimSubnet(name.slice(own.length))
     if (subnet !== undefined) return { folder: path.join(TOOLS_FOLDER, name), subnet }
   }
-  await make(own, image, etcd)
-  return keptCluster(image, etcd)
+  await make(own, image, etcd, isSecure)
+  return keptCluster(image, etcd, isSecure)
 }
 
 /** Fills a partial folder and renames it, so that an unfinished cluster is never used. */
-async function make(name: string, image: HostsImage, etcd: EtcdProgram): Promise<void> {
+async function make(name: string, image: HostsImage, etcd: EtcdProgram, isSecure: boolean): Promise<void> {
   const trial = await ProvisionedHosts.start(image, etcd.path)
   const folder = path.join(TOOLS_FOLDER, `${name}${subnetOf(trial.host(1).address)}`)
   const partial = path.join(TOOLS_FOLDER, `partial-${path.basename(folder)}`)
   try {
+    if (isSecure) trial.keys = SECURE
     await trial.provision()
     await trial.waitUntilHealthy()
     await rm(partial, { recursive: true, force: true })

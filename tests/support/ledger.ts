@@ -24,12 +24,12 @@ const PATIENCE_MS = 240_000
 /** How many log lines of the client to keep for the error of a failed test. */
 const KEPT_WORDS = 6
 
-/** What a client of a secure cluster needs. `ca` is PEM. */
-export type Login = Readonly<Record<'user' | 'password' | 'ca', string>>
+/** What a client of a secure cluster needs. `authority` is PEM. */
+export type Login = Readonly<Record<'user' | 'password' | 'authority', string>>
 
 export function kafkajsLogin(login: Login | undefined): Pick<KafkaConfig, 'ssl' | 'sasl'> {
   if (login === undefined) return {}
-  const { user: username, password, ca } = login
+  const { user: username, password, authority: ca } = login
   return { ssl: { ca }, sasl: { mechanism: 'scram-sha-512', username, password } }
 }
 
@@ -78,7 +78,7 @@ export class Ledger {
       socketFactory: ({ host, port, onConnect }) =>
         (login === undefined
           ? connect({ host, port }, onConnect)
-          : connectTls({ host, port, ca: login.ca }, onConnect)
+          : connectTls({ host, port, ca: login.authority }, onConnect)
         ).setTimeout(SILENCE_MS),
       // A client that gives up a send does not know whether the records were appended. These retries last for
       // minutes without any broker.

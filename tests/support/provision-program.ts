@@ -15,10 +15,11 @@ import { apply } from '../../provision/verbs/apply.ts'
 import { recoverQuorum } from '../../provision/verbs/recover-quorum.ts'
 import { restore } from '../../provision/verbs/restore.ts'
 import { rollback } from '../../provision/verbs/rollback.ts'
+import { secure } from '../../provision/verbs/secure.ts'
 import { set } from '../../provision/verbs/set.ts'
 import { upgrade } from '../../provision/verbs/upgrade.ts'
 
-const VERBS = { apply, upgrade, rollback, set, restore, 'recover-quorum': recoverQuorum } as const
+const VERBS = { apply, upgrade, rollback, set, secure, restore, 'recover-quorum': recoverQuorum } as const
 export type KilledVerb = keyof typeof VERBS
 
 const { root, verb, words, diesAt } = JSON.parse(process.argv[2]!) as {
@@ -35,4 +36,6 @@ const progress = createProgress({
     if (new RegExp(diesAt).test(text)) process.kill(process.pid, 'SIGKILL')
   },
 })
-await VERBS[verb].perform({ kind: 'hosts', target, progress, root }, { yes: true }, words)
+// The words of `secure` name its options.
+const flags = verb === 'secure' ? Object.fromEntries(words.map((word) => [word, true])) : {}
+await VERBS[verb].perform({ kind: 'hosts', target, progress, root }, { yes: true, ...flags }, words)

@@ -30,6 +30,7 @@ import type { HostsImage } from '../setup/hosts-image.ts'
 import type { KilledVerb } from './provision-program.ts'
 import { SystemdHosts, type HostsOptions, type SystemdHost } from './systemd-hosts.ts'
 import { waitUntil } from './wait-until.ts'
+import type { Login } from './ledger.ts'
 
 /**
  * The folder in a checkout where provisioning keeps the certificate authority of its clusters and the
@@ -45,6 +46,9 @@ const BROKEN = "throw new Error('a fault of this release')\n"
 /** For what a host does within seconds, unless its machine stalls. */
 const PATIENCE_MS = 240_000
 const ROOT = path.resolve(import.meta.dirname, '../..')
+
+/** The `keys` of a cluster that is secure by default. */
+export const SECURE = { users: { admin: { admin: true } } }
 
 export interface ClusterFileParts {
   readonly accept?: readonly string[]
@@ -108,8 +112,19 @@ export class ProvisionedHosts {
     return { clusterFile, inventory: inventoryFromClusterFile(clusterFile)! }
   }
 
-  provision(parts: ClusterFileParts = {}): Promise<ProvisionHostsResult> {
-    return provisionHosts(this.target(parts), this.place(parts))
+  async provision(parts: ClusterFileParts = {}): Promise<ProvisionHostsResult> {
+    const result = await provisionHosts(this.target(parts), this.place(parts))
+    if (result.firstUser !== undefined) await writeFile(this.#firstUserFile, JSON.stringify(result.firstUser))
+    return result
+  }
+
+  /** What the first run on a secure cluster has printed. */
+  async firstUser(): Promise<Login & { readonly snippet: string }> {
+    return JSON.parse(await readFile(this.#firstUserFile, 'utf8')) as Login & { snippet: string }
+  }
+
+  get #firstUserFile(): string {
+    return path.join(this.#checkout, KNOWLEDGE, 'first-user.json')
   }
 
   /**

@@ -1,9 +1,15 @@
 /** A second client library under load: @platformatic/kafka writes with acks=all, and counts. */
 import { setTimeout } from 'node:timers/promises'
 
-import { Producer, stringSerializers } from '@platformatic/kafka'
+import { Producer, stringSerializers, type BaseOptions } from '@platformatic/kafka'
 
-import { PAUSE_MS } from './ledger.ts'
+import { PAUSE_MS, type Login } from './ledger.ts'
+
+export function platformaticLogin(login: Login | undefined): Pick<BaseOptions, 'tls' | 'sasl'> {
+  if (login === undefined) return {}
+  const { user: username, password, authority: ca } = login
+  return { tls: { ca }, sasl: { mechanism: 'SCRAM-SHA-256', username, password } }
+}
 
 export class SecondWriter {
   acknowledged = 0
@@ -13,11 +19,12 @@ export class SecondWriter {
   #stop = false
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(bootstrap: readonly string[], topic: string) {
+  constructor(bootstrap: readonly string[], topic: string, login?: Login) {
     this.#topic = topic
     this.#producer = new Producer({
       clientId: 'second-writer',
       bootstrapBrokers: [...bootstrap],
+      ...platformaticLogin(login),
       serializers: stringSerializers,
       connectTimeout: 2_000,
       requestTimeout: 5_000,

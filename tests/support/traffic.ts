@@ -9,12 +9,14 @@ import { setTimeout } from 'node:timers/promises'
 import { Consumer, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka'
 import { Kafka, logLevel } from 'kafkajs'
 
+import { explain } from '../../tools/client-errors.ts'
 import type { Kcat } from '../setup/kcat.ts'
 import { startClient } from './client-process.ts'
 import { kafkajsLogin, type Login } from './ledger.ts'
+import { platformaticLogin } from './second-writer.ts'
 import { waitUntil } from './wait-until.ts'
 
-const PAUSE_MS = 150
+const PAUSE_MS = 250
 const PATIENCE_MS = 120_000
 
 export interface TrafficOptions {
@@ -23,12 +25,6 @@ export interface TrafficOptions {
   readonly topic: string
   readonly kcat: Kcat
   readonly login?: Login
-}
-
-export interface Traffic {
-  /** Stops the writers, and waits until every reader has every record. Rejects if one does not get them. */
-  finish(): Promise<{ sent: number; failures: readonly string[] }>
-  [Symbol.asyncDispose](): Promise<void>
 }
 
 interface Application extends TrafficOptions {
@@ -44,8 +40,8 @@ interface Client {
   close(): Promise<unknown>
 }
 
-/** Resolves when every reader has got a record. */
-export async function startTraffic(options: TrafficOptions): Promise<Traffic> {
+/** Runs `work` while the clients run. No send may fail, and every reader must get every record. */
+export async function underTraffic(options: TrafficOptions, work: () => Promise<void>): Promise<void> {
   const sent: string[] = []
   const failures: string[] = []
   const stop = new AbortController()
@@ -78,17 +74,15 @@ export async function startTraffic(options: TrafficOptions): Promise<Traffic> {
     stop.abort()
     await Promise.all(all.map(({ writing }) => writing))
   }
-  await waitForReaders(({ size }) => size > 0)
-  return {
-    async finish() {
-      await stopWriters()
-      await waitForReaders((read) => sent.every((value) => read.has(value)))
-      return { sent: sent.length, failures: [...failures] }
-    },
-    async [Symbol.asyncDispose]() {
-      await stopWriters()
-      await Promise.all(all.map(({ client }) => client.close()))
-    },
+  try {
+    await waitForReaders(({ size }) => size > 0)
+    await work()
+    await stopWriters()
+    await waitForReaders((read) => sent.every((value) => read.has(value)))
+    expect(failures).toEqual([])
+  } finally {
+    await stopWriters()
+    await Promise.all(all.map(({ client }) => client.close()))
   }
 }
 
@@ -120,15 +114,25 @@ async function platformatic({
   const base = {
     clientId: name,
     bootstrapBrokers: bootstrap,
-    ...(login && {
-      tls: { ca: login.ca },
-      sasl: { mechanism: 'SCRAM-SHA-256', username: login.user, password: login.password } as const,
-    }),
+    ...platformaticLogin(login),
   }
   const producer = new Producer({ ...base, serializers: stringSerializers })
   const consumer = new Consumer({ ...base, groupId: name, deserializers: stringDeserializers })
-  const stream = await consumer.consume({ topics: [topic], mode: 'earliest', maxWaitTime: 500 })
-  stream.on('data', ({ value }) => onRecord(value)).on('error', onFailure)
+  // This library may end a stream when leaders move. Applications must then consume again (docs/compatibility.md).
+  const consume = async (): Promise<void> => {
+    const stream = await consumer.consume({
+      topics: [topic],
+      mode: 'earliest',
+      autocommit: 2_000,
+      maxWaitTime: 500,
+    })
+    stream.on('data', ({ value }) => onRecord(value))
+    stream.on('error', (reason) => {
+      if (/authoriz|authentic|TLS/i.test(explain(reason))) onFailure(reason)
+      else consume().catch(onFailure)
+    })
+  }
+  await consume()
   return {
     send: (value) => producer.send({ acks: -1, messages: [{ topic, value }] }),
     close: () => Promise.all([producer.close(), consumer.close(true)]),
@@ -148,7 +152,7 @@ async function kcat({
     'client.id': name,
     ...(login && {
       'security.protocol': 'SASL_SSL',
-      'ssl.ca.pem': login.ca,
+      'ssl.ca.pem': login.authority,
       'sasl.mechanism': 'PLAIN',
       'sasl.username': login.user,
       'sasl.password': login.password,

@@ -7,8 +7,8 @@ import { jest } from '@jest/globals'
 import { etcd, type EtcdProgram } from '../setup/etcd.ts'
 import { hostsImage, type HostsImage } from '../setup/hosts-image.ts'
 import { keptCluster } from './kept-cluster.ts'
-import { Ledger } from './ledger.ts'
-import { ProvisionedHosts } from './provisioned-hosts.ts'
+import { Ledger, type Login } from './ledger.ts'
+import { ProvisionedHosts, SECURE } from './provisioned-hosts.ts'
 import { both } from './requires.ts'
 import type { HostsOptions } from './systemd-hosts.ts'
 import { WireClient } from './wire-client.ts'
@@ -31,6 +31,8 @@ export interface HostsUse extends HostsOptions {
   readonly records?: number
   /** Leaves the hosts as they are. One test provisions them, and another test then calls `openLedger`. */
   readonly bare?: true
+  /** The cluster requires security, and `client` and `ledger` log in as its first user. */
+  readonly secure?: true
 }
 
 export interface UsedHosts {
@@ -40,6 +42,13 @@ export interface UsedHosts {
   readonly ledger: Ledger
   /** Creates the ledger's topic, and opens the ledger. Only for bare hosts. */
   openLedger(): Promise<void>
+}
+
+export function clientOf(bootstrap: readonly string[], { user, password, authority }: Login): WireClient {
+  return WireClient.secure(bootstrap, {
+    tls: { ca: authority },
+    login: { mechanism: 'SCRAM-SHA-512', user, password },
+  })
 }
 
 /** To be called where tests are declared. The result is valid while they run. */
@@ -53,16 +62,19 @@ export function useHosts(
   jest.setTimeout(TIMEOUT_MS)
 
   async function openLedger(): Promise<void> {
+    const login = use.secure && (await trial.firstUser())
+    if (login !== undefined) client = clientOf(trial.bootstrap, login)
     await client.createTopic(TOPIC, use.topic)
     await client.waitForIsr(TOPIC, 3)
-    ledger = await Ledger.open(trial.bootstrap, TOPIC)
+    ledger = await Ledger.open(trial.bootstrap, TOPIC, 0, login)
   }
 
   beforeAll(async () => {
-    const kept = use.bare === true ? undefined : await keptCluster(image, program)
+    const kept = use.bare === true ? undefined : await keptCluster(image, program, use.secure)
     trial = await ProvisionedHosts.start(image, program.path, { ...use, ...(kept && { kept }) })
     if (use.nodes !== undefined) trial.nodes = use.nodes
-    client = new WireClient(trial.bootstrap)
+    if (use.secure === true) trial.keys = SECURE
+    else client = new WireClient(trial.bootstrap)
     if (use.bare === true) return
     await trial.waitUntilHealthy()
     await openLedger()
