@@ -10,9 +10,9 @@ import type { TlsInfo } from '../../protocol/connection-info.ts'
 import type { AcceptedSocket } from '../network.ts'
 import { RepeatedLines } from '../repeated-lines.ts'
 import type { ListenerCertificates, ListenerTlsOptions } from './certificates.ts'
-import { certificateFields, HandshakeError } from './problems.ts'
+import { certificateFields, HandshakeError, type HandshakeProblem } from './problems.ts'
 
-/** The time for a whole handshake, however slowly its bytes arrive. */
+/** The time for each stage: the first record, the wait for a turn, and the rest. Arriving bytes do not extend it. */
 export const HANDSHAKE_MS = 10_000
 /** Beyond this number the oldest handshake is closed. So silent clients cannot keep new ones out. */
 export const MAX_UNFINISHED = 4096
@@ -28,6 +28,7 @@ interface Handshake {
   readonly clientHost: string
   readonly serve: (socket: AcceptedSocket, tls?: TlsInfo) => void
   readonly stopWatching: () => void
+  cancelTimeout: () => void
 }
 
 export class Handshakes {
@@ -57,6 +58,7 @@ export class Handshakes {
       this.#fail(this.#unfinished.values().next().value!, new HandshakeError('too many'))
     let received = Buffer.alloc(0)
     const receive = (chunk: Buffer): void => {
+      if (received.length === 0 && idleMs > 0) this.#limit(handshake, 'timeout')
       received = Buffer.concat([received, chunk])
       const isTls = received[0] === HANDSHAKE_RECORD
       if (isTls && !hasWholeRecord(received)) return
@@ -69,18 +71,15 @@ export class Handshakes {
     // Health checks connect and leave without a byte.
     const closed = (): void =>
       this.#fail(handshake, received.length > 0 ? new HandshakeError('hung up') : undefined)
-    const cancel = this.#options.clock.after(HANDSHAKE_MS, () => {
-      // A plain client may connect long before its first request.
-      if (received.length === 0 && this.#takesPlainText) this.#succeed(handshake)
-      else this.#fail(handshake, new HandshakeError('timeout'))
-    })
     const stopWatching = (): void => {
-      cancel()
       socket.off('data', receive).off('close', closed)
       received = Buffer.alloc(0)
     }
-    const handshake: Handshake = { socket, clientHost, serve, stopWatching }
+    const handshake: Handshake = { socket, clientHost, serve, stopWatching, cancelTimeout: () => {} }
     this.#unfinished.add(handshake)
+    // A plain client may connect long before its first request.
+    const idleMs = this.#takesPlainText ? this.#options.config.get('connections.max.idle.ms') : 0
+    this.#limit(handshake, 'timeout', Math.max(HANDSHAKE_MS, idleMs))
     socket
       .on('data', receive)
       .on('close', closed)
@@ -96,7 +95,15 @@ export class Handshakes {
     return this.#options.config.isSecurityOptional(this.#options.listener.name)
   }
 
+  #limit(handshake: Handshake, problem: HandshakeProblem, limitMs = HANDSHAKE_MS): void {
+    handshake.cancelTimeout()
+    handshake.cancelTimeout = this.#options.clock.after(limitMs, () =>
+      this.#fail(handshake, new HandshakeError(problem)),
+    )
+  }
+
   #enqueue(handshake: Handshake): void {
+    this.#limit(handshake, 'too many')
     this.#ready.add(handshake)
     if (!this.#isWorking) void this.#work()
   }
@@ -123,6 +130,7 @@ export class Handshakes {
   #begin(handshake: Handshake): void {
     this.#ready.delete(handshake)
     if (handshake.socket.destroyed) return
+    this.#limit(handshake, 'timeout')
     handshake.socket = this.#certificates.context.accept(handshake.socket, (result) => {
       if (result instanceof HandshakeError) this.#fail(handshake, result)
       else this.#succeed(handshake, result)
@@ -132,6 +140,7 @@ export class Handshakes {
   /** Returns false if the handshake has ended before. */
   #end(handshake: Handshake): boolean {
     handshake.stopWatching()
+    handshake.cancelTimeout()
     this.#ready.delete(handshake)
     return this.#unfinished.delete(handshake)
   }

@@ -221,7 +221,7 @@ describe('bounds', () => {
     return tracked(connect({ socket: near, ca }))
   }
 
-  test('a handshake has 10 s in all, wherever it stalls', async () => {
+  test('a handshake ends after 10 s, wherever it stalls', async () => {
     const server = await listen()
     const [silent, dripping, halfway] = [server.plain(), server.plain(), server.plain()]
     dripping.write(Buffer.of(0x16, 3))
@@ -274,10 +274,10 @@ describe('bounds', () => {
 describe('settings', () => {
   test('one port serves plain text and TLS while security is optional', async () => {
     const { plain, secure, config, clock } = await listen({ 'security.optional.listeners': 'ssl' })
-    const late = plain()
+    const [late, lateTls] = [plain(), plain()]
     expect([await ask(plain()), await ask(secure())]).toEqual(['plain', 'nameless'])
     clock.advance(HANDSHAKE_MS)
-    expect(await ask(late)).toBe('plain')
+    expect([await ask(late), await ask(secure({ socket: lateTls }))]).toEqual(['plain', 'nameless'])
     config.applyDynamic(
       { cluster: new Map([['security.optional.listeners', '']]), broker: new Map() },
       () => {},
