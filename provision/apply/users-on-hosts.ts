@@ -77,10 +77,15 @@ export async function admitFirstUser(
   const others = Object.entries(cluster.file.users ?? {}).filter(
     ([other, user]) => other !== name && usesPassword(user),
   )
-  return {
-    firstUser: await addFirstUser(cluster, name),
-    remarks: others.map(([other]) => lacksPassword(other)),
-  }
+  const remarks = others.map(([other]) => lacksPassword(other))
+  // A file that is read-only, or has an unknown layout, must not leave the new cluster without a user.
+  const edit: UserCluster['edit'] = (change) =>
+    cluster.edit(change).catch(() => {
+      remarks.push(
+        `${cluster.file.path} could not be changed. Add to it: users: { ${name}: { admin: true } }`,
+      )
+    })
+  return { firstUser: await addFirstUser({ ...cluster, edit }, name), remarks }
 }
 
 function usersOnHosts(

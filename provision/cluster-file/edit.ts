@@ -125,12 +125,24 @@ function withEntry(
   key: string,
   yaml: string | undefined,
 ): string | undefined {
-  const after = edited(text, place, key, yaml)
   const wanted = changedAt(meaningOf(text), place, (mapping) => {
     const { [key]: _former, ...others } = (mapping ?? {}) as Record<string, unknown>
     return yaml === undefined ? others : { ...others, [key]: meaningOf(yaml) }
   })
+  const after = isRewritableJson(text)
+    ? `${JSON.stringify(wanted, undefined, /^[ \t]+/m.exec(text)?.[0])}\n`
+    : edited(text, place, key, yaml)
   return after !== undefined && isDeepStrictEqual(meaningOf(after), wanted) ? after : undefined
+}
+
+/** JSON has no comments to lose, so it can be written again as a whole, unless that would round a number. */
+function isRewritableJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return !/:\s*-?\d{16}/.test(text)
+  } catch {
+    return false
+  }
 }
 
 /** Returns the values of the document, with the change if there is one. Missing settings count as an empty mapping. */

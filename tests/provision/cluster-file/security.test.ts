@@ -74,3 +74,10 @@ test('edits change only the chosen environment', () => {
   expect(parseClusterFile(withoutUser(edited, 'shop', FILE, 'test'), FILE, 'test').users).toEqual({ ops: {} })
   expect(() => withoutUser(edited, 'ops', FILE, 'test')).toThrow('also a user of live')
 })
+
+test('a file in JSON stays JSON', () => {
+  const before = { name: 'demo', nodes: [{ id: 1, address: '10.0.0.1' }] }
+  const added = withUser(JSON.stringify(before, undefined, 4), 'ops', { admin: true }, FILE)
+  const after = { ...before, users: { ops: { admin: true } }, security: 'optional' }
+  expect(withSecurity(added, 'optional', FILE)).toBe(`${JSON.stringify(after, undefined, 4)}\n`)
+})
