@@ -1,5 +1,5 @@
 /** Prepares the block device that holds the logs: creates its file system once, and mounts it at every boot. */
-import type { Access } from './files.ts'
+import { REFUSE_LINK, type Access } from './files.ts'
 import { asRoot, script, type Command } from './shell.ts'
 
 export const FSTAB = '/etc/fstab'
@@ -111,7 +111,9 @@ grep -vE "^[[:space:]]*[^#[:space:]]+[[:space:]]+$1[[:space:]]" "$2" > "$new" ||
 export function mount(folder: string, { owner, mode }: Access, table = FSTAB): Command {
   return asRoot(
     script(
-      `if ! mountpoint -q "$1"; then
+      `# mount the volume
+${REFUSE_LINK}
+if ! mountpoint -q "$1"; then
   mkdir -p "$1"; chown root:root "$1"; chmod 0555 "$1"
   mount --fstab "$4" "$1"
 fi

@@ -57,7 +57,7 @@ const ONE_AT_A_TIME = 'exec 9> /run/brokerkit-volume.lock; flock --wait 120 9'
  * shell, so no process has the key as an argument.
  */
 const READ_RECOVERY_KEY = `key=$(cat)
-if [ \${#key} != ${RECOVERY_KEY_CHARS} ]; then echo "the recovery key did not arrive whole" >&2; exit 1; fi
+if [ \${#key} != ${RECOVERY_KEY_CHARS} ]; then echo "the recovery key did not arrive whole: it must have ${RECOVERY_KEY_CHARS} characters" >&2; exit 1; fi
 with_key() { printf %s "$key" | cryptsetup --batch-mode --key-file - "$@"; }`
 const CLOSE_NEW = `if [ -e /dev/mapper/${NEW_MAPPING} ]; then cryptsetup close ${NEW_MAPPING}; fi`
 /** The unit does not close a volume that somebody has opened by hand. */
@@ -214,6 +214,7 @@ export function openVolume(device: string): Command {
 ${CLOSE}
 udevadm trigger --settle "$1"; systemctl daemon-reload; systemctl start ${UNLOCK_UNIT}
 if ${IS_OPEN}; then exit 0; fi
+${CLOSE}
 echo "another device has the UUID of $1. Find it with lsblk --fs, detach it, and run this again" >&2; exit 1`,
       device,
     ),
