@@ -75,7 +75,9 @@ export class Guest {
     await this.cutPower()
     const { sshPort } = this.target.inventory.nodes[0]!
     const options = [
-      '-accel tcg -m 384 -nodefaults -display none -monitor stdio -serial file:console -device virtio-rng-pci',
+      // The guest's clock counts instructions. Otherwise a busy machine lets the time limits of its boot run out.
+      '-accel tcg -icount shift=1',
+      '-m 384 -nodefaults -display none -monitor stdio -serial file:console -device virtio-rng-pci',
       '-drive id=system,file=system,format=raw,if=none -device nvme,drive=system,serial=system',
       '-drive id=data,file=data,format=raw,if=none',
       `-nic user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`,

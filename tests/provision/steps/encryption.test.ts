@@ -240,7 +240,7 @@ function onGuest(image: GuestImage): void {
   const TIMEOUT_MS = 900_000
   const RECORD = 'a record that nobody else may read'
   const WRITE = `echo ${RECORD} > ${LOG_FOLDER}/record; sync ${LOG_FOLDER}/record`
-  const READ = `cat ${LOG_FOLDER}/record`
+  const READ = `cat ${LOG_FOLDER}/record || journalctl --boot --priority=warning`
   const READ_AHEAD = `lsblk -dno RA ${MAPPED_DEVICE}`
   const AFTER_BOOT = 'systemctl is-system-running --wait > /dev/null || true'
   let guest: Guest
