@@ -5,6 +5,7 @@
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
 import type { SecurityMode } from '../plan/security.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
+import type { whyLocked } from '../commands/encryption.ts'
 import type { Vitals } from '../commands/vitals.ts'
 import type { ClockOffset } from '../steps/preflight.ts'
 import type { UnitStates } from '../steps/units.ts'
@@ -62,6 +63,8 @@ export interface HostFacts {
   /** The last lines of each service's output, and of systemd's messages about it. */
   readonly lastWords: readonly LogLine[]
   readonly security: SecurityFacts
+  /** Why the encrypted data volume is not open. Undefined if it is open, or not encrypted. */
+  readonly locked?: ReturnType<typeof whyLocked>
 }
 
 export interface SecurityFacts {

@@ -11,6 +11,8 @@ import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk
 import { viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
+import { whyLocked } from '../commands/encryption.ts'
+import { isRunning } from '../commands/units.ts'
 import { readFile as readText } from '../commands/files.ts'
 import { runProgram } from '../commands/on-host.ts'
 import { certificatesOf, readHostCertificates } from '../certificates/host-certificates.ts'
@@ -21,6 +23,7 @@ import { GatheringHost } from '../ssh/gathering-host.ts'
 import type { InventoryNode, PlannedNode } from '../cluster-file/inventory.ts'
 import type { DiskUse } from '../on-host/disk-use.ts'
 import { CONFIG_FILES, BROKER_UNIT, HOME, LOG_FOLDER, QUORUM_FOLDER, USER } from '../commands/host-layout.ts'
+import { encryptionOf } from '../steps/encryption.ts'
 import { readLastWords } from '../steps/last-words.ts'
 import { memberLoss } from '../steps/member-data.ts'
 import { clockOffset } from '../steps/preflight.ts'
@@ -120,6 +123,9 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     logCluster: /^cluster\.id=(\S+)/m.exec(meta.stdout)?.[1],
     use,
     security,
+    locked: isRunning(units[BROKER_UNIT])
+      ? undefined
+      : await encryptionOf(node).then(whyLocked, () => undefined),
     lastWords: lastWords.flat(),
     certificates: certificatesOf(certificates).map(({ use, path, certificate }) => {
       return { use, path, expiresMs: certificate.validToDate.getTime(), isAuthority: certificate.ca }

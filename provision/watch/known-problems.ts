@@ -301,6 +301,12 @@ export const KNOWN_PROBLEMS = {
     why: 'its replicas are missing, and the upgrade has stopped halfway.',
     command: () => `${PROVISION} rollback`,
   },
+  'volume-locked': {
+    severity: 'critical',
+    cause: "the host's key fits, but the volume was attached too late, or somebody has closed it.",
+    why: 'the broker does not start without its records (docs/security/encryption-at-rest.md, "The volume did not open").',
+    command: () => APPLY,
+  },
   'volume-not-mounted': {
     severity: 'critical',
     cause: 'the data volume is not attached, was attached too late, or its file system could not be mounted.',

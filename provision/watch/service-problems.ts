@@ -38,6 +38,18 @@ const EVENT_MS = 60 * 60_000
 const SAID_MS = 10 * 60_000
 const ABOUT_CLIENT = /"(?:client|clientId|group|groupId|transactionalId)":/
 const MAX_SHOWN_CHARS = 200
+/** What differs from the usual texts of `volume-locked`. */
+const LOCKED = {
+  missing: {
+    cause: 'the volume is not attached at dataDevice.',
+    command: 'attach it, then: npm run provision -- apply',
+  },
+  key: {
+    cause: "the host's key file is lost, or does not fit. The recovery key gives the host a new one.",
+    command: "on the machine that has the cluster's recovery-keys in .brokerkit: npm run provision -- apply",
+  },
+  closed: {},
+} as const
 
 export function serviceProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
   return UNITS.flatMap((unit) => {
@@ -66,6 +78,10 @@ function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[
   const { id, host } = node
   const { active, result, isRefused } = host.units[unit]
   if (!hasEnded(node, unit)) return undefined
+  if (unit === BROKER_UNIT && host.locked !== undefined) {
+    const text = `broker ${id} cannot start: its encrypted data volume did not open`
+    return [{ kind: 'volume-locked', node, text, ...LOCKED[host.locked] }]
+  }
   const quorum = quorumState(facts)
   // No broker can start without the quorum's metadata, and recover-quorum starts them all.
   if (quorum === 'lost' || quorum === 'reset') return []

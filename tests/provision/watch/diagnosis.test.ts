@@ -459,6 +459,13 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     logged({ msg: 'login failed', reason: 'the token expired at 12:00 (claim exp)' }),
     { command: expect.stringContaining('a new token') },
   ],
+  [
+    'volume-locked',
+    facts(
+      host({ locked: 'key' }, { [BROKER_UNIT]: unit({ active: 'inactive', sub: 'dead', isRefused: true }) }),
+    ),
+    { severity: 'critical', command: expect.stringContaining('recovery-keys') },
+  ],
   ['client-refused', logged(REFUSED), { command: 'npm run provision -- access shop read Group:a' }],
 ]
 
