@@ -1,19 +1,27 @@
 /**
- * Three hosts lose their quorum, and meta.properties files are damaged. No acknowledged record is lost. The tests build on each
+ * Three secure hosts lose their quorum, and meta.properties files are damaged. No acknowledged record is lost. The tests build on each
  * other, in this order.
  */
-import { readFile } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 
 import { decodeSnapshot } from '../../broker/metadata/snapshot.ts'
+import { aclToWire, filterOf, type Acl } from '../../broker/protocol/acl-codes.ts'
+import { CreateAcls } from '../../broker/protocol/apis/create-acls.ts'
+import { CreateDelegationToken } from '../../broker/protocol/apis/create-delegation-token.ts'
+import { DeleteAcls } from '../../broker/protocol/apis/delete-acls.ts'
+import type { PasswordLogin } from '../../broker/security/sasl/client.ts'
 import { silentProgress } from '../../provision/operator/progress.ts'
 import { recoverMeta } from '../../provision/recovery/recover-meta.ts'
 import { backup } from '../../provision/verbs/backup.ts'
 import { plan } from '../../provision/verbs/plan.ts'
 import { recoverQuorum } from '../../provision/verbs/recover-quorum.ts'
 import { restore } from '../../provision/verbs/restore.ts'
+import { resetPassword } from '../../provision/verbs/users.ts'
+import { isSoak } from '../support/soak.ts'
 import { describeWith } from '../support/requires.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
+import { WireClient } from '../support/wire-client.ts'
 
 const NODES = [1, 2, 3]
 const META = '/home/kafka/logs/meta.properties'
@@ -21,13 +29,43 @@ const LOG = '/home/kafka/kafka/kafka.log'
 const PROPERTIES = '/home/kafka/kafka/config/server.properties'
 const FOREIGN_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const QUIET = { progress: silentProgress }
+const INTERN_READS: Acl = {
+  resourceType: 'Topic',
+  resourceName: TOPIC,
+  patternType: 'literal',
+  principal: 'User:intern',
+  host: '*',
+  operation: 'read',
+  permission: 'allow',
+}
 const KILL = 'kill -9 $(systemctl show --property=MainPID --value'
 
 await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
   const used = useHosts(needed, {
     topic: { assignment: [[3, 1, 2]], configs: { 'retention.ms': '-1' } },
     records: 1_000,
+    secure: true,
   })
+
+  /** Every recovery must keep this delegation token. */
+  let token: Omit<PasswordLogin, 'mechanism'>
+  beforeAll(async () => {
+    const { tokenId, hmac } = await used.client.sendToAny(CreateDelegationToken, 3, {
+      renewers: [],
+      maxLifetimeMs: -1,
+    })
+    token = { user: tokenId, password: hmac.toString('base64'), isToken: true }
+  })
+
+  /** Logs in, and returns the ledger's partitions if the user may see them. */
+  async function seenBy(login: typeof token): Promise<unknown[]> {
+    const tls = { ca: (await used.trial.firstUser()).authority }
+    const client = WireClient.secure(used.trial.bootstrap, {
+      tls,
+      login: { mechanism: 'SCRAM-SHA-512', ...login },
+    })
+    return client.partitions(TOPIC).finally(() => void client.close())
+  }
 
   const onAll = (text: string): Promise<string[]> =>
     Promise.all(NODES.map((id) => used.trial.onHost(id, text)))
@@ -56,6 +94,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     await used.client.waitForIsr(TOPIC, 3)
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
     await used.ledger.write(100)
+    expect(await seenBy(token)).toHaveLength(1)
     expect(await plan.perform(used.trial.place(), {})).toMatchObject({ exitCode: 0 })
   }
 
@@ -64,7 +103,10 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     await used.trial.onHost(2, 'systemctl start quorum-backup.service')
     // The timer may have made another backup.
     expect(
-      await used.trial.onHost(2, 'stat -c "%U %a" /home/kafka/backups /home/kafka/backups/* | uniq'),
+      await used.trial.onHost(
+        2,
+        'stat -c "%U %a" /home/kafka/backups /home/kafka/backups/* /home/kafka/logs/metadata-snapshot | uniq',
+      ),
     ).toBe('kafka 700\nkafka 600')
   })
 
@@ -72,6 +114,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     const taken = await backup.perform(used.trial.place(), {})
     expect(taken.exitCode).toBe(0)
     const { here } = taken.json as { here: string }
+    expect((await stat(here)).mode & 0o777).toBe(0o600)
     const { entries, files } = decodeSnapshot(await readFile(here, 'utf8'))
     expect(new Map(entries).get(`/config/topics/${TOPIC}`)).toContain('"retention.ms":"-1"')
     expect(Object.keys(files!)).toContain('/home/kafka/kafka/config/server.properties')
@@ -118,7 +161,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     expect(new Map(newest.entries).get(`/config/topics/${TOPIC}`)).toContain('"retention.ms":"-1"')
   })
 
-  test('recover-quorum rebuilds the quorum from the logs alone, and loses no record', async () => {
+  test('recover-quorum rebuilds the topics from the logs alone, keeps the users, and loses no record', async () => {
     used.ledger.startWriting()
     await loseQuorum({ brokersLive: true })
     const before = used.ledger.acknowledged.length
@@ -127,28 +170,46 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
       'writing goes on without a quorum',
       60_000,
     )
-    await onAll(`rm -rf /home/kafka/backups/*; ${KILL} broker); rm -f /home/kafka/logs/metadata-snapshot`)
-    const recovered = await recoverQuorum.perform(used.trial.place(), { yes: true, snapshot: false })
+    await onAll(`rm -rf /home/kafka/backups/*; ${KILL} broker)`)
+    const recovered = await recoverQuorum.perform(used.trial.place(), {
+      yes: true,
+      snapshot: false,
+      keepUsers: true,
+    })
     expect(recovered.json).toMatchObject({ snapshot: null, written: true, losses: [] })
     await used.ledger.stopWriting()
     await allIsWell()
   })
 
-  test('restore, killed twice, brings back deleted topics, and keeps newer topics and records', async () => {
+  test('restore, killed twice, brings back deleted topics and users, and keeps newer topics and records', async () => {
     // restore takes the newest backup, so the timer must not make another one.
     await onAll('systemctl stop quorum-backup.timer quorum-backup.service')
     await used.client.createTopic('old', { assignment: [[1, 2, 3]] })
+    for (const user of ['intern', 'shop']) await used.client.setPassword(user, 'old')
+    const { patternType, ...acl } = aclToWire(INTERN_READS)
+    await used.client.sendToAny(CreateAcls, 3, { creations: [{ ...acl, resourcePatternType: patternType }] })
     await backup.perform(used.trial.place(), {})
+    await used.client.setPassword('intern', null)
+    await used.client.setPassword('shop', 'new')
+    await used.client.sendToAny(DeleteAcls, 3, { filters: [filterOf(INTERN_READS)] })
     await used.client.deleteTopic('old')
     await used.client.createTopic('new', { assignment: [[2, 3, 1]] })
     await used.client.write('new', 0, ['kept'])
     await used.ledger.write(200)
-    for (const step of [/✓ stop/, /✓ load/]) await used.trial.killedAt(step, 'restore')
+    const comesBack =
+      /COMES BACK.*\n +the removed user intern\n +an old password of shop\n +the revoked ACL "allow User:intern read on Topic:ledger"\n\n/
+    await expect(restore.perform(used.trial.place(), {})).rejects.toThrow(comesBack)
+    await expect(seenBy({ user: 'intern', password: 'old' })).rejects.toThrow(/authentication/i)
+    // The second run finds the quorum stopped, and compares with the brokers' copies.
+    for (const step of [/✓ stop/, /✓ load/])
+      expect(await used.trial.killedAt(step, 'restore')).toMatch(comesBack)
     const restored = await restore.perform(used.trial.place(), { yes: true })
     await onAll('systemctl start quorum-backup.timer')
     expect(restored).toMatchObject({ exitCode: 0, json: { written: true, losses: [] } })
     expect(await used.client.readAll('new', 0)).toEqual(['kept'])
     expect(await used.client.partitions('old')).toHaveLength(1)
+    expect(await seenBy({ user: 'intern', password: 'old' })).toHaveLength(1)
+    await expect(seenBy({ user: 'shop', password: 'new' })).rejects.toThrow(/authentication/i)
     await allIsWell()
   })
 
@@ -225,5 +286,20 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     await used.trial.onHost(3, 'systemctl stop broker; mv /home/kafka/logs /home/kafka/logs.clone')
     await used.trial.provision()
     await allIsWell()
+  })
+
+  if (!isSoak) return
+
+  test('without any copy of the metadata, recover-quorum lets nobody in until reset-password', async () => {
+    await loseQuorum()
+    await onAll('rm -rf /home/kafka/backups/* /home/kafka/logs/metadata-snapshot')
+    const { json } = await recoverQuorum.perform(used.trial.place(), { yes: true, snapshot: false })
+    expect(json).toMatchObject({
+      remarks: expect.arrayContaining([expect.stringContaining('users and ACLs are not known')]),
+    })
+    await expect(seenBy(await used.trial.firstUser())).rejects.toThrow(/authentication/i)
+    await used.trial.provision()
+    const reset = await resetPassword.perform(used.trial.place(), { client: 'java' }, ['admin'])
+    expect(await seenBy(reset.json as typeof token)).toHaveLength(1)
   })
 })

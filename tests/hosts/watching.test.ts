@@ -1,13 +1,29 @@
 /**
- * The commands that inspect a cluster or remove it, on three hosts with systemd: status, doctor, logs, bundle, self-test,
+ * The commands that inspect a secure cluster or remove it, on three hosts with systemd: status, doctor, logs, bundle, self-test,
  * destroy. The tests build on each other, in this order.
  */
+import { generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync, statSync } from 'node:fs'
 import path from 'node:path'
 
 import { execa } from 'execa'
 
+import { parseProperties } from '../../broker/config/properties-file.ts'
+import { authorityOf } from '../../provision/certificates/cluster-authority.ts'
+import { wantedLeaf } from '../../provision/certificates/host-certificates.ts'
+import { sealed } from '../../provision/commands/certificates.ts'
+import {
+  BROKER_UNIT,
+  CERTIFICATE_FILES,
+  CONFIG_FILES,
+  OUTPUT_FILES,
+} from '../../provision/commands/host-layout.ts'
+import { OPTIONAL_LISTENERS, TOKEN_SECRET } from '../../provision/plan/security.ts'
+import { UNITS } from '../../provision/steps/units.ts'
+import { apply } from '../../provision/verbs/apply.ts'
+import { rotateCerts } from '../../provision/verbs/rotate-certs.ts'
+import { secure } from '../../provision/verbs/secure.ts'
 import { unpackArchive } from '../../provision/release/archive.ts'
 import type { Outcome } from '../../provision/operator/outcome.ts'
 import { destroy } from '../../provision/verbs/destroy.ts'
@@ -26,9 +42,10 @@ import { networkOf } from '../chaos/host-cluster.ts'
 import { cutOff } from '../chaos/packet-loss.ts'
 import { describeWith } from '../support/requires.ts'
 import { isSoak } from '../support/soak.ts'
-import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
+import { clientOf, hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
+import { WireClient } from '../support/wire-client.ts'
 
 const newPath = tempFolder()
 /**
@@ -40,6 +57,9 @@ const OF_MACHINE = new Set(['quorum-slow', 'clock-apart'])
 const PLANTED = '/etc/planted'
 /** A problem that `status` also reports after the repair. */
 const RESTARTED = /^systemd has restarted /
+const PROPERTIES = CONFIG_FILES[BROKER_UNIT]
+const BLOCK_PORT = 'dport 9091 prohibit'
+const DAY_MS = 86_400_000
 const FOREIGN_CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const OTHER_CLUSTER = `systemctl stop broker; cd /home/kafka/logs
 sed -i 's/^cluster.id=.*/cluster.id=${FOREIGN_CLUSTER_ID}/' meta.properties; systemctl start broker || true`
@@ -54,7 +74,7 @@ interface Fault {
 }
 
 await describeWith(hostsWithEtcd, 'operating three hosts', (needed) => {
-  const used = useHosts(needed)
+  const used = useHosts(needed, { secure: true })
 
   test('status shows a healthy cluster in 80 columns, and doctor finds nothing', async () => {
     const found = await used.trial.waitUntilHealthy()
@@ -63,6 +83,7 @@ await describeWith(hostsWithEtcd, 'operating three hosts', (needed) => {
     console.log(outcome.text)
     for (const line of outcome.text.split('\n')) expect(line.length).toBeLessThanOrEqual(80)
     expect(found).toMatchObject({ healthy: true, underReplicated: 0, underMinIsr: 0, offline: 0 })
+    expect(found.security.mode).toBe('required')
     expect(found.nodes.map(({ id }) => id)).toContain(found.quorum.leader)
     expect(found.quorum.members.every(({ dbBytes, quotaBytes }) => dbBytes! > 0 && quotaBytes! > 0)).toBe(
       true,
@@ -123,10 +144,33 @@ await describeWith(hostsWithEtcd, 'operating three hosts', (needed) => {
 
   test('bundle collects settings, logs and metadata, and masks secrets in them', async () => {
     const secret = 'pl4nted-s3cret'
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+    const inlineKey = String(privateKey.export({ type: 'pkcs8', format: 'pem' }))
+      .trim()
+      .split('\n')
+    const recoveryKey = Array.from({ length: 8 }, () => randomBytes(4).toString('hex')).join('-')
+    const scram = await used.trial.onHost(
+      2,
+      `grep -o 'salt=[^"]*iterations' /home/kafka/logs/metadata-snapshot | head -n 1`,
+    )
+    const secrets = [
+      'pl4nted',
+      recoveryKey,
+      ...inlineKey.slice(1, -1),
+      .../^salt=(.+),stored_key=(.+),server_key=(.+),/.exec(scram)!.slice(1),
+      (await used.trial.firstUser()).password,
+      parseProperties(await used.trial.onHost(2, `cat ${PROPERTIES}`)).get(TOKEN_SECRET)!,
+      await used.trial.onHost(2, `grep -A 2 'BEGIN PRIVATE' ${CERTIFICATE_FILES[BROKER_UNIT]} | tail -n 1`),
+    ]
     await used.trial.onHost(
       2,
-      `echo 'ssl.truststore.password=${secret}' >> /home/kafka/kafka/config/server.properties
-echo '{"level":"info","msg":"logs in with ${secret}"}' >> /home/kafka/kafka/kafka.log`,
+      `cp -p ${PROPERTIES} /root/; cat >> ${PROPERTIES} <<'END'
+ssl.truststore.password=${secret}
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \\
+  user_ann=pl4nted-jaas;
+ssl.keystore.key=${inlineKey.join(' \\\n')}
+END
+echo '{"level":"info","msg":"logs in with ${secret} eyJhbGciOiJub25lIn0.pl4nted.pl4nted ${scram} ${recoveryKey}"}' >> ${OUTPUT_FILES[BROKER_UNIT]}`,
     )
     const file = newPath('bundle.tar.gz')
     const written = await writeBundle(used.trial.target(), file, used.trial.place())
@@ -136,14 +180,14 @@ echo '{"level":"info","msg":"logs in with ${secret}"}' >> /home/kafka/kafka/kafk
     await unpackArchive(file, (name) => path.join(folder, name))
     const text = (name: string): string => readFileSync(path.join(folder, name), 'utf8')
     for (const entry of written.entries)
-      expect([entry.path, text(entry.path).includes(secret)]).toEqual([entry.path, false])
+      expect([entry.path, secrets.filter((one) => text(entry.path).includes(one))]).toEqual([entry.path, []])
     expect(text('node-2/server.properties')).toContain('ssl.truststore.password=********')
     expect(text('node-2/kafka.log')).toContain('logs in with ********')
     expect(text('node-3/quorum.json')).toContain('initial-cluster')
     expect(text('node-1/disks.txt')).toContain('/ ')
     expect(text('metadata.json')).toContain(`"name": "${TOPIC}"`)
     expect(text('README.txt')).toContain('node-1/audit.log: ')
-    await used.trial.onHost(2, `sed -i /${secret}/d /home/kafka/kafka/config/server.properties`)
+    await used.trial.onHost(2, `cp -p /root/server.properties ${PROPERTIES}`)
   })
 
   /** Waits until `doctor` has this fault first. systemd gives up a service that cannot start only after some attempts. */
@@ -173,9 +217,11 @@ echo '{"level":"info","msg":"logs in with ${secret}"}' >> /home/kafka/kafka/kafk
       [`replace-node --node ${node}`]: () => replaceNode.perform(place, { node: node! }),
       [`recover-meta --node ${node}`]: () => recoverMeta.perform(place, { node: node! }),
       'recover-quorum': () => recoverQuorum.perform(place, { yes: true }),
+      apply: () => apply.perform(place, {}),
+      'rotate-certs': () => rotateCerts.perform(place, {}),
       rollback: () => rollback.perform(place, {}),
     }
-    const perform = verbs[command.replace('npm run provision -- ', '')]
+    const perform = verbs[command.replace(/^(.*In any case: )?npm run provision -- /, '')]
     if (perform !== undefined) return expect((await perform()).exitCode).toBe(0)
     const [, text] = /^ssh \S+ -- '?(.+?)'?$/.exec(command) ?? []
     if (text === undefined) return
@@ -189,6 +235,17 @@ echo '{"level":"info","msg":"logs in with ${secret}"}' >> /home/kafka/kafka/kafk
       what: 'records that belong to root',
       make: 'systemctl stop broker; chown -R root:root /home/kafka/logs; systemctl start broker || true',
       kind: 'permission-denied',
+    },
+    {
+      what: 'a damaged keystore',
+      make: `sed -i /PRIVATE/d ${CERTIFICATE_FILES[BROKER_UNIT]}`,
+      kind: 'keystore-unreadable',
+    },
+    {
+      what: 'a blocked port between brokers',
+      make: () => inside(2, `ip rule add ${BLOCK_PORT}`),
+      kind: 'brokers-port-blocked',
+      byHand: () => inside(2, `ip rule delete ${BLOCK_PORT}`),
     },
     // This fault comes before the next one, because the log of a new member is too short for this damage.
     {
@@ -270,6 +327,80 @@ systemctl start broker || true`,
     },
   )
 
+  /** Opens a new connection as the first user, and asks for the ledger's topic. */
+  const logIn = async (changed: { password?: string } = {}): Promise<unknown> => {
+    const client = clientOf(used.trial.bootstrap, { ...(await used.trial.firstUser()), ...changed })
+    return client.partitions(TOPIC).finally(() => void client.close())
+  }
+
+  test('doctor and logs --audit show a wrong password, and the cluster stays healthy', async () => {
+    await expect(logIn({ password: 'mistyped' })).rejects.toThrow(/authentication/i)
+    const { text } = await doctor.perform(used.trial.place(), {})
+    expect(text).toMatch(/notice: +client .*wrong\s+password.*reset-password admin/s)
+    await used.trial.waitUntilHealthy()
+    const { stdout } = await used.trial.commandLine('logs', '--audit', '--no-follow')
+    expect(stdout).toMatch(/login failed .*user=admin/)
+    expect(stdout.split('\n').filter((line) => !line.includes(' part=audit '))).toEqual([])
+  })
+
+  test('status shows that a dynamic setting has opened the cluster, and who came in', async () => {
+    await used.client.setBrokerConfig(used.trial.bootstrap[0]!, '', OPTIONAL_LISTENERS, 'CLIENTS')
+    const { command } = await diagnosed('security-not-enforced')
+    const plain = new WireClient(used.trial.bootstrap)
+    await plain.waitForBrokers(used.trial.bootstrap).finally(() => void plain.close())
+    const isListed = async (): Promise<boolean> =>
+      /security +optional.* TLS, login /s.test((await status.perform(used.trial.place(), {})).text)
+    await waitUntil(isListed, 'status lists the client', 120_000)
+    expect(command).toBe('npm run provision -- secure --require')
+    await used.trial.writeClusterFile()
+    await secure.perform(await used.trial.placeOfFile(), { require: true })
+    expect((await used.trial.waitUntilHealthy()).security.mode).toBe('required')
+  })
+
+  /** Gives all brokers and quorum members certificates that were issued so long ago that they end at this time. */
+  const expireAt = async (endMs: number): Promise<void> => {
+    const target = used.trial.target()
+    const authority = await authorityOf(target, [], Date.now())
+    const puts = target.inventory.nodes.flatMap((node) =>
+      UNITS.map(async (unit) => {
+        const issue = (atMs: number): Promise<string> => authority.issue(wantedLeaf(node, unit), atMs)
+        const lifeMs = new X509Certificate(await issue(endMs)).validToDate.getTime() - endMs
+        const [text, file] = [sealed(await issue(endMs - lifeMs)), CERTIFICATE_FILES[unit]]
+        await used.trial.onHost(
+          node.id,
+          `cp -p ${file} ${file}.new; printf %s '${text}' > ${file}.new; mv ${file}.new ${file}`,
+        )
+      }),
+    )
+    await Promise.all(puts)
+  }
+
+  test("status warns of certificates 30 days ahead, and doctor's command renews expired ones under load", async () => {
+    const processes = await used.trial.invocations(BROKER_UNIT)
+    await used.ledger.write(1)
+    used.ledger.startWriting()
+    await expireAt(Date.now() + 29.9 * DAY_MS)
+    expect(await status.perform(used.trial.place(), {})).toMatchObject({
+      exitCode: 3,
+      text: expect.stringMatching(/expires\s+in\s+29\s+days/),
+    })
+    // A broker refuses a certificate that has expired before it reads the file.
+    const endMs = Date.now() + 15_000
+    await expireAt(endMs)
+    await waitUntil(() => Date.now() > endMs + 2_000, 'the certificates have expired', 60_000)
+    await expect(logIn()).rejects.toThrow('certificate has expired')
+    const before = used.ledger.acknowledged.length
+    await waitUntil(() => used.ledger.acknowledged.length > before, 'open connections still work', 60_000)
+    await obey(await diagnosed('certificate-expired'))
+    await logIn()
+    await used.trial.waitUntilHealthy()
+    await used.ledger.stopWriting()
+    console.log(`${used.ledger.acknowledged.length} records were written meanwhile`)
+    expect(used.ledger.failedSends).toBe(0)
+    expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
+    expect(await used.trial.invocations(BROKER_UNIT)).toEqual(processes)
+  })
+
   /** Deletes the data of all quorum members, and starts them again. */
   const emptyQuorum = async (): Promise<void> => {
     const onAll = (text: string): Promise<string[]> =>
@@ -343,8 +474,9 @@ sed -i 's/^cluster.id=.*/cluster.id=${FOREIGN_CLUSTER_ID}/' meta.properties; sys
   })
 
   test('destroy keeps the data, and provisioning brings back every record', async () => {
+    const before = used.ledger.acknowledged.length
     await used.ledger.write(1_000)
-    expect(used.ledger.acknowledged).toHaveLength(1_000)
+    expect(used.ledger.acknowledged).toHaveLength(before + 1_000)
     const { clusterId } = await used.trial.waitUntilHealthy()
     const gone = await destroy.perform(used.trial.place(), { clusterName: 'trial' })
     expect(gone.json).toMatchObject({ ok: true, cluster: 'trial' })
@@ -371,6 +503,8 @@ sed -i 's/^cluster.id=.*/cluster.id=${FOREIGN_CLUSTER_ID}/' meta.properties; sys
       json: { changed: 0 },
     })
 
+    // The hosts have lost their settings, so cluster.yaml must name the mode.
+    used.trial.keys = { ...used.trial.keys, security: 'required' }
     await used.trial.provision()
     expect((await used.trial.waitUntilHealthy()).clusterId).toBe(clusterId)
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
