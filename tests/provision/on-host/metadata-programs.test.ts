@@ -16,6 +16,9 @@ import { decodeSnapshot, encodeSnapshot, type KeyValue } from '../../../broker/m
 import { encodeClusterId } from '../../../broker/metadata/keys.ts'
 import type { NodeReading } from '../../../provision/on-host/read-node.ts'
 import type { TakenBackup } from '../../../provision/on-host/take-backup.ts'
+import { etcd } from '../../setup/etcd.ts'
+import { startEtcd } from '../../support/etcd.ts'
+import { describeWith } from '../../support/requires.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
 const CLUSTER = 'S655TMcnTLS_fixbGP-bEg'
@@ -96,6 +99,25 @@ test('load-metadata refuses metadata that does not end with the cluster id', asy
     /the last key must be \/cluster\/id/,
   )
 }, 60_000)
+
+await describeWith(etcd, 'load-metadata with etcd', (program) => {
+  test('loads more bytes of ACLs than one transaction can have', async () => {
+    const quorum = await startEtcd(program, { members: 1 })
+    try {
+      const { properties } = node()
+      appendFileSync(properties, `quorum.connect=${quorum.connect}\n`)
+      const acls = Array.from({ length: 8 }, (_, index) => [
+        `/kafka-acl/Topic/t${index}`,
+        'x'.repeat(256 * 1024),
+      ])
+      expect(await run('load-metadata', [properties], JSON.stringify([...acls, TREE.at(-1)]))).toMatchObject({
+        keys: 9,
+      })
+    } finally {
+      await quorum.stop()
+    }
+  }, 120_000)
+})
 
 test('read-node works without a quorum, and reports logs, usable snapshots and damaged ones', async () => {
   const { properties, backups, logs, quorum } = node()
