@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { connect as connectTcp, type Socket } from 'node:net'
 import path from 'node:path'
+import { duplexPair } from 'node:stream'
 import { connect, createSecureContext } from 'node:tls'
 import { kafkaTools } from '../../../setup/kafka-tools.ts'
 import { type TestAuthority, testAuthority } from '../../../support/certificates.ts'
@@ -195,6 +196,10 @@ test(
 test(
   '500 slow handshakes and a storm of new ones do not hold up a client',
   async () => {
+    // All clients send the same first record. The broker signs a response for each, and the test has little work.
+    const [near, far] = duplexPair()
+    connect({ ...trust, socket: near })
+    const [hello] = (await once(far, 'data')) as [Buffer]
     const sockets: Socket[] = []
     const target = { host: '127.0.0.1', port: cluster.broker(1).port }
     const ask = (): Promise<unknown> => secure.partitions(TOPIC, cluster.address(1))
@@ -210,12 +215,15 @@ test(
       // The frozen broker finds all first records at once, and the request behind them.
       await cluster.pause(1)
       let finished = 0
-      const storm = sockets
-        .slice(500)
-        .map((socket) => once(connect({ ...trust, socket }), 'secureConnect').then(() => (finished += 1)))
+      const storm = sockets.slice(500).map(async (socket) => {
+        socket.write(hello)
+        const [response] = (await Promise.race([once(socket, 'data'), once(socket, 'end')])) as [Buffer?]
+        finished += 1
+        return response?.[0]
+      })
       const finishedBefore = ask().then(() => finished)
       setImmediate(() => cluster.resume(1))
-      await Promise.all(storm)
+      expect(new Set(await Promise.all(storm))).toEqual(new Set([hello[0]]))
       expect(await finishedBefore).toBeLessThan(storm.length / 4)
     } finally {
       for (const socket of sockets) socket.destroy()
