@@ -61,8 +61,8 @@ function loadOf(shape: Shape, { contender, topic, scale }: Scene): ProduceLoad {
 }
 
 /** Runs the client, and adds the processor time that the server used meanwhile. */
-async function underLoad(
-  { contender }: Scene,
+export async function underLoad(
+  contender: Contender,
   bytes: number,
   run: () => Promise<ClientResult>,
 ): Promise<ClientResult & { cpu: number }> {
@@ -76,7 +76,11 @@ async function produceMeasured(
   load: ProduceLoad,
   run: () => Promise<ClientResult>,
 ): Promise<Measured> {
-  const { bytesPerSecond, cpu, p99Ms } = await underLoad(scene, load.records * load.recordBytes, run)
+  const { bytesPerSecond, cpu, p99Ms } = await underLoad(
+    scene.contender,
+    load.records * load.recordBytes,
+    run,
+  )
   const p99 = p99Ms === undefined ? {} : { produceP99: p99Ms }
   return { produceRate: bytesPerSecond / MB, produceCpu: cpu, ...p99 }
 }
@@ -121,7 +125,7 @@ function consumeCase(part: Part, client: 'perf test' | 'kcat', clients: number, 
     run: async (scene) => {
       const load = stored(scene)
       const total = { ...load, records: load.records * clients }
-      const { bytesPerSecond, cpu } = await underLoad(scene, total.records * load.recordBytes, () =>
+      const { bytesPerSecond, cpu } = await underLoad(scene.contender, total.records * load.recordBytes, () =>
         client === 'kcat' ? kcatConsume(total, clients) : consumerPerfTest(scene.tools, load),
       )
       return { consumeRate: bytesPerSecond / MB, consumeCpu: cpu }

@@ -19,6 +19,8 @@ export interface Load {
   readonly topic: string
   readonly recordBytes: number
   readonly records: number
+  /** Further settings for Kafka's tools, such as TLS and a login. */
+  readonly settingsFile?: string
 }
 
 export interface ProduceLoad extends Load {
@@ -38,6 +40,7 @@ export async function producerPerfTest(tools: KafkaTools, load: ProduceLoad): Pr
     `--num-records=${load.records}`,
     `--record-size=${load.recordBytes}`,
     '--throughput=-1',
+    ...settingsOption(load),
     '--command-property',
     `bootstrap.servers=${load.address}`,
     `acks=${load.acks}`,
@@ -54,11 +57,16 @@ export async function consumerPerfTest(tools: KafkaTools, load: Load): Promise<C
     `--topic=${load.topic}`,
     `--num-records=${load.records}`,
     '--timeout=60000',
+    ...settingsOption(load),
   ])
   const row = said.split('\n').find((line) => /^\d{4}-/.test(line))
   const megabytesPerSecond = Number(row?.split(', ')[8])
   if (!(megabytesPerSecond > 0)) throw new Error(`kafka-consumer-perf-test said:\n${said}`)
   return { bytesPerSecond: megabytesPerSecond * MEBIBYTE }
+}
+
+function settingsOption({ settingsFile }: Load): string[] {
+  return settingsFile === undefined ? [] : [`--command-config=${settingsFile}`]
 }
 
 function runTool({ java, classPath }: KafkaTools, tool: string, args: readonly string[]): Promise<string> {

@@ -43,6 +43,8 @@ export interface ContenderOptions {
    * `stop`.
    */
   readonly folder?: string
+  /** The port of the first listener. Default: a free one. */
+  readonly port?: number
   /** See `BenchOptions`. */
   readonly against: string | undefined
 }

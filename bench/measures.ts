@@ -12,6 +12,7 @@ export interface Measure {
 export const MEASURES = {
   produceRate: { title: 'produced', unit: 'MB/s', digits: 1, goal: { atLeast: 1 } },
   produceCpu: { title: 'processor', unit: 'CPU-s/GB', digits: 2, goal: { atMost: 0.4 } },
+  secureProduceCpu: { title: 'processor', unit: 'CPU-s/GB', digits: 2, goal: { atMost: 1 } },
   replicationCpu: { title: 'processor, all three', unit: 'CPU-s/GB', digits: 2, goal: { atMost: 0.5 } },
   produceP99: { title: 'p99 of send', unit: 'ms', digits: 0 },
   consumeRate: { title: 'consumed', unit: 'MB/s', digits: 1, goal: { atLeast: 1 } },

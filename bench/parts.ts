@@ -8,6 +8,7 @@ import { FAILOVER } from './failover/part.ts'
 import { GROUPS } from './groups/part.ts'
 import { REPLICATION } from './replication.ts'
 import { SCALE } from './scale.ts'
+import { SECURITY } from './security.ts'
 
 export interface PartOptions {
   /** Smaller cases or fewer repetitions, so that the part takes only minutes. */
@@ -40,4 +41,4 @@ export interface ClusterPart {
   run(options: PartOptions): Promise<PartResults>
 }
 
-export const CLUSTER_PARTS: readonly ClusterPart[] = [REPLICATION, FAILOVER, SCALE, GROUPS, LOOP]
+export const CLUSTER_PARTS: readonly ClusterPart[] = [REPLICATION, FAILOVER, SCALE, GROUPS, LOOP, SECURITY]
