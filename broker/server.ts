@@ -474,7 +474,7 @@ export class BrokerServer {
     const left = countToHandOver(metadata.image, config.brokerId)
     this.#logger.warn(
       { left, quorumSilentMs: metadata.silentMs() },
-      'stopping with leaderships that nobody has taken',
+      'stopping before other brokers lead all of its partitions',
     )
   }
 

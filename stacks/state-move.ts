@@ -20,7 +20,7 @@ export function assertStateInPlace(file: ClusterFile): void {
   const remote = remoteStateFolder(file)
   if (file.aws?.state === undefined && !existsSync(local) && existsSync(remote)) {
     throw new SettingsError(
-      `the state of ${file.name} was in S3, and cluster.yaml has no aws.state any more: a plan would make every machine a second time. Put aws.state back, or fetch it: terraform -chdir=${remote} state pull > ${local}`,
+      `the state of ${file.name} was in S3, and cluster.yaml no longer has aws.state: a plan would make every machine a second time. Put aws.state back, or fetch it: terraform -chdir=${remote} state pull > ${local}`,
     )
   }
 }

@@ -80,7 +80,7 @@ export class ClusterChanges {
         'fewer replicas in sync than min.insync.replicas, acks=all is refused',
       )
     if (over.length > 0)
-      this.#logger.info(described(over), 'enough replicas in sync again, acks=all is taken')
+      this.#logger.info(described(over), 'enough replicas in sync again, acks=all is accepted')
   }
 
   #countElections(changes: readonly Change[]): void {

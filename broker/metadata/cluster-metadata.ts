@@ -462,7 +462,7 @@ export class ClusterMetadata {
     const topicsGone = [...previous.topics.values()].filter(isGone).map(({ name }) => name)
     this.#logger.warn(
       { from: previous.revision, to: this.image.revision, partitions: forgotten.size, topicsGone },
-      'tells the metadata quorum, which went back to an earlier state, what it has forgotten',
+      'the metadata quorum went back to an earlier state: writing the newer partition states back',
     )
     await untilDone(
       () => forgotten.size === 0 && this.#lastProducerIdInTree() >= this.#lastProducerId,
@@ -474,7 +474,7 @@ export class ClusterMetadata {
     )
     this.#logger.info(
       { revision: this.image.revision },
-      'the metadata quorum knows again what it had forgotten',
+      'the metadata quorum has the newer partition states again',
     )
   }
 

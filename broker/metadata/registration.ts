@@ -240,7 +240,7 @@ export class Registration {
       void this.#options.waitFor(isRemoved, LONGEST_WAIT_MS, over.signal).then((removed) => {
         for (const signal of ends) signal.removeEventListener('abort', end)
         if (removed)
-          resolve('it was removed: another broker found nobody at this address, or the quorum forgot it')
+          resolve('it was removed: another broker could not connect to this address, or the quorum forgot it')
       })
     })
   }

@@ -89,7 +89,7 @@ export async function untilDone(
 ): Promise<void> {
   while (!isDone() && !signal.aborted) {
     await work().catch((error: unknown) =>
-      logger.warn({ error }, 'cannot write yet what the metadata quorum has forgotten'),
+      logger.warn({ error }, 'cannot write the newer partition states back yet'),
     )
     if (!isDone()) await clock.sleep(RETRY_MS, signal).catch(() => {})
   }

@@ -122,7 +122,7 @@ export class BatchRepairs {
       // This is not an error of the disk, so the log directory must stay online. The next check tries again.
       this.#o.logger.warn(
         { topic, partition: index, broker: next, error },
-        'cannot have another broker lead a damaged partition: the quorum does not answer',
+        'cannot hand a damaged partition to another leader: the quorum does not answer',
       )
     }
   }
@@ -170,4 +170,4 @@ const ALONE =
 
 const COMPACTED =
   'a batch is damaged on the disk, and other replicas were compacted in another way, so that it cannot be mended: one of them is ' +
-  'to lead. Once all are in sync, stop this broker, remove the directory of the partition, and start it again: it is copied anew'
+  'to lead. Once all are in sync, stop this broker, remove the directory of the partition, and start it again: it then copies the partition from the leader'

@@ -339,7 +339,7 @@ export class DeadRegistrations {
   /** Removes a broker whose host refuses connections to its port. Never rejects. */
   async remove(broker: BrokerRegistration): Promise<void> {
     const present = this.#present(broker)
-    if (present !== undefined) await this.#remove(present, 'nobody listens at its address any more')
+    if (present !== undefined) await this.#remove(present, 'its port refuses connections')
   }
 
   /**
@@ -382,7 +382,10 @@ export class DeadRegistrations {
     try {
       if (await metadata.removeBroker(present)) logger.warn(fields, 'a broker is gone')
     } catch (error) {
-      logger.warn({ error, ...fields }, 'a broker is gone, but the metadata quorum cannot be told')
+      logger.warn(
+        { error, ...fields },
+        'a broker is gone, but its registration cannot be removed from the metadata quorum',
+      )
     }
   }
 }

@@ -311,7 +311,7 @@ export class FollowerFetcher {
     if (error === 'FETCH_SESSION_ID_NOT_FOUND') this.#session.lost()
     else this.#session.beginAnew()
     if (wasInSession && SESSION_ERRORS.has(error)) {
-      this.#logger.debug({ error }, 'the fetch session begins anew')
+      this.#logger.debug({ error }, 'starting a new fetch session')
       return
     }
     await this.#leaderFailed(new KafkaError(error, 'the leader refused the fetch'))
@@ -396,7 +396,10 @@ export class FollowerFetcher {
       entry.cannotAppend = name === 'KAFKA_STORAGE_ERROR'
       this.#pausePartition(entry, PARTITION_BACKOFF_MS)
       const fields = { error, topic: partition.topic, partition: partition.index, leaderEpoch }
-      this.#logger[entry.failing ? 'debug' : 'error'](fields, 'cannot take over what the leader sent')
+      this.#logger[entry.failing ? 'debug' : 'error'](
+        fields,
+        'cannot append the records that the leader sent',
+      )
       entry.failing = true
     }
   }
@@ -404,7 +407,7 @@ export class FollowerFetcher {
   #tellMissedRemovals({ topic, index, log }: Partition, { removedUpTo }: FetchedPartition): void {
     this.#logger.info(
       { topic, partition: index, logEndOffset: log.logEndOffset, removedUpTo },
-      'may have missed deletions that the leader has removed since: copies the partition anew',
+      'this replica may have missed tombstones that the leader has removed: it copies the whole partition again',
     )
   }
 

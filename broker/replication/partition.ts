@@ -256,7 +256,7 @@ export class Partition {
   }
 
   async #follow({ leader, leaderEpoch }: PartitionImage): Promise<void> {
-    if (this.isLeader) this.#logger.info({ leader, leaderEpoch }, 'leads the partition no more')
+    if (this.isLeader) this.#logger.info({ leader, leaderEpoch }, 'no longer leads the partition')
     this.#stepDown('follower')
     await this.#writes.settled()
   }

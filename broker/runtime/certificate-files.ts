@@ -48,7 +48,7 @@ export class CertificateFiles {
     } catch (error) {
       this.#options.logger.error(
         { error },
-        'changed certificate files cannot be used; the ones before count on',
+        'changed certificate files cannot be used; the broker keeps the previous ones',
       )
     }
     return this.#context

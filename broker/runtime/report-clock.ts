@@ -39,7 +39,7 @@ export function reportClock({ clock, logger }: ClockReportOptions): () => void {
         const aheadSeconds = Math.round(aheadMs / 1000)
         const until = doubtedForMs === undefined ? {} : { doubtedForSeconds: Math.round(doubtedForMs / 1000) }
         logger.warn({ aheadSeconds, ...until }, PROBLEMS[problem])
-      } else if (reported !== undefined) logger.info({}, 'the clock is in no doubt any more')
+      } else if (reported !== undefined) logger.info({}, 'the broker trusts its clock again')
       reported = problem
       reportAgainMs = clock.monotonicMs() + REPORTED_EVERY_MS
     },

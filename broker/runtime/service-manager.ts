@@ -65,7 +65,7 @@ export class ServiceManager {
     try {
       this.#options.notify(message)
     } catch (error) {
-      this.#options.logger.warn({ err: error, message }, 'the service manager was not told')
+      this.#options.logger.warn({ err: error, message }, 'cannot notify the service manager')
     }
   }
 }

@@ -22,7 +22,7 @@ export function withAddresses<T extends Texts>(
   const member = parseQuorumSettings(texts.quorumConfig)
   if (member === undefined) {
     throw new ProvisionError(
-      `node ${node.id}: ${CONFIG_FILES[QUORUM_UNIT]} is no settings of etcd any more; put it right there first`,
+      `node ${node.id}: ${CONFIG_FILES[QUORUM_UNIT]} is not a valid settings file of etcd; correct it on the host first`,
     )
   }
   const isSecure = securityModeOf(properties) !== 'none'

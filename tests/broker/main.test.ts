@@ -209,7 +209,7 @@ describe('a broker that gets a signal to stop', () => {
     const leaders = (await client.partitions('moved', cluster.address(1))).map(({ leader }) => leader)
     expect(leaders).toHaveLength(6)
     for (const leader of leaders) expect([1, 3]).toContain(leader)
-    expect(cluster.broker(2).logged('stopping with leaderships that nobody has taken')).toEqual([])
+    expect(cluster.broker(2).logged('stopping before other brokers lead all of its partitions')).toEqual([])
     await client.close()
     await cluster.stop()
   }, 120_000)

@@ -86,7 +86,7 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'units on three hosts', ([nee
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
     const output = await used.trial.onHost(leader, `cat ${OUTPUT}`)
     expect(output).toContain('"broker stopped"')
-    expect(output).not.toContain('stopping with leaderships that nobody has taken')
+    expect(output).not.toContain('stopping before other brokers lead all of its partitions')
     expect(await used.trial.onHost(leader, `cat ${STOPS}`)).toBe('the broker is gone\nthe quorum is to stop')
   })
 

@@ -6,7 +6,7 @@
  *   request (id, epoch)   means                                      answer
  *   0, 0                  all partitions; begin a session             all partitions, the id, 0 where there is no room
  *   0, -1                 all partitions; no session                  all partitions, 0
- *   id, 0                 all partitions; begin anew                  as for 0, 0
+ *   id, 0                 all partitions; new session                 as for 0, 0
  *   id, -1                all partitions; end the session             all partitions, 0
  *   id, 1 2 … 2^31-1 1 …  what changed since the epoch before         what is new, the id
  *

@@ -1,7 +1,7 @@
 /**
  * The partitions of a fetch or a fetch session, and which of them a fetch must look at.
  *
- *   due      asked for anew, changed since it was looked at, not told of yet, in trouble, or with more to read than was
+ *   due      requested again, changed since the last read, not reported yet, in trouble, or with more to read than was
  *            given: every fetch looks at it
  *   at rest  the client has been told everything and is at the end of what it may read: no fetch looks at it, until
  *            its partition says that it has changed

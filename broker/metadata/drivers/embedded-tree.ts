@@ -69,7 +69,7 @@ export class SharedTree {
     this.#stopWatching = notice.watch(
       () => this.#look(() => this.#deliver()),
       (error) => {
-        log('warn', { error, file }, 'cannot watch the metadata database, looking again and again')
+        log('warn', { error, file }, 'cannot watch the metadata database, polling it instead')
         this.#isWatching = false
         this.#tickAgain()
       },

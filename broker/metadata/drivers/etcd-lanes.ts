@@ -6,7 +6,7 @@
  * transaction fails if the lane is not as the client left it.
  *
  *   reply lost → if the lane holds the unique value, the transaction was applied, at the lane's revision;
- *                otherwise the lane is written anew, in the same step, and the lost transaction can never apply any more
+ *                otherwise the same step writes the lane again, so the lost transaction can never apply
  *
  * A lane carries one transaction at a time, so there are several lanes. Their keys are deleted when the client's lease
  * ends.

@@ -150,7 +150,7 @@ export class EtcdWatch {
       if (closing.aborted) return
       if (clock.monotonicMs() - this.#reportedMs >= REPORTED_EVERY_MS) {
         this.#reportedMs = clock.monotonicMs()
-        logger.error({ error }, 'cannot read the metadata anew')
+        logger.error({ error }, 'cannot read the metadata again')
       }
       await clock.sleep(READ_RETRY_MS, closing).catch(() => {})
     }
@@ -229,7 +229,7 @@ export class EtcdWatch {
     if (!this.#created) {
       if (now - this.#openedMs > patienceMs) this.#abandon('it did not begin')
     } else if (this.#options.gateway.isRefusing(this.member)) {
-      this.#abandon('it takes no connections any more')
+      this.#abandon('it refuses connections')
     } else if (this.#missingSinceMs !== undefined && now - this.#missingSinceMs > patienceMs) {
       this.#abandon(`it has not shown revision ${this.#expected}, committed ${patienceMs} ms ago`)
     } else if (now - this.#heardMs > QUIET_MS && !this.#beating) {

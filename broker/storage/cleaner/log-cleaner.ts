@@ -226,7 +226,10 @@ export class LogCleaner {
     if (isBrokenOff(error) || !log.isUsable || this.#stop.signal.aborted) {
       this.#logger.info({ ...place, reason }, 'compaction broken off')
     } else if (isNoSpace(error)) {
-      this.#logger.warn({ ...place, reason }, 'no space on the disk to compact the log, tried again later')
+      this.#logger.warn(
+        { ...place, reason },
+        'the disk has no space to compact the log; the broker tries again later',
+      )
     } else if (isFileError(error)) {
       log.failure(error)
     } else {

@@ -48,7 +48,7 @@ export function rememberClock({
       try {
         await replaceFile(surroundings?.files ?? nodeFiles, path, JSON.stringify(clock.memory()))
       } catch (error) {
-        logger.warn({ error, path }, 'cannot keep the time beside the logs')
+        logger.warn({ error, path }, 'cannot write the time to the log directory')
       }
     }
   }

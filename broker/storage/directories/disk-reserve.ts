@@ -135,9 +135,9 @@ export class DiskReserve {
       if (isBelow)
         this.#o.logger.warn(
           fields,
-          'free space is below the reserve: others lead what they can, the rest takes no records',
+          'free space is below the reserve: other brokers lead where they can, and the remaining partitions refuse records',
         )
-      else this.#o.logger.info(fields, 'free space is above the reserve again: records of clients are taken')
+      else this.#o.logger.info(fields, 'free space is above the reserve again: the broker accepts records')
     }
     for (const health of online) {
       health.shortage = isBelow ? describe(health.path, space, reserveBytes) : undefined

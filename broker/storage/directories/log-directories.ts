@@ -128,7 +128,7 @@ function leaveUnused({ health, missing }: Unmounted, locked: Locked[]): void {
   const reason =
     `it is empty, but ${missing.length} partitions that only this broker has (${missing.slice(0, 3).join(', ')}) are in none ` +
     `of log.dirs. Mount its file system and start again; if it is lost, put the line version=1 into ` +
-    `${health.path}/${META_PROPERTIES}, and unclean.leader.election.enable=true makes them anew without their records`
+    `${health.path}/${META_PROPERTIES}, and unclean.leader.election.enable=true creates them again without their records`
   health.failure(health.path, new Error(reason))
   const at = locked.findIndex((candidate) => candidate.health === health)
   for (const { lock } of locked.splice(at, 1)) lock.release()

@@ -271,7 +271,7 @@ export class LogDirectory {
       if (!isNoSpace(error)) throw error
       this.#logger.warn(
         { directory: this.path, err: error },
-        'the disk is full: cannot note that it is complete',
+        'the disk is full: cannot write .complete-since',
       )
     }
   }

@@ -456,7 +456,7 @@ export class LogManager {
       directory.remove(path).catch((error: unknown) => {
         this.#logger.warn(
           { directory: path, err: error },
-          'deleted partition not removed, the next start will',
+          'cannot remove a deleted partition; the next start removes it',
         )
       })
     })

@@ -183,7 +183,7 @@ export class LogMoves {
     const from = this.#directoryOf(current)
     const found = this.future(topic, partition)
     if (from === undefined || found === undefined) {
-      throw new KafkaError('KAFKA_STORAGE_ERROR', `${name} or its copy is not here any more`)
+      throw new KafkaError('KAFKA_STORAGE_ERROR', `${name} or its copy is no longer here`)
     }
     const { log: future, directory: to } = found
     const closedWithStart = future.logStartOffset
@@ -304,7 +304,7 @@ export class LogMoves {
         const name = partitionDirectoryName(at.topic, at.partition)
         directory.futures.set(name, await this.#o.open(directory, current, { path }))
       } else if (current !== undefined || !isOffline) {
-        this.#o.logger.warn({ directory: path }, 'copy of a log that is not here, removed')
+        this.#o.logger.warn({ directory: path }, 'removed the copy of a log that this broker does not have')
         this.#o.removeLater(directory, await directory.renameDisused(at, 'delete', path))
       }
     }

@@ -65,7 +65,7 @@ function parseMetaProperties(text: string, directory: string): MetaProperties {
 }
 
 function restoreAdvice(): string {
-  return 'put it back from a backup, or have it looked at and written anew: npm run provision -- recover-meta --node <this one>'
+  return 'restore it from a backup, or check and rewrite it with: npm run provision -- recover-meta --node <this one>'
 }
 
 export function writeMetaProperties(
@@ -143,7 +143,7 @@ export function checkNoCluster(
     throw new MetaPropertiesError(
       `${metaPropertiesPath(directory)} has cluster.id=${clusterId}, but the quorum that this broker reached knows no cluster: ` +
         `there is no /cluster/id at quorum.connect=${quorum}. Nothing was changed. Likely wrong: quorum.connect, which points at ` +
-        'another quorum or chroot, or the quorum, which lost its data and is made anew from these logs and from backups by ' +
+        'another quorum or chroot, or the quorum, which lost its data and can be rebuilt from these logs and from backups by ' +
         'npm run provision -- recover-quorum. To let these logs ' +
         'begin a new cluster there, take the line cluster.id out of the file',
     )

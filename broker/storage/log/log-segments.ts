@@ -141,7 +141,10 @@ export class LogSegments {
     const cancel = this.#o.clock.after(this.#o.deleteDelayMs(), () => {
       this.#removals.delete(cancel)
       this.#removeAside(paths).catch((error: unknown) => {
-        this.#o.logger.warn({ paths, err: error }, 'deleted segment not removed, the next start will')
+        this.#o.logger.warn(
+          { paths, err: error },
+          'cannot remove a deleted segment; the next start removes it',
+        )
       })
     })
     this.#removals.add(cancel)

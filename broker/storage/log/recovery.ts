@@ -179,7 +179,7 @@ function dropLater(bases: readonly number[], options: RecoveryOptions): void {
     const { path, sizeBytes } = segment
     options.logger.warn(
       { file: path, sizeBytes, keptAs: segment.setAside() },
-      'segment after a cut or a hole set aside: remove it once nothing is missed',
+      'set aside a segment that follows a gap in the log; remove it if no records are missing',
     )
   }
 }

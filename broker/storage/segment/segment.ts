@@ -357,7 +357,7 @@ export class Segment {
   #learnEnd(): void {
     let problem = this.findEnd()
     if (!this.#isEndKnown) {
-      this.#o.onProblem?.(this.path, `${problem}; making it anew`)
+      this.#o.onProblem?.(this.path, `${problem}; rebuilding it`)
       problem = this.#reindex()
     }
     if (problem !== undefined) this.#o.onProblem?.(this.path, problem)

@@ -123,7 +123,7 @@ test('keeps the log directory online if the quorum does not answer', async () =>
   isQuorumThere = false
   elsewhere.set(3, batchOf(2, { leaderEpoch: 5 }))
   repairs.suspect(scene.partition, 0)
-  await told('warn', 'cannot have another broker lead')
+  await told('warn', 'cannot hand a damaged partition')
   expect(scene.partition.log.isUsable).toBe(true)
 })
 

@@ -62,7 +62,7 @@ test('keeps the previous certificate if a changed file is invalid, and logs that
   expect(files.context()).toBe(before)
   expect(files.context()).toBe(before)
   expect(lines.map(({ msg }) => msg)).toEqual([
-    'changed certificate files cannot be used; the ones before count on',
+    'changed certificate files cannot be used; the broker keeps the previous ones',
   ])
   await writeLeaf(paths.authority, paths.own)
   expect(files.context()).not.toBe(before)

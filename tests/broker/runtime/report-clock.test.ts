@@ -42,7 +42,7 @@ test('warns every hour after a jump ahead, and logs once when the clock is right
   expect(lines).toHaveLength(2)
   machine.jump(-8 * DAY_MS)
   machine.advance(DAY_MS)
-  expect(lines.slice(2)).toMatchObject([{ level: 'info', msg: 'the clock is in no doubt any more' }])
+  expect(lines.slice(2)).toMatchObject([{ level: 'info', msg: 'the broker trusts its clock again' }])
 })
 
 test('warns if the clock is ahead of most brokers or behind them', () => {

@@ -42,7 +42,7 @@ test('logs a message that cannot be sent, and still sends the next one', () => {
   const { logger, lines } = recordingLogger()
   const manager = new ServiceManager({ notify, silenceMs: 30_000, clock, logger })
   manager.serving()
-  expect(lines.map(({ level, msg }) => [level, msg])).toEqual([['warn', 'the service manager was not told']])
+  expect(lines.map(({ level, msg }) => [level, msg])).toEqual([['warn', 'cannot notify the service manager']])
   isDeaf = false
   clock.advance(10_000)
   expect(messages).toEqual(['READY=1\nWATCHDOG=1'])

@@ -130,8 +130,9 @@ function fillsUp(kind: DiskKind): void {
     'refuses client records below the reserve until there is space, and serves everything else',
     async () => {
       const reserve = { 'disk.reserve.percent': '5', 'disk.reserve.min.bytes': String(RESERVE_MIB * MiB) }
-      const BELOW = 'free space is below the reserve: others lead what they can, the rest takes no records'
-      const ABOVE = 'free space is above the reserve again: records of clients are taken'
+      const BELOW =
+        'free space is below the reserve: other brokers lead where they can, and the remaining partitions refuse records'
+      const ABOVE = 'free space is above the reserve again: the broker accepts records'
       const { acknowledged, found } = await fill(reserve, 'less than the reserve of 16 MiB', async () => {
         expect(await send('other', 0)).toMatch(/^KAFKA_STORAGE_ERROR: .*disk\.reserve\.min\.bytes/)
         expect(disk.usableBytes).toBeGreaterThan(0)
