@@ -5,12 +5,7 @@ export default {
   testTimeout: 60_000,
   extensionsToTreatAsEsm: ['.ts'],
   testMatch: ['<rootDir>/tests/**/*.test.ts'],
-  transform: {
-    '^.+\\.ts$': [
-      '@swc/jest',
-      { jsc: { target: 'es2024', parser: { syntax: 'typescript' } }, module: { type: 'es6' } },
-    ],
-  },
+  transform: { '\\.ts$': '<rootDir>/tests/runner/strip-types.ts' },
   watchPathIgnorePatterns: ['<rootDir>/cdktf.out', '<rootDir>/.brokerkit'],
   modulePathIgnorePatterns: ['<rootDir>/cdktf.out', '<rootDir>/.brokerkit', '<rootDir>/.test-tools'],
 }
