@@ -10,6 +10,7 @@ import type { Acl } from '../../broker/protocol/acl-codes.ts'
 import type { AdminRequest } from '../../tools/users.ts'
 import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { quote } from '../commands/shell.ts'
+import { inLine } from '../operator/printable.ts'
 import type { Found } from '../plan/difference.ts'
 import { aclsByUser, entryOf, rulesText, wantedAcls } from './rights.ts'
 
@@ -162,7 +163,8 @@ function userRemarks(file: UsersFile, image: MetadataImage | undefined): string[
     } else if (!hasPassword) {
       remarks.push(lacksPassword(name))
     }
-    return remarks
+    // While security is optional, any client can make a user with any name.
+    return remarks.map((remark) => inLine(remark))
   })
 }
 

@@ -2,6 +2,7 @@
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../../broker/protocol/acl-codes.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
+import { inLine } from '../operator/printable.ts'
 
 /** What each list of an entry allows. In Kafka, both `read` and `write` include `describe`. */
 export const GRANTS = [
@@ -58,7 +59,9 @@ export function ruleText({
   host,
 }: Acl): string {
   const resource = `${resourceType}:${resourceName}${patternType === 'prefixed' ? '*' : ''}`
-  return `${permission === 'deny' ? 'deny ' : ''}${operation} ${resource}${host === '*' ? '' : ` from ${host}`}`
+  return inLine(
+    `${permission === 'deny' ? 'deny ' : ''}${operation} ${resource}${host === '*' ? '' : ` from ${host}`}`,
+  )
 }
 
 export function rulesText(acls: readonly Acl[]): string {

@@ -2,6 +2,8 @@
  * Writes the settings with which a client connects, as a whole file in the client's language. Certificates are inline, so the
  * file works on any machine. The functions are pure.
  */
+import { quote } from '../commands/shell.ts'
+import { inLine } from '../operator/printable.ts'
 
 export const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'] as const
 export type Mechanism = (typeof MECHANISMS)[number]
@@ -76,11 +78,13 @@ function heading(mark: string, login: ClientLogin, usage: Lines): Lines {
     variables === ''
       ? `This file has a ${login.by === 'password' ? 'password' : 'private key'}. Keep it out of git.`
       : `Set ${variables} in the environment.`
-  return [...usage, login.by !== 'nothing' && secret].map((line) => line !== false && `${mark} ${line}`)
+  return [...usage, login.by !== 'nothing' && secret].map(
+    (line) => line !== false && `${mark} ${inLine(line)}`,
+  )
 }
 
-function quoted(texts: readonly string[], quote: string): string {
-  return texts.map((text) => `${quote}${text}${quote}`).join(', ')
+function quoted(texts: readonly string[], mark: string): string {
+  return texts.map((text) => `${mark}${text}${mark}`).join(', ')
 }
 
 function java({ bootstrap, login, trust, topic, group, isOnlyGroup }: Connection): Lines {
@@ -89,12 +93,12 @@ function java({ bootstrap, login, trust, topic, group, isOnlyGroup }: Connection
     ...heading('#', login, [
       "client.properties, for Java clients and Kafka's tools:",
       `  kafka-console-producer.sh ${common}`,
-      `  kafka-console-consumer.sh ${common} --group ${group} --from-beginning`,
+      `  kafka-console-consumer.sh ${common} --group ${quote(group)} --from-beginning`,
       login.by === 'oauth' &&
         `Start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=$${TOKEN_URL}`,
     ]),
     `bootstrap.servers=${bootstrap.join(',')}`,
-    isOnlyGroup && `group.id=${group}`,
+    isOnlyGroup && `group.id=${javaValue(group)}`,
     `security.protocol=${protocolOf(login)}`,
     variablesOf(login).length > 0 &&
       'config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider',
@@ -129,6 +133,11 @@ function javaLogin(login: ClientLogin): Lines {
   ]
 }
 
+/** Java reads a properties file as ISO 8859-1, takes a backslash for an escape, and drops leading spaces. */
+function javaValue(text: string): string {
+  return text.replaceAll(/\\|[^!-~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
 function oneLine(pem: string): string {
   return pem.trim().replaceAll(/\r?\n/g, String.raw`\n`)
 }
@@ -145,7 +154,7 @@ function kcat({ bootstrap, login, trust, topic, group }: Connection): Lines {
       'kcat.sh runs kcat with these settings, which all clients on librdkafka understand:',
       `  echo 'first record' | sh kcat.sh -P -t ${topic}`,
       `  sh kcat.sh -C -t ${topic} -e`,
-      `  sh kcat.sh -G ${group} ${topic}`,
+      `  sh kcat.sh -G ${quote(group)} ${topic}`,
       login.by === 'oauth' && 'kcat -V must list the feature oidc.',
     ]),
     'kcat -F /dev/fd/3 \\',
@@ -188,7 +197,7 @@ function kafkajs(connection: Connection): Lines {
     ...heading('//', login, [
       'kafka-config.mjs, for kafkajs:',
       "  import { config } from './kafka-config.mjs'",
-      `  const consumer = new Kafka(config).consumer({ groupId: '${group}' })`,
+      `  const consumer = new Kafka(config).consumer({ groupId: ${JSON.stringify(group)} })`,
     ]),
     'export const config = {',
     `  brokers: [${quoted(bootstrap, "'")}],`,
@@ -207,7 +216,7 @@ function platformatic(connection: Connection): Lines {
     ...heading('//', login, [
       'kafka-config.mjs, for @platformatic/kafka:',
       "  import { config } from './kafka-config.mjs'",
-      `  const consumer = new Consumer({ ...config, groupId: '${group}' })`,
+      `  const consumer = new Consumer({ ...config, groupId: ${JSON.stringify(group)} })`,
     ]),
     'export const config = {',
     "  clientId: 'app',",
@@ -258,7 +267,7 @@ function python({ bootstrap, login, trust, topic, group }: Connection): Lines {
     ...heading('#', login, [
       'kafka_config.py, for kafka-python:',
       '  from kafka_config import config',
-      `  consumer = KafkaConsumer("${topic}", group_id="${group}", **config)`,
+      `  consumer = KafkaConsumer("${topic}", group_id=${JSON.stringify(group)}, **config)`,
     ]),
     login.by === 'oauth' && 'import json',
     variablesOf(login).length > 0 && 'import os',
@@ -353,7 +362,7 @@ function go({ bootstrap, login, trust, topic, group }: Connection): Lines {
   return [
     ...heading('//', login, [
       'kafka_options.go, for franz-go:',
-      `kgo.NewClient(append(kafkaOptions(), kgo.ConsumerGroup("${group}"), kgo.ConsumeTopics("${topic}"))...)`,
+      `kgo.NewClient(append(kafkaOptions(), kgo.ConsumerGroup(${JSON.stringify(group)}), kgo.ConsumeTopics("${topic}"))...)`,
     ]),
     'package main\n\nimport (',
     ...GO_PACKAGES.map((name) => used.has(name.split('/').at(-1)!) && `\t"${name}"`),

@@ -42,6 +42,16 @@ test('the file decides what its users are allowed, and leaves all other rules', 
   ])
 })
 
+test('names that a client has chosen neither hide nor add lines in the plan', () => {
+  const name = 'x\u001B[8m\nnothing to do'
+  const image = imageWith([writes(name, 'orders'), writes('shop', name)])
+  const lines = [
+    ...remarksOn(FILE, image, true),
+    ...differencesFrom(FILE, image, true).map(({ done }) => done),
+  ]
+  expect(lines.join('')).not.toMatch(/\p{Cc}/u)
+})
+
 test('a plain cluster gets topics, but no users', () => {
   const file = { ...FILE, topics: { orders: { partitions: 2 } } }
   expect(differencesFrom(file, undefined, false).map(({ done }) => done)).toEqual([

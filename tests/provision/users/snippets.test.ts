@@ -1,0 +1,28 @@
+/** A group may have almost any name. tests/compat/snippets.test.ts runs the snippets with real clients. */
+import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { CLIENT_NAMES, snippetOf, type Client } from '../../../provision/users/snippets.ts'
+
+function withGroup(client: Client, group: string): string {
+  const login = { by: 'nothing' } as const
+  return snippetOf(client, {
+    bootstrap: ['b:9092'],
+    login,
+    trust: undefined,
+    topic: 't',
+    group,
+    isOnlyGroup: true,
+  })
+}
+
+test.each(['corp\\team', 'team\\', ' team', 'büro'])('Java reads the group %j as it is', (group) => {
+  const read = parseProperties(Buffer.from(withGroup('java', group)).toString('latin1'))
+  expect([read.get('group.id'), read.get('security.protocol')]).toEqual([group, 'PLAINTEXT'])
+})
+
+test.each(['java', 'kcat'] as const)('the commands for %s quote the group', (client) => {
+  expect(withGroup(client, '$Default')).toContain(" '$Default' ")
+})
+
+test.each(CLIENT_NAMES)('a group cannot end a comment for %s', (client) => {
+  expect(withGroup(client, 'a\u2028b')).not.toContain('\u2028')
+})
