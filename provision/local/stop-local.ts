@@ -1,4 +1,5 @@
 /** Stops the brokers of the local cluster and keeps the data, or deletes the cluster with its data. */
+import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import path from 'node:path'
 
@@ -86,8 +87,11 @@ export async function destroyLocal(
  */
 async function deleteOwn(cluster: LocalCluster): Promise<string[]> {
   const brokerFolders = cluster.brokers.map((broker) => cluster.files(broker).folder)
-  const own = [...brokerFolders, cluster.usersFile, cluster.certificatesFolder].map((file) =>
-    path.basename(file),
+  // In a cluster that was never secure, files with these names are the operator's.
+  const wasSecure =
+    cluster.security !== undefined || existsSync(path.join(cluster.certificatesFolder, 'users-authority.pem'))
+  const own = [...brokerFolders, ...(wasSecure ? [cluster.usersFile, cluster.certificatesFolder] : [])].map(
+    (file) => path.basename(file),
   )
   const metadata = path.basename(cluster.metadataFile)
   const marker = path.basename(cluster.markerFile)

@@ -2,6 +2,8 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { LocalCluster, readLocalCluster } from '../../../provision/local/local-cluster.ts'
+import { destroyLocal } from '../../../provision/local/stop-local.ts'
+import { silentProgress } from '../../../provision/operator/progress.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
 const newPath = tempFolder()
@@ -26,6 +28,19 @@ test('a folder with files of others is refused', async () => {
   writeFileSync(path.join(folder, 'holiday.jpg'), '')
   await expect(readLocalCluster(folder)).rejects.toThrow(/has holiday.jpg but no cluster.json.*--folder/s)
   expect(readdirSync(folder)).toEqual(['holiday.jpg'])
+})
+
+test.each([
+  ['mine.jks', ['certificates', 'users.yaml']],
+  ['users-authority.pem', []],
+])('with certificates/%s, destroy leaves %j', async (name, left) => {
+  const cluster = LocalCluster.planned(newPath('cluster'), 19092)
+  await cluster.save()
+  mkdirSync(cluster.certificatesFolder)
+  writeFileSync(path.join(cluster.certificatesFolder, name), '')
+  writeFileSync(cluster.usersFile, '')
+  const options = { folder: cluster.folder, progress: silentProgress, confirm: () => Promise.resolve(true) }
+  expect(await destroyLocal(options)).toMatchObject({ left })
 })
 
 test.each([
