@@ -12,6 +12,7 @@ import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { withSecurity } from '../cluster-file/edit.ts'
+import { publicAddresses } from '../cluster-file/public-address.ts'
 import { securityModeOn } from '../cluster/security-mode.ts'
 import { formatUnsecuredClients, unsecuredClientsOn } from '../cluster/unsecured-clients.ts'
 import { lookForBlocked } from '../commands/addresses.ts'
@@ -91,8 +92,10 @@ export async function switchMode(
       throw new ProvisionError(
         'the quorum does not answer. Nothing was changed. To start what is down: npm run provision -- start',
       )
-    const beginsToClose = mode === 'required' && hosts.every(({ plan }) => plannedMode(plan) === 'optional')
-    if (beginsToClose && !acceptDisconnects) await refuseDisconnects(hosts, roll)
+    if (hosts.some(({ plan }) => plannedMode(plan) !== mode)) {
+      if (mode === 'optional') refusePublic(hosts, file)
+      else if (!acceptDisconnects) await refuseDisconnects(hosts, roll)
+    }
     return changesFor(mode, hosts, image)
   })
   const meant = (id: number): string[] =>
@@ -198,6 +201,16 @@ async function refusePlainBrokers(hosts: readonly PlannedHost[]): Promise<void> 
   if (plain.length === 0) return
   throw new ProvisionError(
     `node ${plain.map(({ inventory }) => inventory.id).join(', ')} has no TLS and no logins yet. Nothing was changed. First run: npm run provision -- secure`,
+  )
+}
+
+/** Preflight lets a cluster that requires security listen on public addresses. */
+function refusePublic(nodes: readonly Node[], file: ClusterFile | undefined): void {
+  const addresses = nodes.flatMap(({ inventory }) => publicAddresses(inventory))
+  if (addresses.length === 0 || file?.accept.includes('public') === true) return
+  throw new ProvisionError(
+    `the brokers listen on public addresses (${addresses.join(', ')}). Anyone on the internet could then read, change and delete all records. ` +
+      'Nothing was changed. Let a firewall admit only your own clients, and confirm that in cluster.yaml: accept: [public]',
   )
 }
 

@@ -34,7 +34,10 @@ export async function wantedSecurity(
   const found = await propertiesOn(nodes)
   if (found.length === 0 && file.security === undefined) await refuseReinstalled(nodes, file)
   const mode = isSecuring ? 'optional' : modeFor(found.map(securityModeOf), file)
-  if (mode === 'none') return undefined
+  if (mode === 'none') {
+    refuseLogins(file)
+    return undefined
+  }
   const { usersTrust, forClients } = CLIENT_CERTIFICATE_FILES
   const logins = Object.entries(file.listeners).map(
     ([name, { login = 'password' }]) => [name, login] as const,
@@ -77,6 +80,15 @@ function wayFrom(present: SecurityMode, wanted: SecurityMode): string {
   return wanted === 'required'
     ? 'To refuse clients without TLS and login: npm run provision -- secure --require'
     : 'Security cannot be removed. Clients without TLS and login already have all rights.'
+}
+
+function refuseLogins(file: ClusterFile): void {
+  const name = Object.keys(file.listeners).find((one) => file.listeners[one]!.login !== undefined)
+  if (name === undefined) return
+  throw new ProvisionError(
+    `the listener ${name} would let in every client, because the cluster has no TLS and no logins. Nothing was changed. ` +
+      `Leave it, or its login, out of ${path.basename(file.path)} until you have run: npm run provision -- secure`,
+  )
 }
 
 /** A guess would either open the records to everybody or lock the clients out. */

@@ -17,7 +17,7 @@ const MAX_FILE_BYTES = 2 ** 20
 const SHOWN_CLIENTS = 20
 
 /** Prints the host's time in seconds, then the list if there is one. Root does not read it, because it may be a link. */
-const READ_LIST = asUser(
+export const READ_LIST = asUser(
   USER,
   script(
     `date +%s; cd "$1"; [ ! -e "$2" ] || timeout 10 head -c ${MAX_FILE_BYTES} "$2"`,

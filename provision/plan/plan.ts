@@ -35,7 +35,6 @@ import {
   BROKERS,
   CLIENTS,
   PROTOCOL_MAP,
-  TOKEN_SECRET,
   securityModeOf,
   securityProperties,
   type SecurityMode,
@@ -194,12 +193,17 @@ export function brokerProperties(node: PlannedNode, settings: ClusterSettings): 
   ])
 }
 
-/** The operator may choose the mechanisms and the secret for tokens. All other lines belong to the kit. */
+/** The operator may choose the mechanisms. All other lines belong to the kit. */
 function securityLines({ cluster, security, brokerSettings }: ClusterSettings): Map<string, string> {
   if (security === undefined) return new Map()
+  if (brokerSettings['metrics.listener']?.endsWith(`:${BROKERS_PORT}`) === true) {
+    throw new ProvisionError(
+      `cluster.yaml: broker.settings: metrics.listener needs another port. Secure brokers replicate through port ${BROKERS_PORT}`,
+    )
+  }
   const lines = securityProperties(cluster, security)
   for (const key of Object.keys(brokerSettings)) {
-    if (key === 'sasl.enabled.mechanisms' || key === TOKEN_SECRET) lines.delete(key)
+    if (key === 'sasl.enabled.mechanisms') lines.delete(key)
     if (!lines.has(key)) continue
     throw new ProvisionError(
       `cluster.yaml: broker.settings: ${key} cannot be set on a secure cluster. Remove it. The keys tls, oauth and listeners set it`,

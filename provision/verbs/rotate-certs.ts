@@ -44,5 +44,5 @@ export const rotateCerts = verb<RotationWish>({
       json: { ok: true, changes, changed: changes.length, waitsForClients },
     }
   },
-  local: { instead: 'its brokers share one metadata file and need no certificates' },
+  local: { instead: 'npm run provision renews its certificates, if it has any' },
 })

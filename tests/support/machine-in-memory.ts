@@ -19,6 +19,7 @@ import {
 import { appendAudit } from '../../provision/commands/audit.ts'
 import { certificatesIn } from '../../broker/runtime/pem.ts'
 import { lookAtAddresses, lookForBlocked } from '../../provision/commands/addresses.ts'
+import { READ_LIST } from '../../provision/cluster/unsecured-clients.ts'
 import { takeBackup } from '../../provision/commands/backups.ts'
 import { lookAtCertificates } from '../../provision/commands/certificates.ts'
 import { lookAtEtcds } from '../../provision/commands/etcd.ts'
@@ -221,6 +222,7 @@ export class MachineInMemory implements Host {
     }
     if (same(command, lookAtAddresses())) return this.addresses.join(' ')
     if (same(command, lookForBlocked(0, []))) return this.blocked.join('\n')
+    if (command === READ_LIST) return `0\n${this.entries.get(command.argv.slice(-2).join('/'))?.text ?? ''}`
     if (same(command, files.lookAt(''))) return this.#lookAt(first)
     if (same(command, lookAtKernel([], []))) return this.#lookAtKernel(first.split(' '), second.split(' '))
     if (same(command, files.readFile(''))) return this.#textOf(first)

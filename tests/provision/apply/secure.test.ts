@@ -2,6 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 
 import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { UNSECURED_CLIENTS_FILE } from '../../../broker/security/unsecured-clients.ts'
 import { rotateCertificates } from '../../../provision/apply/rotation.ts'
 import { addSecurity, switchMode, type Secured } from '../../../provision/apply/secure.ts'
 import { wantedSecurity } from '../../../provision/apply/wanted-security.ts'
@@ -184,6 +185,41 @@ test('--allow-plain also opens a broker whose host cannot be reached, and writes
   await switchTo(trial, 'optional', file)
   expect(servesPlain(trial)).toEqual([true, true, true])
   expect(await readFile(file.path, 'utf8')).toMatch(/^security: optional$/m)
+})
+
+test('--allow-plain opens a public address only with accept: [public]', async () => {
+  const [trial, file] = [await clusterWith('required'), await newFile()]
+  // Only the inventory has this address. Nothing connects to it.
+  const listeners = [{ name: 'OUTSIDE', address: '11.0.0.1', port: 9094, advertised: '11.0.0.1:9094' }]
+  const nodes = trial.reachable().map((node) => ({ ...node, inventory: { ...node.inventory, listeners } }))
+  const open = (accept: ClusterFile['accept']): Promise<Secured> =>
+    switchMode(nodes, { ...file, accept }, { mode: 'optional' }, trial.options())
+  await expect(open([])).rejects.toThrow('accept: [public]')
+  expect(servesPlain(trial)).toEqual([false, false, false])
+  await open(['public'])
+  expect(servesPlain(trial)).toEqual([true, true, true])
+})
+
+test('--require looks for plain clients also if one host has missed --allow-plain', async () => {
+  const trial = await clusterWith('required')
+  await switchMode(trial.reachable().slice(1), undefined, { mode: 'optional' }, trial.options())
+  const client = { address: '10.0.2.1', clientId: 'nightly', library: '', lacks: ['TLS'], lastSeenMs: 0 }
+  put(trial, `${LOG_FOLDER}/${UNSECURED_CLIENTS_FILE}`, JSON.stringify({ clients: [client] }))
+  await expect(
+    switchMode(trial.reachable(), undefined, { mode: 'required' }, trial.options()),
+  ).rejects.toThrow('nightly')
+})
+
+test('a plain cluster does not open a listener that should ask for a login', async () => {
+  const hosts = (await provisioned()).hosts()
+  const file = { ...CLUSTER_FILE, listeners: { MTLS: { port: 9095, login: 'certificate' } } } as const
+  await expect(wantedSecurity(hosts, file)).rejects.toThrow('MTLS would let in every client')
+  expect(await wantedSecurity(hosts, file, true)).toMatchObject({ logins: { MTLS: 'certificate' } })
+})
+
+test("secure refuses metrics on the brokers' port", async () => {
+  const settings = { 'metrics.listener': '0.0.0.0:9091' }
+  await expect(secure(await provisioned(), { settings })).rejects.toThrow('metrics.listener')
 })
 
 test('a rollback keeps the present security, and refuses a release without any', async () => {
