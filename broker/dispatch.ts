@@ -51,7 +51,7 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
     const prefix = decodeRequestPrefix(reader)
     const route = ROUTES.get(prefix.apiKey)
     if (route === undefined || !includesVersion(route.api.versions, prefix.apiVersion)) {
-      return refuseVersion(prefix)
+      return refuseVersion(prefix, session)
     }
     const { api } = route
     const { clock, quotas } = parts
@@ -127,11 +127,12 @@ async function answerBareFrame(login: Login, message: Buffer): Promise<Answer> {
 
 type Prefix = Omit<RequestHeader, 'clientId'>
 
-function refuseVersion(prefix: Prefix): Part[] | Promise<Part[]> {
+function refuseVersion(prefix: Prefix, session: Session): Answer | Promise<Answer> {
   const { apiKey, apiVersion } = prefix
   if (apiKey !== ApiVersions.key) {
     throw new MalformedFrameError(`API ${apiKey} in version ${apiVersion} is not served`)
   }
+  if (!session.admits(ApiVersions, '')) return 'close'
   return encodeAnswer(ApiVersions, { ...prefix, apiVersion: 0 }, unsupportedVersion())
 }
 

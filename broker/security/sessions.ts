@@ -20,6 +20,8 @@ import { Login, type LoginRules } from './sasl/login.ts'
 import type { Lack, UnsecuredClients } from './unsecured-clients.ts'
 
 const LOGIN_TIMEOUT_MS = 10_000
+/** No quota applies before the login. Clients need ApiVersions once, or twice if their first version is too new. */
+const MAX_API_VERSIONS = 5
 /** Unsecured connections are closed over this many reviews, so that their clients do not all reconnect at once. */
 const CLOSING_REVIEWS = 20
 
@@ -102,6 +104,7 @@ export class Session {
   #identity = ANONYMOUS
   #access: Access | undefined
   #clientId = ''
+  #apiVersionsCount = 0
   /** Set if the session was admitted without TLS or without a login. */
   #noteAsSeen: (() => void) | undefined
   /** The name and version of the client's library, if it has sent them. */
@@ -158,7 +161,7 @@ export class Session {
     const { protocol, isOptional } = this.#rules!
     if (this.isLoggingIn && this.#login!.hasBegun)
       return this.#end('login failed', `sent ${api.name} in the middle of its login`)
-    if (api === ApiVersions) return true
+    if (api === ApiVersions) return this.#admitsApiVersions()
     const lacks = this.#lacks()
     if (lacks.length > 0 && !isOptional()) {
       const mistake = lacks.includes('login') ? 'before logging in' : 'without TLS'
@@ -183,6 +186,13 @@ export class Session {
 
   dismiss(): void {
     this.#end('session ended', `the listener now requires ${this.#lacks().join(' and ')}`)
+  }
+
+  #admitsApiVersions(): boolean {
+    if (!this.isLoggingIn || this.#rules!.isOptional()) return true
+    this.#apiVersionsCount += 1
+    if (this.#apiVersionsCount <= MAX_API_VERSIONS) return true
+    return this.#end('login failed', `sent ApiVersions more than ${MAX_API_VERSIONS} times before logging in`)
   }
 
   #identify(certificate: X509Certificate, isBroker: boolean): void {

@@ -62,6 +62,19 @@ describe('before the login', () => {
     expect([early, twice, between].map(({ isOpen }) => isOpen())).toEqual([false, false, false])
   })
 
+  test.each([0, 99])('a client may send ApiVersions v%i only five times', async (version) => {
+    const frame = Buffer.from([0, ApiVersions.key, 0, version, 0, 0, 0, 1, 0, 0])
+    const answered = async ({ sendFrame }: SceneClient): Promise<number> => {
+      const outcomes = await Promise.allSettled(Array.from({ length: 9 }, () => sendFrame(frame)))
+      return outcomes.filter(({ status }) => status === 'fulfilled').length
+    }
+    expect(await answered(scene.connect())).toBe(5)
+    expect(lastReason()).toBe('sent ApiVersions more than 5 times before logging in')
+    expect(await answered(await loggedIn(BOB))).toBe(9)
+    scene.isOptional = true
+    expect(await answered(scene.connect())).toBe(9)
+  })
+
   test('a client has 10 s in all', async () => {
     const [silent, slow, done] = [scene.connect(), scene.connect(), await loggedIn(BOB)]
     scene.pass(9999)
