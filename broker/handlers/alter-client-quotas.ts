@@ -17,7 +17,7 @@ import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { type Audit, changes } from './support/audit-summaries.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { repeatedNames, toKafkaError } from './support/each-partition.ts'
 import { quorumErrors } from './support/quorum-errors.ts'
 
 type Entry = RequestOf<typeof AlterClientQuotas>['entries'][number]
@@ -103,8 +103,8 @@ function altered(
   ops: readonly Operation[],
   allowed: ReadonlyMap<string, { readonly whole: boolean }>,
 ): Settings {
-  const repeated = ops.find(({ key }, index) => ops.findIndex((other) => other.key === key) !== index)
-  if (repeated !== undefined) throw invalid(`${repeated.key} is named more than once`)
+  const [repeated] = repeatedNames(ops.map(({ key }) => key))
+  if (repeated !== undefined) throw invalid(`${repeated} is named more than once`)
   const next = new Map(current)
   for (const { key, value, remove } of ops) {
     if (!remove) next.set(key, String(checkedValue(key, value, allowed)))

@@ -13,7 +13,7 @@ import { errorCode, KafkaError } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import { topicEntries } from './support/config-entries.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { repeatedNames, toKafkaError } from './support/each-partition.ts'
 import { manualAssignment } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { checkCollision, checkNewTopicName, plainName } from '../metadata/topic-names.ts'
@@ -33,7 +33,7 @@ const FIRST_VERSION_WITH_QUOTA_ERROR = 6
 export const createTopics: Handler<typeof CreateTopics> = async (request, context) => {
   const deadline = new Deadline(context.clock, request.timeoutMs)
   checkSize(request.topics)
-  const repeated = repeatedNames(request.topics)
+  const repeated = repeatedNames(request.topics.map(({ name }) => name))
   const once = request.topics.filter(({ name }) => !repeated.has(name))
   const topics: TopicResponse[] = [...repeated].map((name) =>
     refused(name, new KafkaError('INVALID_REQUEST', `topic "${name}" is named more than once`)),
@@ -48,16 +48,6 @@ export const createTopics: Handler<typeof CreateTopics> = async (request, contex
   })
   topics.push(...once.map((topic) => made.get(topic)!))
   return { throttleTimeMs: context.quotas.mutationDebtMs(context), topics }
-}
-
-function repeatedNames(topics: readonly Topic[]): ReadonlySet<string> {
-  const seen = new Set<string>()
-  const repeated = new Set<string>()
-  for (const { name } of topics) {
-    if (seen.has(name)) repeated.add(name)
-    seen.add(name)
-  }
-  return repeated
 }
 
 function checkSize(topics: readonly Topic[]): void {

@@ -1,5 +1,5 @@
 /** Finds a partition by topic name and index, or throws the error that the client gets. */
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError, shortened } from '../protocol/errors.ts'
 import type { MetadataImage, PartitionImage } from './image.ts'
 
 /** Throws UNKNOWN_TOPIC_OR_PARTITION. */
@@ -10,5 +10,8 @@ export function findPartition({ topics }: MetadataImage, topic: string, index: n
 }
 
 export function unknownPartition(topic: string, index: number): KafkaError {
-  return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the cluster has no partition ${topic}-${index}`)
+  return new KafkaError(
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    `the cluster has no partition ${shortened(topic)}-${index}`,
+  )
 }

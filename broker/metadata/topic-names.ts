@@ -1,6 +1,6 @@
 /** Rules for the names of topics, and the names of the internal topics. */
 import type { MetadataImage } from './image.ts'
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError, shortened } from '../protocol/errors.ts'
 
 const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
   '__consumer_offsets',
@@ -17,7 +17,7 @@ export function checkTopicName(name: string): void {
   if (/^[a-zA-Z0-9._-]{1,249}$/.test(name) && name !== '.' && name !== '..') return
   throw new KafkaError(
     'INVALID_TOPIC_EXCEPTION',
-    `"${name.slice(0, 300)}" cannot be a topic: 1 to 249 letters, digits, dots, underscores and dashes, and neither "." nor ".."`,
+    `"${shortened(name)}" cannot be a topic: 1 to 249 letters, digits, dots, underscores and dashes, and neither "." nor ".."`,
   )
 }
 

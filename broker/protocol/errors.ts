@@ -192,3 +192,11 @@ export class KafkaError extends Error {
     return this.detail ?? this.error
   }
 }
+
+/** Longer than the longest name of a topic. */
+const MAX_QUOTED_CHARS = 300
+
+/** Cuts a client's text for a message. A request has a name once, but its response may have it for each partition. */
+export function shortened(text: string): string {
+  return text.length > MAX_QUOTED_CHARS ? `${text.slice(0, MAX_QUOTED_CHARS)}…` : text
+}

@@ -5,6 +5,7 @@
  * and then counted, each client gets a limited number of different lines, and long texts are cut. Changes are always
  * written, because only clients with the right to them can cause these lines.
  */
+import { shortened } from '../protocol/errors.ts'
 import { inPortions, type Steps } from '../protocol/steps.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
@@ -21,8 +22,6 @@ export type AuditEvent = keyof typeof EVENTS
 
 const WINDOW_MS = 60_000
 const MAX_LINES_OF_CLIENT = 100
-/** Longer than the longest name of a topic. */
-const MAX_TEXT_CHARS = 300
 const MAX_LIST_ITEMS = 100
 const CHANGES_IN_LINE = 50
 
@@ -154,8 +153,7 @@ function keyOf({ client, principal = '' }: Author): string {
 function shortJson(line: object): string {
   return JSON.stringify(line, (_name, value: unknown) => {
     if (typeof value === 'bigint') return String(value)
-    if (typeof value === 'string' && value.length > MAX_TEXT_CHARS)
-      return `${value.slice(0, MAX_TEXT_CHARS)}…`
+    if (typeof value === 'string') return shortened(value)
     if (Array.isArray(value) && value.length > MAX_LIST_ITEMS)
       return [...value.slice(0, MAX_LIST_ITEMS), `and ${value.length - MAX_LIST_ITEMS} more`]
     return value

@@ -15,7 +15,7 @@ import { brokerConfigKey, groupConfigKey, topicConfigKey, topicKey } from '../..
 import type { Condition } from '../../metadata/store.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
-import { toKafkaError } from './each-partition.ts'
+import { repeatedNames, toKafkaError } from './each-partition.ts'
 import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
 import { demand, demandOnCluster } from './rights.ts'
@@ -70,7 +70,7 @@ async function alterResource(
   try {
     if (timesNamed > 1)
       throw invalid(`the resource "${resourceName}" is named ${timesNamed} times in one request`)
-    const repeated = change.keys.find((key, index) => change.keys.indexOf(key) !== index)
+    const [repeated] = repeatedNames(change.keys)
     if (repeated !== undefined) throw invalid(`${repeated} is named more than once`)
     if (change.keyWithoutValue !== undefined) throw invalid(`${change.keyWithoutValue} has no value`)
     demandOnResource(context, 'alterConfigs', change)

@@ -35,6 +35,17 @@ export function byPartition<Asked extends { readonly partitionIndex: number }>(
   return byTopic
 }
 
+/** The names that a request has more than once. */
+export function repeatedNames(names: readonly string[]): ReadonlySet<string> {
+  const seen = new Set<string>()
+  const repeated = new Set<string>()
+  for (const name of names) {
+    if (seen.has(name)) repeated.add(name)
+    seen.add(name)
+  }
+  return repeated
+}
+
 /** Runs `action` for one partition. If it throws, `failed` makes the partition's result. */
 export async function answerPartition<Answer>(
   action: () => Answer | Promise<Answer>,

@@ -3,7 +3,7 @@
  * reveals nothing. An allowed request allocates nothing here.
  */
 import { CLUSTER_NAME, type Operation, OPERATION_CODES, type ResourceType } from '../../protocol/acl-codes.ts'
-import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
+import { type ErrorName, KafkaError, shortened } from '../../protocol/errors.ts'
 import { inTurns } from '../../runtime/event-loop.ts'
 import { FULL_ACCESS } from '../../security/access.ts'
 import type { RequestContext } from '../context.ts'
@@ -26,7 +26,10 @@ export function refusal(
   type: ResourceType,
   name: string,
 ): KafkaError {
-  return new KafkaError(ERROR_OF[type], `User:${identity.user} may not ${operation} ${type}:${name}`)
+  return new KafkaError(
+    ERROR_OF[type],
+    `User:${identity.user} may not ${operation} ${type}:${shortened(name)}`,
+  )
 }
 
 /** Throws the authorization error of the resource's type unless the client has the right. */

@@ -1,0 +1,31 @@
+/** A client needs no right to be refused, so a refusal must be cheap. */
+import { alterConfigs } from '../../../../broker/handlers/alter-configs.ts'
+import { produce } from '../../../../broker/handlers/produce.ts'
+import { errorName } from '../../../../broker/protocol/errors.ts'
+import { ZERO_UUID } from '../../../../broker/protocol/schema.ts'
+import { type Access, FULL_ACCESS } from '../../../../broker/security/access.ts'
+import { useBroker } from '../../../support/use-broker.ts'
+
+const NO_ACCESS: Access = { allows: () => false, has: () => false, allowsAny: () => false, revision: 0 }
+const broker = useBroker()
+
+test.each([
+  ['TOPIC_AUTHORIZATION_FAILED', NO_ACCESS],
+  ['UNKNOWN_TOPIC_OR_PARTITION', FULL_ACCESS],
+])('%s does not repeat a very long name for each partition', async (error, access) => {
+  const topic = { name: 'x'.repeat(32_000), topicId: ZERO_UUID, partitionData: [{ index: 0, records: null }] }
+  const request = { transactionalId: null, acks: 1, timeoutMs: 1000, topicData: [topic] }
+  const response = await produce(request, { ...broker.context(9), access })
+  const { errorCode, errorMessage } = response!.responses[0]!.partitionResponses[0]!
+  expect(errorName(errorCode)).toBe(error)
+  expect(errorMessage!.length).toBeLessThan(400)
+})
+
+test('the search for repeated settings does not compare each pair of them', async () => {
+  const configs = Array.from({ length: 40_000 }, (_, index) => ({ name: `key.${index}`, value: '' }))
+  const request = { resources: [{ resourceType: 2, resourceName: 't', configs }], validateOnly: false }
+  const before = process.threadCpuUsage()
+  const response = await alterConfigs(request, { ...broker.context(2), access: NO_ACCESS })
+  expect(process.threadCpuUsage(before).user / 1000).toBeLessThan(500)
+  expect(errorName(response!.responses[0]!.errorCode)).toBe('TOPIC_AUTHORIZATION_FAILED')
+})
