@@ -1,6 +1,6 @@
 /**
  * AlterConfigs: replaces all settings of a topic, group or broker. Settings that the request does not name return to
- * their defaults.
+ * their defaults, except `security.optional.listeners`.
  */
 import type { AlterConfigs } from '../protocol/apis/alter-configs.ts'
 import type { RequestOf } from '../protocol/schema.ts'
@@ -9,6 +9,9 @@ import { failedResources } from './support/config-resources.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 
 type Resource = RequestOf<typeof AlterConfigs>['resources'][number]
+
+/** Without its dynamic value, a broker that started with an optional listener would accept plain text again. */
+const KEPT_KEY = 'security.optional.listeners'
 
 export const alterConfigs: Handler<typeof AlterConfigs> = async (request, context) => ({
   throttleTimeMs: 0,
@@ -21,7 +24,11 @@ function replacement({ resourceType, resourceName, configs }: Resource): Resourc
     resourceName,
     keys: configs.map(({ name }) => name),
     keyWithoutValue: configs.find(({ value }) => value === null)?.name,
-    apply: () => new Map(configs.map(({ name, value }) => [name, value!])),
+    apply: (current) =>
+      new Map([
+        ...current.entries().filter(([key]) => key === KEPT_KEY),
+        ...configs.map(({ name, value }) => [name, value!] as const),
+      ]),
   }
 }
 

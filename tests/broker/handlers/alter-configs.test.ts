@@ -40,6 +40,15 @@ describe('AlterConfigs', () => {
     expect(broker.config.get('log.cleaner.backoff.ms')).toBe(15_000)
   })
 
+  test('changes security.optional.listeners only if the request names it', async () => {
+    const key = 'security.optional.listeners'
+    await alter(BROKER, '', { [key]: '' })
+    expect(await alter(BROKER, '', { 'message.max.bytes': '10' })).toBe('NONE')
+    expect(broker.config.given(key)).toEqual([{ source: 'dynamicCluster', value: [] }])
+    await alter(BROKER, '', { [key]: 'CLIENTS' })
+    expect(broker.config.get(key)).toEqual(['CLIENTS'])
+  })
+
   test.each<[string, number, string, Record<string, string | null>, string]>([
     ['no value', TOPIC, 't', { 'retention.ms': null }, 'INVALID_REQUEST'],
     ['a wrong value', TOPIC, 't', { 'retention.ms': 'x' }, 'INVALID_CONFIG'],
