@@ -11,7 +11,7 @@ import path from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { loadConfig } from '../broker/config/config.ts'
 import { formatProperties } from '../broker/config/properties-file.ts'
-import { aclToWire } from '../broker/protocol/acl-codes.ts'
+import { creationOf } from '../broker/protocol/acl-codes.ts'
 import { AlterUserScramCredentials } from '../broker/protocol/apis/alter-user-scram-credentials.ts'
 import { CreateAcls } from '../broker/protocol/apis/create-acls.ts'
 import { Produce } from '../broker/protocol/apis/produce.ts'
@@ -161,7 +161,7 @@ async function addUserAndAcls({ address }: Contender): Promise<void> {
       deletions: [],
       upsertions: [upsertion],
     })
-    const acls = await client.send(address, CreateAcls, 3, { creations: ACLS.map(acl).map(aclToWire) })
+    const acls = await client.send(address, CreateAcls, 3, { creations: ACLS.map(acl).map(creationOf) })
     for (const result of [...user.results, ...acls.results]) mustSucceed(result)
   })
 }

@@ -4,7 +4,7 @@
  * Rights and passwords go to one broker after another. The first one makes the change. Each other one answers only once it
  * knows the change, so a client may connect to any broker afterwards.
  */
-import { aclToWire, filterOf, type Acl } from '../broker/protocol/acl-codes.ts'
+import { creationOf, filterOf, type Acl } from '../broker/protocol/acl-codes.ts'
 import { AlterUserScramCredentials } from '../broker/protocol/apis/alter-user-scram-credentials.ts'
 import { CreateAcls } from '../broker/protocol/apis/create-acls.ts'
 import { CreatePartitions } from '../broker/protocol/apis/create-partitions.ts'
@@ -106,7 +106,7 @@ async function changeUser(route: Route, request: UserRequest): Promise<Result[]>
 /** Grants first, so that a client goes on working while one rule replaces another. */
 async function changeRights(route: Route, grant: readonly Acl[], revoke: readonly Acl[]): Promise<Result[]> {
   if (grant.length > 0) {
-    const creations = grant.map(aclToWire).map((acl) => ({ ...acl, resourcePatternType: acl.patternType }))
+    const creations = grant.map(creationOf)
     check((await requestOfAny(route, CreateAcls, 3, { creations }, TIMEOUT_MS)).results, 'grant rights')
   }
   if (revoke.length === 0) return []

@@ -1,4 +1,5 @@
 /** The words of Kafka's ACLs, their codes in the protocol, and the filters that select ACLs. */
+import type { CreateAcls } from './apis/create-acls.ts'
 import type { DescribeAcls } from './apis/describe-acls.ts'
 import { KafkaError } from './errors.ts'
 import type { RequestOf } from './schema.ts'
@@ -77,6 +78,12 @@ export function aclToWire(acl: Acl): WireAcl {
     operation: ACL_OPERATION_CODES[acl.operation],
     permissionType: PERMISSION_CODES[acl.permission],
   }
+}
+
+/** An ACL for CreateAcls, which has another name for the pattern type. */
+export function creationOf(acl: Acl): RequestOf<typeof CreateAcls>['creations'][number] {
+  const { patternType, ...others } = aclToWire(acl)
+  return { ...others, resourcePatternType: patternType }
 }
 
 /** Throws INVALID_REQUEST for a code that is unknown, or that only filters may have. */

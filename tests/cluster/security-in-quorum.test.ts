@@ -1,7 +1,7 @@
 /** A broker whose users, ACLs and tokens are in etcd. */
 import { jest } from '@jest/globals'
 
-import { aclToWire, ANY_ACL } from '../../broker/protocol/acl-codes.ts'
+import { creationOf, ANY_ACL } from '../../broker/protocol/acl-codes.ts'
 import { AlterClientQuotas } from '../../broker/protocol/apis/alter-client-quotas.ts'
 import { CreateAcls } from '../../broker/protocol/apis/create-acls.ts'
 import { CreateDelegationToken } from '../../broker/protocol/apis/create-delegation-token.ts'
@@ -44,7 +44,7 @@ await describeWith(etcd, 'users, ACLs and tokens in etcd', (program) => {
     admin = WireClient.secure([broker.address], { login: ADMIN })
     for (const topic of ['orders', 'salaries']) await admin.createTopic(topic, { assignment: [[1]] })
     await admin.setPassword(ALICE.user, ALICE.password)
-    await admin.sendToAny(CreateAcls, 3, { creations: [aclToWire(acl('allow alice read Topic:orders'))] })
+    await admin.sendToAny(CreateAcls, 3, { creations: [creationOf(acl('allow alice read Topic:orders'))] })
     const { tokenId, hmac } = await admin.sendToAny(CreateDelegationToken, 3, {
       ownerPrincipalType: 'User',
       ownerPrincipalName: 'alice',

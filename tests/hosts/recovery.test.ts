@@ -5,7 +5,7 @@
 import { readFile, stat } from 'node:fs/promises'
 
 import { decodeSnapshot } from '../../broker/metadata/snapshot.ts'
-import { aclToWire, filterOf, type Acl } from '../../broker/protocol/acl-codes.ts'
+import { creationOf, filterOf, type Acl } from '../../broker/protocol/acl-codes.ts'
 import { CreateAcls } from '../../broker/protocol/apis/create-acls.ts'
 import { CreateDelegationToken } from '../../broker/protocol/apis/create-delegation-token.ts'
 import { DeleteAcls } from '../../broker/protocol/apis/delete-acls.ts'
@@ -186,8 +186,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     await onAll('systemctl stop quorum-backup.timer quorum-backup.service')
     await used.client.createTopic('old', { assignment: [[1, 2, 3]] })
     for (const user of ['intern', 'shop']) await used.client.setPassword(user, 'old')
-    const { patternType, ...acl } = aclToWire(INTERN_READS)
-    await used.client.sendToAny(CreateAcls, 3, { creations: [{ ...acl, resourcePatternType: patternType }] })
+    await used.client.sendToAny(CreateAcls, 3, { creations: [creationOf(INTERN_READS)] })
     await backup.perform(used.trial.place(), {})
     await used.client.setPassword('intern', null)
     await used.client.setPassword('shop', 'new')

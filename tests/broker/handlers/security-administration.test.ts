@@ -3,7 +3,7 @@ import type { RequestContext } from '../../../broker/handlers/context.ts'
 import { ROUTES } from '../../../broker/handlers/registry.ts'
 import { encodeAcls } from '../../../broker/metadata/security-keys.ts'
 import { StoreUnavailableError } from '../../../broker/metadata/store.ts'
-import { type AclFilter, aclToWire, ANY_ACL, filterOf } from '../../../broker/protocol/acl-codes.ts'
+import { type AclFilter, creationOf, ANY_ACL, filterOf } from '../../../broker/protocol/acl-codes.ts'
 import { AlterClientQuotas } from '../../../broker/protocol/apis/alter-client-quotas.ts'
 import { AlterUserScramCredentials } from '../../../broker/protocol/apis/alter-user-scram-credentials.ts'
 import { CreateAcls } from '../../../broker/protocol/apis/create-acls.ts'
@@ -56,8 +56,7 @@ async function ask<A extends AnyApi>(
 const errorOf = ({ errorCode }: { errorCode: number }): string => errorName(errorCode)
 
 function creation(line: string): RequestOf<typeof CreateAcls>['creations'][number] {
-  const wire = aclToWire(acl(line))
-  return { ...wire, resourcePatternType: wire.patternType }
+  return creationOf(acl(line))
 }
 
 describe('ACLs', () => {
