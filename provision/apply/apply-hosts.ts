@@ -24,7 +24,7 @@ import { admitFirstUser, firstUserDifference } from './users-on-hosts.ts'
 import type { Credentials } from '../users/manage.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
 import { plannedMode } from '../plan/plan.ts'
-import type { SecurityMode } from '../plan/security.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface ProvisionHostsResult {
   readonly cluster: string

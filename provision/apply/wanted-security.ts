@@ -12,18 +12,14 @@ import {
   BROKER_UNIT,
   CERTIFICATE_FILES,
   CLIENT_CERTIFICATE_FILES,
-  CONFIG_FILES,
+  SECURE_MARK,
 } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import {
-  securityModeOf,
-  strictest,
-  TOKEN_SECRET,
-  type SecurityMode,
-  type SecuritySettings,
-} from '../plan/security.ts'
+import { securityModeOf, strictest, TOKEN_SECRET, type SecuritySettings } from '../plan/security.ts'
+import { isThere } from '../steps/files.ts'
 import { hasLogs } from '../steps/services.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 /** Undefined for a cluster without security. Throws ProvisionError if cluster.yaml has another mode than the hosts. */
 export async function wantedSecurity(
@@ -32,8 +28,7 @@ export async function wantedSecurity(
   isSecuring = false,
 ): Promise<SecuritySettings | undefined> {
   const found = await propertiesOn(nodes)
-  if (found.length === 0 && file.security === undefined) await refuseReinstalled(nodes, file)
-  const mode = isSecuring ? 'optional' : modeFor(found.map(securityModeOf), file)
+  const mode = isSecuring ? 'optional' : await modeFor(nodes, found.map(securityModeOf), file)
   if (mode === 'none') {
     refuseLogins(file)
     return undefined
@@ -57,11 +52,16 @@ export async function wantedSecurity(
   }
 }
 
-function modeFor(modes: readonly SecurityMode[], file: ClusterFile): SecurityMode {
+async function modeFor(
+  nodes: readonly Node[],
+  modes: readonly SecurityMode[],
+  file: ClusterFile,
+): Promise<SecurityMode> {
   const present = strictest(modes)
-  const wanted = file.security ?? present ?? 'required'
+  if (present === undefined) return modeWithoutSettings(nodes, file)
+  const wanted = file.security ?? present
   const undoesUnfinished = wanted === 'none' && present === 'optional' && modes.includes('none')
-  if (present === undefined || wanted === present || undoesUnfinished) return wanted
+  if (wanted === present || undoesUnfinished) return wanted
   const name = path.basename(file.path)
   throw new ProvisionError(
     [
@@ -91,11 +91,17 @@ function refuseLogins(file: ClusterFile): void {
   )
 }
 
-/** A guess would either open the records to everybody or lock the clients out. */
-async function refuseReinstalled(nodes: readonly Node[], file: ClusterFile): Promise<void> {
-  if (!(await Promise.all(nodes.map(hasLogs))).includes(true)) return
+/** Hosts without settings are new, or have kept their records through `destroy` or a reinstallation. */
+async function modeWithoutSettings(nodes: readonly Node[], file: ClusterFile): Promise<SecurityMode> {
+  const [records, marks] = await Promise.all([
+    Promise.all(nodes.map(hasLogs)),
+    Promise.all(nodes.map(({ host }) => isThere(host, SECURE_MARK))),
+  ])
+  if (!records.includes(true)) return file.security ?? 'required'
+  if (!marks.includes(true)) return file.security ?? 'none'
+  if (file.security !== 'none') return file.security ?? 'required'
   throw new ProvisionError(
-    `the hosts have records, but no ${CONFIG_FILES[BROKER_UNIT]} shows whether the cluster was secure. Nothing was changed. If clients ` +
-      `log in, write in ${path.basename(file.path)}: security: required. If they use plain text: security: none`,
+    `${path.basename(file.path)} says security: none, but the hosts have the records of a secure cluster. Nothing was changed. Write ` +
+      'security: required. To give clients without a login all rights, write security: optional',
   )
 }

@@ -13,7 +13,7 @@ import { environmentsOf, inEnvironment } from './environments.ts'
 import type { ListenerPlace, ListenerSettings } from './listeners.ts'
 import type {
   OauthSettings,
-  SecurityLevel,
+  SecurityMode,
   TlsFiles,
   TopicSettings,
   UserSettings,
@@ -34,7 +34,7 @@ export interface ClusterFile {
   /** Listeners beside the one on 9092, by name. */
   readonly listeners: Readonly<Record<string, ListenerSettings>>
   /** By default, hosts keep what they have, and a new cluster gets `required`. */
-  readonly security?: SecurityLevel
+  readonly security?: SecurityMode
   readonly users?: Readonly<Record<string, UserSettings>>
   readonly topics?: Readonly<Record<string, TopicSettings>>
   readonly oauth?: OauthSettings

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isMap, isScalar, parseDocument, type Document, type Pair, type YAMLMap } from 'yaml'
 
 import { othersAt, placeInText, placeOfOverride } from './environments.ts'
-import type { SecurityLevel, UserSettings } from './security.ts'
+import type { SecurityMode, UserSettings } from './security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import {
   changedAt,
@@ -61,8 +61,8 @@ export function withRelease(text: string, release: string, file: string, environ
 }
 
 /** Returns the text with this level of security. Throws ProvisionError. */
-export function withSecurity(text: string, level: SecurityLevel, file: string, environment?: string): string {
-  return withTopValue(text, 'security', level, file, environment)
+export function withSecurity(text: string, mode: SecurityMode, file: string, environment?: string): string {
+  return withTopValue(text, 'security', mode, file, environment)
 }
 
 function withTopValue(text: string, key: string, value: string, file: string, environment?: string): string {

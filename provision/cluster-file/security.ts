@@ -5,7 +5,7 @@ import type { Checked, ClusterFile } from './cluster-file.ts'
 import type { ValuePath } from './yaml-source.ts'
 
 /** `optional` also lets in clients without TLS or without a login, while the clients of a running cluster change over. */
-export type SecurityLevel = 'required' | 'optional' | 'none'
+export type SecurityMode = 'required' | 'optional' | 'none'
 
 export const LOGINS = ['password', 'certificate', 'oauth'] as const
 export type Login = (typeof LOGINS)[number]

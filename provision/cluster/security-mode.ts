@@ -3,7 +3,8 @@ import { parseProperties } from '../../broker/config/properties-file.ts'
 import { readFile } from '../commands/files.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
-import { securityModeOf, strictest, type SecurityMode } from '../plan/security.ts'
+import { securityModeOf, strictest } from '../plan/security.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 /** Undefined if no host has been provisioned. */
 export async function securityModeOn(nodes: readonly Node[]): Promise<SecurityMode | undefined> {

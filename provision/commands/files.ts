@@ -1,5 +1,5 @@
 /** Looks at files and folders of a host, and replaces them as a whole. */
-import { asRoot, script, type Command } from './shell.ts'
+import { asRoot, asUser, script, type Command } from './shell.ts'
 
 /** Owner and mode of a file: "kafka:kafka", "0640". */
 export interface Access {
@@ -68,6 +68,11 @@ sync "$new"; mv -fT "$new" "$1"; sync "$(dirname "$1")"`,
 /** Corrects only the owner and mode of a file or folder. */
 export function setAccess(path: string, { owner, mode }: Access): Command {
   return asRoot(script(`${REFUSE_LINK}; chown "$2" "$1"; chmod "$3" "$1"`, path, owner, mode))
+}
+
+/** Creates an empty file in a folder of that user, where root must not write. */
+export function putMark(path: string, user: string): Command {
+  return asUser(user, script('touch "$1"; sync "$1" "$(dirname "$1")"', path))
 }
 
 export function removeFile(path: string): Command {

@@ -7,6 +7,8 @@ export const USER_HOME = '/home/kafka'
 export const HOME = `${USER_HOME}/kafka`
 export const CONFIG_FOLDER = `${HOME}/config`
 export const LOG_FOLDER = `${USER_HOME}/logs`
+/** An empty file beside the records of a secure cluster. It outlives the settings, which `destroy` removes. */
+export const SECURE_MARK = `${LOG_FOLDER}/secure-cluster`
 export const LOG_ACCESS = { owner: `${USER}:${USER}`, mode: '0750' } as const
 /** systemd's name for the mount of the log folder. */
 export const MOUNT_UNIT = `${LOG_FOLDER.slice(1).replaceAll('/', '-')}.mount`

@@ -37,9 +37,9 @@ import {
   PROTOCOL_MAP,
   securityModeOf,
   securityProperties,
-  type SecurityMode,
   type SecuritySettings,
 } from './security.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface ClusterSettings {
   readonly cluster: string

@@ -7,10 +7,10 @@
 import { isDeepStrictEqual } from 'node:util'
 
 import { CLUSTER_NAME, type Acl } from '../../broker/protocol/acl-codes.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
-/** From the most open to the strictest. With `optional`, the listeners for clients also take plain text without a login. */
-export const SECURITY_MODES = ['none', 'optional', 'required'] as const
-export type SecurityMode = (typeof SECURITY_MODES)[number]
+/** From the most open to the strictest. */
+export const SECURITY_MODES: readonly SecurityMode[] = ['none', 'optional', 'required']
 
 export const CLIENTS = 'CLIENTS'
 export const BROKERS = 'BROKERS'

@@ -8,8 +8,9 @@ import * as securityKeys from '../../broker/metadata/security-keys.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import type { Acl } from '../../broker/protocol/acl-codes.ts'
 import { inLine } from '../operator/printable.ts'
-import { ANONYMOUS_ACLS, isAnonymousAcl, OPTIONAL_LISTENERS, type SecurityMode } from '../plan/security.ts'
+import { ANONYMOUS_ACLS, isAnonymousAcl, OPTIONAL_LISTENERS } from '../plan/security.ts'
 import { readable } from './known-topics.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface AccessOptions {
   /** The latest known tree. Undefined if none is known. */

@@ -3,7 +3,7 @@
  * cannot change its own.
  */
 import { AUDIT_ACCESS, AUDIT_FOLDER, AUDIT_LOG } from '../commands/audit.ts'
-import { readFile } from '../commands/files.ts'
+import { putMark, readFile } from '../commands/files.ts'
 import type { Host } from '../ssh/host.ts'
 import {
   BROKER_UNIT,
@@ -15,12 +15,13 @@ import {
   QUORUM_FOLDER,
   QUORUM_UNIT,
   READABLE,
+  SECURE_MARK,
   USER,
 } from '../commands/host-layout.ts'
-import type { NodePlan } from '../plan/plan.ts'
+import { plannedMode, type NodePlan } from '../plan/plan.ts'
 import type { Unit } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { lookAtAppendedFile, lookAtFile, lookAtFolder } from './files.ts'
+import { isThere, lookAtAppendedFile, lookAtFile, lookAtFolder, lookForNoFile } from './files.ts'
 import { lookAtNeedrestart } from './needrestart.ts'
 import { addressesOf } from './addresses.ts'
 import type { Look, Node } from '../hosts/node.ts'
@@ -39,6 +40,7 @@ export async function lookAtSettings(node: Node, plan: NodePlan): Look {
   const found = await Promise.all([
     lookAtFolder(host, CONFIG_FOLDER, { owner: `root:${USER}`, mode: '0750' }),
     lookAtFolder(host, LOG_FOLDER, LOG_ACCESS),
+    lookAtMark(host, plan),
     lookAtFolder(host, QUORUM_FOLDER, { owner: OWN, mode: '0700' }),
     lookAtAppendedFile(host, OUTPUT_FILES[BROKER_UNIT], { owner: OWN, mode: '0640' }),
     lookAtAppendedFile(host, OUTPUT_FILES[QUORUM_UNIT], { owner: OWN, mode: '0640' }),
@@ -53,6 +55,14 @@ export async function lookAtSettings(node: Node, plan: NodePlan): Look {
     }),
   ])
   return found.flat()
+}
+
+async function lookAtMark(host: Host, plan: NodePlan): Look {
+  if (plannedMode(plan) === 'none') return lookForNoFile(host, SECURE_MARK)
+  if (await isThere(host, SECURE_MARK)) return []
+  const carryOut = async (): Promise<void> => void (await host.run(putMark(SECURE_MARK, USER)))
+  const after = 'marks the records of a secure cluster'
+  return [{ kind: 'file', name: SECURE_MARK, before: null, after, done: `made ${SECURE_MARK}`, carryOut }]
 }
 
 /**

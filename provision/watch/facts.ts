@@ -3,7 +3,6 @@
  * them is a pure function.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
-import type { SecurityMode } from '../plan/security.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { whyLocked } from '../commands/encryption.ts'
 import type { Vitals } from '../commands/vitals.ts'
@@ -11,6 +10,7 @@ import type { ClockOffset } from '../steps/preflight.ts'
 import type { UnitStates } from '../steps/units.ts'
 import type { LogLine } from '../commands/log-line.ts'
 import type { Forecast } from './disk-forecast.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface ClusterFacts {
   readonly cluster: string

@@ -4,14 +4,7 @@ import { BROKER_UNIT, BROKERS_PORT, CERTIFICATE_FILES } from '../commands/host-l
 import { parseLine, type ParsedLine } from '../commands/log-line.ts'
 import { isRunning } from '../commands/units.ts'
 import { inLine } from '../operator/printable.ts'
-import {
-  BROKERS,
-  OPTIONAL_LISTENERS,
-  SECURITY_MODES,
-  securityModeOf,
-  strictest,
-  type SecurityMode,
-} from '../plan/security.ts'
+import { BROKERS, OPTIONAL_LISTENERS, SECURITY_MODES, securityModeOf, strictest } from '../plan/security.ts'
 import { saidNow } from '../steps/last-words.ts'
 import { startedSettings } from '../steps/units.ts'
 import {
@@ -23,6 +16,7 @@ import {
   type SeenNode,
 } from './facts.ts'
 import type { Problem } from './known-problems.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 const DAY_MS = 86_400_000
 /** A broker that started within this time may have opened its port after the other nodes tried it. */

@@ -4,7 +4,6 @@
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
 import { mergeClients } from '../cluster/unsecured-clients.ts'
-import type { SecurityMode } from '../plan/security.ts'
 import { quorumLeader } from '../cluster/cluster-view.ts'
 import { usedPercent } from '../commands/vitals.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
@@ -16,6 +15,7 @@ import { isHealthy, type Finding } from './finding.ts'
 import { gatherFacts } from './gather.ts'
 import { countPartitions, type PartitionCounts } from './partition-problems.ts'
 import { certificatesOn, modeInEffect } from './security-problems.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface HostsStatus extends PartitionCounts {
   readonly cluster: string

@@ -259,6 +259,9 @@ export class MachineInMemory implements Host {
       return () => this.#fate.moveMember(command.argv.slice(PROGRAM_WORDS + 1))
     if (starts(command, releaseProgram(HOME, USER, 'anonymous-rights')))
       return () => (this.#fate.anonymousHasRights = command.argv.at(-1) === 'grant')
+    if (starts(command, files.putMark('', USER)))
+      return () =>
+        this.entries.set(command.argv.at(-1)!, { kind: 'file', text: '', owner: 'kafka:kafka', mode: '0644' })
     const known: readonly (readonly [Command, () => void])[] = [
       [users.createUser(USER, '/home/kafka'), () => (this.groups = ['kafka'])],
       [users.joinSudoGroup(USER), () => this.groups?.push('sudo')],

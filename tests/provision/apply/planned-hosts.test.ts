@@ -55,6 +55,7 @@ async function planned(
     [/^date /, String(Date.now())],
     [/back-to/, `${THEIRS}\n-\n${THEIRS}`],
     [/VERIFIED/, `${THEIRS} present 1000`],
+    [/meta\.properties|secure-cluster/, 'absent'],
     [/plan-program/, JSON.stringify(TEXTS)],
   ])
   const lines: string[] = []

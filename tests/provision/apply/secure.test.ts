@@ -19,7 +19,7 @@ import {
   LOG_FOLDER,
   READABLE,
 } from '../../../provision/commands/host-layout.ts'
-import { OPTIONAL_LISTENERS, TOKEN_SECRET, type SecurityMode } from '../../../provision/plan/security.ts'
+import { OPTIONAL_LISTENERS, TOKEN_SECRET } from '../../../provision/plan/security.ts'
 import { SIGN_OF_SECURITY } from '../../../provision/steps/kept-host.ts'
 import {
   CLUSTER_FILE,
@@ -29,6 +29,7 @@ import {
   type Wanted,
 } from '../../support/provisioning-trial.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
+import type { SecurityMode } from '../../../provision/cluster-file/security.ts'
 
 const newPath = tempFolder()
 const PROPERTIES = CONFIG_FILES[BROKER_UNIT]
@@ -161,14 +162,22 @@ test.each([
   await expect(wanted(await clusterWith(present), line)).rejects.toThrow(advice)
 })
 
-test('without a line in cluster.yaml, one secure host decides, and reinstalled hosts are refused', async () => {
+test('without a line in cluster.yaml, one secure host decides', async () => {
   const trial = await clusterWith('required')
   trial.machine(1).entries.set(PROPERTIES, (await provisioned()).machine(1).entries.get(PROPERTIES)!)
   trial.machine(2).entries.delete(PROPERTIES)
   expect((await wanted(trial)).security?.mode).toBe('required')
-  put(trial, PROPERTIES, '')
-  put(trial, `${LOG_FOLDER}/meta.properties`, '')
-  await expect(wanted(trial)).rejects.toThrow('whether the cluster was secure')
+})
+
+test('hosts that have kept only their records, as after destroy, stay plain or secure', async () => {
+  const [plain, secured] = [await clusterWith('none'), await clusterWith('required')]
+  for (const trial of [plain, secured]) {
+    for (const { entries } of trial.machines) entries.delete(PROPERTIES)
+    put(trial, `${LOG_FOLDER}/meta.properties`, '')
+  }
+  expect((await wanted(plain)).security).toBeUndefined()
+  expect((await wanted(secured)).security?.mode).toBe('required')
+  await expect(wanted(secured, 'none')).rejects.toThrow('the records of a secure cluster')
 })
 
 test('apply closes a cluster that was opened in the quorum', async () => {
