@@ -11,13 +11,12 @@ import { decodeText } from '../../broker/runtime/text-file.ts'
 import { decodeSnapshot, type MetadataSnapshot } from '../../broker/metadata/snapshot.ts'
 import { BACKUP_SUFFIX, surplusBackups } from '../on-host/backup-files.ts'
 import {
-  BACKUP_ACCESS,
+  makeReplacedFolder,
   KEPT_BACKUPS,
   REPLACED_FOLDER,
   printCompressed,
   takeBackup,
 } from '../commands/backups.ts'
-import { putFolder } from '../commands/files.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
 import type { TakenBackup } from '../on-host/take-backup.ts'
 import type { Progress } from '../operator/progress.ts'
@@ -68,7 +67,7 @@ export async function backUpBefore(
 
 /** Takes backups before a restore, which replaces the whole tree. */
 export async function backUpReplaced(nodes: readonly Node[], progress: Progress): Promise<void> {
-  await Promise.all(nodes.map(({ host }) => host.run(putFolder(REPLACED_FOLDER, BACKUP_ACCESS))))
+  await Promise.all(nodes.map(({ host }) => host.run(makeReplacedFolder())))
   await backUpBefore(nodes, progress, REPLACED_FOLDER)
 }
 

@@ -1,8 +1,8 @@
 /** Commands for backups of the metadata on a host, and for replacing the quorum's data. */
 import { BACKUP_FOLDER, BROKER_UNIT, CONFIG_FILES, HOME, QUORUM_UNIT, USER } from './host-layout.ts'
-import { REFUSE_LINK, type Access } from './files.ts'
+import { putFolder, REFUSE_LINK, type Access } from './files.ts'
 import { releaseProgram } from './on-host.ts'
-import { asRoot, script, type Command } from './shell.ts'
+import { asRoot, asUser, script, type Command } from './shell.ts'
 
 export const BACKUP_ACCESS: Access = { owner: `${USER}:${USER}`, mode: '0700' }
 /**
@@ -33,9 +33,14 @@ export function loadMetadata(): Command {
   return program('load-metadata')
 }
 
-/** Prints a file compressed and in base64. */
+/** Runs as the user of the brokers, who could replace the folder by a link at any moment. */
+export function makeReplacedFolder(): Command {
+  return asUser(USER, putFolder(REPLACED_FOLDER, BACKUP_ACCESS))
+}
+
+/** Prints a file of the brokers' user, compressed and in base64. */
 export function printCompressed(file: string): Command {
-  return asRoot(script(`${REFUSE_LINK}; gzip -c "$1" | base64 -w 0`, file))
+  return asUser(USER, script(`${REFUSE_LINK}; gzip -c "$1" | base64 -w 0`, file))
 }
 
 /**

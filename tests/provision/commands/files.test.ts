@@ -14,7 +14,7 @@ import {
 import { tmpdir, userInfo } from 'node:os'
 import path from 'node:path'
 
-import { printCompressed } from '../../../provision/commands/backups.ts'
+import { makeReplacedFolder, printCompressed } from '../../../provision/commands/backups.ts'
 import * as files from '../../../provision/commands/files.ts'
 import { repairMetaProperties } from '../../../provision/commands/meta-properties.ts'
 import type { Command } from '../../../provision/commands/shell.ts'
@@ -85,6 +85,17 @@ test('commands refuse to follow a link in the place of a file or folder', () => 
     expect(() => run(command)).toThrow('is a link, which is not followed')
   }
   expect(statSync(at('target')).mode & 0o7777).toBe(0o755)
+})
+
+test('reading a file does not wait for a pipe in its place', () => {
+  execFileSync('mkfifo', [at('meta.properties')])
+  const { argv } = files.readFile(at('meta.properties'))
+  expect(run({ argv: ['timeout', '20', ...argv], asRoot: true })).toBe('')
+})
+
+test('commands in the folder of backups run as kafka, who could plant a link after the check', () => {
+  for (const { argv } of [makeReplacedFolder(), printCompressed(at('backup'))])
+    expect(argv.slice(0, 3)).toEqual(['runuser', '--user', 'kafka'])
 })
 
 test("preparing a service's output file keeps what the service has written", () => {
