@@ -503,8 +503,6 @@ sed -i 's/^cluster.id=.*/cluster.id=${FOREIGN_CLUSTER_ID}/' meta.properties; sys
       json: { changed: 0 },
     })
 
-    // The hosts have lost their settings, so cluster.yaml must name the mode.
-    used.trial.keys = { ...used.trial.keys, security: 'required' }
     await used.trial.provision()
     expect((await used.trial.waitUntilHealthy()).clusterId).toBe(clusterId)
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
