@@ -7,7 +7,7 @@ import { type ListenerConfig, usesSasl, usesTls } from '../config/listeners.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import { inPortions } from '../protocol/steps.ts'
 import type { BrokerClock } from '../runtime/broker-clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { type Logger, silentLogger } from '../runtime/logger.ts'
 import { repeat } from '../runtime/repeat.ts'
 import { type Files, nodeFiles } from '../storage/files.ts'
 import { AuditLog } from './audit.ts'
@@ -44,7 +44,11 @@ export class Security {
     const { config, clock, logger } = options
     const isSecure = config.hasSecureListener || hasAuthorizer(config)
     this.#options = options
-    this.audit = new AuditLog(logger.child({ part: 'audit' }, isSecure ? { level: 'info' } : {}), clock)
+    // Without security no change has an author, and every client could fill the log with changes.
+    this.audit = new AuditLog(
+      isSecure ? logger.child({ part: 'audit' }, { level: 'info' }) : silentLogger,
+      clock,
+    )
     this.#authorizer = new Authorizer({ ...options, onRefusal: (refusal) => this.#recordRefusal(refusal) })
     this.tokens = new Tokens(options)
     this.sessions = new Sessions({
