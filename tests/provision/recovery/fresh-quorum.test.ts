@@ -31,7 +31,7 @@ const HEALTHY = JSON.stringify({
 /** `startedWith` is the file that the member was started with. */
 function hostWith(config: string, startedWith = config): ScriptedHost {
   return new ScriptedHost([
-    [/head -c/, config],
+    [/dd if=/, config],
     [/set-aside/, '/home/kafka/quorum/set-aside.now\n'],
     [/module-typescript/, HEALTHY],
     [
