@@ -163,13 +163,15 @@ function logUnexpected(error: unknown, route: Route, context: RequestContext): v
  * in order.
  */
 function decodeBody(frame: Buffer, position: number, route: Route, version: number): unknown {
-  const { api, overlapsUpToBytes } = route
+  const { api, overlapsUpToBytes, maxElements } = route
   const atOnce = frame.length > overlapsUpToBytes ? ELEMENTS_AT_ONCE : undefined
   try {
-    return api.request.decode(version, new ByteReader(frame, position, atOnce))
+    return api.request.decode(version, new ByteReader(frame, position, atOnce, maxElements))
   } catch (error) {
     if (!(error instanceof LongMessageError)) throw error
-    return inPortions(api.request.decodeSteps(version, new ByteReader(frame, position)))
+    return inPortions(
+      api.request.decodeSteps(version, new ByteReader(frame, position, Infinity, maxElements)),
+    )
   }
 }
 

@@ -11,7 +11,7 @@ import type { AddPartitionsToTxn } from '../protocol/apis/add-partitions-to-txn.
 import { errorCode, type ErrorName } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { demand, demandOnCluster } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_FENCED = 2
@@ -27,11 +27,11 @@ export const addPartitionsToTxn: Handler<typeof AddPartitionsToTxn> = async (req
     return { throttleTimeMs: 0, resultsByTopicV3AndBelow: await add(ofProducer(request), context) }
   }
   demandOnCluster(context, 'clusterAction')
-  const results = request.transactions.map(async (transaction) => ({
+  const results = await answerEach(request.transactions, async (transaction) => ({
     transactionalId: transaction.transactionalId,
     topicResults: await add(transaction, context),
   }))
-  return { throttleTimeMs: 0, errorCode: 0, resultsByTransaction: await Promise.all(results) }
+  return { throttleTimeMs: 0, errorCode: 0, resultsByTransaction: results }
 }
 
 function ofProducer(request: Request): Transaction {

@@ -7,7 +7,7 @@ import type { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-desc
 import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { authorizedOperations, demand, NOT_ASKED } from './support/rights.ts'
 
 type Group = ResponseOf<typeof ConsumerGroupDescribe>['groups'][number]
@@ -15,9 +15,11 @@ type Group = ResponseOf<typeof ConsumerGroupDescribe>['groups'][number]
 /** The protocol's codes for the group protocol that a member uses. */
 const MEMBER_TYPE = { classic: 0, consumer: 1 } as const
 
-export const consumerGroupDescribe: Handler<typeof ConsumerGroupDescribe> = (request, context) => ({
+export const consumerGroupDescribe: Handler<typeof ConsumerGroupDescribe> = async (request, context) => ({
   throttleTimeMs: 0,
-  groups: request.groupIds.map((groupId) => describe(groupId, request.includeAuthorizedOperations, context)),
+  groups: await answerEach(request.groupIds, (groupId) =>
+    describe(groupId, request.includeAuthorizedOperations, context),
+  ),
 })
 
 function describe(groupId: string, tellsOperations: boolean, context: RequestContext): Group {

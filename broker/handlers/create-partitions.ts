@@ -9,7 +9,7 @@ import type { CreatePartitions } from '../protocol/apis/create-partitions.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { checkReplicas } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
@@ -29,8 +29,8 @@ const FIRST_VERSION_WITH_QUOTA_ERROR = 3
 export const createPartitions: Handler<typeof CreatePartitions> = async (request, context) => {
   const deadline = new Deadline(context.clock, request.timeoutMs)
   const byName = Map.groupBy(request.topics, ({ name }) => name)
-  const results = await Promise.all(
-    [...byName.values()].map((topics) => growTopic(topics, request.validateOnly, deadline, context)),
+  const results = await answerEach([...byName.values()], (topics) =>
+    growTopic(topics, request.validateOnly, deadline, context),
   )
   return { throttleTimeMs: context.quotas.mutationDebtMs(context), results }
 }

@@ -1,17 +1,15 @@
 /** DeleteGroups: deletes groups without members, with their offsets (KIP-229). Each group has its own result. */
 import type { DeleteGroups } from '../protocol/apis/delete-groups.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { demand } from './support/rights.ts'
 
 export const deleteGroups: Handler<typeof DeleteGroups> = async ({ groupsNames }, context) => ({
   throttleTimeMs: 0,
-  results: await Promise.all(
-    [...new Set(groupsNames)].map(async (groupId) => ({
-      groupId,
-      errorCode: await deleteGroup(groupId, context),
-    })),
-  ),
+  results: await answerEach([...new Set(groupsNames)], async (groupId) => ({
+    groupId,
+    errorCode: await deleteGroup(groupId, context),
+  })),
 })
 
 async function deleteGroup(groupId: string, context: RequestContext): Promise<number> {

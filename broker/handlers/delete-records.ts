@@ -7,7 +7,7 @@ import type { DeleteRecords } from '../protocol/apis/delete-records.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerPartition, byPartition } from './support/each-partition.ts'
+import { answerPartition, answerTopics, byPartition } from './support/each-partition.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
 import { demand } from './support/rights.ts'
 
@@ -17,15 +17,8 @@ const NO_LOW_WATERMARK = -1
 
 export const deleteRecords: Handler<typeof DeleteRecords> = async (request, context) => ({
   throttleTimeMs: 0,
-  topics: await Promise.all(
-    [...byPartition(request.topics)].map(async ([name, partitions]) => ({
-      name,
-      partitions: await Promise.all(
-        [...partitions].map(([index, asked]) =>
-          deleteOf(name, index, asked.at(-1)!.offset, request, context),
-        ),
-      ),
-    })),
+  topics: await answerTopics([...byPartition(request.topics)], (name, [index, asked]) =>
+    deleteOf(name, index, asked.at(-1)!.offset, request, context),
   ),
 })
 

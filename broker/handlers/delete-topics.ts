@@ -9,7 +9,7 @@ import type { TopicImage } from '../metadata/image.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { demand, hasOnCluster, refusal } from './support/rights.ts'
 
@@ -34,10 +34,8 @@ export const deleteTopics: Handler<typeof DeleteTopics> = async (request, contex
   }
   const deadline = new Deadline(context.clock, request.timeoutMs)
   const byIdentity = Map.groupBy(targetsOf(request), (target) => identityOf(target, context))
-  const responses = await Promise.all(
-    [...byIdentity.values()].map((targets) =>
-      deleteTopic(distinctTarget(targets, context), targets.length > 1, deadline, context),
-    ),
+  const responses = await answerEach([...byIdentity.values()], (targets) =>
+    deleteTopic(distinctTarget(targets, context), targets.length > 1, deadline, context),
   )
   return { throttleTimeMs: context.quotas.mutationDebtMs(context), responses }
 }

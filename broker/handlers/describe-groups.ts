@@ -6,15 +6,17 @@
 import type { DescribeGroups } from '../protocol/apis/describe-groups.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { authorizedOperations, demand, NOT_ASKED } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 6
 
 type Group = ResponseOf<typeof DescribeGroups>['groups'][number]
 
-export const describeGroups: Handler<typeof DescribeGroups> = (request, context) => ({
-  groups: request.groups.map((groupId) => describe(groupId, request.includeAuthorizedOperations, context)),
+export const describeGroups: Handler<typeof DescribeGroups> = async (request, context) => ({
+  groups: await answerEach(request.groups, (groupId) =>
+    describe(groupId, request.includeAuthorizedOperations, context),
+  ),
 })
 
 function describe(groupId: string, tellsOperations: boolean, context: RequestContext): Group {

@@ -8,7 +8,7 @@ import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerPartition } from './support/each-partition.ts'
+import { answerPartition, answerTopics } from './support/each-partition.ts'
 import { checkTopicName } from '../metadata/topic-names.ts'
 import { demand } from './support/rights.ts'
 
@@ -16,29 +16,24 @@ type PartitionResponse = ResponseOf<typeof DescribeProducers>['topics'][number][
 
 export const describeProducers: Handler<typeof DescribeProducers> = async (request, context) => ({
   throttleTimeMs: 0,
-  topics: await Promise.all(
-    request.topics.map(async ({ name, partitionIndexes }) => ({
-      name,
-      partitions: await Promise.all(
-        partitionIndexes.map((partitionIndex) =>
-          answerPartition<PartitionResponse>(
-            () => ({
-              partitionIndex,
-              errorCode: 0,
-              activeProducers: logHere(name, partitionIndex, context).producers.active(),
-            }),
-            ({ code, detail }) => ({
-              partitionIndex,
-              errorCode: code,
-              errorMessage: detail ?? null,
-              activeProducers: [],
-            }),
-            context.logger,
-            { topic: name, partition: partitionIndex },
-          ),
-        ),
+  topics: await answerTopics(
+    request.topics.map(({ name, partitionIndexes }) => [name, partitionIndexes]),
+    (name, partitionIndex) =>
+      answerPartition<PartitionResponse>(
+        () => ({
+          partitionIndex,
+          errorCode: 0,
+          activeProducers: logHere(name, partitionIndex, context).producers.active(),
+        }),
+        ({ code, detail }) => ({
+          partitionIndex,
+          errorCode: code,
+          errorMessage: detail ?? null,
+          activeProducers: [],
+        }),
+        context.logger,
+        { topic: name, partition: partitionIndex },
       ),
-    })),
   ),
 })
 

@@ -8,6 +8,7 @@ import type { DescribeTopicPartitions } from '../protocol/apis/describe-topic-pa
 import { errorCode, KafkaError } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { TopicImage } from '../metadata/image.ts'
+import { Turns } from '../runtime/event-loop.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { checkTopicName, isInternalTopic } from '../metadata/topic-names.ts'
@@ -26,7 +27,9 @@ export const describeTopicPartitions: Handler<typeof DescribeTopicPartitions> = 
   const named = request.topics.length === 0 ? [] : names
   const topics = named.filter((name) => !access.allows('describe', 'Topic', name)).map(forbidden)
   let left = pageSize(request, context)
+  const turns = new Turns(context.clock)
   for (const name of permitted) {
+    if (turns.isOver()) await turns.next()
     if (left === 0) return { throttleTimeMs: 0, topics, nextCursor: { topicName: name, partitionIndex: 0 } }
     const topic = context.metadata.image.topics.get(name)
     if (topic === undefined) {

@@ -4,14 +4,14 @@
 import type { DescribeTransactions } from '../protocol/apis/describe-transactions.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { demand } from './support/rights.ts'
 
 type Described = ResponseOf<typeof DescribeTransactions>['transactionStates'][number]
 
 export const describeTransactions: Handler<typeof DescribeTransactions> = async (request, context) => ({
   throttleTimeMs: 0,
-  transactionStates: await Promise.all(request.transactionalIds.map((id) => describe(id, context))),
+  transactionStates: await answerEach(request.transactionalIds, (id) => describe(id, context)),
 })
 
 async function describe(transactionalId: string, context: RequestContext): Promise<Described> {

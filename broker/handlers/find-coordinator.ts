@@ -12,7 +12,7 @@ import type { FindCoordinator } from '../protocol/apis/find-coordinator.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { demand } from './support/rights.ts'
 
 const GROUP = 0
@@ -24,7 +24,7 @@ type Coordinator = NonNullable<ResponseOf<typeof FindCoordinator>['coordinators'
 export const findCoordinator: Handler<typeof FindCoordinator> = async (request, context) => {
   const isBatch = context.apiVersion >= FIRST_VERSION_WITH_BATCHES
   const keys = isBatch ? request.coordinatorKeys : [request.key]
-  const coordinators = await Promise.all(keys.map((key) => answerKey(key, request.keyType, context)))
+  const coordinators = await answerEach(keys, (key) => answerKey(key, request.keyType, context))
   return isBatch ? { coordinators } : coordinators[0]!
 }
 

@@ -17,7 +17,7 @@ import { type ErrorName, KafkaError } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerPartition, byPartition } from './support/each-partition.ts'
+import { answerPartition, answerTopics, byPartition } from './support/each-partition.ts'
 import { isReadCommitted } from './support/isolation-level.ts'
 import { demand } from './support/rights.ts'
 
@@ -63,20 +63,13 @@ export const listOffsets: Handler<typeof ListOffsets> = async (request, context)
     isConsumer: request.replicaId === CONSUMER,
     readCommitted: isReadCommitted(request.isolationLevel),
   }
-  const topics = await Promise.all(
-    [...byPartition(request.topics)].map(async ([name, asked]) => ({
-      name,
-      partitions: await Promise.all(
-        [...asked].map(([partitionIndex, partitions]) =>
-          answerPartition<PartitionResponse>(
-            () => listOne(name, partitions, reader, context),
-            (error) => ({ partitionIndex, errorCode: error.code }),
-            context.logger,
-            { topic: name, partition: partitionIndex },
-          ),
-        ),
-      ),
-    })),
+  const topics = await answerTopics([...byPartition(request.topics)], (name, [partitionIndex, partitions]) =>
+    answerPartition<PartitionResponse>(
+      () => listOne(name, partitions, reader, context),
+      (error) => ({ partitionIndex, errorCode: error.code }),
+      context.logger,
+      { topic: name, partition: partitionIndex },
+    ),
   )
   return { throttleTimeMs: 0, topics }
 }

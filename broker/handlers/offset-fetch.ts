@@ -14,7 +14,7 @@ import type { OffsetFetch } from '../protocol/apis/offset-fetch.ts'
 import { type ErrorName, errorCode } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, toKafkaError } from './support/each-partition.ts'
 import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ERROR = 2
@@ -42,12 +42,12 @@ interface AskedGroup {
   readonly reader?: OffsetReader
 }
 
-export const offsetFetch: Handler<typeof OffsetFetch> = (request, context) => {
+export const offsetFetch: Handler<typeof OffsetFetch> = async (request, context) => {
   const { apiVersion } = context
   const { requireStable } = request
   if (apiVersion >= FIRST_VERSION_WITH_GROUPS) {
     return {
-      groups: request.groups.map(({ groupId, topics, memberId, memberEpoch }) => {
+      groups: await answerEach(request.groups, ({ groupId, topics, memberId, memberEpoch }) => {
         const reader = { memberId, memberEpoch }
         return answerGroup({ groupId, topics: askedTopics(topics, context), requireStable, reader }, context)
       }),

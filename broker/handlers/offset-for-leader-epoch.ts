@@ -5,34 +5,29 @@
 import type { OffsetForLeaderEpoch } from '../protocol/apis/offset-for-leader-epoch.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
-import { answerPartition } from './support/each-partition.ts'
+import { answerPartition, answerTopics } from './support/each-partition.ts'
 import { demand, hasOnCluster } from './support/rights.ts'
 
 type PartitionResponse = ResponseOf<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]
 
 export const offsetForLeaderEpoch: Handler<typeof OffsetForLeaderEpoch> = async (request, context) => {
   const seesAll = hasOnCluster(context, 'clusterAction')
-  const topics = await Promise.all(
-    request.topics.map(async ({ topic, partitions }) => ({
-      topic,
-      partitions: await Promise.all(
-        partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) =>
-          answerPartition<PartitionResponse>(
-            () => {
-              if (!seesAll) demand(context, 'describe', 'Topic', topic)
-              const { log } = context.replicas.leader(topic, partition, currentLeaderEpoch)
-              const end = log.endOffsetForEpoch(leaderEpoch)
-              return { partition, errorCode: 0, leaderEpoch: end.epoch, endOffset: end.endOffset }
-            },
-            (error) => ({ partition, errorCode: error.code }),
-            context.logger,
-            { topic, partition },
-          ),
-        ),
+  const topics = await answerTopics(
+    request.topics.map(({ topic, partitions }) => [topic, partitions]),
+    (topic, { partition, currentLeaderEpoch, leaderEpoch }) =>
+      answerPartition<PartitionResponse>(
+        () => {
+          if (!seesAll) demand(context, 'describe', 'Topic', topic)
+          const { log } = context.replicas.leader(topic, partition, currentLeaderEpoch)
+          const end = log.endOffsetForEpoch(leaderEpoch)
+          return { partition, errorCode: 0, leaderEpoch: end.epoch, endOffset: end.endOffset }
+        },
+        (error) => ({ partition, errorCode: error.code }),
+        context.logger,
+        { topic, partition },
       ),
-    })),
   )
-  return { throttleTimeMs: 0, topics }
+  return { throttleTimeMs: 0, topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })) }
 }
 
 export const offsetForLeaderEpochFailed: ErrorResponse<typeof OffsetForLeaderEpoch> = (request, error) => ({

@@ -62,6 +62,7 @@ import { TxnOffsetCommit } from '../protocol/apis/txn-offset-commit.ts'
 import { UpdateFeatures } from '../protocol/apis/update-features.ts'
 import { WriteTxnMarkers } from '../protocol/apis/write-txn-markers.ts'
 import type { KafkaError } from '../protocol/errors.ts'
+import { MAX_ELEMENTS } from '../protocol/reader.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import {
   createAcls,
@@ -164,11 +165,28 @@ export interface Route {
    * do everything that depends on the order before it first waits. 0 means that every request waits.
    */
   readonly overlapsUpToBytes: number
+  /** The broker closes the connection if a request has more array elements. */
+  readonly maxElements: number
   readonly handle: (request: unknown, context: RequestContext) => unknown
   readonly fail: (request: unknown, error: KafkaError) => unknown
   /** For administrative APIs: returns what has changed, without secrets, or undefined if nothing has changed. */
   readonly audit?: (request: unknown, response: unknown) => audits.Changes | undefined
 }
+
+/** Enough for the topics or groups of a huge cluster, and for the partitions of one broker or group. */
+const USUAL_MAX_ELEMENTS = 250_000
+/** These requests may name every partition of the cluster, or many elements for each of its topics or groups. */
+const WITH_LONGEST_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
+  AlterConfigs,
+  AlterPartitionReassignments,
+  CreateTopics,
+  DescribeConfigs,
+  DescribeLogDirs,
+  ElectLeaders,
+  IncrementalAlterConfigs,
+  ListPartitionReassignments,
+  OffsetFetch,
+])
 
 function handle<A extends AnyApi>(
   api: A,
@@ -187,6 +205,7 @@ function handle<A extends AnyApi>(
     access,
     advertisedMin: options.advertisedMin ?? api.versions.min,
     overlapsUpToBytes: options.overlapsUpToBytes ?? 0,
+    maxElements: WITH_LONGEST_LISTS.has(api) ? MAX_ELEMENTS : USUAL_MAX_ELEMENTS,
     handle: (request, context) => {
       if (typeof access === 'object') demandOnCluster(context, access.cluster)
       return handler(request as RequestOf<A>, context)

@@ -9,7 +9,7 @@
 import { LongMessageError } from './steps.ts'
 
 /** Limit on the array elements of one message: several times those of a request about every partition of a huge cluster. */
-const MAX_ELEMENTS = 1_000_000
+export const MAX_ELEMENTS = 1_000_000
 
 /** The bytes do not follow the schema. The broker closes the connection that sent them, and does nothing else. */
 export class MalformedFrameError extends Error {
@@ -20,13 +20,15 @@ export class ByteReader {
   readonly #bytes: Buffer
   #position: number
   readonly #elementsAtOnce: number
+  readonly #maxElements: number
   #elements = 0
 
   /** The reader throws LongMessageError if the message has more than `elementsAtOnce` array elements. */
-  constructor(bytes: Buffer, position = 0, elementsAtOnce = Infinity) {
+  constructor(bytes: Buffer, position = 0, elementsAtOnce = Infinity, maxElements = MAX_ELEMENTS) {
     this.#bytes = bytes
     this.#position = position
     this.#elementsAtOnce = elementsAtOnce
+    this.#maxElements = maxElements
   }
 
   get position(): number {
@@ -57,8 +59,8 @@ export class ByteReader {
       )
     }
     this.#elements += count
-    if (this.#elements > MAX_ELEMENTS) {
-      throw new MalformedFrameError(`more than ${MAX_ELEMENTS} elements of arrays in one message`)
+    if (this.#elements > this.#maxElements) {
+      throw new MalformedFrameError(`more than ${this.#maxElements} elements of arrays in one message`)
     }
     if (this.#elements > this.#elementsAtOnce) throw new LongMessageError()
   }

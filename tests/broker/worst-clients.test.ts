@@ -7,6 +7,9 @@ import path from 'node:path'
 
 import { ConsumerGroupHeartbeat } from '../../broker/protocol/apis/consumer-group-heartbeat.ts'
 import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
+import { DeleteGroups } from '../../broker/protocol/apis/delete-groups.ts'
+import { DescribeGroups } from '../../broker/protocol/apis/describe-groups.ts'
+import { DescribeProducers } from '../../broker/protocol/apis/describe-producers.ts'
 import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
 import { IncrementalAlterConfigs } from '../../broker/protocol/apis/incremental-alter-configs.ts'
 import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
@@ -47,9 +50,9 @@ afterAll(async () => {
  * The longest turn during `work`, and until the broker has answered another client after it. Fails if the reporter does
  * not report a turn that is known to be long.
  */
-async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
+async function longestTurnMs(work: () => Promise<unknown>, times = TIMES): Promise<number> {
   const from = broker.stderr.length
-  for (let time = 0; time < TIMES; time += 1) {
+  for (let time = 0; time < times; time += 1) {
     await work()
     await client.partitions('none')
   }
@@ -126,6 +129,39 @@ test('the most expensive subscription regex that is accepted does not block the 
   const costly = '(.{0,150})'.repeat(6)
   expect(await beat(costly)()).toBe('NONE')
   expect(await longestTurnMs(beat(costly))).toBeLessThan(LONGEST_TURN_MS)
+})
+
+describe('a request with a long list', () => {
+  const indexes = Array.from({ length: 80_000 }, (_, index) => index)
+  const names = indexes.map((index) => `name-${index}`)
+  const producersOf = async (topics: { name: string; partitionIndexes: number[] }[]) =>
+    (await client.sendToAny(DescribeProducers, 0, { topics })).topics.flatMap(({ partitions }) => partitions)
+
+  test.each<[string, () => Promise<unknown[]>]>([
+    [
+      'groups to describe',
+      async () =>
+        (await client.sendToAny(DescribeGroups, 5, { groups: names, includeAuthorizedOperations: true }))
+          .groups,
+    ],
+    [
+      'groups to delete',
+      async () => (await client.sendToAny(DeleteGroups, 2, { groupsNames: names })).results,
+    ],
+    ['partitions', () => producersOf([{ name: 'none', partitionIndexes: indexes }])],
+    ['topics', () => producersOf(names.map((name) => ({ name, partitionIndexes: [0] })))],
+  ])('of %s gets every result and does not block the event loop', async (_, ask) => {
+    const work = async (): Promise<void> => expect(await ask()).toHaveLength(indexes.length)
+    expect(await longestTurnMs(work, 1)).toBeLessThan(LONGEST_TURN_MS)
+  })
+
+  test('of more than 250,000 elements closes the connection', async () => {
+    const other = new WireClient([broker.address])
+    const groupsNames = Array.from({ length: 250_001 }, () => 'a')
+    const sent = other.sendToAny(DeleteGroups, 2, { groupsNames })
+    await expect(sent).rejects.toThrow(/closed/)
+    await other.close()
+  })
 })
 
 test('requests with a client id of 30,000 characters add little to the log', async () => {

@@ -15,7 +15,7 @@ import { brokerConfigKey, groupConfigKey, topicConfigKey, topicKey } from '../..
 import type { Condition } from '../../metadata/store.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
-import { repeatedNames, toKafkaError } from './each-partition.ts'
+import { answerEach, repeatedNames, toKafkaError } from './each-partition.ts'
 import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
 import { demand, demandOnCluster } from './rights.ts'
@@ -48,10 +48,8 @@ export function alterResources(
   context: RequestContext,
 ): Promise<ResourceResponse[]> {
   const counts = Map.groupBy(changes, identityOf)
-  return Promise.all(
-    changes.map((change) =>
-      alterResource(change, counts.get(identityOf(change))!.length, validateOnly, context),
-    ),
+  return answerEach(changes, (change) =>
+    alterResource(change, counts.get(identityOf(change))!.length, validateOnly, context),
   )
 }
 
