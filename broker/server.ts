@@ -224,7 +224,7 @@ export class BrokerServer {
   async #openTls(): Promise<void> {
     const { BrokerTls } = await import('./network/tls/broker-tls.ts')
     const logger = this.#logger.child({ part: 'tls' })
-    this.#tls = await BrokerTls.open({ ...this.#options, logger, metrics: this.metrics })
+    this.#tls = await BrokerTls.open({ ...this.#options, logger })
     this.#closers.push('certificates', this.#tls.close)
     this.#checkNotStopped()
   }
@@ -488,6 +488,8 @@ export class BrokerServer {
       connections: this.#connections,
       memory: this.#memory,
     })
+    this.metrics.watch('kafka_network_failed_handshakes_total', () => this.#tls?.failedHandshakes() ?? [])
+    this.metrics.watch('kafka_network_certificate_expiry_seconds', () => this.#tls?.secondsToExpiry() ?? [])
     if (metricsAddress === undefined) return
     this.#closers.push('process metrics', watchProcess(this.metrics))
     const listener = new MetricsListener(metricsAddress, this.metrics, this.#logger)

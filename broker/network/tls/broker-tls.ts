@@ -5,7 +5,6 @@ import type { Config } from '../../config/config.ts'
 import { usesTls } from '../../config/listeners.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import type { Metrics } from '../../runtime/metrics.ts'
 import { repeat } from '../../runtime/repeat.ts'
 import type { Address } from '../network.ts'
 import { RepeatedLines } from '../repeated-lines.ts'
@@ -19,7 +18,6 @@ interface BrokerTlsOptions {
   readonly config: Config
   readonly clock: Clock
   readonly logger: Logger
-  readonly metrics: Metrics
 }
 
 interface ListenerTls {
@@ -46,7 +44,7 @@ export class BrokerTls {
   }
 
   private constructor(options: BrokerTlsOptions, listeners: ReadonlyMap<string, ListenerTls>) {
-    const { clock, metrics } = options
+    const { clock } = options
     this.#options = options
     this.#listeners = listeners
     this.#lines = new RepeatedLines(clock)
@@ -57,15 +55,19 @@ export class BrokerTls {
         for (const { certificates } of listeners.values()) await certificates.refresh()
       },
     )
-    metrics.watch('kafka_network_failed_handshakes_total', () =>
-      Array.from(listeners, ([listener, { handshakes }]) => [listener, handshakes.failures] as const),
-    )
-    metrics.watch('kafka_network_certificate_expiry_seconds', () =>
-      Array.from(
-        listeners,
-        ([listener, { certificates }]) => [listener, certificates.msLeft / 1000] as const,
-      ),
-    )
+  }
+
+  /** By listener. */
+  failedHandshakes(): [string, number][] {
+    return Array.from(this.#listeners, ([listener, { handshakes }]) => [listener, handshakes.failures])
+  }
+
+  /** By listener. */
+  secondsToExpiry(): [string, number][] {
+    return Array.from(this.#listeners, ([listener, { certificates }]) => [
+      listener,
+      certificates.msLeft / 1000,
+    ])
   }
 
   /** The certificate that this broker shows to other brokers. */

@@ -18,7 +18,6 @@ import type { BrokerRegistration } from '../../../../broker/metadata/image.ts'
 import { PeerWatch } from '../../../../broker/replication/failure-detector.ts'
 import { systemClock } from '../../../../broker/runtime/clock.ts'
 import { BufferPool } from '../../../../broker/runtime/buffer-pool.ts'
-import { Metrics } from '../../../../broker/runtime/metrics.ts'
 import { kcat } from '../../../setup/kcat.ts'
 import { endingIn, testAuthority, type TestLeaf, tlsSettings } from '../../../support/certificates.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'
@@ -65,8 +64,8 @@ async function listen(overrides: Readonly<Record<string, string>> = {}, leaf = b
     'ssl.truststore.location': truststore,
     ...overrides,
   })
-  const [clock, metrics, { logger, lines }] = [new ManualClock(Date.now()), new Metrics(), recordingLogger()]
-  const brokerTls = await BrokerTls.open({ config, clock, logger, metrics })
+  const [clock, { logger, lines }] = [new ManualClock(Date.now()), recordingLogger()]
+  const brokerTls = await BrokerTls.open({ config, clock, logger })
   const listener = new Listener({
     config: config.listeners[0]!,
     handshakes: brokerTls.handshakesOf('SSL'),
@@ -96,7 +95,7 @@ async function listen(overrides: Readonly<Record<string, string>> = {}, leaf = b
   return {
     config,
     clock,
-    metrics,
+    brokerTls,
     brokerTls,
     listener,
     keystore,
@@ -182,7 +181,7 @@ describe('a failed handshake', () => {
   })
 
   test('sends no byte to a plain client, and is logged once a minute', async () => {
-    const { plain, clock, logged, metrics } = await listen()
+    const { plain, clock, logged, brokerTls } = await listen()
     await once(plain().end().resume(), 'close')
     for (const passedMs of [0, 0, 0, 60_000]) {
       clock.advance(passedMs)
@@ -192,7 +191,7 @@ describe('a failed handshake', () => {
       { problem: 'plain text', protocol: 'SSL' },
       { leftOut: 2 },
     ])
-    expect(metrics.text()).toContain('kafka_network_failed_handshakes_total{listener="SSL"} 4')
+    expect(brokerTls.failedHandshakes()).toEqual([['SSL', 4]])
   })
 })
 
@@ -431,7 +430,7 @@ describe('new files', () => {
     server.clock.advance(DAY_MS)
     await server.shown()
     expect(server.logged(soon)).toMatchObject([{ path: server.keystore, subject: 'CN=short', daysLeft: 29 }])
-    const seconds = /certificate_expiry_seconds\{listener="SSL"\} (\S+)/.exec(server.metrics.text())?.[1]
+    const seconds = new Map(server.brokerTls.secondsToExpiry()).get('SSL')
     expect((Number(seconds) * 1000) / DAY_MS).toBeCloseTo(29.5)
   })
 
