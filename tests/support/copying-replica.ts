@@ -17,6 +17,7 @@ import { replicationThrottles } from '../../broker/replication/replication-throt
 import { BrokerClock } from '../../broker/runtime/broker-clock.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { silentLogger } from '../../broker/runtime/logger.ts'
+import { ANONYMOUS, FULL_ACCESS } from '../../broker/security/access.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { CompactedLog, type Entry } from './compacted-log.ts'
 import { TOPIC_ID } from './log-scene.ts'
@@ -62,6 +63,8 @@ export class CopyingReplica {
     this.partition = partition
     this.context = {
       apiVersion: 17,
+      identity: ANONYMOUS,
+      access: FULL_ACCESS,
       brokerId: this.id,
       config,
       clock: new BrokerClock(systemClock),

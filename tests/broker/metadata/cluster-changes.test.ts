@@ -89,7 +89,11 @@ test('logs one line when many partitions refuse acks=all, and one when they acce
       msg: expect.stringContaining('refused'),
       fields: expect.objectContaining({ count: 30 }),
     },
-    { level: 'info', msg: expect.stringContaining('taken'), fields: expect.objectContaining({ count: 30 }) },
+    {
+      level: 'info',
+      msg: expect.stringContaining('accepted'),
+      fields: expect.objectContaining({ count: 30 }),
+    },
   ])
   expect(lines[0]!.fields['partitions']).toHaveLength(10)
 })

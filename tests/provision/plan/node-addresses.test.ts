@@ -39,7 +39,7 @@ test('settings that already have the right addresses stay as they were written',
 test('quorum settings that etcd could not read are refused', () => {
   const broken = { ...texts, quorumConfig: 'name: [' }
   expect(() => withAddresses(broken, NODES[1]!, NODES)).toThrow(
-    /node 2: \S+quorum.json is no settings of etcd/,
+    /node 2: \S+quorum.json is not a valid settings file of etcd/,
   )
 })
 
