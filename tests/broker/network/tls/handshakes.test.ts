@@ -96,7 +96,6 @@ async function listen(overrides: Readonly<Record<string, string>> = {}, leaf = b
     config,
     clock,
     brokerTls,
-    brokerTls,
     listener,
     keystore,
     truststore,
