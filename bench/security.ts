@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { createSecureContext } from 'node:tls'
+import { type ConnectionOptions, createSecureContext } from 'node:tls'
 import { loadConfig } from '../broker/config/config.ts'
 import { formatProperties } from '../broker/config/properties-file.ts'
 import { creationOf } from '../broker/protocol/acl-codes.ts'
@@ -18,9 +18,9 @@ import { Produce } from '../broker/protocol/apis/produce.ts'
 import { errorName } from '../broker/protocol/errors.ts'
 import { Authorizer } from '../broker/security/authorizer.ts'
 import { MIN_ITERATIONS, saltPassword, SCRAM_MECHANISMS } from '../broker/security/credentials.ts'
+import type { PasswordLogin } from '../broker/security/sasl/client.ts'
 import { testAuthority, type TestLeaf, tlsSettings } from '../tests/support/certificates.ts'
 import { freePorts } from '../tests/support/free-ports.ts'
-import type { ClientSecurity } from '../tests/support/logins.ts'
 import { batchOfTexts } from '../tests/support/records.ts'
 import { acl, SecurityTree } from '../tests/support/security-tree.ts'
 import { TestClient } from '../tests/support/test-client.ts'
@@ -62,8 +62,8 @@ export const SECURITY: ClusterPart = {
 interface Scene extends PartOptions {
   readonly folder: string
   readonly leaf: TestLeaf
-  readonly client: ClientSecurity
-  /** The same as `client`, in a file for Kafka's tools. */
+  readonly tls: ConnectionOptions
+  /** TLS and the login, in a file for Kafka's tools. */
   readonly settingsFile: string
 }
 
@@ -77,7 +77,8 @@ async function run(options: PartOptions): Promise<PartResults> {
   try {
     const compared = await compareThroughput(scene, rounds)
     const restarts = []
-    for (let round = 1; round <= rounds; round += 1) restarts.push(await afterRestart(scene))
+    for (let round = 1; round <= rounds; round += 1) restarts.push(await afterRestart(scene, () => LOGIN))
+    const withHashes = await afterRestart(scene, () => ({ ...LOGIN }))
     const loginSeconds = median(restarts.map((one) => one.loginSeconds))
     const produceMicros = median(restarts.map((one) => one.produceMicros))
     const rightsMicros = await questionMicros()
@@ -93,14 +94,16 @@ async function run(options: PartOptions): Promise<PartResults> {
     ])
     const method =
       `Clients use TLS 1.3 and ${LOGIN.mechanism}, and the servers have ${ACLS.length} ACLs. The time for logins begins when the broker\n` +
-      `serves, and includes the clients' own work on the same processors. A check of rights takes ${(rightsMicros * 1000).toFixed(0)} ns in a loop of its\n` +
+      `serves, and includes the clients' own TLS on the same processors. The clients share one hash of the password. If each\n` +
+      `client computes that hash on these processors too, the logins take ${withHashes.loginSeconds.toFixed(1)} s.\n\n` +
+      `A check of rights takes ${(rightsMicros * 1000).toFixed(0)} ns in a loop of its\n` +
       `own. A produce of one record takes the broker ${produceMicros.toFixed(0)} µs.`
     return {
       summary: summaryOf([...compared.all.map(isReached), ...own.map(({ reached }) => reached)]),
       tables: [table(compared.all), markdownTable([['measure', 'ours', 'goal', ''], ...rows]), method].join(
         '\n\n',
       ),
-      values: { all: compared.all, restarts, rightsMicros },
+      values: { all: compared.all, restarts, withHashes, rightsMicros },
     }
   } finally {
     rmSync(scene.folder, { recursive: true, force: true })
@@ -119,8 +122,8 @@ async function makeScene(options: PartOptions): Promise<Scene> {
     'ssl.truststore.certificates': leaf.ca,
   }
   writeFileSync(settingsFile, formatProperties(Object.entries(settings)))
-  const client = { tls: { secureContext: createSecureContext({ ca: leaf.ca }) }, login: LOGIN }
-  return { ...options, folder, leaf, client, settingsFile }
+  const tls = { secureContext: createSecureContext({ ca: leaf.ca }) }
+  return { ...options, folder, leaf, tls, settingsFile }
 }
 
 /** A server keeps its data, so a second start finds the user and the ACLs. */
@@ -230,12 +233,17 @@ async function produceAndConsume(
 }
 
 /** Starts our broker again. All clients log in at once, and then one of them sends small requests. */
-async function afterRestart(scene: Scene): Promise<{ loginSeconds: number; produceMicros: number }> {
+async function afterRestart(
+  scene: Scene,
+  loginOfClient: () => PasswordLogin,
+): Promise<{ loginSeconds: number; produceMicros: number }> {
   const server = await startSecure('ours', scene)
   try {
     const startedMs = performance.now()
     const [first, ...others] = await Promise.all(
-      Array.from({ length: CLIENTS }, () => TestClient.secure(server.secureAddress, scene.client)),
+      Array.from({ length: CLIENTS }, () =>
+        TestClient.secure(server.secureAddress, { tls: scene.tls, login: loginOfClient() }),
+      ),
     )
     const loginSeconds = (performance.now() - startedMs) / 1000
     scene.report(`${CLIENTS} logins: ${loginSeconds.toFixed(2)} s`)

@@ -62,7 +62,7 @@ async function scram(mechanism: ScramMechanism, login: PasswordLogin, exchange: 
       `the broker's first message of ${mechanism} is invalid`,
     )
   const salt = Buffer.from(saltText, 'base64')
-  const salted = await saltPassword(mechanism, login.password, salt, iterations)
+  const salted = await saltOnce(mechanism, login, salt, iterations)
   const final = `c=${btoa('n,,')},r=${nonce}`
   const signed = `${first},${serverFirst},${final}`
   const serverFinal = await exchange(
@@ -71,4 +71,21 @@ async function scram(mechanism: ScramMechanism, login: PasswordLogin, exchange: 
   const signature = serverSignature(mechanism, credentialFrom(mechanism, salted, salt, iterations), signed)
   if (serverFinal !== `v=${signature.toString('base64')}`)
     throw new KafkaError('SASL_AUTHENTICATION_FAILED', 'the broker does not know the password')
+}
+
+const lastSalted = new WeakMap<PasswordLogin, { readonly key: string; readonly salted: Promise<Buffer> }>()
+
+/** Connections with the same login share the slow hash, as long as the broker names the same salt (RFC 5802, section 5.1). */
+function saltOnce(
+  mechanism: ScramMechanism,
+  login: PasswordLogin,
+  salt: Buffer,
+  iterations: number,
+): Promise<Buffer> {
+  const key = `${iterations} ${salt.toString('base64')}`
+  const last = lastSalted.get(login)
+  if (last?.key === key) return last.salted
+  const salted = saltPassword(mechanism, login.password, salt, iterations)
+  lastSalted.set(login, { key, salted })
+  return salted
 }
