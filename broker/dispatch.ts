@@ -26,6 +26,7 @@ import { unsupportedVersion } from './handlers/api-versions.ts'
 import type { BrokerParts, RequestContext } from './handlers/context.ts'
 import { type Route, ROUTES } from './handlers/registry.ts'
 import { auditChanges } from './handlers/support/audit-summaries.ts'
+import { TooCostlyError } from './handlers/support/long-lists.ts'
 import { throttled } from './handlers/support/throttling.ts'
 import type { Metrics, RequestOutcome } from './runtime/metrics.ts'
 import type { Login } from './security/sasl/login.ts'
@@ -79,6 +80,10 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
       const answered = answer(response)
       return answered instanceof Promise ? await answered : answered
     } catch (error) {
+      if (error instanceof TooCostlyError) {
+        outcome = 'failed'
+        throw error
+      }
       const refusal = refuse(error, route, request, context)
       if (refusal === null || !(error instanceof KafkaError)) outcome = 'failed'
       return refusal === null ? 'close' : answer(refusal)
@@ -163,15 +168,13 @@ function logUnexpected(error: unknown, route: Route, context: RequestContext): v
  * in order.
  */
 function decodeBody(frame: Buffer, position: number, route: Route, version: number): unknown {
-  const { api, overlapsUpToBytes, maxElements } = route
+  const { api, overlapsUpToBytes, limits } = route
   const atOnce = frame.length > overlapsUpToBytes ? ELEMENTS_AT_ONCE : undefined
   try {
-    return api.request.decode(version, new ByteReader(frame, position, atOnce, maxElements))
+    return api.request.decode(version, new ByteReader(frame, position, atOnce, limits))
   } catch (error) {
     if (!(error instanceof LongMessageError)) throw error
-    return inPortions(
-      api.request.decodeSteps(version, new ByteReader(frame, position, Infinity, maxElements)),
-    )
+    return inPortions(api.request.decodeSteps(version, new ByteReader(frame, position, Infinity, limits)))
   }
 }
 

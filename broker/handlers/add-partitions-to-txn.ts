@@ -11,7 +11,8 @@ import type { AddPartitionsToTxn } from '../protocol/apis/add-partitions-to-txn.
 import { errorCode, type ErrorName } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerEach, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
 import { demand, demandOnCluster } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_FENCED = 2

@@ -15,7 +15,7 @@ const KEPT_KEY = 'security.optional.listeners'
 
 export const alterConfigs: Handler<typeof AlterConfigs> = async (request, context) => ({
   throttleTimeMs: 0,
-  responses: await alterResources(request.resources.map(replacement), request.validateOnly, context),
+  responses: await alterResources(request.resources, replacement, request.validateOnly, context),
 })
 
 function replacement({ resourceType, resourceName, configs }: Resource): ResourceChange {

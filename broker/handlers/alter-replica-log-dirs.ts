@@ -10,6 +10,7 @@ import type { ResponseOf } from '../protocol/schema.ts'
 import { partitionDirectoryName } from '../storage/file-names.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
+import { answerTopics } from './support/long-lists.ts'
 
 type PartitionResult = ResponseOf<typeof AlterReplicaLogDirs>['results'][number]['partitions'][number]
 
@@ -27,12 +28,9 @@ export const alterReplicaLogDirs: Handler<typeof AlterReplicaLogDirs> = async (r
   )
   // If the request names several directories for one replica, the last one counts.
   const last = new Map(orders.map((order) => [partitionDirectoryName(order.topic, order.partition), order]))
-  const results = await Promise.all(
-    [...Map.groupBy(last.values(), ({ topic }) => topic)].map(async ([topicName, ofTopic]) => ({
-      topicName,
-      partitions: await Promise.all(ofTopic.map((order) => carryOut(order, context))),
-    })),
-  )
+  const byTopic = Map.groupBy(last.values(), ({ topic }) => topic)
+  const topics = await answerTopics([...byTopic], (_topic, order) => carryOut(order, context))
+  const results = topics.map(({ name, partitions }) => ({ topicName: name, partitions }))
   return { throttleTimeMs: 0, results }
 }
 

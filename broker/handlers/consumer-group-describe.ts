@@ -7,7 +7,8 @@ import type { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-desc
 import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerEach, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
 import { authorizedOperations, demand, NOT_ASKED } from './support/rights.ts'
 
 type Group = ResponseOf<typeof ConsumerGroupDescribe>['groups'][number]

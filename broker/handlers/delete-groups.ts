@@ -1,7 +1,8 @@
 /** DeleteGroups: deletes groups without members, with their offsets (KIP-229). Each group has its own result. */
 import type { DeleteGroups } from '../protocol/apis/delete-groups.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerEach, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
 import { demand } from './support/rights.ts'
 
 export const deleteGroups: Handler<typeof DeleteGroups> = async ({ groupsNames }, context) => ({

@@ -5,7 +5,6 @@
 import type { DescribeConfigs } from '../protocol/apis/describe-configs.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
-import { inTurns } from '../runtime/event-loop.ts'
 import {
   brokerEntries,
   clusterEntries,
@@ -22,6 +21,7 @@ import {
 } from './support/config-resources.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
 import { checkTopicName } from '../metadata/topic-names.ts'
 
 type Request = RequestOf<typeof DescribeConfigs>
@@ -31,12 +31,14 @@ type Result = ResponseOf<typeof DescribeConfigs>['results'][number]
 const NONE: ReadonlyMap<string, string> = new Map()
 
 /** Each resource has about fifty settings with their documentation. */
-const RESOURCES_PER_TURN = 25
+const EFFORT_OF_RESOURCE = 20
 
 export const describeConfigs: Handler<typeof DescribeConfigs> = async (request, context) => ({
   throttleTimeMs: 0,
-  results: await inTurns(request.resources, RESOURCES_PER_TURN, (resource) =>
-    describeResource(resource, request, context),
+  results: await answerEach(
+    request.resources,
+    (resource) => describeResource(resource, request, context),
+    ({ configurationKeys }) => EFFORT_OF_RESOURCE + (configurationKeys?.length ?? 0),
   ),
 })
 

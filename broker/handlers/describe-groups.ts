@@ -6,7 +6,8 @@
 import type { DescribeGroups } from '../protocol/apis/describe-groups.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerEach, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
 import { authorizedOperations, demand, NOT_ASKED } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 6

@@ -9,7 +9,6 @@ import type { DescribeLogDirs } from '../protocol/apis/describe-log-dirs.ts'
 import { errorCode } from '../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import { inTurns } from '../runtime/event-loop.ts'
-import { partitionDirectoryName } from '../storage/file-names.ts'
 import type { DirectoryView } from '../storage/directories/directory-view.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -23,7 +22,7 @@ const LOGS_PER_TURN = 1000
 const UNKNOWN_LAG = -1
 
 export const describeLogDirs: Handler<typeof DescribeLogDirs> = async (request, context) => {
-  const isAsked = filterOf(request)
+  const isAsked = await filterOf(request)
   const directories = await context.replicas.logDirectories()
   return {
     throttleTimeMs: 0,
@@ -34,14 +33,22 @@ export const describeLogDirs: Handler<typeof DescribeLogDirs> = async (request, 
   }
 }
 
-function filterOf({ topics }: RequestOf<typeof DescribeLogDirs>): (log: PartitionLog) => boolean {
+async function filterOf({
+  topics,
+}: RequestOf<typeof DescribeLogDirs>): Promise<(log: PartitionLog) => boolean> {
   if (topics === null) return () => true
-  const asked = new Set(
-    topics.flatMap(({ topic, partitions }) =>
-      partitions.map((partition) => partitionDirectoryName(topic, partition)),
-    ),
+  const asked = new Map<string, Set<number>>()
+  await inTurns(
+    topics,
+    LOGS_PER_TURN,
+    ({ topic, partitions }) => {
+      const indexes = asked.get(topic) ?? new Set()
+      for (const partition of partitions) indexes.add(partition)
+      asked.set(topic, indexes)
+    },
+    ({ partitions }) => 1 + partitions.length,
   )
-  return ({ topic, partition }) => asked.has(partitionDirectoryName(topic, partition))
+  return ({ topic, partition }) => asked.get(topic)?.has(partition) === true
 }
 
 async function describeDirectory(

@@ -4,22 +4,25 @@
 import type { DescribeTransactions } from '../protocol/apis/describe-transactions.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerEach, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
 import { demand } from './support/rights.ts'
 
 type Described = ResponseOf<typeof DescribeTransactions>['transactionStates'][number]
 
-export const describeTransactions: Handler<typeof DescribeTransactions> = async (request, context) => ({
-  throttleTimeMs: 0,
-  transactionStates: await answerEach(request.transactionalIds, (id) => describe(id, context)),
-})
+export const describeTransactions: Handler<typeof DescribeTransactions> = async (request, context) => {
+  // While a coordinator loads, many ids wait for the same moment. Their answers must not all be built in it.
+  const found = await answerEach(request.transactionalIds, (id) => find(id, context))
+  return { throttleTimeMs: 0, transactionStates: await answerEach(found, (describe) => describe()) }
+}
 
-async function describe(transactionalId: string, context: RequestContext): Promise<Described> {
+/** Resolves to a function that describes the transaction. */
+async function find(transactionalId: string, context: RequestContext): Promise<() => Described> {
   const { transactions, access, logger } = context
   try {
     demand(context, 'describe', 'TransactionalId', transactionalId)
     const metadata = await transactions.describe(transactionalId)
-    return {
+    return () => ({
       errorCode: 0,
       transactionalId,
       transactionState: metadata.state,
@@ -30,9 +33,10 @@ async function describe(transactionalId: string, context: RequestContext): Promi
       topics: [...metadata.partitions]
         .filter(([topic]) => access.has('describe', 'Topic', topic))
         .map(([topic, partitions]) => ({ topic, partitions: [...partitions] })),
-    }
+    })
   } catch (error) {
-    return notDescribed(transactionalId, toKafkaError(error, logger, { transactionalId }).code)
+    const { code } = toKafkaError(error, logger, { transactionalId })
+    return () => notDescribed(transactionalId, code)
   }
 }
 

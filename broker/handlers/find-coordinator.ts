@@ -12,7 +12,8 @@ import type { FindCoordinator } from '../protocol/apis/find-coordinator.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerEach, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach } from './support/long-lists.ts'
 import { demand } from './support/rights.ts'
 
 const GROUP = 0

@@ -22,7 +22,7 @@ const SUBTRACT = 3
 
 export const incrementalAlterConfigs: Handler<typeof IncrementalAlterConfigs> = async (request, context) => ({
   throttleTimeMs: 0,
-  responses: await alterResources(request.resources.map(increment), request.validateOnly, context),
+  responses: await alterResources(request.resources, increment, request.validateOnly, context),
 })
 
 function increment({ resourceType, resourceName, configs }: Resource): ResourceChange {

@@ -14,12 +14,15 @@ import type { OffsetFetch } from '../protocol/apis/offset-fetch.ts'
 import { type ErrorName, errorCode } from '../protocol/errors.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerEach, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, TooCostlyError } from './support/long-lists.ts'
 import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ERROR = 2
 const FIRST_VERSION_WITH_GROUPS = 8
 const FIRST_VERSION_WITH_TOPIC_IDS = 10
+/** The topics and partitions of one group are read in one turn of the event loop, so that no commit is seen in part. */
+const MAX_ELEMENTS_OF_GROUP = 100_000
 
 type Group = RequestOf<typeof OffsetFetch>['groups'][number]
 type GroupAnswer = NonNullable<ResponseOf<typeof OffsetFetch>['groups']>[number]
@@ -54,10 +57,10 @@ export const offsetFetch: Handler<typeof OffsetFetch> = async (request, context)
     }
   }
   const asked = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
-  const { topics, errorCode: groupError } = answerGroup(
-    { groupId: request.groupId, topics: asked, requireStable },
-    context,
-  )
+  const group = { groupId: request.groupId, topics: asked, requireStable }
+  // Even one group is weighed: the request may repeat a partition whose commit has long metadata.
+  const [answer] = await answerEach([group], (only) => answerGroup(only, context))
+  const { topics, errorCode: groupError } = answer!
   return { topics, errorCode: groupError ?? 0 }
 }
 
@@ -73,6 +76,12 @@ function answerGroup(
   { groupId, topics: asked, requireStable, reader }: AskedGroup,
   context: RequestContext,
 ): GroupAnswer & { topics: TopicAnswer[] } {
+  const elements = asked?.reduce((sum, { partitionIndexes }) => sum + 1 + partitionIndexes.length, 0) ?? 0
+  if (elements > MAX_ELEMENTS_OF_GROUP) {
+    throw new TooCostlyError(
+      `OffsetFetch may name ${MAX_ELEMENTS_OF_GROUP} topics and partitions of one group at most`,
+    )
+  }
   try {
     demand(context, 'describe', 'Group', groupId)
     const offsets = context.groups.offsetsOf(groupId, reader)

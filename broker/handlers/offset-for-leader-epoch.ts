@@ -5,7 +5,8 @@
 import type { OffsetForLeaderEpoch } from '../protocol/apis/offset-for-leader-epoch.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
-import { answerPartition, answerTopics } from './support/each-partition.ts'
+import { answerPartition } from './support/each-partition.ts'
+import { answerTopics } from './support/long-lists.ts'
 import { demand, hasOnCluster } from './support/rights.ts'
 
 type PartitionResponse = ResponseOf<typeof OffsetForLeaderEpoch>['topics'][number]['partitions'][number]

@@ -58,6 +58,8 @@ const WITHOUT_LOG_START: ReadonlySet<string> = new Set([
  * Requests up to this size may overlap. The log has all of their batches before the broker looks at the next request.
  */
 export const OVERLAPS_UP_TO_BYTES = 256 * 1024
+/** No more batches fit into such a request. If it names more partitions, it is invalid and loses its place in the order. */
+const MAX_OVERLAPPING_BATCHES = OVERLAPS_UP_TO_BYTES / BATCH_HEADER_BYTES
 /** How much of a larger request is appended in one turn of the event loop. This takes some milliseconds. */
 const BYTES_PER_TURN = 4 * 1024 * 1024
 /** The cost of a batch in addition to its size, in bytes. Even a small batch needs a write to a file of its own. */
@@ -81,7 +83,7 @@ export const produce: Handler<typeof Produce> = async (request, context) => {
   for (const { records } of appends) sizeBytes += records?.length ?? 0
   const answer = (append: Append): Promise<PartitionResponse> => answerAppend(append, request, context)
   const underWay =
-    sizeBytes > OVERLAPS_UP_TO_BYTES
+    sizeBytes > OVERLAPS_UP_TO_BYTES || appends.length > MAX_OVERLAPPING_BATCHES
       ? await inTurns(appends, BYTES_PER_TURN, answer, costOf)
       : appends.map(answer)
   const answers: PartitionResponse[] = []

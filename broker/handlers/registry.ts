@@ -62,7 +62,7 @@ import { TxnOffsetCommit } from '../protocol/apis/txn-offset-commit.ts'
 import { UpdateFeatures } from '../protocol/apis/update-features.ts'
 import { WriteTxnMarkers } from '../protocol/apis/write-txn-markers.ts'
 import type { KafkaError } from '../protocol/errors.ts'
-import { MAX_ELEMENTS } from '../protocol/reader.ts'
+import type { ElementLimits } from '../protocol/reader.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import {
   createAcls,
@@ -166,15 +166,30 @@ export interface Route {
    */
   readonly overlapsUpToBytes: number
   /** The broker closes the connection if a request has more array elements. */
-  readonly maxElements: number
+  readonly limits: ElementLimits
   readonly handle: (request: unknown, context: RequestContext) => unknown
   readonly fail: (request: unknown, error: KafkaError) => unknown
   /** For administrative APIs: returns what has changed, without secrets, or undefined if nothing has changed. */
   readonly audit?: (request: unknown, response: unknown) => audits.Changes | undefined
 }
 
-/** Enough for the topics or groups of a huge cluster, and for the partitions of one broker or group. */
-const USUAL_MAX_ELEMENTS = 250_000
+/** These requests have filters, or name the partitions or members of one broker, group or transaction. */
+const WITH_SHORT_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
+  AddPartitionsToTxn,
+  AlterReplicaLogDirs,
+  DeleteRecords,
+  Fetch,
+  JoinGroup,
+  LeaveGroup,
+  ListGroups,
+  ListOffsets,
+  ListTransactions,
+  OffsetCommit,
+  OffsetDelete,
+  OffsetForLeaderEpoch,
+  SyncGroup,
+  TxnOffsetCommit,
+])
 /** These requests may name every partition of the cluster, or many elements for each of its topics or groups. */
 const WITH_LONGEST_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
   AlterConfigs,
@@ -182,11 +197,21 @@ const WITH_LONGEST_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
   CreateTopics,
   DescribeConfigs,
   DescribeLogDirs,
+  DescribeTopicPartitions,
   ElectLeaders,
   IncrementalAlterConfigs,
   ListPartitionReassignments,
   OffsetFetch,
 ])
+
+function limitsOf(api: AnyApi): ElementLimits {
+  // A request of 1 MiB, the usual limit of producers, has room for 15,000 batches.
+  if (api === Produce) return { inAll: 50_000, inOneArray: 50_000 }
+  if (WITH_SHORT_LISTS.has(api)) return { inAll: 100_000, inOneArray: 50_000 }
+  if (WITH_LONGEST_LISTS.has(api)) return { inAll: 1_000_000, inOneArray: 100_000 }
+  // Enough for the topics or groups of a huge cluster.
+  return { inAll: 250_000, inOneArray: 250_000 }
+}
 
 function handle<A extends AnyApi>(
   api: A,
@@ -205,7 +230,7 @@ function handle<A extends AnyApi>(
     access,
     advertisedMin: options.advertisedMin ?? api.versions.min,
     overlapsUpToBytes: options.overlapsUpToBytes ?? 0,
-    maxElements: WITH_LONGEST_LISTS.has(api) ? MAX_ELEMENTS : USUAL_MAX_ELEMENTS,
+    limits: limitsOf(api),
     handle: (request, context) => {
       if (typeof access === 'object') demandOnCluster(context, access.cluster)
       return handler(request as RequestOf<A>, context)

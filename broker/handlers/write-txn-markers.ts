@@ -11,12 +11,19 @@ import type { WriteTxnMarkers } from '../protocol/apis/write-txn-markers.ts'
 import { encodeEndMarker } from '../protocol/control-records.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { RequestOf } from '../protocol/schema.ts'
+import { inTurns } from '../runtime/event-loop.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { auditChanges } from './support/audit-summaries.ts'
-import { answerPartition } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerEach, ANSWERS_PER_TURN } from './support/long-lists.ts'
 import { demandOnCluster, hasOnCluster } from './support/rights.ts'
 
 type Marker = RequestOf<typeof WriteTxnMarkers>['markers'][number]
+
+interface PartitionResult {
+  readonly partitionIndex: number
+  errorCode: number
+}
 
 /** How long the in-sync replicas may take. Coordinators wait longer. */
 const TIMEOUT_MS = 10_000
@@ -24,27 +31,24 @@ const TIMEOUT_MS = 10_000
 export const writeTxnMarkers: Handler<typeof WriteTxnMarkers> = async (request, context) => {
   // Administrators use this request to abort a hanging transaction.
   if (!hasOnCluster(context, 'alter')) demandOnCluster(context, 'clusterAction')
-  return { markers: await Promise.all(request.markers.map((marker) => writeEverywhere(marker, context))) }
-}
-
-async function writeEverywhere(marker: Marker, context: RequestContext) {
-  const topics = marker.topics.map(async ({ name, partitionIndexes }) => ({
-    name,
-    partitions: await Promise.all(
-      partitionIndexes.map((partitionIndex) =>
-        answerPartition(
-          async () => {
-            await writeMarker(name, partitionIndex, marker, context)
-            return { partitionIndex, errorCode: 0 }
-          },
-          ({ code }) => ({ partitionIndex, errorCode: code }),
-          context.logger,
-          { topic: name, partition: partitionIndex },
-        ),
-      ),
-    ),
+  const writes: { marker: Marker; topic: string; result: PartitionResult }[] = []
+  const markers = await inTurns(request.markers, ANSWERS_PER_TURN, (marker) => ({
+    producerId: marker.producerId,
+    topics: marker.topics.map(({ name, partitionIndexes }) => {
+      const partitions = partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode: 0 }))
+      for (const result of partitions) writes.push({ marker, topic: name, result })
+      return { name, partitions }
+    }),
   }))
-  return { producerId: marker.producerId, topics: await Promise.all(topics) }
+  await answerEach(writes, async ({ marker, topic, result }) => {
+    const partition = result.partitionIndex
+    try {
+      await writeMarker(topic, partition, marker, context)
+    } catch (error) {
+      result.errorCode = toKafkaError(error, context.logger, { topic, partition }).code
+    }
+  })
+  return { markers }
 }
 
 async function writeMarker(

@@ -8,8 +8,14 @@
 
 import { LongMessageError } from './steps.ts'
 
-/** Limit on the array elements of one message: several times those of a request about every partition of a huge cluster. */
-export const MAX_ELEMENTS = 1_000_000
+/** Limits on the array elements of one message. */
+export interface ElementLimits {
+  readonly inAll: number
+  readonly inOneArray: number
+}
+
+/** Several times the elements of a message about every partition of a huge cluster. */
+const WIDEST_LIMITS: ElementLimits = { inAll: 1_000_000, inOneArray: 1_000_000 }
 
 /** The bytes do not follow the schema. The broker closes the connection that sent them, and does nothing else. */
 export class MalformedFrameError extends Error {
@@ -20,15 +26,15 @@ export class ByteReader {
   readonly #bytes: Buffer
   #position: number
   readonly #elementsAtOnce: number
-  readonly #maxElements: number
+  readonly #limits: ElementLimits
   #elements = 0
 
   /** The reader throws LongMessageError if the message has more than `elementsAtOnce` array elements. */
-  constructor(bytes: Buffer, position = 0, elementsAtOnce = Infinity, maxElements = MAX_ELEMENTS) {
+  constructor(bytes: Buffer, position = 0, elementsAtOnce = Infinity, limits = WIDEST_LIMITS) {
     this.#bytes = bytes
     this.#position = position
     this.#elementsAtOnce = elementsAtOnce
-    this.#maxElements = maxElements
+    this.#limits = limits
   }
 
   get position(): number {
@@ -58,10 +64,12 @@ export class ByteReader {
         `an array of ${count} elements at byte ${this.#position}, where ${this.remaining} bytes are left`,
       )
     }
+    const { inAll, inOneArray } = this.#limits
     this.#elements += count
-    if (this.#elements > this.#maxElements) {
-      throw new MalformedFrameError(`more than ${this.#maxElements} elements of arrays in one message`)
+    if (this.#elements > inAll) {
+      throw new MalformedFrameError(`more than ${inAll} elements of arrays in one message`)
     }
+    if (count > inOneArray) throw new MalformedFrameError(`more than ${inOneArray} elements in one array`)
     if (this.#elements > this.#elementsAtOnce) throw new LongMessageError()
   }
 

@@ -8,12 +8,16 @@ import path from 'node:path'
 import { ConsumerGroupHeartbeat } from '../../broker/protocol/apis/consumer-group-heartbeat.ts'
 import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
 import { DeleteGroups } from '../../broker/protocol/apis/delete-groups.ts'
+import { DescribeConfigs } from '../../broker/protocol/apis/describe-configs.ts'
 import { DescribeGroups } from '../../broker/protocol/apis/describe-groups.ts'
 import { DescribeProducers } from '../../broker/protocol/apis/describe-producers.ts'
 import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
 import { IncrementalAlterConfigs } from '../../broker/protocol/apis/incremental-alter-configs.ts'
 import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
+import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
 import { Produce } from '../../broker/protocol/apis/produce.ts'
+import { WriteTxnMarkers } from '../../broker/protocol/apis/write-txn-markers.ts'
 import { errorName } from '../../broker/protocol/errors.ts'
 import { Peer } from '../../broker/network/peer.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
@@ -67,6 +71,17 @@ async function longestTurnMs(work: () => Promise<unknown>, times = TIMES): Promi
 function longestOf(report: string): number {
   const turns = [...report.matchAll(/^turn (.*)\n/gm)]
   return Math.max(0, ...turns.map(([, json]) => (JSON.parse(json!) as Turn).cpuMs))
+}
+
+/** Asks on a connection of its own. Resolves to 'answered', or to the failure. */
+async function outcomeOf(
+  { address }: BrokerProcess,
+  ask: (other: WireClient) => Promise<unknown>,
+): Promise<string> {
+  const other = new WireClient([address])
+  const outcome = await ask(other).then(() => 'answered', String)
+  await other.close()
+  return outcome
 }
 
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const
@@ -155,12 +170,98 @@ describe('a request with a long list', () => {
     expect(await longestTurnMs(work, 1)).toBeLessThan(LONGEST_TURN_MS)
   })
 
+  test('of markers or batches does not block the event loop', async () => {
+    const partitionIndexes = indexes.slice(0, 49_000)
+    const topics = ['none', 'neither'].map((name) => ({ name, partitionIndexes }))
+    const markers = [
+      { producerId: 1, producerEpoch: 0, transactionResult: false, coordinatorEpoch: 0, topics },
+    ]
+    const partitionData = partitionIndexes.map((index) => ({ index, records: null }))
+    const topicData = [{ name: 'none', partitionData }]
+    const work = async (): Promise<void> => {
+      const marked = await client.sendToAny(WriteTxnMarkers, 1, { markers })
+      expect(marked.markers[0]!.topics[1]!.partitions.at(-1)).toEqual({
+        partitionIndex: 48_999,
+        errorCode: 3,
+      })
+      const produced = await client.sendToAny(Produce, 9, { acks: 1, timeoutMs: 1000, topicData })
+      expect(produced.responses[0]!.partitionResponses.at(-1)).toMatchObject({ index: 48_999, errorCode: 3 })
+    }
+    expect(await longestTurnMs(work, 1)).toBeLessThan(LONGEST_TURN_MS)
+  })
+
+  test('of too many partitions for one broker or group closes the connection', async () => {
+    const partitions = indexes.map((partitionIndex) => ({ partitionIndex, timestamp: -1 }))
+    expect(
+      await outcomeOf(broker, (other) =>
+        other.sendToAny(ListOffsets, 7, { replicaId: -1, topics: [{ name: 'none', partitions }] }),
+      ),
+    ).toMatch(/closed/)
+    const topics = ['none', 'neither'].map((name) => ({ name, partitionIndexes: indexes }))
+    expect(
+      await outcomeOf(broker, (other) => other.sendToAny(OffsetFetch, 7, { groupId: 'none', topics })),
+    ).toMatch(/closed/)
+  })
+
   test('of more than 250,000 elements closes the connection', async () => {
-    const other = new WireClient([broker.address])
     const groupsNames = Array.from({ length: 250_001 }, () => 'a')
-    const sent = other.sendToAny(DeleteGroups, 2, { groupsNames })
-    await expect(sent).rejects.toThrow(/closed/)
-    await other.close()
+    expect(await outcomeOf(broker, (other) => other.sendToAny(DeleteGroups, 2, { groupsNames }))).toMatch(
+      /closed/,
+    )
+  })
+})
+
+describe('a broker with a small heap', () => {
+  let small: BrokerProcess
+  let admin: WireClient
+  const repeated = <T>(length: number, item: T): T[] => Array.from({ length }, () => item)
+  const settings = (asker: WireClient, times: number) =>
+    asker.sendToAny(DescribeConfigs, 4, {
+      resources: repeated(times, { resourceType: 2, resourceName: 'read', configurationKeys: null }),
+      includeSynonyms: true,
+      includeDocumentation: true,
+    })
+
+  beforeAll(async () => {
+    small = await startBroker({ nodeOptions: ['--max-old-space-size=128'] })
+    admin = new WireClient([small.address])
+    await admin.createTopic('read', { replicationFactor: 1 })
+  })
+
+  afterAll(async () => {
+    await admin.close()
+    await small.stop()
+  })
+
+  test('closes a connection that asks for a large commit again and again', async () => {
+    const groupId = 'large'
+    const partitions = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: 'm'.repeat(4000) }]
+    await waitUntil(async () => {
+      await admin.sendToAny(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [groupId] })
+      const { topics } = await admin.sendToAny(OffsetCommit, 8, {
+        groupId,
+        memberId: '',
+        topics: [{ name: 'read', partitions }],
+      })
+      return topics[0]!.partitions[0]!.errorCode === 0
+    }, 'the offset is committed')
+    const groups = repeated(15_000, { groupId, topics: null })
+    expect(await outcomeOf(small, (other) => other.sendToAny(OffsetFetch, 8, { groups }))).toMatch(/closed/)
+    const topics = [{ name: 'read', partitionIndexes: repeated(15_000, 0) }]
+    expect(await outcomeOf(small, (other) => other.sendToAny(OffsetFetch, 7, { groupId, topics }))).toMatch(
+      /closed/,
+    )
+  })
+
+  test('survives connections that ask for too many settings together, and then answers duplicates', async () => {
+    await Promise.all(
+      Array.from({ length: 6 }, async () =>
+        expect(await outcomeOf(small, (other) => settings(other, 20_000))).toMatch(/closed/),
+      ),
+    )
+    const { results } = await settings(admin, 500)
+    expect(results.map(({ errorCode }) => errorCode)).toEqual(repeated(500, 0))
+    expect(JSON.stringify(small.logs)).toContain('a quarter of the heap')
   })
 })
 

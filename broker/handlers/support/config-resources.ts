@@ -14,8 +14,10 @@ import { whyStillOptional } from '../../metadata/endpoints.ts'
 import { brokerConfigKey, groupConfigKey, topicConfigKey, topicKey } from '../../metadata/keys.ts'
 import type { Condition } from '../../metadata/store.ts'
 import { KafkaError } from '../../protocol/errors.ts'
+import { inTurns } from '../../runtime/event-loop.ts'
 import type { RequestContext } from '../context.ts'
-import { answerEach, repeatedNames, toKafkaError } from './each-partition.ts'
+import { repeatedNames, toKafkaError } from './each-partition.ts'
+import { answerEach, ANSWERS_PER_TURN } from './long-lists.ts'
 import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
 import { demand, demandOnCluster } from './rights.ts'
@@ -42,14 +44,23 @@ export interface ResourceResponse {
 }
 
 /** Makes each change on its own, or only checks it (`validateOnly`). */
-export function alterResources(
-  changes: readonly ResourceChange[],
+export async function alterResources<Asked>(
+  resources: readonly Asked[],
+  changeOf: (resource: Asked) => ResourceChange,
   validateOnly: boolean,
   context: RequestContext,
 ): Promise<ResourceResponse[]> {
-  const counts = Map.groupBy(changes, identityOf)
-  return answerEach(changes, (change) =>
-    alterResource(change, counts.get(identityOf(change))!.length, validateOnly, context),
+  const counts = new Map<string, number>()
+  const changes = await inTurns(resources, ANSWERS_PER_TURN, (resource) => {
+    const change = changeOf(resource)
+    const identity = identityOf(change)
+    counts.set(identity, (counts.get(identity) ?? 0) + 1)
+    return change
+  })
+  return await answerEach(
+    changes,
+    (change) => alterResource(change, counts.get(identityOf(change))!, validateOnly, context),
+    ({ keys }) => 1 + keys.length,
   )
 }
 

@@ -3,11 +3,7 @@
  * and the other partitions succeed. Unexpected errors are logged with their stack and become UNKNOWN_SERVER_ERROR.
  */
 import { KafkaError } from '../../protocol/errors.ts'
-import { inTurns } from '../../runtime/event-loop.ts'
 import type { Logger } from '../../runtime/logger.ts'
-
-/** An answer takes up to ten microseconds, most of all if it is an error. */
-const ANSWERS_PER_TURN = 500
 
 /**
  * Returns the error for the client. An error that is not a KafkaError is unexpected, so it is logged; `fields` say
@@ -62,39 +58,4 @@ export async function answerPartition<Answer>(
   } catch (error) {
     return failed(toKafkaError(error, logger, fields))
   }
-}
-
-/**
- * Answers each item of a list whose length the client chooses. A long list takes several turns of the event loop. No
- * item waits for the answer to an earlier one.
- */
-export async function answerEach<Item, Answer>(
-  items: readonly Item[],
-  answer: (item: Item) => Answer | Promise<Answer>,
-): Promise<Answer[]> {
-  const started = await inTurns(items, ANSWERS_PER_TURN, (item) => {
-    const result = answer(item)
-    // The loop below throws the failure. Until then, Node must not take it for an unhandled one.
-    if (result instanceof Promise) result.catch(() => {})
-    return result
-  })
-  const answers: Answer[] = []
-  for (const result of started) answers.push(result instanceof Promise ? await result : result)
-  return answers
-}
-
-/** Like `answerEach`, for the partitions of all topics together. */
-export async function answerTopics<Asked, Answer>(
-  topics: readonly (readonly [name: string, partitions: Iterable<Asked>])[],
-  answer: (name: string, asked: Asked) => Promise<Answer>,
-): Promise<{ name: string; partitions: Answer[] }[]> {
-  const all: { name: string; asked: Asked; partitions: Answer[] }[] = []
-  const results = await inTurns(topics, ANSWERS_PER_TURN, ([name, ofTopic]) => {
-    const partitions: Answer[] = []
-    for (const asked of ofTopic) all.push({ name, asked, partitions })
-    return { name, partitions }
-  })
-  const answers = await answerEach(all, ({ name, asked }) => answer(name, asked))
-  for (const [index, { partitions }] of all.entries()) partitions.push(answers[index]!)
-  return results
 }
