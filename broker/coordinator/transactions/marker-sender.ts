@@ -25,6 +25,8 @@ const FIRST_BACKOFF_MS = 20
 const MAX_BACKOFF_MS = 1000
 /** Transactions in one request. */
 const MAX_MARKERS = 1000
+/** A request with this many partitions takes no further transaction. */
+const FULL_PARTITIONS = 10_000
 /** Transactions that may wait for one broker. Further ones are retried later, like failed ones. */
 const MAX_WAITING = 100_000
 /** A transaction that cannot be completed is logged each time it has failed this many times. */
@@ -112,7 +114,7 @@ export class MarkerSender {
     if (batches === undefined) {
       batches = new RequestBatches({
         maxWaiting: MAX_WAITING,
-        take: (waiting) => waiting.splice(0, MAX_MARKERS),
+        take: takeRequest,
         send: (due) => this.#sendTo(brokerId, due),
       })
       this.#batches.set(brokerId, batches)
@@ -188,6 +190,14 @@ export class MarkerSender {
     const delayMs = Math.min(FIRST_BACKOFF_MS * 2 ** Math.min(job.failures - 1, 10), MAX_BACKOFF_MS)
     clock.after(delayMs, () => this.#dispatch(job, partitions))
   }
+}
+
+function takeRequest(waiting: Due[]): Due[] {
+  const most = Math.min(waiting.length, MAX_MARKERS)
+  let count = 0
+  for (let partitions = 0; count < most && partitions < FULL_PARTITIONS; count += 1)
+    partitions += waiting[count]!.partitions.length
+  return waiting.splice(0, count)
 }
 
 function toMarker({ job, partitions }: Due): RequestToSend<typeof WriteTxnMarkers>['markers'][number] {

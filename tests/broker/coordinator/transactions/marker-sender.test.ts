@@ -69,6 +69,14 @@ test('markers that arrive during a request go together in the next one', async (
   expect(leaders.requests.slice(1)).toEqual(['1: commit 2.1 one-0; commit 3.1 one-1'])
 })
 
+test('large transactions go in several requests, because leaders refuse very long ones', async () => {
+  const { metadata, leaders, send } = scene()
+  metadata.setTopics(topicImage('one', 'one-id', 6000, 1))
+  const partitions = Array.from({ length: 6000 }, (_, index) => `one-${index}`)
+  await Promise.all([1, 2, 3].map((producerId) => send(producerId, partitions)))
+  expect(leaders.requests.map((request) => request.split('; ').length)).toEqual([2, 1])
+})
+
 test('a transaction without partitions needs no markers', async () => {
   const { leaders, send } = scene()
   expect(await send(7, [])).toBe('written')
