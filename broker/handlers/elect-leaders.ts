@@ -21,6 +21,7 @@ import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import { commitEach } from './support/commit-each.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
+import { answerTopics } from './support/long-lists.ts'
 import { Deadline } from './support/quorum-errors.ts'
 
 type Request = RequestOf<typeof ElectLeaders>
@@ -39,19 +40,20 @@ export const electLeaders: Handler<typeof ElectLeaders> = async (request, contex
   const asked = partitionsOf(request, context.metadata.image)
   const errors = await commitEach({ items: asked, decide: elect, atOnce: Infinity, deadline }, context)
   const byTopic = Map.groupBy(asked, ({ topic }) => topic)
+  const topics = await answerTopics([...byTopic], async (topic, partition): Promise<PartitionResult[]> => {
+    const { index: partitionId } = partition
+    if (!errors.has(partition)) return [{ partitionId, errorCode: 0 }]
+    const fields = { topic, partition: partitionId }
+    const { error, code, detail } = toKafkaError(errors.get(partition), context.logger, fields)
+    if (request.topicPartitions === null && error === 'ELECTION_NOT_NEEDED') return []
+    return [{ partitionId, errorCode: code, errorMessage: detail ?? error }]
+  })
   return {
     throttleTimeMs: 0,
     errorCode: 0,
-    replicaElectionResults: [...byTopic].map(([topic, partitions]) => ({
-      topic,
-      partitionResult: partitions.flatMap((partition): PartitionResult[] => {
-        const { index: partitionId } = partition
-        if (!errors.has(partition)) return [{ partitionId, errorCode: 0 }]
-        const fields = { topic, partition: partitionId }
-        const { error, code, detail } = toKafkaError(errors.get(partition), context.logger, fields)
-        if (request.topicPartitions === null && error === 'ELECTION_NOT_NEEDED') return []
-        return [{ partitionId, errorCode: code, errorMessage: detail ?? error }]
-      }),
+    replicaElectionResults: topics.map(({ name, partitions }) => ({
+      topic: name,
+      partitionResult: partitions.flat(),
     })),
   }
 }

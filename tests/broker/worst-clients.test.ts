@@ -11,6 +11,7 @@ import { DeleteGroups } from '../../broker/protocol/apis/delete-groups.ts'
 import { DescribeConfigs } from '../../broker/protocol/apis/describe-configs.ts'
 import { DescribeGroups } from '../../broker/protocol/apis/describe-groups.ts'
 import { DescribeProducers } from '../../broker/protocol/apis/describe-producers.ts'
+import { ElectLeaders } from '../../broker/protocol/apis/elect-leaders.ts'
 import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
 import { IncrementalAlterConfigs } from '../../broker/protocol/apis/incremental-alter-configs.ts'
 import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
@@ -162,6 +163,17 @@ describe('a request with a long list', () => {
     [
       'groups to delete',
       async () => (await client.sendToAny(DeleteGroups, 2, { groupsNames: names })).results,
+    ],
+    [
+      'elections',
+      async () => {
+        const request = {
+          electionType: 0,
+          topicPartitions: [{ topic: 'none', partitions: indexes }],
+          timeoutMs: 30_000,
+        }
+        return (await client.sendToAny(ElectLeaders, 2, request)).replicaElectionResults[0]!.partitionResult
+      },
     ],
     ['partitions', () => producersOf([{ name: 'none', partitionIndexes: indexes }])],
     ['topics', () => producersOf(names.map((name) => ({ name, partitionIndexes: [0] })))],

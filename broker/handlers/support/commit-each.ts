@@ -3,11 +3,13 @@
  * metadata image and committed if the partition has not changed since. Otherwise it is decided again on a newer
  * image.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Decision } from '../../metadata/controller-decisions.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { commitStates } from '../../metadata/state-commits.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
+import { ANSWERS_PER_TURN } from './long-lists.ts'
 import { type Deadline, quorumErrors } from './quorum-errors.ts'
 
 /** Gives up after this many attempts in a row in which other changes were faster for all remaining items. */
@@ -38,6 +40,7 @@ export async function commitEach<Item>(
     const decided = new Map<Item, Decision>()
     let looked = 0
     for (; looked < waiting.length && decided.size < atOnce; looked += 1) {
+      if (looked > 0 && looked % ANSWERS_PER_TURN === 0) await nextTurn()
       const item = waiting[looked]!
       try {
         const decision = decide(item, image)

@@ -35,12 +35,15 @@ interface Block {
  * exceeds `maxBytes`.
  */
 export function* decodeSnappy(bytes: Buffer, maxBytes: number): Generator<void, Buffer> {
-  const blocks = isFramed(bytes) ? framedBlocks(bytes) : [readBlock(bytes, 0, bytes.length)]
-  const size = blocks.reduce((sum, { outputBytes }) => sum + outputBytes, 0)
+  // A megabyte may have 150,000 blocks. Reading their sizes twice is cheaper than keeping them.
+  const blocks = (): Iterable<Block> =>
+    isFramed(bytes) ? framedBlocks(bytes) : [readBlock(bytes, 0, bytes.length)]
+  let size = 0
+  for (const { outputBytes } of blocks()) size += outputBytes
   if (size > maxBytes) throw new OutputBoundError(maxBytes)
   const output = Buffer.allocUnsafe(size)
   let at = 0
-  for (const { start, end, outputBytes } of blocks) {
+  for (const { start, end, outputBytes } of blocks()) {
     const target = output.subarray(at, at + outputBytes)
     const tooMuch = (): KafkaError => corrupt(`becomes more than the ${outputBytes} bytes that it announces`)
     const cursor: Cursor = { source: bytes, position: start, end, target, written: 0, tooMuch }
@@ -58,8 +61,7 @@ function isFramed(bytes: Buffer): boolean {
   return bytes.length >= FRAME_HEADER.length && bytes.subarray(0, FRAME_MAGIC.length).equals(FRAME_MAGIC)
 }
 
-function framedBlocks(bytes: Buffer): Block[] {
-  const blocks: Block[] = []
+function* framedBlocks(bytes: Buffer): Generator<Block> {
   for (let position = FRAME_HEADER.length; position < bytes.length;) {
     if (position + 4 > bytes.length) throw corrupt(`ends inside a size at byte ${position}`)
     const start = position + 4
@@ -69,10 +71,9 @@ function framedBlocks(bytes: Buffer): Block[] {
         `has a block of ${size} bytes at byte ${position}, of which ${bytes.length - start} are there`,
       )
     }
-    blocks.push(readBlock(bytes, start, start + size))
+    yield readBlock(bytes, start, start + size)
     position = start + size
   }
-  return blocks
 }
 
 /** Reads the length at the beginning of a block. Throws if the elements cannot produce that much. */

@@ -155,6 +155,7 @@ class BatchWork {
 
   #plainAtOnce(): Buffer | undefined {
     if (this.#source === 'none') return this.#batch.recordBytes
+    if (this.#batch.recordBytes.length > MAX_BYTES_AT_ONCE) return undefined
     try {
       return decompress(this.#source, this.#batch.recordBytes, MAX_BYTES_AT_ONCE)
     } catch (error) {
