@@ -21,14 +21,18 @@ interface Part {
 const PARTS: readonly Part[] = [
   {
     name: 'suites',
-    doc: 'every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; a Node that is out of date',
+    doc: 'every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
     words: () => [
       'run.ts',
       'tests/compat',
       'tests/simulation',
       'tests/provision',
       'tests/packaging',
+      'tests/broker/security',
+      'tests/broker/network/tls',
       'tests/hosts/watching.test.ts',
+      'tests/hosts/recovery.test.ts',
+      'tests/hosts/certificates.test.ts',
       '--minutes=180',
     ],
   },

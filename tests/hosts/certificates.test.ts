@@ -16,6 +16,7 @@ import { kcat as kcatProgram } from '../setup/kcat.ts'
 import type { Login } from '../support/ledger.ts'
 import { SECURE } from '../support/provisioned-hosts.ts'
 import { both, describeWith } from '../support/requires.ts'
+import { isSoak } from '../support/soak.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { underTraffic } from '../support/traffic.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
@@ -168,6 +169,8 @@ END
     ])
     expect(await restarts()).toEqual(processes)
   })
+
+  if (!isSoak) return
 
   test("a rolling restart adds the operator's certificate, OAuth and a listener for users' certificates", async () => {
     const company = await Authority.make({ cluster: 'company', folder: newPath('company') }, Date.now())

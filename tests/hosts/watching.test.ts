@@ -236,17 +236,6 @@ echo '{"level":"info","msg":"logs in with ${secret} eyJhbGciOiJub25lIn0.pl4nted.
       make: 'systemctl stop broker; chown -R root:root /home/kafka/logs; systemctl start broker || true',
       kind: 'permission-denied',
     },
-    {
-      what: 'a damaged keystore',
-      make: `sed -i /PRIVATE/d ${CERTIFICATE_FILES[BROKER_UNIT]}`,
-      kind: 'keystore-unreadable',
-    },
-    {
-      what: 'a blocked port between brokers',
-      make: () => inside(2, `ip rule add ${BLOCK_PORT}`),
-      kind: 'brokers-port-blocked',
-      byHand: () => inside(2, `ip rule delete ${BLOCK_PORT}`),
-    },
     // This fault comes before the next one, because the log of a new member is too short for this damage.
     {
       what: 'a damaged member',
@@ -264,6 +253,17 @@ printf UUUUUUUU | dd of="$log" bs=1 seek=3000 conv=notrunc; done; systemctl star
   let mend: () => Promise<void>
   /** Faults that only soaks test. */
   const moreFaults: readonly Fault[] = [
+    {
+      what: 'a damaged keystore',
+      make: `sed -i /PRIVATE/d ${CERTIFICATE_FILES[BROKER_UNIT]}`,
+      kind: 'keystore-unreadable',
+    },
+    {
+      what: 'a blocked port between brokers',
+      make: () => inside(2, `ip rule add ${BLOCK_PORT}`),
+      kind: 'brokers-port-blocked',
+      byHand: () => inside(2, `ip rule delete ${BLOCK_PORT}`),
+    },
     { what: 'a member that was stopped', make: 'systemctl stop quorum', kind: 'quorum-down' },
     { what: 'services that are disabled', make: 'systemctl disable broker quorum', kind: 'unit-disabled' },
     { what: 'the meta.properties of another cluster', make: OTHER_CLUSTER, kind: 'wrong-meta-properties' },
