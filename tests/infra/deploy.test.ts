@@ -331,7 +331,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
       expect(madeOrDestroyed(await plannedChanges())).toEqual([])
       expect(await aws.s3Get(STATE)).toContain('demo-1.demo.internal')
       await writeFile(clusterFile, clusterYaml())
-      expect(await refusal(synthesize())).toMatch(/was in S3, and cluster\.yaml has no aws\.state any more/)
+      expect(await refusal(synthesize())).toMatch(/was in S3, and cluster\.yaml no longer has aws\.state/)
       await writeFile(clusterFile, clusterYaml({ aws: REMOTE }))
     },
     4 * PLAN_TIMEOUT_MS,
