@@ -12,6 +12,8 @@ export interface Cursor {
   end: number
   readonly target: Buffer
   written: number
+  /** Where the block's output begins in `target`. A copy may not reach before it. Default: 0. */
+  blockStart?: number
   /** Creates the error for a block that holds more than `target` has room for. */
   readonly tooMuch: () => KafkaError
 }
@@ -36,9 +38,9 @@ export function copyLiteral(cursor: Cursor, size: number): void {
 
 /** Repeats `size` bytes of the output, beginning `distance` bytes before its end. The two ranges may overlap. */
 export function copyMatch(cursor: Cursor, distance: number, size: number): void {
-  const { target, written } = cursor
-  if (distance === 0 || distance > written) {
-    throw damaged(cursor, `refers to ${distance} bytes before its byte ${written}`)
+  const { target, written, blockStart = 0 } = cursor
+  if (distance === 0 || distance > written - blockStart) {
+    throw damaged(cursor, `refers to ${distance} bytes before its byte ${written - blockStart}`)
   }
   if (size > target.length - written) throw cursor.tooMuch()
   if (size > 48 && distance >= size) target.copyWithin(written, written - distance, written - distance + size)

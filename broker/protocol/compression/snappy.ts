@@ -17,8 +17,9 @@ import { OutputBoundError } from './output-bound.ts'
 const FRAME_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0])
 const FRAME_HEADER = Buffer.concat([FRAME_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])])
 const CHUNK_BYTES = 32 * 1024
-/** A long block pauses after this much output. */
+/** The decoder pauses after this much output, or this many blocks. */
 const STEP_BYTES = 1024 * 1024
+const STEP_BLOCKS = 1024
 /** A copy element has at least 2 bytes and stands for at most 64. */
 const MAX_EXPANSION = 64 / 2
 
@@ -35,45 +36,65 @@ interface Block {
  * exceeds `maxBytes`.
  */
 export function* decodeSnappy(bytes: Buffer, maxBytes: number): Generator<void, Buffer> {
-  // A megabyte may have 150,000 blocks. Reading their sizes twice is cheaper than keeping them.
-  const blocks = (): Iterable<Block> =>
-    isFramed(bytes) ? framedBlocks(bytes) : [readBlock(bytes, 0, bytes.length)]
+  // A megabyte may have 150,000 blocks. So the blocks are not kept, and they share a cursor and a step.
+  const [first, blockAt] = isFramed(bytes) ? [FRAME_HEADER.length, framedBlock] : [0, bareBlock]
   let size = 0
-  for (const { outputBytes } of blocks()) size += outputBytes
-  if (size > maxBytes) throw new OutputBoundError(maxBytes)
-  const output = Buffer.allocUnsafe(size)
-  let at = 0
-  for (const { start, end, outputBytes } of blocks()) {
-    const target = output.subarray(at, at + outputBytes)
-    const tooMuch = (): KafkaError => corrupt(`becomes more than the ${outputBytes} bytes that it announces`)
-    const cursor: Cursor = { source: bytes, position: start, end, target, written: 0, tooMuch }
-    while (cursor.position < end) {
-      decodeElements(cursor, cursor.written + STEP_BYTES)
-      yield
-    }
-    if (cursor.written < outputBytes) throw corrupt(`ends after ${cursor.written} of ${outputBytes} bytes`)
-    at += outputBytes
+  // Bare data has one block, even if it is empty.
+  for (let position = first; position === 0 || position < bytes.length;) {
+    const { end, outputBytes } = blockAt(bytes, position)
+    size += outputBytes
+    position = end
   }
-  return output
+  if (size > maxBytes) throw new OutputBoundError(maxBytes)
+  let announced = 0
+  const tooMuch = (): KafkaError => corrupt(`becomes more than the ${announced} bytes that it announces`)
+  const target = Buffer.allocUnsafe(size)
+  const cursor: Cursor = {
+    source: bytes,
+    position: first,
+    end: first,
+    target,
+    written: 0,
+    blockStart: 0,
+    tooMuch,
+  }
+  let pauseAt = STEP_BYTES
+  for (let blocks = 1; cursor.end < bytes.length; blocks += 1) {
+    const { start, end, outputBytes } = blockAt(bytes, cursor.end)
+    announced = outputBytes
+    cursor.position = start
+    cursor.end = end
+    cursor.blockStart = cursor.written
+    do {
+      decodeElements(cursor, pauseAt)
+      if (cursor.written < pauseAt && blocks % STEP_BLOCKS !== 0) continue
+      pauseAt = cursor.written + STEP_BYTES
+      yield
+    } while (cursor.position < end)
+    const written = cursor.written - cursor.blockStart
+    if (written > announced) throw tooMuch()
+    if (written < announced) throw corrupt(`ends after ${written} of ${announced} bytes`)
+  }
+  return target
 }
 
 function isFramed(bytes: Buffer): boolean {
   return bytes.length >= FRAME_HEADER.length && bytes.subarray(0, FRAME_MAGIC.length).equals(FRAME_MAGIC)
 }
 
-function* framedBlocks(bytes: Buffer): Generator<Block> {
-  for (let position = FRAME_HEADER.length; position < bytes.length;) {
-    if (position + 4 > bytes.length) throw corrupt(`ends inside a size at byte ${position}`)
-    const start = position + 4
-    const size = bytes.readInt32BE(position)
-    if (size < 0 || size > bytes.length - start) {
-      throw corrupt(
-        `has a block of ${size} bytes at byte ${position}, of which ${bytes.length - start} are there`,
-      )
-    }
-    yield readBlock(bytes, start, start + size)
-    position = start + size
-  }
+function bareBlock(bytes: Buffer, position: number): Block {
+  return readBlock(bytes, position, bytes.length)
+}
+
+function framedBlock(bytes: Buffer, position: number): Block {
+  if (position + 4 > bytes.length) throw corrupt(`ends inside a size at byte ${position}`)
+  const start = position + 4
+  const size = bytes.readInt32BE(position)
+  if (size < 0 || size > bytes.length - start)
+    throw corrupt(
+      `has a block of ${size} bytes at byte ${position}, of which ${bytes.length - start} are there`,
+    )
+  return readBlock(bytes, start, start + size)
 }
 
 /** Reads the length at the beginning of a block. Throws if the elements cannot produce that much. */
