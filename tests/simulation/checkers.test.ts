@@ -236,13 +236,10 @@ describe('the partition state checker', () => {
 describe('the replica comparison', () => {
   const replica = (brokerId: number, ...texts: readonly string[]) => ({
     brokerId,
-    bytes: Buffer.concat(
-      texts.map((text, at) => {
-        const records = [{ timestamp: 1, key: null, value: Buffer.from(text) }]
-        return encodeBatch(records, { baseOffset: at })
-      }),
-    ),
-    lastSegment: 0,
+    segments: texts.map((text, baseOffset) => {
+      const records = [{ timestamp: 1, key: null, value: Buffer.from(text) }]
+      return { baseOffset, bytes: encodeBatch(records, { baseOffset }) }
+    }),
   })
 
   test('accepts replicas that differ only at or above the high watermark', () => {
@@ -261,6 +258,18 @@ describe('the replica comparison', () => {
   test('accepts differences in records that the leader has begun to delete', () => {
     compareReplicas(story, 't', [replica(1, 'a', 'b'), replica(2, 'c', 'b')], { start: 1, highWatermark: 2 })
     expect(found()).toEqual([])
+  })
+
+  test('reports a torn batch in the middle of a log, and accepts one at its end', () => {
+    const { segments } = replica(1, 'a', 'b')
+    const torn = (index: number) => ({
+      brokerId: 1,
+      segments: segments.with(index, { ...segments[index]!, bytes: segments[index]!.bytes.subarray(0, -1) }),
+    })
+    compareReplicas(story, 't', [torn(1)], { start: 0, highWatermark: 1 })
+    expect(found()).toEqual([])
+    compareReplicas(story, 't', [torn(0)], { start: 0, highWatermark: 1 })
+    expect(found()).toEqual(['t: segment 0 of broker 1 is torn, and records follow it'])
   })
 
   test('reports a replica that lacks records below the high watermark', () => {

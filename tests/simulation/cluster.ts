@@ -1,6 +1,5 @@
 /** Three brokers with a metadata quorum and a client, in one simulated world. */
 import { isCurrent } from '../../broker/metadata/controller-decisions.ts'
-import { decodeImage } from './image-of-quorum.ts'
 import { Client } from './client.ts'
 import { BROKER_PORT, SimulatedBroker } from './simulated-broker.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
@@ -114,7 +113,7 @@ export class Cluster {
    * noticed yet.
    */
   isWhole(): boolean {
-    const { topics, brokers } = decodeImage(this.quorum.wholeTree())
+    const { topics, brokers } = this.quorum.image
     const isInSync = [...topics.values()].every(({ partitions }) =>
       partitions.every((partition) => {
         const { isr, leader, replicas, addingReplicas, removingReplicas } = partition

@@ -1,6 +1,5 @@
 /** Disks that are full, slow or replaced by empty ones, log directories that fail, and bytes that change. */
 import { type Begun, durationMs, type Fault, type Ground, runningOne } from './fault.ts'
-import { decodeImage } from './image-of-quorum.ts'
 import { between, pick } from './random.ts'
 import { LOG_DIRECTORIES, type SimulatedBroker } from './simulated-broker.ts'
 import type { Space } from './simulated-disk.ts'
@@ -91,7 +90,7 @@ function loseDisk(ground: Ground, broker: SimulatedBroker, lost: readonly string
 /** Damages a record of a leader while another replica must be copied from that leader. The third replica is intact. */
 function damage(ground: Ground): Begun | undefined {
   const { world, quorum, brokers } = ground
-  const { topics } = decodeImage(quorum.wholeTree())
+  const { topics } = quorum.image
   const { name, partitions } = pick(world.random, [...topics.values()])
   const { index, leader, isr } = pick(world.random, partitions)
   const damaged = brokers.find(({ id }) => id === leader)

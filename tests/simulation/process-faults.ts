@@ -1,6 +1,5 @@
 /** Broker processes that are killed, stopped or paused. */
 import { type Begun, durationMs, type Fault, type Ground, runningOne } from './fault.ts'
-import { decodeImage } from './image-of-quorum.ts'
 import { between, pick } from './random.ts'
 import type { SimulatedBroker } from './simulated-broker.ts'
 
@@ -61,7 +60,7 @@ function pause(ground: Ground, victims: readonly SimulatedBroker[]): Begun | und
 /** Kills the leader of a partition, of a user's topic or an internal one, and soon afterwards the next leader. */
 function killSuccessor(ground: Ground): Begun | undefined {
   const { world, quorum, brokers, story } = ground
-  const { topics } = decodeImage(quorum.wholeTree())
+  const { topics } = quorum.image
   const { name, partitions } = pick(world.random, [...topics.values()])
   const { index, leader } = pick(world.random, partitions)
   const first = brokers.find(({ id, isRunning }) => id === leader && isRunning)
@@ -70,7 +69,7 @@ function killSuccessor(ground: Ground): Begun | undefined {
   first.kill()
   let isOver = false
   const look = (): void => {
-    const next = decodeImage(quorum.wholeTree()).topics.get(name)?.partitions[index]?.leader ?? -1
+    const next = quorum.image.topics.get(name)?.partitions[index]?.leader ?? -1
     const successor = brokers.find(({ id }) => id === next && id !== leader)
     if (isOver) return
     if (successor === undefined) return void world.after(LOOK_FOR_SUCCESSOR_MS, look)

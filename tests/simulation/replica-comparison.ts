@@ -1,13 +1,11 @@
 /** Compares the logs of the replicas of one partition, as the disks of their brokers hold them. */
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
+import { type BatchView, splitBatches } from '../../broker/protocol/record-batch.ts'
+import type { SegmentOnDisk } from './logs-on-disk.ts'
 import type { Story } from './story.ts'
 
 export interface Replica {
   readonly brokerId: number
-  /** The segments of the log, joined in order. */
-  readonly bytes: Buffer
-  /** The base offset of the last segment. */
-  readonly lastSegment: number
+  readonly segments: readonly SegmentOnDisk[]
 }
 
 /**
@@ -22,9 +20,18 @@ export function compareReplicas(
   replicas: readonly Replica[],
   { start: from, highWatermark }: { readonly start: number; readonly highWatermark: number },
 ): void {
-  const logs = replicas.map(({ brokerId, bytes, lastSegment }) => {
-    const batches = splitBatches(bytes)
-    const end = Math.max(lastSegment, (batches.at(-1)?.lastOffset ?? -1) + 1)
+  const logs = replicas.map(({ brokerId, segments }) => {
+    const batches = segments.flatMap(({ baseOffset, bytes }, index) => {
+      const whole = splitBatches(bytes)
+      const isTorn = whole.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) < bytes.length
+      if (isTorn && segments.slice(index + 1).some((later) => later.bytes.length > 0)) {
+        story.violation(
+          `${partition}: segment ${baseOffset} of broker ${brokerId} is torn, and records follow it`,
+        )
+      }
+      return whole
+    })
+    const end = Math.max(segments.at(-1)?.baseOffset ?? 0, (batches.at(-1)?.lastOffset ?? -1) + 1)
     return { brokerId, batches, start: batches[0]?.baseOffset ?? end, end }
   })
   const start = Math.max(from, ...logs.map((log) => log.start))
@@ -37,18 +44,27 @@ export function compareReplicas(
   }
   const [first, ...others] = logs.map(({ brokerId, batches }) => ({
     brokerId,
-    content: batches
-      .filter(({ baseOffset, lastOffset }) => baseOffset >= start && lastOffset < bound)
-      .map(
-        (batch) =>
-          `${batch.baseOffset} to ${batch.lastOffset} of epoch ${batch.leaderEpoch}, crc ${batch.crc}`,
-      ),
+    content: batches.filter(({ baseOffset, lastOffset }) => baseOffset >= start && lastOffset < bound),
   }))
   for (const other of others) {
-    const differing = first!.content.findIndex((batch, at) => other.content[at] !== batch)
+    const differing = first!.content.findIndex((batch, at) => !isSame(batch, other.content[at]))
     if (differing === -1) continue
     story.violation(
-      `${partition}: broker ${first!.brokerId} has ${first!.content[differing]}, broker ${other.brokerId} ${other.content[differing]}`,
+      `${partition}: broker ${first!.brokerId} has ${describe(first!.content[differing])}, broker ${other.brokerId} ${describe(other.content[differing])}`,
     )
   }
+}
+
+function isSame(one: BatchView, other: BatchView | undefined): boolean {
+  return (
+    one.crc === other?.crc &&
+    one.baseOffset === other.baseOffset &&
+    one.lastOffset === other.lastOffset &&
+    one.leaderEpoch === other.leaderEpoch
+  )
+}
+
+function describe(batch: BatchView | undefined): string {
+  if (batch === undefined) return 'nothing'
+  return `${batch.baseOffset} to ${batch.lastOffset} of epoch ${batch.leaderEpoch}, crc ${batch.crc}`
 }

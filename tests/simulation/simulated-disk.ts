@@ -116,6 +116,50 @@ function damagedFrom(right: Buffer): Buffer {
   return bytes
 }
 
+/** The names of files, kept by directory. So work on one directory does not read the names of the others. */
+class Names {
+  readonly #directories = new Map<string, Map<string, Content>>()
+
+  get(file: string): Content | undefined {
+    return this.#directories.get(parentOf(file))?.get(file)
+  }
+
+  set(file: string, content: Content): void {
+    const directory = parentOf(file)
+    const files = this.#directories.get(directory) ?? new Map<string, Content>()
+    this.#directories.set(directory, files.set(file, content))
+  }
+
+  delete(file: string): void {
+    this.#directories.get(parentOf(file))?.delete(file)
+  }
+
+  in(directory: string): ReadonlyMap<string, Content> {
+    return this.#directories.get(directory) ?? new Map()
+  }
+
+  /** Gives `directory` the names that it has in `source`. */
+  copy(directory: string, source: Names): void {
+    this.#directories.set(directory, new Map(source.in(directory)))
+  }
+
+  /** Removes the names in `top` and below it, and returns them. */
+  takeAll(top: string): [string, Content][] {
+    const directories = [...this.#directories].filter(([directory]) => isWithin(directory, top))
+    for (const [directory] of directories) this.#directories.delete(directory)
+    return directories.flatMap(([, files]) => [...files])
+  }
+}
+
+function parentOf(name: string): string {
+  return name.slice(0, name.lastIndexOf('/')) || '/'
+}
+
+/** Whether `name` is `top`, or lies below it. */
+function isWithin(name: string, top: string): boolean {
+  return name.startsWith(top) && (name.length === top.length || name[top.length] === '/')
+}
+
 /** `short`: less free space than the broker wants to keep. */
 export type Space = 'ample' | 'short' | 'full'
 
@@ -123,9 +167,9 @@ const USABLE_BYTES = { ample: 2 ** 39, short: 2 ** 20, full: 0 }
 
 export class SimulatedDisk {
   readonly #random: Random
-  #names = new Map<string, Content>()
+  readonly #names = new Names()
   readonly #damages: { readonly content: Content; readonly at: number; readonly right: Buffer }[] = []
-  #durableNames = new Map<string, Content>()
+  readonly #durableNames = new Names()
   readonly #directories = new Set<string>()
   /** The directory that fails, with everything below it. */
   #failed: string | undefined
@@ -156,8 +200,7 @@ export class SimulatedDisk {
   heal(isNoticed: boolean): void {
     const failed = this.#failed
     this.#failed = undefined
-    if (failed !== undefined && isNoticed)
-      this.#loseUnsynced((directory) => `${directory}/`.startsWith(`${failed}/`))
+    if (failed !== undefined && isNoticed) this.#loseUnsynced((directory) => isWithin(directory, failed))
   }
 
   /** Replaces the disk of `directory` by an empty one. */
@@ -166,19 +209,13 @@ export class SimulatedDisk {
   }
 
   #loseUnsynced(isConcerned: (directory: string) => boolean): void {
-    const names = new Map<string, Content>()
-    for (const directory of this.#directories) {
-      const concerned = isConcerned(directory)
-      const source = !concerned || this.#random() < 0.5 ? this.#names : this.#durableNames
-      for (const [name, content] of source) if (path.dirname(name) === directory) names.set(name, content)
+    const concerned = [...this.#directories].filter(isConcerned)
+    for (const directory of concerned) {
+      if (this.#random() < 0.5) this.#durableNames.copy(directory, this.#names)
+      else this.#names.copy(directory, this.#durableNames)
     }
-    const lost = [...names].filter(([name]) => isConcerned(path.dirname(name)))
-    for (const content of new Set(lost.map(([, held]) => held))) content.losePower(this.#random)
-    for (const name of this.#durableNames.keys()) {
-      if (isConcerned(path.dirname(name))) this.#durableNames.delete(name)
-    }
-    for (const [name, content] of lost) this.#durableNames.set(name, content)
-    this.#names = names
+    const contents = concerned.flatMap((directory) => [...this.#names.in(directory).values()])
+    for (const content of new Set(contents)) content.losePower(this.#random)
   }
 
   get usableBytes(): number {
@@ -192,18 +229,18 @@ export class SimulatedDisk {
 
   /** All files of a directory, sorted by name. */
   filesIn(directory: string): string[] {
-    return [...this.#names.keys()].filter((name) => path.dirname(name) === directory).toSorted()
+    return [...this.#names.in(directory).keys()].toSorted()
   }
 
   directoriesIn(directory: string): string[] {
-    return [...this.#directories].filter((name) => path.dirname(name) === directory).toSorted()
+    return [...this.#directories].filter((name) => parentOf(name) === directory).toSorted()
   }
 
   /** The disks as one process sees them. After the death of the process every call fails. */
   of(process: SimulatedProcess): Files {
     const usable = (name: string): void => {
       process.mustLive()
-      if (this.#failed !== undefined && `${name}/`.startsWith(`${this.#failed}/`)) throw failure('EIO', name)
+      if (this.#failed !== undefined && isWithin(name, this.#failed)) throw failure('EIO', name)
     }
     return {
       open: (file, options = { create: false }) => {
@@ -217,7 +254,7 @@ export class SimulatedDisk {
       },
       exists: (name) => {
         process.mustLive()
-        return this.#names.has(name) || this.#directories.has(name)
+        return this.#names.get(name) !== undefined || this.#directories.has(name)
       },
       stat: (file) => {
         usable(file)
@@ -248,7 +285,7 @@ export class SimulatedDisk {
         usable(directory)
         await process.clock.sleep(this.#syncMs())
         usable(directory)
-        this.#syncNames(directory)
+        this.#durableNames.copy(directory, this.#names)
       },
     }
   }
@@ -346,36 +383,24 @@ export class SimulatedDisk {
       return
     }
     if (!this.#directories.has(from)) throw failure('ENOENT', from)
-    const moved = (name: string): string => (name === from ? to : `${to}${name.slice(from.length)}`)
-    const isInside = (name: string): boolean => name === from || name.startsWith(`${from}/`)
-    for (const directory of [...this.#directories].filter(isInside)) {
+    const moved = (name: string): string => `${to}${name.slice(from.length)}`
+    for (const directory of [...this.#directories].filter((name) => isWithin(name, from))) {
       this.#directories.delete(directory)
       this.#directories.add(moved(directory))
     }
     for (const names of [this.#names, this.#durableNames]) {
-      for (const [name, held] of [...names].filter(([other]) => isInside(other))) {
-        names.delete(name)
-        names.set(moved(name), held)
-      }
+      for (const [name, held] of names.takeAll(from)) names.set(moved(name), held)
     }
     this.onRename(from, to)
   }
 
   #remove(name: string): void {
     this.#names.delete(name)
-    if (!this.#directories.delete(name)) return
-    const isInside = (other: string): boolean => other.startsWith(`${name}/`)
-    for (const directory of [...this.#directories].filter(isInside)) this.#directories.delete(directory)
-    for (const names of [this.#names, this.#durableNames]) {
-      for (const file of [...names.keys()].filter(isInside)) names.delete(file)
-    }
-  }
-
-  #syncNames(directory: string): void {
-    const isInside = (name: string): boolean =>
-      name.startsWith(directory) && name.lastIndexOf('/') === directory.length
-    for (const name of this.#durableNames.keys()) if (isInside(name)) this.#durableNames.delete(name)
-    for (const [name, content] of this.#names) if (isInside(name)) this.#durableNames.set(name, content)
+    if (!this.#directories.has(name)) return
+    for (const directory of this.#directories)
+      if (isWithin(directory, name)) this.#directories.delete(directory)
+    this.#names.takeAll(name)
+    this.#durableNames.takeAll(name)
   }
 }
 

@@ -25,6 +25,9 @@ import {
   type Transaction,
   type TreeUpdate,
 } from '../../broker/metadata/store.ts'
+import { ImageFold } from '../../broker/metadata/image-fold.ts'
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { silentLogger } from '../../broker/runtime/logger.ts'
 
 export const QUORUM_HOST = 'quorum'
 const LATENCY_MS = { least: 0.2, most: 4 }
@@ -54,6 +57,8 @@ export class SimulatedQuorum {
   readonly world: World
   readonly network: SimulatedNetwork
   readonly #tree = new Map<string, Entry & { lease?: string }>()
+  /** Undefined if the tree has changed since a check last asked for the image. */
+  #image: MetadataImage | undefined
   #history: TreeUpdate[] = []
   readonly #leases = new Map<string, LeaseState>()
   readonly #clients = new Set<SimulatedStore>()
@@ -183,6 +188,7 @@ export class SimulatedQuorum {
         .join()
     return () => {
       if (topicsIn(tree) !== topicsIn(this.#tree)) return
+      this.#image = undefined
       this.#tree.clear()
       this.#damaged.clear()
       for (const lease of this.#leases.values()) lease.keys.clear()
@@ -203,6 +209,7 @@ export class SimulatedQuorum {
   #write(writes: readonly Write[], isDamage = false): number {
     const made = writes.filter(({ key, value }) => value !== null || this.#tree.has(key))
     if (made.length === 0) return this.revision
+    this.#image = undefined
     this.revision += 1
     const { revision } = this
     const changes = made.map(({ key, value, lease }) => {
@@ -244,6 +251,16 @@ export class SimulatedQuorum {
     return { ...tree, changes: right }
   }
 
+  /** The whole tree as a metadata image. */
+  get image(): MetadataImage {
+    if (this.#image === undefined) {
+      const fold = new ImageFold(silentLogger)
+      fold.apply(this.wholeTree())
+      this.#image = fold.image
+    }
+    return this.#image
+  }
+
   /** The tree that brokers read, with its damaged values. */
   servedTree() {
     const changes = [...this.#tree.values()].map(({ key, value, createRevision, modRevision }) => ({
@@ -254,7 +271,7 @@ export class SimulatedQuorum {
   }
 
   updatesAfter(revision: number): TreeUpdate[] {
-    return this.#history.filter((update) => update.revision > revision)
+    return this.#history.slice(this.#history.findLastIndex((update) => update.revision <= revision) + 1)
   }
 
   grant(ttlMs: number): string {
@@ -399,10 +416,9 @@ class SimulatedStore implements MetadataStore {
 
   #deliver(): void {
     this.#answeredMs = this.#quorum.world.nowMs
-    const tree = this.#isRewound
-      ? { ...this.#quorum.servedTree(), rewound: true as const }
-      : this.#quorum.servedTree()
-    const updates = this.#needsReset ? [tree] : this.#quorum.updatesAfter(this.#revision)
+    const updates = this.#needsReset
+      ? [{ ...this.#quorum.servedTree(), ...(this.#isRewound && { rewound: true as const }) }]
+      : this.#quorum.updatesAfter(this.#revision)
     this.#needsReset = false
     this.#isRewound = false
     for (const update of updates) {

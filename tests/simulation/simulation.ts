@@ -6,7 +6,6 @@ import path from 'node:path'
 import { disuseOf, parseFutureDirectory } from '../../broker/storage/file-names.ts'
 import { Cluster, START_LIMIT_MS } from './cluster.ts'
 import { DAY_MS } from './clock-faults.ts'
-import { decodeImage } from './image-of-quorum.ts'
 import { Faults } from './faults.ts'
 import { GroupReaders } from './groups/group-readers.ts'
 import { Operator } from './operator.ts'
@@ -259,7 +258,7 @@ export class Simulation extends Cluster {
    * acknowledged records are skipped, because the election would lose these records.
    */
   async #electOverMissing(): Promise<void> {
-    const { topics, brokers } = decodeImage(this.quorum.wholeTree())
+    const { topics, brokers } = this.quorum.image
     for (const { plan, topicId, histories } of this.#present()) {
       const topic = topics.get(plan.name)
       if (topic?.id !== topicId || plan.holdsCopies === true) continue
@@ -273,7 +272,7 @@ export class Simulation extends Cluster {
 
   /** Whether the broker is the only in-sync replica of a partition that still acknowledges records. */
   #holdsAlone(brokerId: number): boolean {
-    const { topics } = decodeImage(this.quorum.wholeTree())
+    const { topics } = this.quorum.image
     return [...topics.values()].some(
       ({ configs, partitions }) =>
         configs.get('min.insync.replicas') === '1' &&
@@ -299,7 +298,7 @@ export class Simulation extends Cluster {
 
   /** After a power cut of all machines, the in-sync replica with the longest log decides which records remain. */
   #forgetWhatNoDiskHas(): void {
-    const { topics } = decodeImage(this.quorum.wholeTree())
+    const { topics } = this.quorum.image
     for (const { plan, topicId, histories } of this.#present()) {
       for (const [index, history] of histories.entries()) {
         const isr = topics.get(plan.name)?.partitions[index]?.isr ?? []
@@ -322,7 +321,7 @@ export class Simulation extends Cluster {
 
   /** Checks that each in-sync replica has all records below the high watermark. Replicas whose machine lost data are skipped. */
   #compareInSync(): void {
-    const { topics } = decodeImage(this.quorum.wholeTree())
+    const { topics } = this.quorum.image
     for (const incarnation of this.#present()) {
       const topic = topics.get(incarnation.plan.name)
       // Each replica compacts its log by itself.
@@ -339,16 +338,16 @@ export class Simulation extends Cluster {
   }
 
   #replicas({ plan, topicId }: Incarnation, index: number): Replica[] {
-    return this.brokers.map((broker) => {
-      const segments = segmentsOn(broker, `${plan.name}-${index}`, topicId)
-      const bytes = Buffer.concat(segments.map((segment) => segment.bytes))
-      return { brokerId: broker.id, bytes, lastSegment: segments.at(-1)?.baseOffset ?? 0 }
-    })
+    const partition = `${plan.name}-${index}`
+    return this.brokers.map((broker) => ({
+      brokerId: broker.id,
+      segments: segmentsOn(broker, partition, topicId),
+    }))
   }
 
   /** All replicas have acknowledged all writes, so their logs must hold the same bytes. */
   async #checkEnd(): Promise<void> {
-    const { topics } = decodeImage(this.quorum.wholeTree())
+    const { topics } = this.quorum.image
     for (const incarnation of this.#present()) {
       await this.#readAndCheck(incarnation)
       if (incarnation.plan.isCompacted === true) continue

@@ -6,6 +6,8 @@ import type { World } from './world.ts'
 const MAX_LINES = 5_000
 /** Topic and cluster ids come from the machine's own random numbers, not from the seed. */
 const FOREIGN_ID = /(?<![\w-])[\w-]{22}(?![\w-])/g
+/** Stack traces, as text or in JSON, name the place of the checkout and its line numbers. */
+const STACK = /\n.*|\\n {4}at [^"]*/gs
 
 export class Story {
   readonly #world: World
@@ -22,7 +24,7 @@ export class Story {
     return this.#lines
   }
 
-  /** A digest of the whole story so far. It ignores ids that do not come from the seed. */
+  /** A digest of the whole story so far. It ignores stack traces, and ids that do not come from the seed. */
   get digest(): string {
     return this.#digest.copy().digest('hex').slice(0, 16)
   }
@@ -30,7 +32,7 @@ export class Story {
   tell(who: number | string, what: string): void {
     const line = `${(this.#world.nowMs / 1000).toFixed(3)} ${who}: ${what}`
     this.#lines.push(line)
-    this.#digest.update(line.split('\n', 1)[0]!.replaceAll(FOREIGN_ID, 'id'))
+    this.#digest.update(line.replaceAll(STACK, '').replaceAll(FOREIGN_ID, 'id'))
     if (this.#lines.length > 2 * MAX_LINES) this.#lines = this.#lines.slice(-MAX_LINES)
   }
 

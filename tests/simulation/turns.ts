@@ -5,7 +5,6 @@
 import { AlterPartitionReassignments } from '../../broker/protocol/apis/alter-partition-reassignments.ts'
 import { ElectLeaders } from '../../broker/protocol/apis/elect-leaders.ts'
 import type { Cluster } from './cluster.ts'
-import { decodeImage } from './image-of-quorum.ts'
 import { pick } from './random.ts'
 
 const RETRY_MS = 100
@@ -20,8 +19,7 @@ interface Turn {
 
 /** Resolves when every partition is led by the next replica of its assignment. */
 export async function letNextLead({ world, quorum, client }: Cluster): Promise<void> {
-  const topicsNow = () => decodeImage(quorum.wholeTree()).topics
-  const turns = [...topicsNow().values()].flatMap(({ name, partitions }) =>
+  const turns = [...quorum.image.topics.values()].flatMap(({ name, partitions }) =>
     partitions.map(({ index, replicas: [first, ...others] }): Turn => ({
       name,
       index,
@@ -29,7 +27,7 @@ export async function letNextLead({ world, quorum, client }: Cluster): Promise<v
     })),
   )
   const isOver = ({ name, index, replicas }: Turn): boolean =>
-    topicsNow().get(name)?.partitions[index]?.leader === replicas[0]
+    quorum.image.topics.get(name)?.partitions[index]?.leader === replicas[0]
   for (let left = turns; left.length > 0; left = left.filter((turn) => !isOver(turn))) {
     const brokerId = pick(world.random, client.brokerIds)
     const byTopic = [...Map.groupBy(left, ({ name }) => name)]

@@ -82,7 +82,11 @@ export class World {
   }
 
   async #rest(): Promise<void> {
-    for (let turn = 0; turn < TURNS_TO_REST; turn += 1) await realTurn()
+    for (let turn = 0; turn < TURNS_TO_REST; turn += 1) {
+      await realTurn()
+      // Most events leave no work for another turn, and empty turns would be a tenth of a run.
+      if (!process.getActiveResourcesInfo().includes('Immediate')) return
+    }
   }
 
   #push(happening: Happening): void {

@@ -9,7 +9,6 @@ import { TRANSACTIONS_TOPIC } from '../../../broker/coordinator/transaction-coor
 import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
 import { Cluster } from '../cluster.ts'
 import { Coordinator } from '../coordinators.ts'
-import { decodeImage } from '../image-of-quorum.ts'
 import { Operator } from '../operator.ts'
 import { between } from '../random.ts'
 import type { Incarnation } from '../topics.ts'
@@ -134,11 +133,11 @@ export class CrashRun extends Cluster {
   }
 
   #leader(topic: string, index: number): number {
-    return decodeImage(this.quorum.wholeTree()).topics.get(topic)?.partitions[index]?.leader ?? -1
+    return this.quorum.image.topics.get(topic)?.partitions[index]?.leader ?? -1
   }
 
   #leaderOfKey(topic: string, key: string): number {
-    const { partitions } = decodeImage(this.quorum.wholeTree()).topics.get(topic)!
+    const { partitions } = this.quorum.image.topics.get(topic)!
     return this.#leader(topic, partitionOfKey(key, partitions.length))
   }
 
