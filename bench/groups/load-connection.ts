@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { FrameReader } from '../../broker/network/frame-reader.ts'
+import { FrameReader } from '../../broker/protocol/frame-reader.ts'
 import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
 import { decodeResponseHeader, encodeRequestHeader } from '../../broker/protocol/headers.ts'
 import { ByteReader } from '../../broker/protocol/reader.ts'

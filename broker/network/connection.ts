@@ -21,7 +21,8 @@ import type { ClientConnection, ConnectionInfo, TlsInfo } from '../protocol/conn
 import { MalformedFrameError } from '../protocol/reader.ts'
 import type { Part, StoredBytes } from '../protocol/writer.ts'
 import type { AcceptFairness } from './accept-fairness.ts'
-import { FrameReader } from './frame-reader.ts'
+import { FrameReader } from '../protocol/frame-reader.ts'
+import { countGarbage } from '../runtime/minor-gc.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 import type { MemoryAccount, RequestMemory } from './request-memory.ts'
 
@@ -120,7 +121,7 @@ export class Connection {
     const { socket, clientHost, listener } = options
     this.#options = options
     this.#socket = socket
-    this.#reader = new FrameReader(options.maxFrameBytes)
+    this.#reader = new FrameReader(options.maxFrameBytes, countGarbage)
     this.#account = options.memory.open({
       readOn: () => this.#readOn(),
       evict: (reason) => this.#evict(reason),

@@ -9,7 +9,8 @@ import { decodeResponseHeader, encodeRequestHeader } from '../protocol/headers.t
 import { ByteReader } from '../protocol/reader.ts'
 import type { AnyApi, DecodedResponse, RequestToSend } from '../protocol/schema.ts'
 import type { Clock } from '../runtime/clock.ts'
-import { FrameReader } from './frame-reader.ts'
+import { FrameReader } from '../protocol/frame-reader.ts'
+import { countGarbage } from '../runtime/minor-gc.ts'
 import { type Network, tcp } from './network.ts'
 
 /** The other broker did not answer. `refused`: nothing listens at its address, so it is not running. */
@@ -146,7 +147,7 @@ export class Peer {
     return new Promise((resolve, reject) => {
       let reason = 'the connection was closed'
       let refused = false
-      const frames = new FrameReader(maxFrameBytes)
+      const frames = new FrameReader(maxFrameBytes, countGarbage)
       socket.on('connect', () => resolve(socket))
       socket.on('data', (chunk: Buffer) => this.#receive(socket, frames, chunk))
       socket.on('error', (error: NodeJS.ErrnoException) => {

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check'
-import { FrameReader } from '../../../broker/network/frame-reader.ts'
+import { FrameReader } from '../../../broker/protocol/frame-reader.ts'
 import { MalformedFrameError } from '../../../broker/protocol/reader.ts'
 
 const MAX_BYTES = 8 * 1024 * 1024

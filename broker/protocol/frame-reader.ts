@@ -6,15 +6,15 @@
  * are full. So one turn copies at most 4 MiB a second time, and the part that has not arrived takes up address space,
  * not memory.
  */
-import { FRAME_PREFIX_BYTES } from '../protocol/frame.ts'
-import { MalformedFrameError } from '../protocol/reader.ts'
-import { countGarbage } from '../runtime/minor-gc.ts'
+import { FRAME_PREFIX_BYTES } from './frame.ts'
+import { MalformedFrameError } from './reader.ts'
 
 const FIRST_ALLOCATIONS_BYTES = [1024 * 1024, 4 * 1024 * 1024]
 
 export class FrameReader {
   /** Size of the largest frame allowed. */
   maxBytes: number
+  readonly #onAllocation: ((sizeBytes: number) => void) | undefined
   readonly #prefix = Buffer.alloc(FRAME_PREFIX_BYTES)
   /** Bytes of the size field that have been received, while it is incomplete. */
   #prefixUsed = 0
@@ -24,8 +24,10 @@ export class FrameReader {
   #frame: Buffer = Buffer.alloc(0)
   #used = 0
 
-  constructor(maxBytes: number) {
+  /** `onAllocation` gets the size of each buffer that the reader makes. */
+  constructor(maxBytes: number, onAllocation?: (sizeBytes: number) => void) {
     this.maxBytes = maxBytes
+    this.#onAllocation = onAllocation
   }
 
   /** How much of an incomplete frame has arrived; undefined between frames. */
@@ -88,8 +90,9 @@ export class FrameReader {
 
   /** Returns a buffer with room for `needed` bytes, and for some of the bytes that follow. */
   #frameFor(needed: number): Buffer {
-    const sizeBytes = FIRST_ALLOCATIONS_BYTES.find((each) => each >= needed) ?? this.#size
-    return newFrame(Math.min(this.#size, sizeBytes))
+    const sizeBytes = Math.min(this.#size, FIRST_ALLOCATIONS_BYTES.find((each) => each >= needed) ?? Infinity)
+    this.#onAllocation?.(sizeBytes)
+    return Buffer.allocUnsafe(sizeBytes)
   }
 
   #takeFrame(): Buffer {
@@ -98,9 +101,4 @@ export class FrameReader {
     this.#size = -1
     return frame
   }
-}
-
-function newFrame(sizeBytes: number): Buffer {
-  countGarbage(sizeBytes)
-  return Buffer.allocUnsafe(sizeBytes)
 }
