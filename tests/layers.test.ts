@@ -66,7 +66,10 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/server.ts',
     'broker/storage/**',
   ],
-  tools: ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/security'],
+  // Logins and keystores have one implementation for brokers and clients. The client loads them only if it needs them.
+  client: ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/security', 'broker/network'],
+  cli: ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/storage/**', 'client'],
+  tools: ['client', 'broker/protocol', 'broker/runtime', 'broker/config', 'broker/security'],
   docs: ['broker/runtime', 'broker/config', 'provision/cluster-file'],
   ...inOrder(
     'provision',
@@ -97,6 +100,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'broker/storage/**',
       'broker/metadata',
       'broker/security',
+      'client',
       'tools',
     ],
   ),
@@ -114,7 +118,7 @@ function inOrder(
   return Object.fromEntries(names.map((name, index) => [name, [...others, ...names.slice(0, index)]]))
 }
 
-const FOLDERS = ['broker', 'docs', 'provision', 'stacks', 'tools']
+const FOLDERS = ['broker', 'cli', 'client', 'docs', 'provision', 'stacks', 'tools']
 
 /** Packages that only these files may import. The rest of the code uses our own types. */
 const packageHomes: Readonly<Record<string, readonly string[]>> = {

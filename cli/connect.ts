@@ -1,0 +1,112 @@
+/** The options with which tools find a cluster, and the client that they make from them. */
+import { Cluster } from '../client/cluster.ts'
+import { ClientProperties, clusterOptionsOf } from '../client/properties.ts'
+import { UsageError } from './failures.ts'
+import { readProperties } from './files.ts'
+import type { Given, OptionTable } from './options.ts'
+import type { Terminal } from './tool.ts'
+
+export const CONNECTION_OPTIONS = {
+  'bootstrap-server': { value: 'HOST:PORT,…', help: 'Some brokers of the cluster.' },
+  'command-config': {
+    value: 'FILE',
+    help: "The client's settings, such as TLS and the login, in Java's format.",
+  },
+  cluster: {
+    value: 'NAME',
+    own: true,
+    help: 'Take the brokers and the settings of this cluster from cluster.yaml or from ~/.config/brokerkit/clusters.yaml.',
+  },
+} as const satisfies OptionTable
+
+/** For tools that had `--zookeeper` in Kafka 2.8. */
+export const ZOOKEEPER_OPTION = {
+  zookeeper: {
+    value: 'HOST:PORT,…',
+    help: 'For old scripts. The tool asks the brokers on the same hosts at port 9092, or those in BROKERKIT_BOOTSTRAP_SERVERS.',
+  },
+} as const satisfies OptionTable
+
+export const OUTPUT_OPTION = {
+  output: {
+    value: 'text|json',
+    own: true,
+    choices: ['text', 'json'],
+    help: 'Print the result as text (the default) or as JSON.',
+  },
+} as const satisfies OptionTable
+
+export type Pairs = Iterable<readonly [string, string]>
+
+export function wantsJson<Name extends string>(given: Given<Name | 'output'>): boolean {
+  const format = given.text('output')?.toLowerCase() ?? 'text'
+  if (format !== 'text' && format !== 'json')
+    throw new UsageError(`--output must be text or json, not "${format}".`)
+  return format === 'json'
+}
+
+/**
+ * Collects the client's settings. Later sources replace earlier ones: the tool's `defaults`, the named cluster,
+ * `--command-config`, the tool's `overrides`, `--bootstrap-server`.
+ */
+export async function clientProperties(
+  given: Given,
+  terminal: Terminal,
+  { defaults = [], overrides = [] }: { readonly defaults?: Pairs; readonly overrides?: Pairs } = {},
+): Promise<ClientProperties> {
+  const [name, file] = [given.text('cluster'), given.text('command-config')]
+  const bootstrap = given.text('bootstrap-server') ?? brokersForZooKeeper(given.text('zookeeper'), terminal)
+  return new ClientProperties([
+    ...defaults,
+    ...(name === undefined
+      ? []
+      : await (await import('./named-clusters.ts')).settingsOf(name, terminal.streams.env)),
+    ...(file === undefined ? [] : await readProperties(file)),
+    ...overrides,
+    ...(bootstrap === undefined ? [] : [['bootstrap.servers', bootstrap] as const]),
+  ])
+}
+
+/** `HOST:2181,…[/chroot]` stands for the brokers on the same hosts. */
+export function brokersForZooKeeper(connect: string | undefined, { streams }: Terminal): string | undefined {
+  if (connect === undefined) return undefined
+  const hosts = connect.replace(/\/.*/s, '').split(',')
+  return (
+    streams.env['BROKERKIT_BOOTSTRAP_SERVERS'] ||
+    hosts.map((host) => `${host.trim().replace(/:\d+$/, '')}:9092`).join()
+  )
+}
+
+/** Returns a client that is closed when the tool ends. While brokers cannot be reached, it says so once for each reason. */
+export async function connect(
+  given: Given,
+  terminal: Terminal,
+  properties?: ClientProperties,
+): Promise<Cluster> {
+  const options = await clusterOptionsOf(properties ?? (await clientProperties(given, terminal)))
+  if (options.bootstrap.length === 0)
+    throw new UsageError(
+      '--bootstrap-server must be specified',
+      'For example: --bootstrap-server localhost:9092',
+    )
+  const advice = given.has('zookeeper')
+    ? ' With --zookeeper, this tool asks brokers. Name them with --bootstrap-server or in BROKERKIT_BOOTSTRAP_SERVERS.'
+    : ''
+  const said = new Set<string>()
+  const cluster = new Cluster({
+    clientId: 'adminclient-1',
+    ...options,
+    onRetry({ error, text }) {
+      if (
+        (error !== 'NETWORK_EXCEPTION' && error !== 'REQUEST_TIMED_OUT') ||
+        said.has(text) ||
+        said.size > 100
+      )
+        return
+      said.add(text)
+      terminal.log('WARN', `${text} Trying again.${advice}`)
+    },
+  })
+  terminal.atEnd(() => cluster.close())
+  return cluster
+}

@@ -1,0 +1,22 @@
+/** Reads the files that a command line names. The readers load only when a tool needs them. */
+import { readFileSync } from 'node:fs'
+
+import { ToolError } from './failures.ts'
+
+/** Reads a file in the format of Java's properties. */
+export async function readProperties(file: string): Promise<Map<string, string>> {
+  const { parseProperties } = await import('../broker/config/properties-file.ts')
+  return parseProperties(await readText(file))
+}
+
+/** Reads a text file that the user has named, in any encoding. */
+export async function readText(file: string): Promise<string> {
+  const { decodeText } = await import('../broker/runtime/text-file.ts')
+  try {
+    return decodeText(readFileSync(file))
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT') throw new ToolError(file, 'java.nio.file.NoSuchFileException')
+    throw new ToolError(`${file} cannot be read: ${message}`, 'java.io.IOException')
+  }
+}

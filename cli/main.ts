@@ -1,0 +1,43 @@
+/** Runs one of Kafka's tools as a process: `node cli/main.ts kafka-topics --list …`. */
+import { runTool } from './run.ts'
+
+const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const
+
+const [name = '', ...args] = process.argv.slice(2)
+let stop: AbortController | undefined
+
+/** The first signal lets the tool finish. A second one ends the process at once. */
+function stopSignal(): AbortSignal {
+  if (stop !== undefined) return stop.signal
+  stop = new AbortController()
+  for (const [signal, code] of Object.entries(EXIT_CODES))
+    process.on(signal, () => {
+      if (stop!.signal.aborted) process.exit(code)
+      process.exitCode = code
+      stop!.abort()
+    })
+  return stop.signal
+}
+
+// `| head -1` closes the pipe, which is no failure.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') {
+    process.stderr.write(`${name} cannot write its output: ${error.message}\n`)
+    process.exitCode = 1
+  }
+  if (stop === undefined) process.exit()
+  stop.abort()
+})
+
+const code = await runTool(name, args, {
+  get stdin() {
+    return process.stdin
+  },
+  stdout: process.stdout,
+  get stderr() {
+    return process.stderr
+  },
+  env: process.env,
+  stopSignal,
+})
+process.exitCode ??= code

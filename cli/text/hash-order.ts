@@ -1,0 +1,17 @@
+/** Kafka's tools print some lists in the order of a Java HashMap. Scripts and people compare such lines as text. */
+
+/** `String.hashCode` */
+export function stringHash(text: string): number {
+  let hash = 0
+  for (let index = 0; index < text.length; index += 1)
+    hash = (Math.imul(hash, 31) + text.charCodeAt(index)) | 0
+  return hash
+}
+
+/** Returns the entries in the order of a HashMap into which they were put one after another. */
+export function inHashOrder<T>(entries: readonly T[], hashOf: (entry: T) => number, firstCapacity = 16): T[] {
+  let capacity = firstCapacity
+  while (entries.length > capacity * 0.75) capacity *= 2
+  const bucketOf = (hash: number): number => (hash ^ (hash >>> 16)) & (capacity - 1)
+  return entries.toSorted((a, b) => bucketOf(hashOf(a)) - bucketOf(hashOf(b)))
+}

@@ -1,0 +1,296 @@
+/**
+ * One connection to one broker: it connects, asks for the broker's API versions, logs in, and then sends requests.
+ *
+ * Requests leave in the order of the calls, also if they had to wait for a login. Several may be in flight. A connection
+ * that has failed stays closed, and all its requests fail with the same error. `cluster.ts` then makes a new one.
+ */
+import { connect, isIP, type Socket } from 'node:net'
+import type { ConnectionOptions as TlsOptions } from 'node:tls'
+
+import { ApiVersions } from '../broker/protocol/apis/api-versions.ts'
+import { errorCode, KafkaError } from '../broker/protocol/errors.ts'
+import { FrameReader } from '../broker/protocol/frame-reader.ts'
+import { finishFrame, startFrame } from '../broker/protocol/frame.ts'
+import { decodeResponseHeader, encodeRequestHeader } from '../broker/protocol/headers.ts'
+import { ByteReader } from '../broker/protocol/reader.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/schema.ts'
+import type { ClientLogin } from '../broker/security/sasl/client.ts'
+import { type Address, addressText } from './address.ts'
+import { checked, ClosedError, TlsError } from './errors.ts'
+
+export interface ConnectionSettings {
+  readonly clientId: string
+  /** Options of `tls.connect`, such as `ca`, `cert` and `key`. Without them, the connection is plain text. */
+  readonly tls?: TlsOptions | undefined
+  /** A function is called for each login, so it can return a fresh token. */
+  readonly login?: ClientLogin | (() => Promise<ClientLogin>) | undefined
+  /** The time for connecting, including the handshake and the login. */
+  readonly connectTimeoutMs: number
+  /** The time for the response to one request. */
+  readonly requestTimeoutMs: number
+}
+
+/** A request, or a function that builds it for the version that both sides know. */
+export type Body<A extends AnyApi> = RequestToSend<A> | ((version: number) => RequestToSend<A>)
+
+export interface RequestOptions {
+  /** The request fails with UNSUPPORTED_VERSION if the broker knows only older versions. */
+  readonly minVersion?: number
+  readonly maxVersion?: number
+  /** Replaces `requestTimeoutMs`, for requests that the broker holds for a while. */
+  readonly timeoutMs?: number
+}
+
+export type BrokerVersions = DecodedResponse<typeof ApiVersions>
+
+interface InFlight {
+  readonly correlationId: number
+  readonly api: AnyApi
+  readonly version: number
+  readonly timer: NodeJS.Timeout
+  readonly resolve: (response: never) => void
+  readonly reject: (error: Error) => void
+}
+
+const MAX_RESPONSE_BYTES = 1024 * 1024 * 1024
+/** The share of a session's lifetime after which the next request logs in again (KIP-368). */
+const LOG_IN_AGAIN_AFTER = 0.75
+const SOFTWARE = { clientSoftwareName: 'brokerkit', clientSoftwareVersion: '1' }
+/** Kafka knows this version from 2.4 on. Older brokers refuse it, and get version 0. */
+const API_VERSIONS_VERSION = 3
+const UNSUPPORTED_VERSION = errorCode('UNSUPPORTED_VERSION')
+const MAX_TIMER_MS = 2 ** 31 - 1
+
+export class Connection {
+  readonly address: Address
+  readonly #settings: ConnectionSettings
+  readonly #frames = new FrameReader(MAX_RESPONSE_BYTES)
+  readonly #inFlight: InFlight[] = []
+  #socket: Socket | undefined
+  /** Settles when requests may be sent. Callers continue in the order in which they began to wait. */
+  #ready: Promise<BrokerVersions>
+  readonly #failed = Promise.withResolvers<never>()
+  #failure: KafkaError | undefined
+  #correlationId = 0
+  #logInAgainMs = Infinity
+  /** A broker that throttles a client does not read its requests until this time (KIP-219). */
+  #throttledUntilMs = 0
+  /** What a closed socket most likely means at this step of the connection. */
+  #hint = ''
+
+  constructor(address: Address, settings: ConnectionSettings) {
+    this.address = address
+    this.#settings = settings
+    this.#ready = this.#inTime(this.#open())
+  }
+
+  get isClosed(): boolean {
+    return this.#failure !== undefined
+  }
+
+  /** The APIs and features of the broker. */
+  versions(): Promise<BrokerVersions> {
+    return this.#ready
+  }
+
+  /** Sends a request in the newest version that both sides know. Error codes in the response are the caller's business. */
+  async request<A extends AnyApi>(
+    api: A,
+    body: Body<A>,
+    options: RequestOptions = {},
+  ): Promise<DecodedResponse<A>> {
+    const version = this.#versionOf(api, await this.#loggedIn(), options)
+    return this.#exchange(api, version, typeof body === 'function' ? body(version) : body, options.timeoutMs)
+  }
+
+  /** Sends a request that gets no response: a produce with acks=0. Resolves when the system has taken its bytes. */
+  async tell<A extends AnyApi>(api: A, body: Body<A>, options: RequestOptions = {}): Promise<void> {
+    const version = this.#versionOf(api, await this.#loggedIn(), options)
+    return new Promise((resolve, reject) => {
+      const timeoutMs = options.timeoutMs ?? this.#settings.requestTimeoutMs
+      this.#write(api, version, typeof body === 'function' ? body(version) : body, (error) => {
+        clearTimeout(timer)
+        if (error || this.#failure) reject(this.#failure ?? this.#lost(error!.message))
+        else resolve()
+      })
+      const timer = this.#timer(timeoutMs, `took no ${api.name} for ${timeoutMs} ms`)
+    })
+  }
+
+  /** Requests that are under way fail with `reason`. */
+  close(reason: KafkaError = new ClosedError()): void {
+    if (this.#failure !== undefined) return
+    this.#failure = reason
+    this.#socket?.destroy()
+    this.#failed.reject(reason)
+    for (const { timer, reject } of this.#inFlight.splice(0)) {
+      clearTimeout(timer)
+      reject(reason)
+    }
+  }
+
+  #loggedIn(): Promise<BrokerVersions> {
+    if (performance.now() >= this.#logInAgainMs) {
+      this.#logInAgainMs = Infinity
+      this.#ready = this.#ready.then((versions) => this.#logIn().then(() => versions))
+      this.#ready.catch((error: unknown) => this.close(this.#asKafkaError(error)))
+    }
+    return this.#ready
+  }
+
+  #inTime(opening: Promise<BrokerVersions>): Promise<BrokerVersions> {
+    const { connectTimeoutMs } = this.#settings
+    const timer = this.#timer(connectTimeoutMs, `did not answer within ${connectTimeoutMs} ms`)
+    opening.catch((error: unknown) => this.close(this.#asKafkaError(error)))
+    const ready = Promise.race([opening.catch(() => this.#failed.promise), this.#failed.promise])
+    const stop = (): void => clearTimeout(timer)
+    ready.then(stop, stop)
+    return ready
+  }
+
+  async #open(): Promise<BrokerVersions> {
+    const { tls, login } = this.#settings
+    const socket = await this.#connect()
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk))
+    this.#hint = tls === undefined ? ' If the broker expects TLS, set security.protocol.' : ''
+    let versions = await this.#exchange(ApiVersions, API_VERSIONS_VERSION, SOFTWARE)
+    if (versions.errorCode === UNSUPPORTED_VERSION) versions = await this.#exchange(ApiVersions, 0, {})
+    checked(versions)
+    this.#hint = login === undefined ? ' If the broker expects a login, set security.protocol.' : ''
+    await this.#logIn()
+    return versions
+  }
+
+  async #connect(): Promise<Socket> {
+    const { tls } = this.#settings
+    const { host, port } = this.address
+    const secure = tls && (await import('node:tls'))
+    if (this.#failure !== undefined) throw this.#failure
+    const socket = secure
+      ? secure.connect({ host, port, ...(isIP(host) === 0 && { servername: host }), ...tls })
+      : connect({ host, port })
+    this.#socket = socket.setNoDelay().setKeepAlive(true, 60_000)
+    if (secure)
+      socket.on(
+        'connect',
+        () => (this.#hint = ' If the broker expects plain text, change security.protocol.'),
+      )
+    socket.on('error', (error: NodeJS.ErrnoException) => this.close(this.#socketError(socket, error)))
+    socket.on('close', () => this.close(this.#lost(`closed the connection.${this.#hint}`)))
+    return new Promise((resolve) => socket.once(secure ? 'secureConnect' : 'connect', () => resolve(socket)))
+  }
+
+  async #logIn(): Promise<void> {
+    const { login } = this.#settings
+    if (login === undefined) return
+    const { logIn } = await import('../broker/security/sasl/client.ts')
+    const credentials = typeof login === 'function' ? await login() : login
+    const startedMs = performance.now()
+    const lifetimeMs = await logIn((...request) => this.#exchange(...request), credentials)
+    if (lifetimeMs > 0) this.#logInAgainMs = startedMs + lifetimeMs * LOG_IN_AGAIN_AFTER
+  }
+
+  #versionOf(api: AnyApi, { apiKeys }: BrokerVersions, options: RequestOptions): number {
+    const offered = apiKeys.find(({ apiKey }) => apiKey === api.key)
+    const version = Math.min(api.versions.max, options.maxVersion ?? Infinity, offered?.maxVersion ?? -1)
+    if (version >= Math.max(api.versions.min, options.minVersion ?? 0, offered?.minVersion ?? 0))
+      return version
+    const lacks = offered === undefined ? api.name : `a version of ${api.name} that this call can use`
+    throw new KafkaError(
+      'UNSUPPORTED_VERSION',
+      `The broker at ${addressText(this.address)} does not serve ${lacks}.`,
+    )
+  }
+
+  #exchange<A extends AnyApi>(
+    api: A,
+    version: number,
+    request: RequestToSend<A>,
+    timeoutMs = this.#settings.requestTimeoutMs,
+  ): Promise<DecodedResponse<A>> {
+    return new Promise((resolve, reject) => {
+      const correlationId = this.#write(api, version, request)
+      const timer = this.#timer(timeoutMs, `did not answer ${api.name} within ${timeoutMs} ms`)
+      this.#inFlight.push({ correlationId, api, version, timer, resolve, reject })
+    })
+  }
+
+  /** Returns the correlation id. */
+  #write<A extends AnyApi>(
+    api: A,
+    apiVersion: number,
+    request: RequestToSend<A>,
+    onWritten?: (error?: Error | null) => void,
+  ): number {
+    if (this.#failure !== undefined) throw this.#failure
+    const correlationId = (this.#correlationId = (this.#correlationId + 1) % 0x7fff_ffff)
+    const writer = startFrame()
+    encodeRequestHeader(api, { apiVersion, correlationId, clientId: this.#settings.clientId }, writer)
+    api.request.encode(apiVersion, request, writer)
+    const parts = finishFrame(writer)
+    const socket = this.#socket!
+    socket.cork()
+    parts.forEach((part, index) => socket.write(part, index === parts.length - 1 ? onWritten : undefined))
+    socket.uncork()
+    return correlationId
+  }
+
+  #receive(chunk: Buffer): void {
+    try {
+      for (const frame of this.#frames.push(chunk)) {
+        const due = this.#inFlight[0]
+        const reader = new ByteReader(frame)
+        if (due === undefined || decodeResponseHeader(due.api, due.version, reader) !== due.correlationId)
+          throw new Error('it belongs to no request')
+        // A broker that refuses the version of ApiVersions answers in version 0.
+        const isRefusal = due.api === ApiVersions && frame.readInt16BE(4) === UNSUPPORTED_VERSION
+        const response = due.api.response.decode(isRefusal ? 0 : due.version, reader)
+        if (response['throttleTimeMs'] > 0)
+          this.#throttledUntilMs = performance.now() + response['throttleTimeMs']
+        if (due.api !== ApiVersions) this.#hint = ''
+        this.#inFlight.shift()
+        clearTimeout(due.timer)
+        due.resolve(response as never)
+      }
+    } catch (error) {
+      this.close(this.#lost(`sent a response that cannot be read: ${(error as Error).message}.${this.#hint}`))
+    }
+  }
+
+  /** Closes the connection after `timeoutMs`. Later responses could only come after the late one. */
+  #timer(timeoutMs: number, problem: string): NodeJS.Timeout {
+    const throttledMs = Math.max(0, this.#throttledUntilMs - performance.now())
+    return setTimeout(
+      () =>
+        this.close(
+          new KafkaError('REQUEST_TIMED_OUT', `The broker at ${addressText(this.address)} ${problem}.`),
+        ),
+      Math.min(timeoutMs + throttledMs, MAX_TIMER_MS),
+    )
+  }
+
+  #socketError(socket: Socket, { code = '', message }: NodeJS.ErrnoException): KafkaError {
+    const address = addressText(this.address)
+    if (code === 'ECONNREFUSED') return new KafkaError('NETWORK_EXCEPTION', `Nothing listens at ${address}.`)
+    if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
+      return new KafkaError('NETWORK_EXCEPTION', `The host of ${address} has no address in DNS.`)
+    if (code.startsWith('ERR_SSL_') || ('authorizationError' in socket && socket.authorizationError))
+      return new TlsError(
+        `The TLS handshake with ${address} failed: ${/SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message}`,
+      )
+    return this.#lost(`cannot be reached: ${message || code}.${this.#hint}`)
+  }
+
+  #lost(problem: string): KafkaError {
+    return new KafkaError('NETWORK_EXCEPTION', `The broker at ${addressText(this.address)} ${problem}`)
+  }
+
+  /** Other errors come from the application's function for the login, or from its options for TLS. */
+  #asKafkaError(error: unknown): KafkaError {
+    if (error instanceof KafkaError) return error
+    const { message } = error as Error
+    return this.#socket === undefined
+      ? new TlsError(`The settings for TLS cannot be used: ${message}`)
+      : new KafkaError('SASL_AUTHENTICATION_FAILED', message)
+  }
+}
