@@ -107,26 +107,21 @@ const ANY = 1
 /** This pattern type selects the ACLs that apply to a name: by the name itself, by a prefix, or by `*`. */
 const MATCH = 2
 
-export const ANY_ACL: AclFilter = {
-  resourceTypeFilter: ANY,
-  resourceNameFilter: null,
-  patternTypeFilter: ANY,
-  principalFilter: null,
-  hostFilter: null,
-  operation: ANY,
-  permissionType: ANY,
-}
+export const ANY_ACL = filterOf({})
 
-/** Returns the filter that selects only this ACL. */
-export function filterOf(acl: Acl): AclFilter {
-  const { resourceType, resourceName, patternType, principal, host, ...rest } = aclToWire(acl)
+/** Returns the filter that selects the ACLs with these fields. A field that is left out may have any value. */
+export function filterOf(
+  fields: Partial<Omit<Acl, 'patternType'>> & { readonly patternType?: Acl['patternType'] | 'match' },
+): AclFilter {
+  const { resourceType, patternType, operation, permission } = fields
   return {
-    resourceTypeFilter: resourceType,
-    resourceNameFilter: resourceName,
-    patternTypeFilter: patternType,
-    principalFilter: principal,
-    hostFilter: host,
-    ...rest,
+    resourceTypeFilter: resourceType ? RESOURCE_CODES[resourceType] : ANY,
+    resourceNameFilter: fields.resourceName ?? null,
+    patternTypeFilter: patternType ? { ...PATTERN_CODES, match: MATCH }[patternType] : ANY,
+    principalFilter: fields.principal ?? null,
+    hostFilter: fields.host ?? null,
+    operation: operation ? ACL_OPERATION_CODES[operation] : ANY,
+    permissionType: permission ? PERMISSION_CODES[permission] : ANY,
   }
 }
 
