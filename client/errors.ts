@@ -40,3 +40,11 @@ export class ClosedError extends KafkaError {
     return false
   }
 }
+
+/** Returns the results of a call about several things, or throws the first error among them. */
+export function allChecked<Result extends { readonly error?: KafkaError | undefined }>(
+  results: Result[],
+): Result[] {
+  for (const { error } of results) if (error !== undefined) throw error
+  return results
+}

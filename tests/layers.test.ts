@@ -137,7 +137,7 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   cdktf: ['stacks/'],
   '@cdktf/provider-aws': ['stacks/'],
   '@platformatic/kafka': ['tools/'],
-  re2js: ['broker/coordinator/patterns.ts', 'broker/security/principal-rules.ts'],
+  re2js: ['cli/patterns.ts', 'broker/coordinator/patterns.ts', 'broker/security/principal-rules.ts'],
 }
 
 function sources(folder: string): string[] {
