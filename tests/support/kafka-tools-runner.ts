@@ -3,7 +3,7 @@ import type { KafkaTools } from '../setup/kafka-tools.ts'
 import { runProgram, type RunOptions } from './run-program.ts'
 import { callTool, JVM } from './tool-jvm.ts'
 
-const CLASSES = {
+export const CLASSES = {
   'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
   'kafka-configs': 'kafka.admin.ConfigCommand',
   'kafka-console-producer': 'org.apache.kafka.tools.ConsoleProducer',
@@ -25,6 +25,11 @@ const CLASSES = {
   'kafka-delegation-tokens': 'org.apache.kafka.tools.DelegationTokenCommand',
   'kafka-features': 'org.apache.kafka.tools.FeatureCommand',
   'kafka-broker-api-versions': 'org.apache.kafka.tools.BrokerApiVersionsCommand',
+  'kafka-cluster': 'org.apache.kafka.tools.ClusterTool',
+  'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
+  'kafka-client-metrics': 'org.apache.kafka.tools.ClientMetricsCommand',
+  'kafka-consumer-perf-test': 'org.apache.kafka.tools.ConsumerPerformance',
+  'kafka-e2e-latency': 'org.apache.kafka.tools.EndToEndLatency',
 } as const
 
 export type KafkaTool = keyof typeof CLASSES

@@ -5,7 +5,9 @@
 import type { Cluster } from '../../../client/cluster.ts'
 
 export interface Script {
-  /** Default: one. Three brokers need etcd and take longer to start. */
+  /** For old flags: the answers come from Kafka 2.8, with its own broker and with a ZooKeeper at `$ZOOKEEPER`. */
+  readonly withZooKeeper?: true
+  /** Default: one. `$BOOTSTRAP2` and `$LOGS2` stand for the second broker, and so on. */
   readonly brokers?: 1 | 3
   /** Settings of the brokers. */
   readonly settings?: Readonly<Record<string, string>>
