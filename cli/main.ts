@@ -3,7 +3,8 @@ import { runTool } from './run.ts'
 
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const
 
-const [name = '', ...args] = process.argv.slice(2)
+const [typed = '', ...args] = process.argv.slice(2)
+const name = typed.replace(/\.(sh|bat)$/, '')
 let stop: AbortController | undefined
 
 /** The first signal lets the tool finish. A second one ends the process at once. */
@@ -28,6 +29,12 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (stop === undefined) process.exit()
   stop.abort()
 })
+
+// An import of node:fs would load its promises and streams too.
+if (!process.getBuiltinModule('node:fs').existsSync(`${import.meta.dirname}/kafka/${name}.ts`)) {
+  process.stderr.write(`${(await import('./names.ts')).whyAbsent(name)}\n`)
+  process.exit(1)
+}
 
 const code = await runTool(name, args, {
   get stdin() {

@@ -1,47 +1,51 @@
 #!/usr/bin/env node
 /**
- * What runs when somebody types `brokerkit`. Any Node may be first on the path, so this file holds nothing that Node 12 cannot read.
- * Where that Node is too old for the rest, the one that came with the packages takes over.
+ * What runs when somebody types `brokerkit` or the name of a tool. Any Node may be first on the path, so this file holds nothing that
+ * Node 12 cannot read. Where that Node is too old for the rest, the one that came with the packages takes over.
+ *
+ * Each call of a tool pays for this file, so it loads Node's other modules only where it needs them.
  */
 'use strict'
 
-const { spawn } = require('child_process')
-const os = require('os')
 const path = require('path')
-const { pathToFileURL } = require('url')
-
-/**
- * Words after `brokerkit` that start a program of their own; the others are verbs of provisioning. A program that is to have a command of
- * its own as well is named in `bin` of package.json, too.
- */
-const PROGRAMS = { broker: 'broker/main.ts' }
-const PROVISIONING = 'provision/main.ts'
 
 const OLDEST_NODE = 24
 const ROOT = path.resolve(__dirname, '..')
+/** The names of Kafka's scripts. No verb of provisioning looks like one. */
+const TOOL = /^((kafka|zookeeper|connect)-|trogdor)/
+const PROGRAMS = new Map([
+  ['broker', 'broker/main.ts'],
+  ['completion', 'packaging/complete.ts'],
+])
 
-if (parseInt(process.versions.node, 10) >= OLDEST_NODE) start()
-else handOver(packagedNode())
-
-function start() {
+/** Runs `brokerkit WORDS…`. */
+function launch(words) {
+  if (parseInt(process.versions.node, 10) < OLDEST_NODE) return handOver(packagedNode(), words)
   keepCompiled()
   // Of a checkout that is linked to, Node takes the sources as they are.
   if (ROOT.split(path.sep).includes('node_modules')) require('./types.cjs')
-  void import(pathToFileURL(path.join(ROOT, program())).href)
+  const [program, ...args] = programFor(words)
+  process.argv.splice(2, Infinity, ...args)
+  void import(require('url').pathToFileURL(path.join(ROOT, program)).href)
 }
 
-/** As the command is called, or as its first word says, which the program then does not see. */
-function program() {
-  const called = path.basename(process.argv[1]).replace(/\.sh$/, '')
-  if (Object.keys(PROGRAMS).includes(called)) return PROGRAMS[called]
-  if (!Object.keys(PROGRAMS).includes(process.argv[2])) return PROVISIONING
-  return PROGRAMS[process.argv.splice(2, 1)[0]]
+/** Returns the program that the first word names, and its arguments. */
+function programFor(words) {
+  if (TOOL.test(words[0])) return ['cli/main.ts', ...words]
+  if (PROGRAMS.has(words[0])) return [PROGRAMS.get(words[0]), ...words.slice(1)]
+  if (words.join() === '--help') return ['packaging/help.ts', ...words]
+  return ['provision/main.ts', ...words]
 }
 
-/** Node keeps what it has compiled, also for the brokers that this process starts. Packages may belong to root: it lies with the user. */
+/**
+ * Node keeps what it has compiled, also for the brokers that this process starts. Packages may belong to root, so the cache lies with
+ * the user.
+ */
 function keepCompiled() {
-  const caches = process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache')
-  process.env.NODE_COMPILE_CACHE = process.env.NODE_COMPILE_CACHE || path.join(caches, 'brokerkit')
+  const { NODE_COMPILE_CACHE, XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env
+  if (NODE_COMPILE_CACHE) return
+  const caches = XDG_CACHE_HOME || LOCALAPPDATA || path.join(HOME || require('os').homedir(), '.cache')
+  process.env.NODE_COMPILE_CACHE = path.join(caches, 'brokerkit')
   require('module').enableCompileCache(process.env.NODE_COMPILE_CACHE)
 }
 
@@ -49,7 +53,7 @@ function keepCompiled() {
 function packagedNode() {
   for (const name of Object.keys(require('../package.json').optionalDependencies)) {
     try {
-      return require.resolve(`${name}/bin/node`)
+      return require.resolve(`${name}/bin/node${process.platform === 'win32' ? '.exe' : ''}`)
     } catch {
       // It is for another machine.
     }
@@ -61,10 +65,24 @@ function packagedNode() {
   return process.exit(1)
 }
 
-function handOver(node) {
-  const child = spawn(node, process.argv.slice(1), { stdio: 'inherit' })
-  // Ctrl+C reaches both, and the child decides what comes of it.
-  process.on('SIGINT', () => {})
-  process.on('SIGTERM', () => child.kill('SIGTERM'))
-  child.on('exit', (code) => process.exit(code === null ? 1 : code))
+function handOver(node, words) {
+  // Messages name the command as the user typed it, so the path of `brokerkit` stays.
+  const program = require.main === module ? process.argv[1] : __filename
+  // From Node 22.15 on, the other Node can replace this process.
+  if (process.execve && process.platform !== 'win32')
+    process.execve(node, [node, program, ...words], process.env)
+  const child = require('child_process').spawn(node, [program, ...words], { stdio: 'inherit' })
+  // A terminal sends Ctrl+C to both processes, and a second one would cut the child's clean-up short.
+  process.on('SIGINT', () => isAtTerminal() || child.kill('SIGINT'))
+  for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
+  child.on('exit', (code, signal) =>
+    process.exit(signal ? 128 + require('os').constants.signals[signal] : code),
+  )
 }
+
+function isAtTerminal() {
+  return [0, 1, 2].some(require('tty').isatty)
+}
+
+module.exports = { launch }
+if (require.main === module) launch(process.argv.slice(2))

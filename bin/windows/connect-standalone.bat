@@ -1,0 +1,2 @@
+@rem npm run launchers writes this file.
+@"%~dp0..\..\packaging\launch.bat" connect-standalone %*

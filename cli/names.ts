@@ -1,0 +1,45 @@
+/** The names of Kafka's scripts: the tools that brokerkit has, and the reason for each one that it lacks. */
+import { readdirSync } from 'node:fs'
+
+const NO_CONNECT = "it has no Kafka Connect. Use Apache Kafka's own script."
+const NO_SHARE_GROUPS = 'its brokers have no share groups. Use a consumer group.'
+const NO_MIRRORING = "it has no MirrorMaker. Use Apache Kafka's connect-mirror-maker."
+
+export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
+  'connect-distributed': NO_CONNECT,
+  'connect-mirror-maker': NO_MIRRORING,
+  'connect-plugin-path': NO_CONNECT,
+  'connect-standalone': NO_CONNECT,
+  'kafka-client-metrics': 'its brokers collect no metrics from clients.',
+  'kafka-console-share-consumer': NO_SHARE_GROUPS,
+  'kafka-jmx': 'its brokers have no JVM. Set metrics.listener, and read their metrics over HTTP.',
+  'kafka-metadata-shell':
+    'its brokers have no KRaft log. To look at the metadata, type: zookeeper-shell HOST:2181',
+  'kafka-mirror-maker': NO_MIRRORING,
+  'kafka-replica-verification':
+    'Kafka has deprecated it. To find replicas that are behind, type: kafka-topics --describe --under-replicated-partitions',
+  'kafka-run-class': "it has no JVM and no Java classes. Use Apache Kafka's own script.",
+  'kafka-share-consumer-perf-test': NO_SHARE_GROUPS,
+  'kafka-share-groups': NO_SHARE_GROUPS,
+  'kafka-streams-application-reset': "it has no Kafka Streams. Use Apache Kafka's own script.",
+  'kafka-streams-groups':
+    'its brokers have no streams groups. Streams applications use consumer groups here: kafka-consumer-groups',
+  'kafka-verifiable-share-consumer': NO_SHARE_GROUPS,
+  trogdor: "it lacks Kafka's test framework. To make load, type: kafka-producer-perf-test",
+  'zookeeper-security-migration': 'its brokers use no ZooKeeper.',
+}
+
+/** The files of kafka/ are the list of tools. */
+export function toolNames(): string[] {
+  return readdirSync(new URL('./kafka/', import.meta.url))
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => file.slice(0, -'.ts'.length))
+    .toSorted()
+}
+
+/** One line for a name that is no tool. */
+export function whyAbsent(name: string): string {
+  return Object.hasOwn(ABSENT_TOOLS, name)
+    ? `${name} is not part of brokerkit: ${ABSENT_TOOLS[name]}`
+    : `brokerkit has no tool "${name}". To see all tools, type: brokerkit --help`
+}

@@ -1,0 +1,16 @@
+/** `brokerkit --help`: the help of provisioning, and then the tools. */
+import { toolNames } from '../cli/names.ts'
+import { loadTool } from '../cli/run.ts'
+import { formatTable } from '../provision/operator/table.ts'
+
+await import('../provision/main.ts')
+
+const tools = await Promise.all(
+  toolNames().map(async (name) => [`  ${name}`, (await loadTool(name)).summary]),
+)
+process.stdout.write(`
+Kafka's tools, for any Kafka cluster. Type brokerkit kafka-topics, kafka-topics or kafka-topics.sh; each has its own --help:
+${formatTable(tools)}
+
+To complete commands and options with the Tab key, see: brokerkit completion --help
+`)

@@ -1,0 +1,13 @@
+# The scripts in bin/ end here: `launch ROOT TOOL ARGUMENTS…`. It prefers the Node that came with brokerkit, so a tool needs no
+# Node on the path, and never pays for the start of an older one.
+launch() {
+  root=$1
+  shift
+  # A release has Node in bin/. A checkout and a global package have it among their packages, and a project has it beside brokerkit.
+  for node in "$root/bin/node" "$root/node_modules/.bin/node" "$root/../.bin/node"; do
+    if [ -x "$node" ]; then exec "$node" "$root/packaging/brokerkit.cjs" "$@"; fi
+  done
+  if command -v node > /dev/null; then exec node "$root/packaging/brokerkit.cjs" "$@"; fi
+  echo "$1 finds no Node. Install Node 24 or newer, or type this in $root: npm install --omit=dev --include=optional" >&2
+  exit 1
+}
