@@ -136,7 +136,7 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   ],
   cdktf: ['stacks/'],
   '@cdktf/provider-aws': ['stacks/'],
-  '@platformatic/kafka': ['tools/'],
+  '@platformatic/kafka': [],
   re2js: ['cli/patterns.ts', 'broker/coordinator/patterns.ts', 'broker/security/principal-rules.ts'],
 }
 

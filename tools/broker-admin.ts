@@ -135,7 +135,7 @@ async function electPreferred(route: Route, partitions: Readonly<Record<string, 
     partitions: indexes,
   }))
   const request = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
-  const { replicaElectionResults } = await requestOfAny(route, ElectLeaders, 2, request, TIMEOUT_MS)
+  const { replicaElectionResults } = await requestOfAny(route, ElectLeaders, request, TIMEOUT_MS)
   for (const { topic, partitionResult } of replicaElectionResults) {
     for (const { partitionId, errorCode, errorMessage } of partitionResult) {
       if (NOT_FAILURES.has(errorName(errorCode))) continue
@@ -149,7 +149,7 @@ async function alter(route: Route, broker: string, key: string, value: string | 
   const configs = [{ name: key, configOperation: value === null ? DELETE : SET, value }]
   const resources = [{ resourceType: BROKER_RESOURCE, resourceName: broker, configs }]
   const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, 1, request, TIMEOUT_MS)
+  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, request, TIMEOUT_MS)
   const { errorCode, errorMessage } = responses[0]!
   if (errorCode !== 0) throw new Error(`${key}: ${errorName(errorCode)}: ${errorMessage}`)
 }
@@ -168,7 +168,7 @@ async function alterMany(route: Route, { brokers, topics }: SettingsToAlter): Pr
     ...Object.entries(topics).map(([topic, settings]) => resource(TOPIC_RESOURCE, topic, settings)),
   ].filter(({ configs }) => configs.length > 0)
   const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, 1, request, TIMEOUT_MS)
+  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, request, TIMEOUT_MS)
   for (const { resourceName, errorCode, errorMessage } of responses) {
     if (errorCode === 0 || errorName(errorCode) === 'UNKNOWN_TOPIC_OR_PARTITION') continue
     throw new Error(`settings of ${resourceName || 'all brokers'}: ${errorName(errorCode)}: ${errorMessage}`)
@@ -189,7 +189,6 @@ async function reassign(route: Route, replicas: Replicas): Promise<void> {
   const { errorCode, errorMessage, responses } = await requestOfAny(
     route,
     AlterPartitionReassignments,
-    0,
     request,
     TIMEOUT_MS,
   )
@@ -205,7 +204,7 @@ async function reassign(route: Route, replicas: Replicas): Promise<void> {
 }
 
 async function diskUse(route: Route): Promise<DiskUse> {
-  const { results } = await requestOfAny(route, DescribeLogDirs, 4, { topics: null }, TIMEOUT_MS)
+  const { results } = await requestOfAny(route, DescribeLogDirs, { topics: null }, TIMEOUT_MS)
   const topics = Map.groupBy(
     results.flatMap((directory) => directory.topics),
     ({ name }) => name,

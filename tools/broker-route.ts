@@ -8,6 +8,7 @@ import process from 'node:process'
 
 import { parseProperties } from '../broker/config/properties-file.ts'
 import { decodeText } from '../broker/runtime/text-file.ts'
+import { parseAddress } from '../client/address.ts'
 
 /** Names the server.properties of the broker beside a tool. It is not an option, because older releases would refuse one. */
 export const PROPERTIES_VARIABLE = 'BROKERKIT_SERVER_PROPERTIES'
@@ -56,14 +57,8 @@ export async function routeTo(
   return { bootstrap: secure, tls }
 }
 
-/** Splits "10.0.1.11:9092" or "[fd00::1]:9092". */
-export function splitAddress(address: string): { host: string; port: number } {
-  const colon = address.lastIndexOf(':')
-  return { host: address.slice(0, colon).replaceAll(/[[\]]/g, ''), port: Number(address.slice(colon + 1)) }
-}
-
 function listens(address: string): Promise<boolean> {
-  const socket = connect({ ...splitAddress(address), timeout: CONNECT_TIMEOUT_MS })
+  const socket = connect({ ...parseAddress(address), timeout: CONNECT_TIMEOUT_MS })
   return new Promise<boolean>((resolve) => {
     socket.on('connect', () => resolve(true))
     socket.on('error', () => resolve(false))

@@ -8,16 +8,14 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import type * as Kafka from '@platformatic/kafka'
-import type {
-  Admin,
-  ClusterMetadata,
-  ClusterPartitionMetadata,
-  Consumer,
-  Producer,
-} from '@platformatic/kafka'
-
-import { explain } from './client-errors.ts'
+import { Fetch } from '../broker/protocol/apis/fetch.ts'
+import { Produce } from '../broker/protocol/apis/produce.ts'
+import { KafkaError } from '../broker/protocol/errors.ts'
+import { splitBatches } from '../broker/protocol/record-batch.ts'
+import { decodeRecords, encodeBatch } from '../broker/protocol/record-codec.ts'
+import { createTopics, deleteTopics } from '../client/admin/topics.ts'
+import { type Broker, Cluster, type ClusterMetadata, type TopicMetadata } from '../client/cluster.ts'
+import { checked } from '../client/errors.ts'
 import { DeadlineError, withDeadline } from './deadline.ts'
 import type { Route } from './broker-route.ts'
 
@@ -27,7 +25,17 @@ export const PROBE_TOPIC_PREFIX = 'brokerkit-probe-'
 const MAX_REPLICATION_FACTOR = 3
 const POLL_MS = 50
 const DELETE_TIMEOUT_MS = 2000
-const UNKNOWN_REPLICA = /INVALID_REPLICA_ASSIGNMENT|INVALID_REPLICATION_FACTOR/
+const CONNECT_TIMEOUT_MS = 5000
+const REQUEST_TIMEOUT_MS = 10_000
+/** A request is repeated this often. A fault that stays is then reported, and the probe does not wait for its deadline. */
+const RETRIES = 10
+const RETRY_MS = 200
+const MAX_FETCH_BYTES = 1024 * 1024
+/** The broker that is asked may learn of the other brokers a moment later than the rest. */
+const UNKNOWN_REPLICA: ReadonlySet<string> = new Set([
+  'INVALID_REPLICA_ASSIGNMENT',
+  'INVALID_REPLICATION_FACTOR',
+])
 
 export interface ProbeOptions extends Route {
   /** Waits until this many brokers are registered. Default: probes the brokers that are registered. */
@@ -63,8 +71,7 @@ export class ProbeError extends Error {
 
 /** Writes and reads a record through each broker. Throws ProbeError. Ends within `timeoutMs` (default 20 s). */
 export async function probeCluster(options: ProbeOptions): Promise<ProbeResult> {
-  // Loading the client library takes half a second. This import spares that to callers that do not probe.
-  const probe = new Probe(options, await import('@platformatic/kafka'))
+  const probe = new Probe(options)
   try {
     return await withDeadline(
       options.timeoutMs ?? 20_000,
@@ -75,7 +82,10 @@ export async function probeCluster(options: ProbeOptions): Promise<ProbeResult> 
   } catch (error) {
     options.cancel?.throwIfAborted()
     if (error instanceof ProbeError) throw error
-    const reason = error instanceof DeadlineError ? error.message : `${probe.doing}: ${explain(error)}`
+    const reason =
+      error instanceof DeadlineError
+        ? error.message
+        : `${probe.doing}: ${(error as Error).message.replace(/\.$/, '')}`
     throw new ProbeError(reason, { cause: error })
   } finally {
     await probe.close()
@@ -87,47 +97,42 @@ class Probe {
   readonly #options: ProbeOptions
   readonly #topic = `${PROBE_TOPIC_PREFIX}${randomUUID().slice(0, 8)}`
   #topicIsThere = false
-  readonly #admin: Admin
-  readonly #producer: Producer<string, string, string, string>
-  readonly #consumer: Consumer
+  readonly #cluster: Cluster
 
-  constructor(options: ProbeOptions, kafka: typeof Kafka) {
+  constructor(options: ProbeOptions) {
     this.#options = options
-    const base = {
+    this.#cluster = new Cluster({
       clientId: 'brokerkit-probe',
-      bootstrapBrokers: [...options.bootstrap],
-      ...(options.tls !== undefined && { tls: options.tls }),
-      connectTimeout: 2000,
-      timeout: 5000,
-      retries: 10,
-      retryDelay: 200,
-    }
-    this.#admin = new kafka.Admin(base)
-    this.#producer = new kafka.Producer({ ...base, serializers: kafka.stringSerializers })
-    this.#consumer = new kafka.Consumer({ ...base, groupId: 'brokerkit-probe' })
+      bootstrap: options.bootstrap,
+      tls: options.tls,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      requestTimeoutMs: REQUEST_TIMEOUT_MS,
+    })
   }
 
   async run(signal: AbortSignal): Promise<ProbeResult> {
     const brokerIds = await this.#waitForBrokers(signal)
     await this.#createTopic(brokerIds, signal)
-    const metadata = await this.#waitForLeaders(brokerIds, signal)
+    const { clusterId, brokers, topics } = await this.#waitForLeaders(brokerIds, signal)
+    const topic = topics[0]!
     const passed: BrokerProbe[] = []
     for (const id of brokerIds) {
-      const result = await this.#throughBroker(metadata, id)
+      const broker = brokers.find(({ nodeId }) => nodeId === id)!
+      const result = await this.#throughBroker(broker, topic, signal)
       passed.push(result)
       this.#options.onBroker?.(result)
     }
     return {
-      clusterId: metadata.id,
+      clusterId: clusterId ?? '',
       topic: this.#topic,
-      replicationFactor: metadata.topics.get(this.#topic)!.partitions[0]!.replicas.length,
+      replicationFactor: topic.partitions[0]!.replicaNodes.length,
       brokers: passed,
     }
   }
 
   async close(): Promise<void> {
     if (this.#topicIsThere) await this.#deleteTopic()
-    await Promise.allSettled([this.#consumer.close(true), this.#producer.close(true), this.#admin.close()])
+    this.#cluster.close()
   }
 
   /**
@@ -138,7 +143,8 @@ class Probe {
     const expected = this.#options.expectedBrokers ?? 1
     this.doing = `asking ${this.#options.bootstrap.join(',')} for the brokers of the cluster`
     for (;;) {
-      const present = [...(await this.#metadata([])).brokers.keys()].toSorted((a, b) => a - b)
+      const { brokers } = await this.#metadata([], signal)
+      const present = brokers.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b)
       if (present.length >= expected) return present
       this.doing = `waiting for ${expected} brokers; registered: ${present.join(', ') || 'none'}`
       await sleep(POLL_MS, undefined, { signal })
@@ -149,29 +155,25 @@ class Probe {
   async #createTopic(brokerIds: readonly number[], signal: AbortSignal): Promise<void> {
     this.doing = `creating topic ${this.#topic} on brokers ${brokerIds.join(', ')}`
     const replicas = Math.min(MAX_REPLICATION_FACTOR, brokerIds.length)
-    const assignments = brokerIds.map((_id, partition) => ({
-      partition,
-      brokers: Array.from(
+    const assignment = brokerIds.map((_id, partition) =>
+      Array.from(
         { length: replicas },
         (_unused, index) => brokerIds[(partition + index) % brokerIds.length]!,
       ),
-    }))
+    )
     this.#topicIsThere = true
     for (;;) {
-      try {
-        await this.#admin.createTopics({ topics: [this.#topic], partitions: -1, replicas: -1, assignments })
-        return
-      } catch (error) {
-        // The broker that is asked may learn of the other brokers a moment later than the rest.
-        if (!UNKNOWN_REPLICA.test(explain(error))) throw error
-      }
+      const { error } = (await createTopics(this.#cluster, [{ name: this.#topic, assignment }]))[0]!
+      // The topic exists already if the answer to an earlier try was lost.
+      if (error === undefined || error.error === 'TOPIC_ALREADY_EXISTS') return
+      if (!UNKNOWN_REPLICA.has(error.error) && !error.retriable) throw error
       await sleep(POLL_MS, undefined, { signal })
     }
   }
 
   /** Tries to delete the topic. A cluster that does not allow this keeps the topic, and still passes. */
   async #deleteTopic(): Promise<void> {
-    const deleted = this.#admin.deleteTopics({ topics: [this.#topic] })
+    const deleted = deleteTopics(this.#cluster, [this.#topic])
     await withDeadline(
       DELETE_TIMEOUT_MS,
       () => 'deleting the topic',
@@ -183,73 +185,88 @@ class Probe {
   async #waitForLeaders(brokerIds: readonly number[], signal: AbortSignal): Promise<ClusterMetadata> {
     this.doing = `waiting for the leaders of ${this.#topic}`
     for (;;) {
-      const metadata = await this.#metadata([this.#topic])
-      const partitions = metadata.topics.get(this.#topic)?.partitions ?? []
-      const idle = brokerIds.filter((id) => !partitions.some(({ leader }) => leader === id))
+      const metadata = await this.#metadata([this.#topic], signal)
+      const partitions = metadata.topics[0]?.partitions ?? []
+      const idle = brokerIds.filter(
+        (id) =>
+          !partitions.some(({ leaderId }) => leaderId === id) ||
+          !metadata.brokers.some(({ nodeId }) => nodeId === id),
+      )
       if (idle.length === 0) return metadata
       this.doing = `broker ${idle.join(', ')} leads no partition of ${this.#topic} (${describeLeaders(partitions)})`
       await sleep(POLL_MS, undefined, { signal })
     }
   }
 
-  async #throughBroker(metadata: ClusterMetadata, id: number): Promise<BrokerProbe> {
-    const { host, port } = metadata.brokers.get(id)!
-    const topic = metadata.topics.get(this.#topic)!
-    const partition = topic.partitions.findIndex(({ leader }) => leader === id)
+  async #throughBroker(broker: Broker, topic: TopicMetadata, signal: AbortSignal): Promise<BrokerProbe> {
+    const { nodeId: id, host, port } = broker
+    const partition = topic.partitions.findIndex(({ leaderId }) => leaderId === id)
     const where = `broker ${id} (${host}:${port})`
     const value = `probe ${randomUUID()}`
     const startedAt = performance.now()
     this.doing = `writing to ${where}, ${this.#topic}-${partition}, with acks=all`
-    const sent = await this.#producer.send({
-      acks: -1,
-      messages: [{ topic: this.#topic, partition, key: `broker-${id}`, value }],
-    })
-    const offset = sent.offsets?.[0]?.offset ?? 0n
+    const offset = await withRetries(() => this.#write(broker, topic, partition, value), signal)
     this.doing = `reading from ${where}, ${this.#topic}-${partition} at offset ${offset}`
-    const read = await this.#read(id, topic.id, partition, offset)
+    const read = await withRetries(() => this.#read(broker, topic, partition, offset), signal)
     if (read !== value) {
       const found = read === undefined ? 'nothing' : JSON.stringify(read.slice(0, 80))
       throw new ProbeError(`${where} returned ${found} at ${this.#topic}-${partition} offset ${offset}`)
     }
-    return { id, host, port, partition, offset: Number(offset), elapsedMs: performance.now() - startedAt }
+    return { id, host, port, partition, offset, elapsedMs: performance.now() - startedAt }
   }
 
-  /** Returns the value at `offset`, read from this broker. */
-  async #read(node: number, topicId: string, partition: number, offset: bigint): Promise<string | undefined> {
-    const response = await this.#consumer.fetch({
-      node,
-      maxWaitTime: 2000,
-      minBytes: 1,
-      maxBytes: 1024 * 1024,
-      isolationLevel: 0,
-      topics: [
-        {
-          topicId,
-          partitions: [
-            {
-              partition,
-              currentLeaderEpoch: -1,
-              fetchOffset: offset,
-              lastFetchedEpoch: -1,
-              partitionMaxBytes: 1024 * 1024,
-            },
-          ],
-        },
-      ],
+  /** Returns the record's offset. A producer would follow a new leader, but the probe must test this broker. */
+  async #write(broker: Broker, { topicId }: TopicMetadata, index: number, value: string): Promise<number> {
+    const record = {
+      timestamp: Date.now(),
+      key: Buffer.from(`broker-${broker.nodeId}`),
+      value: Buffer.from(value),
+    }
+    const { responses } = await this.#cluster.connection(broker).request(Produce, {
+      acks: -1,
+      timeoutMs: REQUEST_TIMEOUT_MS / 2,
+      topicData: [{ name: this.#topic, topicId, partitionData: [{ index, records: encodeBatch([record]) }] }],
     })
-    const batches = response.responses[0]?.partitions[0]?.records ?? []
-    return batches
-      .flatMap((batch) => batch.records.map((record) => ({ batch, record })))
-      .find(({ batch, record }) => batch.firstOffset + BigInt(record.offsetDelta) === offset)
-      ?.record.value?.toString()
+    return checked(responses[0]!.partitionResponses[0]!).baseOffset
   }
 
-  #metadata(topics: string[]): Promise<ClusterMetadata> {
-    return this.#admin.metadata({ topics, forceUpdate: true })
+  /** Returns the value at `fetchOffset`, read from this broker. */
+  async #read(
+    broker: Broker,
+    { topicId }: TopicMetadata,
+    partition: number,
+    fetchOffset: number,
+  ): Promise<string | undefined> {
+    const partitions = [{ partition, fetchOffset, partitionMaxBytes: MAX_FETCH_BYTES }]
+    const response = await this.#cluster.connection(broker).request(Fetch, {
+      maxWaitMs: 2000,
+      minBytes: 1,
+      topics: [{ topic: this.#topic, topicId, partitions }],
+    })
+    const { records } = checked(checked(response).responses[0]!.partitions[0]!)
+    return splitBatches(records ?? Buffer.alloc(0))
+      .flatMap(decodeRecords)
+      .find(({ offset }) => offset === fetchOffset)
+      ?.value?.toString()
+  }
+
+  #metadata(topics: readonly string[], signal: AbortSignal): Promise<ClusterMetadata> {
+    return withRetries(() => this.#cluster.refresh(topics), signal)
   }
 }
 
-function describeLeaders(partitions: readonly ClusterPartitionMetadata[]): string {
+async function withRetries<T>(attempt: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  for (let retries = 0; ; retries += 1) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!(error instanceof KafkaError && error.retriable) || retries === RETRIES) throw error
+    }
+    await sleep(RETRY_MS, undefined, { signal })
+  }
+}
+
+function describeLeaders(partitions: TopicMetadata['partitions']): string {
   if (partitions.length === 0) return 'it has no partition yet'
-  return `leaders: ${partitions.map(({ leader }, index) => `${index}→${leader === -1 ? 'none' : leader}`).join(', ')}`
+  return `leaders: ${partitions.map(({ leaderId }, index) => `${index}→${leaderId === -1 ? 'none' : leaderId}`).join(', ')}`
 }

@@ -1,8 +1,8 @@
 /** Reads the state of a Kafka cluster: its brokers, how many partitions each one leads, and which replicas are behind. */
-import type { metadataV12 } from '@platformatic/kafka'
-
-import { explain } from './client-errors.ts'
-import { splitAddress, type ClientTls } from './broker-route.ts'
+import { Metadata } from '../broker/protocol/apis/metadata.ts'
+import type { ClusterMetadata, TopicMetadata } from '../client/cluster.ts'
+import { requestOfAny } from './broker-request.ts'
+import type { ClientTls } from './broker-route.ts'
 
 export interface BrokerState {
   readonly id: number
@@ -26,8 +26,7 @@ export interface ClusterState {
   readonly offline: readonly string[]
 }
 
-type Metadata = metadataV12.MetadataResponse
-type Partition = Metadata['topics'][number]['partitions'][number] & { readonly name: string }
+type Partition = TopicMetadata['partitions'][number] & { readonly name: string }
 
 /** Asks the `bootstrap` brokers (`host:port`) in turn, for up to `timeoutMs` each. Rejects if none of them answers. */
 export async function readClusterState(
@@ -35,40 +34,11 @@ export async function readClusterState(
   timeoutMs: number,
   tls?: ClientTls,
 ): Promise<ClusterState> {
-  const failures: string[] = []
-  for (const address of bootstrap) {
-    try {
-      return stateOf(await askForMetadata(address, timeoutMs, tls))
-    } catch (error) {
-      failures.push(`${address}: ${explain(error)}`)
-    }
-  }
-  throw new Error(`no broker answers: ${failures.join('; ')}`)
+  const request = { topics: null, allowAutoTopicCreation: false }
+  return stateOf(await requestOfAny({ bootstrap, tls }, Metadata, request, timeoutMs))
 }
 
-/** Uses a low-level call of the library, because its clients leave out internal topics and topics without a leader. */
-async function askForMetadata(address: string, timeoutMs: number, tls?: ClientTls): Promise<Metadata> {
-  // Loading the library takes half a second. This import spares that to callers that do not ask.
-  const { Connection, ResponseError, metadataV12 } = await import('@platformatic/kafka')
-  const { host, port } = splitAddress(address)
-  const connection = new Connection('brokerkit-status', {
-    connectTimeout: timeoutMs,
-    requestTimeout: timeoutMs,
-    ...(tls !== undefined && { tls }),
-  })
-  try {
-    await connection.connect(host, port)
-    return await metadataV12.api.async(connection, null, false, false)
-  } catch (error) {
-    // If a partition has no leader, the library throws. The error then contains the whole response.
-    if (error instanceof ResponseError && 'response' in error) return error.response as Metadata
-    throw error
-  } finally {
-    await connection.close().catch(() => {})
-  }
-}
-
-function stateOf(metadata: Metadata): ClusterState {
+function stateOf(metadata: ClusterMetadata): ClusterState {
   const partitions = metadata.topics.flatMap(({ name, partitions }) =>
     partitions.map((partition): Partition => ({ ...partition, name: `${name}-${partition.partitionIndex}` })),
   )

@@ -7,6 +7,7 @@ import process from 'node:process'
 
 import { Command, InvalidArgumentError } from 'commander'
 
+import { parseAddress } from '../client/address.ts'
 import { ProbeError, probeCluster } from './cluster-probe.ts'
 import type { BrokerProbe } from './cluster-probe.ts'
 import { routeTo } from './broker-route.ts'
@@ -51,7 +52,11 @@ function describe({ id, host, port, elapsedMs }: BrokerProbe): string {
 function parseBootstrap(text: string): string[] {
   const addresses = text.split(',').map((address) => address.trim())
   for (const address of addresses) {
-    if (!/^\S+:\d{1,5}$/.test(address)) throw new InvalidArgumentError(`"${address}" is not host:port.`)
+    try {
+      parseAddress(address)
+    } catch {
+      throw new InvalidArgumentError(`"${address}" is not host:port.`)
+    }
   }
   return addresses
 }

@@ -99,7 +99,7 @@ async function changeUser(route: Route, request: UserRequest): Promise<Result[]>
         })
   const results: Result[] = []
   for (const alteration of alterations)
-    results.push(...(await requestOfAny(route, AlterUserScramCredentials, 0, alteration, TIMEOUT_MS)).results)
+    results.push(...(await requestOfAny(route, AlterUserScramCredentials, alteration, TIMEOUT_MS)).results)
   return results
 }
 
@@ -107,13 +107,12 @@ async function changeUser(route: Route, request: UserRequest): Promise<Result[]>
 async function changeRights(route: Route, grant: readonly Acl[], revoke: readonly Acl[]): Promise<Result[]> {
   if (grant.length > 0) {
     const creations = grant.map(creationOf)
-    check((await requestOfAny(route, CreateAcls, 3, { creations }, TIMEOUT_MS)).results, 'grant rights')
+    check((await requestOfAny(route, CreateAcls, { creations }, TIMEOUT_MS)).results, 'grant rights')
   }
   if (revoke.length === 0) return []
   const { filterResults } = await requestOfAny(
     route,
     DeleteAcls,
-    3,
     { filters: revoke.map(filterOf) },
     TIMEOUT_MS,
   )
@@ -125,7 +124,7 @@ async function changeTopic(route: Route, request: TopicRequest): Promise<readonl
   const common = { timeoutMs: TIMEOUT_MS, validateOnly: false }
   if (request.to === 'grow topic') {
     const topics = [{ name, count: request.partitions, assignments: null }]
-    return (await requestOfAny(route, CreatePartitions, 3, { topics, ...common }, TIMEOUT_MS)).results
+    return (await requestOfAny(route, CreatePartitions, { topics, ...common }, TIMEOUT_MS)).results
   }
   const configs = Object.entries(request.settings).map(([key, value]) => ({
     name: key,
@@ -134,10 +133,10 @@ async function changeTopic(route: Route, request: TopicRequest): Promise<readonl
   }))
   if (request.to === 'change topic') {
     const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: name, configs }]
-    return (await requestOfAny(route, IncrementalAlterConfigs, 1, { resources, ...common }, TIMEOUT_MS))
+    return (await requestOfAny(route, IncrementalAlterConfigs, { resources, ...common }, TIMEOUT_MS))
       .responses
   }
   const { partitions: numPartitions, replicas: replicationFactor } = request
   const topics = [{ name, numPartitions, replicationFactor, assignments: [], configs }]
-  return (await requestOfAny(route, CreateTopics, 7, { topics, ...common }, TIMEOUT_MS)).topics
+  return (await requestOfAny(route, CreateTopics, { topics, ...common }, TIMEOUT_MS)).topics
 }

@@ -1,7 +1,6 @@
 /** Checks whether the local cluster works, as a client sees it. */
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { explain } from '../../tools/client-errors.ts'
 import { probeCluster } from '../../tools/cluster-probe.ts'
 import { readClusterState, type ClusterState } from '../../tools/cluster-state.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -40,7 +39,7 @@ export async function prove(
   } catch (error) {
     cancel.throwIfAborted()
     throw new ProvisionError(
-      `the brokers started, but a test record could not be written and read back: ${explain(error)}. They were stopped again. ` +
+      `the brokers started, but a test record could not be written and read back: ${(error as Error).message}. They were stopped again. ` +
         `Their output is in ${cluster.folder}/broker*/broker.log`,
     )
   }
@@ -66,7 +65,7 @@ export async function waitUntilInSync(
 /** Only reads. If nothing was changed, no test record is needed. */
 export async function checkHealth(cluster: LocalCluster, result: (text: string) => void): Promise<void> {
   const state = await stateOf(cluster).catch((error: unknown) => {
-    throw new ProvisionError(`the brokers run, but do not answer: ${explain(error)}`)
+    throw new ProvisionError(`the brokers run, but do not answer: ${(error as Error).message}`)
   })
   const absent = cluster.brokers.filter(({ id }) => !state.brokers.some((broker) => broker.id === id))
   if (absent.length > 0) {

@@ -1,5 +1,4 @@
 /** Shows the state of the local cluster. Changes nothing and needs no lock. */
-import { explain } from '../../tools/client-errors.ts'
 import type { ClusterState } from '../../tools/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
 import { runningBroker } from './broker-process.ts'
@@ -55,7 +54,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     try {
       state = await stateOf(cluster, running)
     } catch (error) {
-      problem = explain(error)
+      problem = (error as Error).message
     }
   }
   const brokers = processes.map(({ id, port, process }): LocalBrokerStatus => {

@@ -9,10 +9,10 @@ import { setTimeout } from 'node:timers/promises'
 import { Consumer, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka'
 import { Kafka, logLevel } from 'kafkajs'
 
-import { explain } from '../../tools/client-errors.ts'
 import type { Kcat } from '../setup/kcat.ts'
 import { startClient } from './client-process.ts'
 import { kafkajsLogin, type Login } from './ledger.ts'
+import { explain } from './nested-errors.ts'
 import { platformaticLogin } from './second-writer.ts'
 import { waitUntil } from './wait-until.ts'
 

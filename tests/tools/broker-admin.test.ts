@@ -107,6 +107,9 @@ test('alter sets and removes a throttle, and reassign moves a replica, which dis
 test('exits with 1 if no broker answers, and with 2 after an invalid command line', async () => {
   const answer = await run(['unset', '--key', 'log.retention.ms'], '', ['127.0.0.1:1'])
   expect(answer.exitCode).toBe(1)
-  expect(JSON.parse(answer.stdout)).toEqual({ ok: false, error: expect.stringContaining('ECONNREFUSED') })
+  expect(JSON.parse(answer.stdout)).toEqual({
+    ok: false,
+    error: expect.stringContaining('Nothing listens at 127.0.0.1:1'),
+  })
   expect((await run(['unset'])).exitCode).toBe(2)
 }, 120_000)

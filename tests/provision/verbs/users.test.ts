@@ -138,7 +138,7 @@ test('connect takes the only user, and writes a private file', async () => {
 test('remove-user works while a broker is down', async () => {
   process.kill(cluster.brokers[0]!.pid, 'SIGKILL')
   expect(JSON.parse(await run('remove-user shop --json'))).toMatchObject({
-    unconfirmed: expect.arrayContaining([expect.stringContaining('ECONNREFUSED')]),
+    unconfirmed: expect.arrayContaining([expect.stringContaining('Nothing listens at')]),
   })
   expect(await seenAtEachBroker(shop, shop.bootstrap.slice(1))).toEqual(['refused', 'refused'])
   expect(readFileSync(usersFile, 'utf8')).not.toContain('shop')

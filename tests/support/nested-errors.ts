@@ -1,4 +1,4 @@
-/** Summarizes the nested errors of the Kafka client in one line. */
+/** Summarizes the nested errors of @platformatic/kafka in one line. */
 
 /** Returns the innermost messages of an error, each of them once. A protocol error comes with its name. */
 export function explain(error: unknown): string {
