@@ -82,6 +82,7 @@ export async function connect(
   given: Given,
   terminal: Terminal,
   properties?: ClientProperties,
+  isForZooKeeper = given.has('zookeeper'),
 ): Promise<Cluster> {
   const options = await clusterOptionsOf(properties ?? (await clientProperties(given, terminal)))
   if (options.bootstrap.length === 0)
@@ -89,8 +90,8 @@ export async function connect(
       '--bootstrap-server must be specified',
       'For example: --bootstrap-server localhost:9092',
     )
-  const advice = given.has('zookeeper')
-    ? ' With --zookeeper, this tool asks brokers. Name them with --bootstrap-server or in BROKERKIT_BOOTSTRAP_SERVERS.'
+  const advice = isForZooKeeper
+    ? ' This tool asks the brokers instead of ZooKeeper. Name them with --bootstrap-server or in BROKERKIT_BOOTSTRAP_SERVERS.'
     : ''
   const said = new Set<string>()
   const cluster = new Cluster({

@@ -107,6 +107,7 @@ export function exceptionOf(error: unknown): string {
 
 function javaClassOf(error: unknown): string {
   if (error instanceof ToolError) return error.javaClass
+  if (error instanceof UsageError) return 'joptsimple.OptionArgumentConversionException'
   if (error instanceof TlsError) return 'org.apache.kafka.common.errors.SslAuthenticationException'
   if (error instanceof Error && error.name === 'ConfigError')
     return 'org.apache.kafka.common.config.ConfigException'

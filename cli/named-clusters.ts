@@ -1,20 +1,82 @@
-/** Finds the client's settings for `--cluster NAME`. */
+/**
+ * Finds the client's settings for `--cluster NAME`. The user's clusters.yaml comes first. Then come the clusters of the
+ * current folder: those of cluster.yaml, and `local`.
+ */
 import { existsSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 
-import { parse } from 'yaml'
+import { parse, YAMLParseError } from 'yaml'
 
 import { ToolError } from './failures.ts'
-import { readText } from './files.ts'
+import { readProperties, readText } from './files.ts'
 import type { Streams } from './tool.ts'
 
-export async function settingsOf(name: string, env: Streams['env']): Promise<[string, string][]> {
+type Settings = Iterable<[string, string]>
+
+export async function settingsOf(name: string, env: Streams['env'], folder = '.'): Promise<Settings> {
   const file = path.join(
     env['XDG_CONFIG_HOME'] || path.join(os.homedir(), '.config'),
     'brokerkit/clusters.yaml',
   )
-  const clusters = (existsSync(file) ? parse(await readText(file)) : {}) as Record<string, object>
-  if (!Object.hasOwn(clusters, name)) throw new ToolError(`${file} has no cluster "${name}".`)
-  return Object.entries(clusters[name]!).map(([key, value]) => [key, String(value)])
+  const listed = await readList(file)
+  if (listed.has(name)) return settingsOfEntry(file, name, listed.get(name))
+  const here = await clustersIn(folder)
+  const bootstrap = await here.get(name)?.()
+  if (bootstrap !== undefined) return [['bootstrap.servers', bootstrap.join()]]
+  const known = [...listed.keys(), ...here.keys()]
+  throw new ToolError(
+    `There is no cluster "${name}". ${known.length > 0 ? `Choose one of ${known.join(', ')}, or add` : 'Add'} this line to ${file}:\n` +
+      `${name}: { bootstrap.servers: "HOST:PORT" }`,
+  )
+}
+
+async function readList(file: string): Promise<Map<string, unknown>> {
+  if (!existsSync(file)) return new Map()
+  try {
+    // The failsafe schema keeps every value as text, so a password such as 007 stays as it is.
+    const list: unknown = parse(await readText(file), {
+      schema: 'failsafe',
+      mapAsMap: true,
+      logLevel: 'error',
+    })
+    if (list instanceof Map || !list) return new Map(list as Map<string, unknown> | null)
+  } catch (error) {
+    // The parser's message quotes the line, which may have a password.
+    if (error instanceof YAMLParseError)
+      throw new ToolError(`${file} is not valid YAML in line ${error.linePos?.[0].line}.`)
+    throw error
+  }
+  throw new ToolError(
+    `${file} must have an entry for each cluster, such as\nprod: { bootstrap.servers: "HOST:PORT" }`,
+  )
+}
+
+/** An entry has the settings, or names a file of properties. */
+async function settingsOfEntry(file: string, name: string, entry: unknown): Promise<Settings> {
+  if (typeof entry === 'string' && entry !== '')
+    return readProperties(path.resolve(path.dirname(file), entry.replace(/^~(?=\/)/, os.homedir())))
+  if (entry instanceof Map)
+    return [...(entry as Map<string, string | string[]>)].map(([key, value]) => [key, String(value)])
+  throw new ToolError(`In ${file}, ${name} must have the client's settings, or the path of a file with them.`)
+}
+
+/** Each cluster with a function that finds its addresses. For AWS, that reads Terraform's state. */
+async function clustersIn(folder: string): Promise<Map<string, () => Promise<string[]>>> {
+  const clusters = new Map<string, () => Promise<string[]>>()
+  const [localFolder, clusterFile] = [
+    path.resolve(folder, '.brokerkit/local'),
+    path.resolve(folder, 'cluster.yaml'),
+  ]
+  if (existsSync(localFolder)) {
+    const { presentCluster } = await import('../provision/local/local-cluster.ts')
+    clusters.set('local', async () => (await presentCluster(localFolder)).bootstrap)
+  }
+  if (existsSync(clusterFile)) {
+    const { readClusterFiles } = await import('../provision/cluster-file/cluster-file.ts')
+    const { bootstrapOf, inventoryOf } = await import('../provision/cluster-file/inventory.ts')
+    for (const file of await readClusterFiles(clusterFile))
+      clusters.set(file.name, async () => bootstrapOf(await inventoryOf(file)))
+  }
+  return clusters
 }

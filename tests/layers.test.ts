@@ -68,7 +68,15 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   ],
   // Logins and keystores have one implementation for brokers and clients. The client loads them only if it needs them.
   client: ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/security', 'broker/network'],
-  cli: ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/storage/**', 'client'],
+  cli: [
+    'broker/protocol',
+    'broker/runtime',
+    'broker/config',
+    'broker/storage/**',
+    'client',
+    'provision/cluster-file',
+    'provision/local',
+  ],
   tools: ['client', 'broker/protocol', 'broker/runtime', 'broker/config', 'broker/security'],
   docs: ['broker/runtime', 'broker/config', 'provision/cluster-file'],
   ...inOrder(

@@ -15,3 +15,8 @@ export function inHashOrder<T>(entries: readonly T[], hashOf: (entry: T) => numb
   const bucketOf = (hash: number): number => (hash ^ (hash >>> 16)) & (capacity - 1)
   return entries.toSorted((a, b) => bucketOf(hashOf(a)) - bucketOf(hashOf(b)))
 }
+
+/** The first capacity of a HashMap that was made for `size` entries. */
+export function capacityFor(size: number): number {
+  return 2 ** Math.ceil(Math.log2(Math.max(1, size)))
+}

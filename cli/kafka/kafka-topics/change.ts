@@ -124,12 +124,12 @@ function assignmentOf(given: Call['given']): number[][] | undefined {
     if (twice.size > 0)
       throw new ToolError(
         `Partition replica lists may not contain duplicate entries: ${[...twice].join()}`,
-        'org.apache.kafka.server.common.AdminCommandFailedException',
+        'org.apache.kafka.tools.AdminCommandFailedException',
       )
     if (brokers.length !== assignment[0]!.length)
       throw new ToolError(
         `Partition ${partition} has different replication factor: [${brokers.join(', ')}]`,
-        'org.apache.kafka.server.common.AdminOperationException',
+        'org.apache.kafka.tools.AdminOperationException',
       )
   }
   return assignment

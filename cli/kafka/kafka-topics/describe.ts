@@ -7,7 +7,7 @@ import { describeTopics, type PartitionDescription, type TopicListing } from '..
 import type { Cluster } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { wantsJson } from '../../connect.ts'
-import { inHashOrder, stringHash } from '../../text/hash-order.ts'
+import { capacityFor, inHashOrder, stringHash } from '../../text/hash-order.ts'
 import type { Call } from '../kafka-topics.ts'
 
 interface Reassignment {
@@ -48,7 +48,9 @@ export async function describe(call: Call, chosen: readonly TopicListing[]): Pro
     onlyOverrides ? Object.keys(configs).length > 0 : partitions.length > 0,
   )
   if (wantsJson(given)) return terminal.json(topics)
-  const lines = (isOld ? topics : inHashOrder(topics, ({ name }) => stringHash(name))).flatMap((topic) => [
+  const lines = (
+    isOld ? topics : inHashOrder(topics, ({ name }) => stringHash(name), capacityFor(chosen.length))
+  ).flatMap((topic) => [
     ...(filters.length > 0 ? [] : [topicLine(topic)]),
     ...(onlyOverrides
       ? []

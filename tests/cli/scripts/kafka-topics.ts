@@ -26,6 +26,10 @@ export const script: Script = {
     { line: `${topics} --create --topic bad --config retention.ms` },
     {
       line: `${topics} --create --topic bad --config no.such.key=1`,
+      differs: {
+        stdout:
+          "Kafka's tool checks the key itself. Ours leaves that to the broker, which knows its own keys.",
+      },
     },
     { line: `${topics} --create` },
     { line: `${topics} --list --command-config $DIR/client.properties` },
