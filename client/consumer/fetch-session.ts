@@ -1,0 +1,79 @@
+/** The client's side of a fetch session with one broker (KIP-227). A request names only the partitions that have changed. */
+import type { Fetch } from '../../broker/protocol/apis/fetch.ts'
+import { epochAfter, FULL, NO_SESSION } from '../../broker/protocol/fetch-session-epochs.ts'
+import type { RequestToSend } from '../../broker/protocol/schema.ts'
+import type { TopicPartition } from '../cluster.ts'
+
+/** What a fetch asks about one partition. */
+export interface Wish extends TopicPartition {
+  readonly name: string
+  readonly topicId: string
+  readonly fetchOffset: number
+  readonly lastFetchedEpoch: number
+  readonly currentLeaderEpoch: number
+  readonly partitionMaxBytes: number
+}
+
+type SessionFields = Pick<
+  RequestToSend<typeof Fetch>,
+  'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'
+>
+
+export class FetchSession {
+  #id = NO_SESSION
+  #epoch = FULL
+  #told = new Map<string, Wish>()
+
+  /** Returns the part of the next request that says `wishes`. */
+  request(wishes: readonly Wish[]): SessionFields {
+    const hasNewTopic = wishes.some(
+      ({ name, topicId }) => (this.#told.get(name)?.topicId ?? topicId) !== topicId,
+    )
+    if (hasNewTopic) this.restart()
+    const before = this.#told
+    this.#told = new Map(wishes.map((wish) => [wish.name, wish]))
+    const changed = wishes.filter((wish) => !isSame(wish, before.get(wish.name)))
+    const forgotten = [...before.values()].filter(({ name }) => !this.#told.has(name))
+    return {
+      sessionId: this.#id,
+      sessionEpoch: this.#epoch,
+      topics: inTopics(changed, (wish) => wish),
+      forgottenTopicsData: inTopics(forgotten, ({ partition }) => partition),
+    }
+  }
+
+  /** Takes the session id of a successful response. A broker that has no room for a session answers NO_SESSION. */
+  answered(sessionId: number): void {
+    this.#id = sessionId
+    if (sessionId === NO_SESSION) this.restart()
+    else this.#epoch = epochAfter(this.#epoch)
+  }
+
+  /** The next request names all partitions, and replaces the session. */
+  restart(): void {
+    this.#epoch = FULL
+    this.#told = new Map()
+  }
+}
+
+function isSame(wish: Wish, told: Wish | undefined): boolean {
+  return (
+    wish.fetchOffset === told?.fetchOffset &&
+    wish.lastFetchedEpoch === told.lastFetchedEpoch &&
+    wish.currentLeaderEpoch === told.currentLeaderEpoch
+  )
+}
+
+function inTopics<Part>(
+  wishes: readonly Wish[],
+  partOf: (wish: Wish) => Part,
+): { topic: string; topicId: string; partitions: Part[] }[] {
+  return Array.from(
+    Map.groupBy(wishes, ({ topic }) => topic),
+    ([topic, own]) => ({
+      topic,
+      topicId: own[0]!.topicId,
+      partitions: own.map(partOf),
+    }),
+  )
+}

@@ -1,0 +1,274 @@
+/**
+ * Fetches ahead of the application: one request at a time to each leader, while at most one of its responses is unread.
+ * A request has all of the leader's partitions. Otherwise a busy partition would wait while the broker holds a request
+ * for idle ones.
+ *
+ * A request names the leader epoch of the last fetched batch, so the leader says if its log has diverged (KIP-595).
+ * After an error, a partition waits for the next refresh of the metadata. The refreshes back off.
+ */
+import { Fetch } from '../../broker/protocol/apis/fetch.ts'
+import type { KafkaError } from '../../broker/protocol/errors.ts'
+import { splitBatches } from '../../broker/protocol/record-batch.ts'
+import { type DecodedResponse, ZERO_UUID } from '../../broker/protocol/schema.ts'
+import type { Broker } from '../cluster.ts'
+import { checked, errorOf } from '../errors.ts'
+import type { Background } from './background.ts'
+import { FetchSession, type Wish } from './fetch-session.ts'
+import type { Delivery, PartitionReader } from './partition-reader.ts'
+import type { Readers } from './readers.ts'
+import { NoPositionError, type StartOffsets } from './start-offsets.ts'
+import { topicError, type TopicWatch } from './topic-watch.ts'
+
+type Response = DecodedResponse<typeof Fetch>
+type Answer = Response['responses'][number]['partitions'][number]
+
+interface Asked extends Wish {
+  readonly reader: PartitionReader
+  readonly version: number
+}
+
+interface Source {
+  readonly session: FetchSession
+  isBusy: boolean
+  requests: number
+}
+
+/** If a response is this late, the consumer asks whether the partitions have other leaders. */
+const OVERDUE_MS = 2000
+/** If the metadata stays behind a position's leader epoch for this long, the epoch is from another log. */
+const STALE_METADATA_MS = 10_000
+const LAST_VERSION_WITH_NAMES = 12
+
+export class Fetcher {
+  readonly #background: Background
+  readonly #readers: Readers
+  readonly #watch: TopicWatch
+  readonly #starts: StartOffsets
+  readonly #sources = new Map<number, Source>()
+  #isPlanned = false
+
+  constructor(background: Background, readers: Readers, watch: TopicWatch, starts: StartOffsets) {
+    this.#background = background
+    this.#readers = readers
+    this.#watch = watch
+    this.#starts = starts
+  }
+
+  /** Sends the requests that are due, once the running code has made all its changes. */
+  planSoon(): void {
+    if (this.#isPlanned) return
+    this.#isPlanned = true
+    queueMicrotask(() => {
+      this.#isPlanned = false
+      if (!this.#background.signal.aborted) this.#plan()
+    })
+  }
+
+  onMetadata(): void {
+    for (const reader of this.#readers.all()) if (reader.waitsFor === 'metadata') reader.waitsFor = undefined
+    this.planSoon()
+  }
+
+  #plan(): void {
+    const { settings } = this.#background
+    const byLeader = new Map<Broker, PartitionReader[]>()
+    const starting: PartitionReader[] = []
+    const readers = this.#readers.all()
+    for (const reader of readers) {
+      const leader = this.#leaderIfDue(reader)
+      if (leader === undefined) continue
+      if (reader.start !== undefined) starting.push(reader)
+      else if (!reader.isPaused) (byLeader.get(leader) ?? byLeader.set(leader, []).get(leader)!).push(reader)
+    }
+    this.#starts.find(starting)
+
+    // Paused partitions may keep a third of the bound. Each leader may have two responses in the rest.
+    const third = settings.maxBufferedBytes / 3
+    const paused = readers.filter(({ isPaused }) => isPaused)
+    if (deliveriesOf(paused).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > third)
+      for (const reader of paused) if (reader.chunks.length > 0) reader.rewind()
+    const maxBytes = Math.min(settings.fetchMaxBytes, Math.ceil(third / byLeader.size))
+    for (const [leader, own] of byLeader) {
+      const source = this.#sourceOf(leader)
+      if (!source.isBusy && deliveriesOf(own).length < 2) void this.#fetch(leader, source, own, maxBytes)
+    }
+  }
+
+  /** Returns the leader, unless the partition has to wait for something. */
+  #leaderIfDue(reader: PartitionReader): Broker | undefined {
+    if (this.#readers.hasFailed(reader)) return undefined
+    const { cluster } = this.#background
+    this.#checkTopicId(reader, cluster.topic(reader.topic)?.topicId ?? ZERO_UUID)
+    if (reader.waitsFor === 'reading' && reader.chunks.length === 0) reader.waitsFor = undefined
+    const leader = cluster.leaderOf(reader)
+    if (leader === undefined || this.#isMetadataStale(reader)) reader.waitsFor ??= 'metadata'
+    if (reader.waitsFor === 'metadata') this.#watch.refreshSoon()
+    return reader.waitsFor === undefined ? leader : undefined
+  }
+
+  /** All records of a topic that was made again are new to the consumer, so it reads them from the beginning. */
+  #checkTopicId(reader: PartitionReader, topicId: string): void {
+    if (topicId === reader.topicId || topicId === ZERO_UUID) return
+    const isMadeAgain = reader.topicId !== ZERO_UUID
+    reader.topicId = topicId
+    if (!isMadeAgain) return
+    this.#background.warn(`Topic ${reader.topic} was deleted and made again. Reading ${reader.name} anew.`)
+    reader.endOffset = undefined
+    reader.moveTo(this.#background.settings.autoOffsetReset === 'none' ? 'reset' : 'earliest')
+  }
+
+  /** A former leader would call the position out of range, and the consumer would skip or repeat records. */
+  #isMetadataStale(reader: PartitionReader): boolean {
+    const leaderEpoch = this.#leaderEpochOf(reader)
+    if (leaderEpoch >= 0 && leaderEpoch < reader.fetchEpoch) {
+      reader.staleSinceMs ??= performance.now()
+      if (performance.now() - reader.staleSinceMs < STALE_METADATA_MS) return true
+      reader.fetchEpoch = -1
+    }
+    reader.staleSinceMs = undefined
+    return false
+  }
+
+  #leaderEpochOf({ topic, partition }: PartitionReader): number {
+    return this.#background.cluster.topic(topic)?.partitions[partition]?.leaderEpoch ?? -1
+  }
+
+  #sourceOf({ nodeId }: Broker): Source {
+    const source = this.#sources.get(nodeId) ?? { session: new FetchSession(), isBusy: false, requests: 0 }
+    this.#sources.set(nodeId, source)
+    return source
+  }
+
+  async #fetch(leader: Broker, source: Source, readers: PartitionReader[], maxBytes: number): Promise<void> {
+    const { cluster, settings } = this.#background
+    // A broker without a session fills its response in this order, so each partition must be the first at times.
+    const first = source.requests++ % readers.length
+    const asked = [...readers.slice(first), ...readers.slice(0, first)].map((reader) => this.#wishOf(reader))
+    const hasIds = asked.every(({ topicId }) => topicId !== ZERO_UUID)
+    const overdue = setInterval(
+      () => this.#watch.refreshSoon(),
+      Math.min(settings.fetchMaxWaitMs + OVERDUE_MS, 60_000),
+    )
+    source.isBusy = true
+    try {
+      const response = await this.#background.connection(leader, 'fetch').request(
+        Fetch,
+        {
+          maxWaitMs: settings.fetchMaxWaitMs,
+          minBytes: Math.min(settings.fetchMinBytes, maxBytes),
+          maxBytes,
+          isolationLevel: settings.readCommitted ? 1 : 0,
+          ...source.session.request(asked),
+        },
+        {
+          timeoutMs: cluster.settings.requestTimeoutMs + settings.fetchMaxWaitMs,
+          ...(!hasIds && { maxVersion: LAST_VERSION_WITH_NAMES }),
+        },
+      )
+      source.session.answered(checked(response).sessionId)
+      this.#receive(response, asked)
+    } catch (error) {
+      source.session.restart()
+      this.#background.report(error)
+      for (const { reader } of asked) reader.waitsFor ??= 'metadata'
+    } finally {
+      clearInterval(overdue)
+      source.isBusy = false
+      this.planSoon()
+    }
+  }
+
+  #wishOf(reader: PartitionReader): Asked {
+    return {
+      reader,
+      version: reader.version,
+      name: reader.name,
+      topic: reader.topic,
+      topicId: reader.topicId,
+      partition: reader.partition,
+      fetchOffset: reader.fetchOffset,
+      lastFetchedEpoch: reader.fetchEpoch,
+      currentLeaderEpoch: this.#leaderEpochOf(reader),
+      partitionMaxBytes: this.#background.settings.maxPartitionFetchBytes,
+    }
+  }
+
+  #receive({ responses }: Response, asked: readonly Asked[]): void {
+    const delivery: Delivery = { sizeBytes: 0, unreadChunks: 0 }
+    const byTopic = Map.groupBy(asked, responses[0]?.topic ? ({ topic }) => topic : ({ topicId }) => topicId)
+    for (const { topic, topicId, partitions } of responses) {
+      const wishes = new Map(byTopic.get(topic || topicId)?.map((wish) => [wish.partition, wish]))
+      for (const answer of partitions) {
+        delivery.sizeBytes += answer.records?.length ?? 0
+        const wish = wishes.get(answer.partitionIndex)
+        if (wish === undefined) continue
+        const { reader, version, fetchOffset } = wish
+        if (reader.version === version && reader.fetchOffset === fetchOffset)
+          this.#take(reader, answer, delivery)
+      }
+    }
+  }
+
+  #take(reader: PartitionReader, answer: Answer, delivery: Delivery): void {
+    const error = errorOf(answer)
+    if (error?.error === 'OFFSET_OUT_OF_RANGE') return this.#outOfRange(reader)
+    if (error !== undefined) return this.#refused(reader, error)
+    if (answer.divergingEpoch.endOffset >= 0) return this.#diverged(reader, answer.divergingEpoch)
+    const { readCommitted } = this.#background.settings
+    reader.endOffset = readCommitted ? answer.lastStableOffset : answer.highWatermark
+    try {
+      const batches = answer.records === null ? [] : splitBatches(answer.records)
+      const aborted = (readCommitted && answer.abortedTransactions) || []
+      aborted.sort((a, b) => b.firstOffset - a.firstOffset)
+      if (batches.length > 0) this.#readers.deliver(reader, { delivery, batches, aborted })
+    } catch (damage) {
+      this.#readers.fail(reader, topicError(damage as KafkaError, reader.topic))
+    }
+  }
+
+  #refused(reader: PartitionReader, error: KafkaError): void {
+    const passes =
+      error.error === 'UNKNOWN_SERVER_ERROR' || (error.retriable && error.error !== 'CORRUPT_MESSAGE')
+    if (passes) reader.waitsFor = 'metadata'
+    else this.#readers.fail(reader, topicError(error, reader.topic))
+  }
+
+  /** Retention may have removed records that are fetched already. The application gets them first. */
+  #outOfRange(reader: PartitionReader): void {
+    if (reader.chunks.length > 0) reader.waitsFor = 'reading'
+    else
+      this.#goOn(
+        reader,
+        'out of range',
+        `Partition ${reader.name} has no offset ${reader.position}.`,
+        'reset',
+      )
+  }
+
+  /** The leader's log ends `epoch` at `endOffset`. What the consumer has fetched beyond that is lost. */
+  #diverged(reader: PartitionReader, { epoch, endOffset }: Answer['divergingEpoch']): void {
+    if (reader.chunks.length > 0) return reader.rewind()
+    const offset = Math.min(endOffset, reader.position)
+    const problem = `The log of ${reader.name} was truncated to offset ${offset}, after this consumer had read up to ${reader.position}.`
+    this.#goOn(reader, 'truncated', problem, offset, epoch)
+  }
+
+  #goOn(
+    reader: PartitionReader,
+    why: NoPositionError['why'],
+    problem: string,
+    to: number | 'reset',
+    epoch = -1,
+  ): void {
+    if (this.#background.settings.autoOffsetReset === 'none')
+      return this.#readers.fail(reader, new NoPositionError(reader, why, problem))
+    this.#background.warn(`${problem} Going on ${to === 'reset' ? 'as auto.offset.reset says' : `at ${to}`}.`)
+    reader.moveTo(to, epoch)
+  }
+}
+
+function deliveriesOf(readers: readonly PartitionReader[]): Delivery[] {
+  const deliveries = new Set<Delivery>()
+  for (const { chunks } of readers) for (const { delivery } of chunks) deliveries.add(delivery)
+  return [...deliveries]
+}

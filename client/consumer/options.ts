@@ -1,0 +1,163 @@
+/** The options of a consumer, their defaults, and their names in Java's clients. */
+import { ConfigError } from '../../broker/config/config-error.ts'
+import { type ClientProperties, given } from '../properties.ts'
+import {
+  type Assignor,
+  cooperativeStickyAssignor,
+  rangeAssignor,
+  roundRobinAssignor,
+} from './group/assignors.ts'
+
+export interface ConsumerSettings {
+  /** `subscribe` and `commit` need it. */
+  readonly groupId?: string
+  /** With `classic`, a member assigns the partitions. With `consumer`, the coordinator does (KIP-848, from Kafka 4.0 on). */
+  readonly groupProtocol: 'classic' | 'consumer'
+  /** Makes the member static: it keeps its partitions if it returns before its session ends (KIP-345). */
+  readonly groupInstanceId?: string
+  /** For `classic`, in the order of preference. A member reads on during a rebalance if all of them are cooperative. */
+  readonly assignors: readonly Assignor[]
+  /** For `consumer`: the name of one of the coordinator's assignors. */
+  readonly remoteAssignor?: string
+  /** This option and the next are for `classic`. With `consumer`, the coordinator decides. */
+  readonly sessionTimeoutMs: number
+  readonly heartbeatIntervalMs: number
+  /** A member that does not poll for this long leaves its group, and joins again at its next poll. */
+  readonly maxPollIntervalMs: number
+  readonly maxPollRecords: number
+  /** Commits the records that earlier polls returned: at intervals, before partitions are revoked, and in `close`. */
+  readonly autoCommit: boolean
+  readonly autoCommitIntervalMs: number
+  /** Where to start without a committed offset, or if the log lacks the position. With `none`, `poll` throws. */
+  readonly autoOffsetReset: 'earliest' | 'latest' | 'none' | { readonly agoMs: number }
+  /** Leaves out aborted transactions, and waits for open ones. */
+  readonly readCommitted: boolean
+  readonly fetchMinBytes: number
+  readonly fetchMaxWaitMs: number
+  readonly fetchMaxBytes: number
+  readonly maxPartitionFetchBytes: number
+  /** The bound on records that are fetched ahead, as they are on the wire. A larger batch is still read. */
+  readonly maxBufferedBytes: number
+  readonly checkCrcs: boolean
+  /** How often the consumer looks for new partitions, and for new topics that match its pattern. */
+  readonly metadataMaxAgeMs: number
+  readonly allowAutoCreateTopics: boolean
+  /** Keeps a pattern from matching topics such as `__consumer_offsets`. */
+  readonly excludeInternalTopics: boolean
+  /** Gets what the consumer has dealt with by itself, but a person should know: skipped offsets, a failed auto commit. */
+  readonly onWarning?: (message: string) => void
+}
+
+export type ConsumerOptions = Partial<ConsumerSettings>
+
+const MiB = 1024 * 1024
+
+/** As in Java, except that a consumer creates no topics, and looks for new partitions more often. */
+const DEFAULTS: ConsumerSettings = {
+  groupProtocol: 'classic',
+  assignors: [rangeAssignor, cooperativeStickyAssignor],
+  sessionTimeoutMs: 45_000,
+  heartbeatIntervalMs: 3000,
+  maxPollIntervalMs: 300_000,
+  maxPollRecords: 500,
+  autoCommit: true,
+  autoCommitIntervalMs: 5000,
+  autoOffsetReset: 'latest',
+  readCommitted: false,
+  fetchMinBytes: 1,
+  fetchMaxWaitMs: 500,
+  fetchMaxBytes: 50 * MiB,
+  maxPartitionFetchBytes: MiB,
+  maxBufferedBytes: 64 * MiB,
+  checkCrcs: true,
+  metadataMaxAgeMs: 30_000,
+  allowAutoCreateTopics: false,
+  excludeInternalTopics: true,
+}
+
+const MAY_BE_ZERO = new Set(['autoCommitIntervalMs', 'fetchMinBytes', 'fetchMaxWaitMs', 'metadataMaxAgeMs'])
+const MAX_INT32 = 2 ** 31 - 1
+
+/** Adds the defaults. Throws a RangeError for an option that cannot work. */
+export function settingsOf(options: ConsumerOptions): ConsumerSettings {
+  const settings: ConsumerSettings = { ...DEFAULTS, ...given(options) }
+  for (const [name, usual] of Object.entries(DEFAULTS)) {
+    const value = settings[name as keyof ConsumerSettings] as number
+    const min = MAY_BE_ZERO.has(name) ? 0 : 1
+    if (typeof usual === 'number' && !(Number.isInteger(value) && value >= min && value <= MAX_INT32))
+      throw new RangeError(`${name} is ${value}. It must be a whole number from ${min} to ${MAX_INT32}.`)
+  }
+  const { groupId, groupProtocol, heartbeatIntervalMs, sessionTimeoutMs, assignors, autoOffsetReset } =
+    settings
+  if (groupId?.trim() === '') throw new RangeError('groupId is empty. Name a group, or leave the option out.')
+  if (groupProtocol !== 'classic' && groupProtocol !== 'consumer')
+    throw new RangeError(`groupProtocol is ${String(groupProtocol)}. It must be classic or consumer.`)
+  if (typeof autoOffsetReset === 'string' && !['earliest', 'latest', 'none'].includes(autoOffsetReset))
+    throw new RangeError(
+      `autoOffsetReset is ${autoOffsetReset}. It must be earliest, latest, none or { agoMs }.`,
+    )
+  if (assignors.length === 0) throw new RangeError('assignors is empty. A member needs at least one.')
+  if (heartbeatIntervalMs >= sessionTimeoutMs)
+    throw new RangeError(
+      `The heartbeat interval, ${heartbeatIntervalMs} ms, must be shorter than the session timeout, ${sessionTimeoutMs} ms.`,
+    )
+  return { ...settings, autoCommit: settings.autoCommit && groupId !== undefined }
+}
+
+/** Reads the settings of Java's consumer. Throws a ConfigError for a wrong value. */
+export function consumerOptionsOf(properties: ClientProperties): ConsumerOptions {
+  const isolation = properties.choice('isolation.level', ['read_committed', 'read_uncommitted'])
+  return given({
+    groupId: properties.text('group.id'),
+    groupProtocol: properties.choice('group.protocol', ['classic', 'consumer']),
+    groupInstanceId: properties.text('group.instance.id'),
+    assignors: properties.list('partition.assignment.strategy')?.map(assignorCalled),
+    remoteAssignor: properties.text('group.remote.assignor'),
+    sessionTimeoutMs: properties.integer('session.timeout.ms', 1),
+    heartbeatIntervalMs: properties.integer('heartbeat.interval.ms', 1),
+    maxPollIntervalMs: properties.integer('max.poll.interval.ms', 1),
+    maxPollRecords: properties.integer('max.poll.records', 1),
+    autoCommit: properties.boolean('enable.auto.commit'),
+    autoCommitIntervalMs: properties.integer('auto.commit.interval.ms'),
+    autoOffsetReset: resetOf(properties.text('auto.offset.reset')),
+    readCommitted: isolation && isolation === 'read_committed',
+    fetchMinBytes: properties.integer('fetch.min.bytes'),
+    fetchMaxWaitMs: properties.integer('fetch.max.wait.ms'),
+    fetchMaxBytes: properties.integer('fetch.max.bytes', 1),
+    maxPartitionFetchBytes: properties.integer('max.partition.fetch.bytes', 1),
+    checkCrcs: properties.boolean('check.crcs'),
+    metadataMaxAgeMs: properties.integer('metadata.max.age.ms'),
+    allowAutoCreateTopics: properties.boolean('allow.auto.create.topics'),
+    excludeInternalTopics: properties.boolean('exclude.internal.topics'),
+  })
+}
+
+const ASSIGNOR_CLASSES = new Map([
+  ['RangeAssignor', rangeAssignor],
+  ['RoundRobinAssignor', roundRobinAssignor],
+  ['CooperativeStickyAssignor', cooperativeStickyAssignor],
+])
+
+/** Takes Java's class, or the name in the protocol as librdkafka does. */
+function assignorCalled(text: string): Assignor {
+  const assignor =
+    ASSIGNOR_CLASSES.get(text.replace('org.apache.kafka.clients.consumer.', '')) ??
+    ASSIGNOR_CLASSES.values().find(({ name }) => name === text)
+  if (assignor !== undefined) return assignor
+  throw new ConfigError(
+    `Invalid value ${text} for configuration partition.assignment.strategy: It must be one of ${[...ASSIGNOR_CLASSES.keys()].join(', ')}.`,
+  )
+}
+
+const BY_DURATION = /^by_duration:P(?=.*\d)(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i
+
+function resetOf(text: string | undefined): ConsumerOptions['autoOffsetReset'] {
+  if (text === undefined || text === 'earliest' || text === 'latest' || text === 'none') return text
+  const duration = BY_DURATION.exec(text)
+  if (duration === null)
+    throw new ConfigError(
+      `Invalid value ${text} for configuration auto.offset.reset: It must be earliest, latest, none, or a duration such as by_duration:PT1H.`,
+    )
+  const [, days = 0, hours = 0, minutes = 0, seconds = 0] = duration
+  return { agoMs: Math.round((((+days * 24 + +hours) * 60 + +minutes) * 60 + +seconds) * 1000) }
+}

@@ -1,0 +1,145 @@
+/** The assigned partitions of a consumer, and the order in which their records and failures are handed out. */
+import { partitionName } from '../admin/leaders.ts'
+import type { TopicPartition } from '../cluster.ts'
+import type { Background } from './background.ts'
+import { type Chunk, type ConsumedRecord, PartitionReader } from './partition-reader.ts'
+
+export class Readers {
+  /** True if a chunk was read to its end. Positions may then have moved without a record. `poll` clears it. */
+  hasMoved = false
+  readonly #background: Background
+  readonly #onChange: () => void
+  readonly #all = new Map<string, PartitionReader>()
+  /** The readers that may have chunks. Each reads one chunk in its turn. */
+  readonly #waiting = new Set<PartitionReader>()
+  readonly #failures = new Map<PartitionReader, unknown>()
+  readonly #changes = new Map<PartitionReader, PromiseWithResolvers<void>>()
+  #current: PartitionReader | undefined
+
+  /** `onChange` runs when there may be something new to fetch. */
+  constructor(background: Background, onChange: () => void) {
+    this.#background = background
+    this.#onChange = onChange
+  }
+
+  all(): PartitionReader[] {
+    return [...this.#all.values()]
+  }
+
+  find(partition: TopicPartition): PartitionReader | undefined {
+    return this.#all.get(partitionName(partition))
+  }
+
+  /** Throws a RangeError if the partition is not assigned. */
+  get(partition: TopicPartition): PartitionReader {
+    const reader = this.find(partition)
+    if (reader !== undefined) return reader
+    throw new RangeError(`Partition ${partitionName(partition)} is not assigned to this consumer.`)
+  }
+
+  add(partitions: readonly TopicPartition[]): void {
+    for (const partition of partitions) {
+      const reader =
+        this.find(partition) ?? new PartitionReader(partition, this.#background.settings.checkCrcs)
+      this.#all.set(reader.name, reader)
+    }
+    this.#onChange()
+  }
+
+  remove(partitions: readonly TopicPartition[]): void {
+    for (const reader of partitions.map((partition) => this.get(partition))) {
+      this.move(reader, 'committed')
+      this.#waiting.delete(reader)
+      this.#all.delete(reader.name)
+    }
+  }
+
+  move(reader: PartitionReader, ...to: Parameters<PartitionReader['moveTo']>): void {
+    reader.moveTo(...to)
+    this.#failures.delete(reader)
+    this.#onChange()
+    this.#announce(reader)
+  }
+
+  /** Resolves when the reader has moved or failed. */
+  changed(reader: PartitionReader): Promise<void> {
+    const change = this.#changes.get(reader) ?? Promise.withResolvers<void>()
+    this.#changes.set(reader, change)
+    return change.promise
+  }
+
+  setPaused(partitions: readonly TopicPartition[], isPaused: boolean): void {
+    for (const reader of partitions.map((partition) => this.get(partition))) {
+      reader.isPaused = isPaused
+      this.#offer(reader)
+    }
+    this.#onChange()
+  }
+
+  deliver(reader: PartitionReader, chunk: Chunk): void {
+    reader.add(chunk)
+    this.#offer(reader)
+  }
+
+  /** A poll throws the error. The partition rests until then. */
+  fail(reader: PartitionReader, error: unknown): void {
+    this.#failures.set(reader, error)
+    this.#background.pollBell.ring()
+    this.#announce(reader)
+  }
+
+  hasFailed(reader: PartitionReader): boolean {
+    return this.#failures.has(reader)
+  }
+
+  /** Throws the failure of `only`, or of any partition that is not paused. That partition then tries again. */
+  throwFailure(only?: PartitionReader): void {
+    for (const [reader, error] of this.#failures) {
+      if (only === undefined ? reader.isPaused : reader !== only) continue
+      this.#failures.delete(reader)
+      reader.waitsFor = 'metadata'
+      this.#onChange()
+      throw error
+    }
+  }
+
+  /** Returns the next record of any partition, or undefined if none is there. */
+  next(): ConsumedRecord | undefined {
+    for (
+      let reader = this.#current ?? this.#nextReader();
+      reader !== undefined;
+      reader = this.#nextReader()
+    ) {
+      const delivery = reader.chunks[0]?.delivery
+      if (delivery === undefined || reader.isPaused) continue
+      try {
+        const record = reader.next()
+        if (record !== undefined) return record
+        this.hasMoved = true
+      } catch (error) {
+        reader.rewind()
+        this.fail(reader, error)
+      }
+      if (reader.chunks.length > 0) this.#waiting.add(reader)
+      if (delivery.unreadChunks === 0 || this.#waiting.size === 0) this.#onChange()
+    }
+    return undefined
+  }
+
+  #nextReader(): PartitionReader | undefined {
+    this.#current = this.#waiting.values().next().value
+    if (this.#current !== undefined) this.#waiting.delete(this.#current)
+    return this.#current
+  }
+
+  #announce(reader: PartitionReader): void {
+    this.#changes.get(reader)?.resolve()
+    this.#changes.delete(reader)
+  }
+
+  #offer(reader: PartitionReader): void {
+    if (reader.isPaused || reader.chunks.length === 0) return
+    if (reader !== this.#current) this.#waiting.add(reader)
+    this.#background.pollBell.ring()
+  }
+}

@@ -1,0 +1,100 @@
+/** Keeps the metadata of a consumer's topics fresh: at intervals, and soon after a part has found it wrong. */
+import { KafkaError } from '../../broker/protocol/errors.ts'
+import { errorOf } from '../errors.ts'
+import { type Background, Bell } from './background.ts'
+
+/** A RegExp matches anywhere in the name, unless it has ^ and $. */
+export type TopicPattern = RegExp | ((topic: string) => boolean)
+
+/** After a pause this long, the next refresh starts without a back-off. */
+const CALM_MS = 2000
+
+export class TopicWatch {
+  /** The topics of the subscription, sorted. Undefined until a broker has answered. */
+  topics: readonly string[] | undefined
+  /** The topics that other members read. The leader of a classic group watches them too. */
+  othersTopics: readonly string[] = []
+  readonly #background: Background
+  readonly #onRefresh: () => void
+  readonly #bell = new Bell()
+  #wanted: readonly string[] | TopicPattern | undefined
+  #missing = new Set<string>()
+
+  /** `onRefresh` runs after each try, also after a failed one. */
+  constructor(background: Background, onRefresh: () => void) {
+    this.#background = background
+    this.#onRefresh = onRefresh
+    background.signal.addEventListener('abort', this.#bell.ring)
+  }
+
+  watch(wanted: readonly string[] | TopicPattern): void {
+    const isFirst = this.#wanted === undefined
+    this.#wanted = wanted
+    this.topics = undefined
+    if (isFirst) void this.#run()
+    else this.refreshSoon()
+  }
+
+  refreshSoon(): void {
+    this.#bell.ring()
+  }
+
+  async #run(): Promise<void> {
+    const background = this.#background
+    for (let inARow = 1; !background.signal.aborted; inARow += 1) {
+      try {
+        await this.#refresh(this.#wanted!)
+      } catch (error) {
+        background.report(error)
+        this.refreshSoon()
+      }
+      this.#onRefresh()
+      await background.backOff(inARow)
+      const sinceMs = performance.now()
+      await this.#bell.wait(background.settings.metadataMaxAgeMs)
+      if (performance.now() - sinceMs > CALM_MS) inARow = 0
+    }
+  }
+
+  async #refresh(wanted: readonly string[] | TopicPattern): Promise<void> {
+    const { cluster, settings } = this.#background
+    let names: readonly string[]
+    if (typeof wanted === 'function' || wanted instanceof RegExp) {
+      const matches = wanted instanceof RegExp ? (name: string) => name.search(wanted) >= 0 : wanted
+      names = (await cluster.refresh(null)).topics
+        .filter(({ name, isInternal }) => !(isInternal && settings.excludeInternalTopics) && matches(name!))
+        .map(({ name }) => name!)
+    } else {
+      names = wanted
+      const others = this.othersTopics.filter((topic) => !wanted.includes(topic))
+      await cluster.refresh(wanted, { create: settings.allowAutoCreateTopics })
+      if (others.length > 0) await cluster.refresh(others)
+    }
+    if (wanted !== this.#wanted) return
+    this.topics = names.toSorted()
+    this.#reportMissing(names)
+  }
+
+  #reportMissing(names: readonly string[]): void {
+    const missing = new Set<string>()
+    for (const name of names) {
+      const error = errorOf(this.#background.cluster.topic(name) ?? { errorCode: 0 })
+      if (error === undefined) continue
+      this.refreshSoon()
+      if (error.error === 'UNKNOWN_TOPIC_OR_PARTITION') missing.add(name)
+      else if (!error.retriable) this.#background.fail(topicError(error, name))
+    }
+    for (const name of missing)
+      if (!this.#missing.has(name)) this.#background.warn(`Topic ${name} does not exist yet. Waiting for it.`)
+    this.#missing = missing
+  }
+}
+
+/** Adds the name of the topic, in the words of Java's consumer. */
+export function topicError(error: KafkaError, topic: string): KafkaError {
+  if (error.error === 'TOPIC_AUTHORIZATION_FAILED')
+    return new KafkaError(error.error, `Not authorized to access topics: [${topic}]`)
+  if (error.error === 'INVALID_TOPIC_EXCEPTION')
+    return new KafkaError(error.error, `Invalid topics: [${topic}]`)
+  return new KafkaError(error.error, `Topic ${topic} cannot be read: ${error.text}`)
+}
