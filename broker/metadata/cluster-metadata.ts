@@ -449,6 +449,7 @@ export class ClusterMetadata {
     const delta = this.#fold.apply(update)
     const { image } = this
     this.#lastProducerId = Math.max(this.#lastProducerId, lastProducerId)
+    if (update.reset) this.#registration?.review()
     if (delta.rewound) void this.#remind(previous)
     // Listeners that are added during this loop have already got this image.
     const listeners = [...this.#listeners]

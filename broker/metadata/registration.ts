@@ -51,6 +51,8 @@ export class Registration {
   readonly #closing = new AbortController()
   #lease: Lease | undefined
   #epoch = -1
+  /** Revision at which this broker last wrote its registration. */
+  #writtenAt = -1
   #shuttingDown = false
   #isShortOfSpace = false
   #offlineReplicas: ReplicaSet
@@ -137,6 +139,12 @@ export class Registration {
     return this.#logEnds.get(topicId)?.delete(index) ? this.#publish() : undefined
   }
 
+  /** Called when the whole tree was read again. A restored quorum may have an earlier value of the registration. */
+  review(): void {
+    const held = this.#options.image().brokers.get(this.brokerId)
+    if (held?.epoch === this.#epoch && held.revision !== this.#writtenAt) void this.#publish()
+  }
+
   /** Updates the registration in the quorum, and repeats that until it succeeds. Never rejects. */
   #publish(): Promise<void> {
     this.#version += 1
@@ -177,6 +185,7 @@ export class Registration {
       CALL_TIMEOUT_MS,
     )
     if (!result.committed) return false
+    this.#writtenAt = result.revision
     const { waitFor } = this.#options
     await waitFor(({ revision }) => revision >= result.revision, CALL_TIMEOUT_MS, this.#closing.signal)
     return true
@@ -209,6 +218,7 @@ export class Registration {
     }
     this.#lease = lease
     this.#epoch = result.revision
+    this.#writtenAt = result.revision
     this.#completeSince ??= result.revision
     void this.#whenLost(lease, result.revision).then((reason) => {
       this.#registering = this.#registerAgain(lease, reason)

@@ -111,6 +111,20 @@ test('brokers write back states that are later than the backup, and the controll
   await controller.close()
 })
 
+test.each([true, false])(
+  'a broker corrects a restored registration: short of space is %s',
+  async (isShort) => {
+    const quorum = new MemoryQuorum()
+    const { metadata } = await startBroker(quorum, 1)
+    await metadata.registration!.setShortOfSpace(!isShort)
+    const backup = quorum.backup()
+    await metadata.registration!.setShortOfSpace(isShort)
+    quorum.restore(backup)
+    await waitUntil(() => metadata.image.revision > backup.revision, 'the registration is written again')
+    expect(metadata.image.brokers.get(1)!.shortOfSpace === true).toBe(isShort)
+  },
+)
+
 test('a broker that starts later finds the states that the others have written back', async () => {
   const quorum = new MemoryQuorum()
   const a = await startBroker(quorum, 1)
