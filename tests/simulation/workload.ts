@@ -117,7 +117,7 @@ export class Workload {
         next += count
         producer.sequence += count
       }
-      const isKnown = await this.#deliver(target, batches, isNew)
+      const isKnown = await this.#deliver(target, batches, { isNew, losses: producer.losses })
       if (!isKnown || history.losses > producer.losses) producer = await begin()
       await world.sleep(between(world.random, PAUSE_MS.least, PAUSE_MS.most))
     }
@@ -143,18 +143,22 @@ export class Workload {
   /**
    * Sends all batches at once, and resends unacknowledged batches in order until all are acknowledged. Returns false if
    * the leader no longer knows the producer's sequence, so that the producer has to start again. This is expected in
-   * two cases:
+   * three cases:
    *
    *   - The producer resends a batch to a broker that has restarted since. That broker remembers only the producer's last
    *     batch.
    *   - The producer `isNew`, and its first batch was refused and sent again. A later batch may have arrived before the
    *     first one and have taken its place, as with Apache Kafka.
+   *   - All machines have lost power since the producer began, when the history had `losses`. Its last batches may be gone.
    */
-  async #deliver(target: Target, batches: readonly Batch[], isNew: boolean): Promise<boolean> {
+  async #deliver(
+    target: Target,
+    batches: readonly Batch[],
+    { isNew, losses }: { readonly isNew: boolean; readonly losses: number },
+  ): Promise<boolean> {
     const { incarnation, index, history } = target
     const { world, client, story, openedMs } = this.#o
     const firstMs = world.nowMs
-    const { losses } = history
     for (let attempt = 1; ; attempt += 1) {
       const waiting = batches.filter(({ isAcknowledged }) => !isAcknowledged)
       if (waiting.length === 0 || incarnation.isEnded) return true
