@@ -420,7 +420,8 @@ function topicImage(
     const { leader, leaderEpoch, isr, isrRevision = stateRevision, eligible } = state?.value ?? UNWRITTEN
     return {
       index,
-      replicas,
+      // The last readable assignment may be older than the state, and a state names only replicas.
+      replicas: unreadable ? [...new Set([...replicas, ...isr, ...(eligible?.keys() ?? [])])] : replicas,
       addingReplicas,
       removingReplicas,
       leader,

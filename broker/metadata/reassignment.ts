@@ -85,7 +85,7 @@ export function reassign(
     addingReplicas: replicas.filter((id) => !origin.includes(id)),
     removingReplicas,
   }
-  if (isSame(assignment, expected)) return undefined
+  if (isSameAssignment(assignment, expected)) return undefined
   return { topic: topic.name, expected, next: stateOn(replicas, image, topic, expected), assignment }
 }
 
@@ -131,7 +131,7 @@ function stateOn(
   return { ...withLeader(expected, next, isr), isrRevision }
 }
 
-function isSame(a: PartitionAssignment, b: PartitionAssignment): boolean {
+export function isSameAssignment(a: PartitionAssignment, b: PartitionAssignment): boolean {
   const text = ({ replicas, addingReplicas, removingReplicas }: PartitionAssignment): string =>
     [replicas, addingReplicas, removingReplicas].join(';')
   return text(a) === text(b)

@@ -100,11 +100,15 @@ export class Leadership {
     this.#updateFollowers(state)
   }
 
-  /** Updates the followers after a reassignment has added or removed replicas. */
+  /**
+   * Updates the followers after a reassignment has added or removed replicas. Every possible member of the ISR
+   * stays a follower, because it may be elected: the assignment is out of date while the topic cannot be read.
+   */
   #updateFollowers(state: PartitionImage): void {
     const { brokerId, clock } = this.#options
-    for (const id of this.#followers.keys()) if (!state.replicas.includes(id)) this.#followers.delete(id)
-    for (const id of state.replicas) {
+    const ids = new Set([...state.replicas, ...this.#maximalIsr])
+    for (const id of this.#followers.keys()) if (!ids.has(id)) this.#followers.delete(id)
+    for (const id of ids) {
       if (id === brokerId || this.#followers.has(id)) continue
       this.#followers.set(id, new Follower(id, this.#memberEpoch(id, state), clock.monotonicMs()))
     }
@@ -121,8 +125,9 @@ export class Leadership {
 
   /** The quorum has changed the partition within this epoch. Proposals for earlier states are void. */
   stateChanged(state: PartitionImage): void {
+    // If only the assignment has changed, the quorum may still carry out a proposal.
+    if (state.stateRevision !== this.#state.stateRevision) this.#maximalIsr = new Set(state.isr)
     this.#state = state
-    this.#maximalIsr = new Set(state.isr)
     this.#updateFollowers(state)
     this.#reviewDeletions()
   }

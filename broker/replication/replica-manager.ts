@@ -18,6 +18,7 @@ import type {
   TopicImage,
 } from '../metadata/image.ts'
 import { type ReplicaSet, hasReplica } from '../metadata/unavailable-replicas.ts'
+import { isSameAssignment } from '../metadata/reassignment.ts'
 import { peerEndpointOf } from '../metadata/endpoints.ts'
 import type { Network } from '../network/network.ts'
 import type { Peer } from '../network/peer.ts'
@@ -393,9 +394,10 @@ export class ReplicaManager {
       const isStray = !image.unreadableTopics.has(name) && this.#options.logs.get(name, index) !== undefined
       return wanted !== undefined || partition !== undefined || isStray
     }
-    return (
-      partition.topicId !== wanted.topic.id || partition.state?.stateRevision !== wanted.state.stateRevision
-    )
+    const { topicId, state } = partition
+    if (topicId !== wanted.topic.id || state?.stateRevision !== wanted.state.stateRevision) return true
+    // The assignment changes without the state when an unreadable topic is repaired.
+    return !isSameAssignment(state, wanted.state)
   }
 
   /** Changes the partition to what the latest image wants. Each partition has one task at a time. */

@@ -78,6 +78,12 @@ describe('a topic', () => {
     expect(first.deltas.at(-1)?.deletedTopics).toEqual(new Map([[topic.id, 't']]))
   })
 
+  test('whose value cannot be read also has the replicas that a later state names', async () => {
+    const state = { leader: 3, leaderEpoch: 1, isr: [3, 1], eligible: new Map([[4, 1]]) }
+    await write(newer(TOPIC, 'partitions'), { key: STATE, value: keys.encodePartitionState(state, 1) })
+    expect(first.partition().replicas).toEqual([1, 2, 3, 4])
+  })
+
   test('whose value cannot be read is missing on a new broker, but does not count as deleted', async () => {
     const right = quorum.value(TOPIC)!
     await write(torn(TOPIC))

@@ -69,6 +69,26 @@ describe('a leader', () => {
     expect(scene.partition.highWatermark).toBe(10)
   })
 
+  test('waits for an in-sync replica that the assignment does not name', async () => {
+    await scene.decide({ replicas: [1, 2], isr: [1, 2, 3] })
+    const result = follow(scene.partition.append(batchOf(10), all))
+    await settle()
+    scene.fetchAs(2, 10)
+    expect(await result()).toBe('waits')
+    await scene.decide({ replicas: [1, 2], isr: [1, 2] })
+    expect(await result()).toBe(0)
+  })
+
+  test('waits for a replica that it has proposed, also if the assignment changes and the state does not', async () => {
+    await scene.decide({ isr: [1, 2] })
+    scene.fetchAs(3, 0)
+    await scene.partition.apply({ ...scene.partition.state!, replicas: [1, 2] })
+    const result = follow(scene.partition.append(batchOf(10), all))
+    await settle()
+    scene.fetchAs(2, 10)
+    expect(await result()).toBe('waits')
+  })
+
   test('sends followers the records that consumers may not read yet', async () => {
     await scene.partition.append(batchOf(10), one)
     expect(scene.fetchAs(2, 0)).toMatchObject({ highWatermark: 0 })

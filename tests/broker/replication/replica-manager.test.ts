@@ -152,6 +152,15 @@ describe('a topic whose metadata cannot be read', () => {
     expect(parts.partition('orders').log.logEndOffset).toBe(1)
   })
 
+  test('gets the replicas that it was given meanwhile, when its metadata can be read again', async () => {
+    const { id } = await parts.createTopic('orders')
+    await parts.metadata.commit([], [{ key: topicKey('orders'), value: '{' }])
+    value = encodeTopic({ id, assignment: [[1, 2]] })
+    await mend()
+    await waitUntil(() => parts.partition('orders').state?.replicas.length === 2, 'the leader knows both')
+    expect([...parts.partition('orders').followerLags()]).toEqual([[2, 0]])
+  })
+
   test('is kept by a broker that starts then, and served when its metadata can be read again', async () => {
     await parts.createTopic('others')
     await parts.createTopic('orders')
