@@ -4,7 +4,6 @@
  * back, the others still serve.
  */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { Clock } from '../../broker/runtime/clock.ts'
 import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import { disruptionLines, disruptionsWithout, type Disruption } from '../cluster/disruption.ts'
@@ -42,7 +41,7 @@ export function controllerLast<T extends Pick<PlannedHost, 'inventory'>>(
 
 /** What stopping this broker would make unavailable now. */
 export function disruptionsOf(host: PlannedHost, image: MetadataImage): Disruption[] {
-  const planned = parseProperties(host.plan.serverProperties).get('min.insync.replicas')
+  const planned = host.plan.settings.get('min.insync.replicas')
   return disruptionsWithout(host.inventory.id, image, Number(planned ?? 1))
 }
 

@@ -7,7 +7,6 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
@@ -115,8 +114,7 @@ async function changesFor(
   present: readonly PlannedHost[],
   image: MetadataImage,
 ): Promise<PlannedChange[]> {
-  const inMode = ({ plan }: PlannedHost, which: Mode): Map<string, string> =>
-    withMode(parseProperties(plan.serverProperties), which)
+  const inMode = ({ plan }: PlannedHost, which: Mode): Map<string, string> => withMode(plan.settings, which)
   const hosts = present.map((host) => {
     const serverProperties = propertiesText(inMode(host, mode))
     return { ...host, plan: planFromTexts(host.inventory, { ...host.plan, serverProperties }) }
@@ -195,8 +193,7 @@ async function refusePlainBrokers(hosts: readonly PlannedHost[]): Promise<void> 
   )
   const plain = hosts.filter(
     ({ plan }, index) =>
-      securityModeOf(started[index] ?? parseProperties(plan.serverProperties)) === 'none' ||
-      plannedMode(plan) === 'none',
+      securityModeOf(started[index] ?? plan.settings) === 'none' || plannedMode(plan) === 'none',
   )
   if (plain.length === 0) return
   throw new ProvisionError(

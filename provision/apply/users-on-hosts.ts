@@ -2,7 +2,6 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { parseProperties } from '../../broker/config/properties-file.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { certificatesIn } from '../../broker/runtime/pem.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
@@ -94,7 +93,7 @@ function usersOnHosts(
   { verb, progress, assertLocked }: Run,
 ): UserCluster {
   const file = settingsOf(target)
-  const all = hosts.map(({ plan }) => parseProperties(plan.serverProperties))
+  const all = hosts.map(({ plan }) => plan.settings)
   const away = target.inventory.nodes.filter(({ id }) => !hosts.some(({ inventory }) => inventory.id === id))
   const withAudit = <T>(meant: readonly string[], work: (made: string[]) => Promise<T>): Promise<T> => {
     const made: string[] = []

@@ -2,7 +2,6 @@
  * Moves replicas to other nodes, a few partitions at a time, at a limited rate, and reports progress. If a run is interrupted,
  * these few partitions continue to move. The next run waits for them, does the rest and removes the throttle.
  */
-import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { isReassigned, originOf, targetOf } from '../../broker/metadata/reassignment.ts'
 import type { DiskUse } from '../../tools/broker-admin.ts'
@@ -185,7 +184,7 @@ function reserveOf(
   totalBytes: number,
 ): number {
   const ofAll = brokerConfigs.get('') ?? new Map<string, string>()
-  return reserveBytes([...parseProperties(plan.serverProperties), ...ofAll], totalBytes)
+  return reserveBytes([...plan.settings, ...ofAll], totalBytes)
 }
 
 /** "12 of 40 replicas moved, 3.1 of 9.8 GiB" */

@@ -62,6 +62,8 @@ export interface Memory {
 export interface NodePlan {
   readonly node: PlannedNode
   readonly serverProperties: string
+  /** The settings that `serverProperties` has. */
+  readonly settings: ReadonlyMap<string, string>
   /** JSON, which etcd reads as YAML. */
   readonly quorumConfig: string
   readonly units: UnitTexts
@@ -135,6 +137,7 @@ export function planFromTexts(
   return {
     ...texts,
     node,
+    settings: parseProperties(serverProperties),
     digests: { [QUORUM_UNIT]: digestIn(units[QUORUM_UNIT]), [BROKER_UNIT]: digestIn(units[BROKER_UNIT]) },
     startsWith: {
       // etcd reads its own certificate for each connection, but the trusted authorities only when it starts.

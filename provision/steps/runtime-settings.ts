@@ -8,7 +8,6 @@
  * the quorum, so that none needs a restart.
  */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { Pending } from '../plan/difference.ts'
 import { maskValue } from '../operator/secrets.ts'
 import { defaultText, differingKeys, keysThatWantARestart } from '../plan/settings-in-effect.ts'
@@ -48,7 +47,7 @@ export function lookAtRuntimeSettings(
     const host =
       broker === ALL_BROKERS ? hosts[0] : hosts.find(({ inventory }) => String(inventory.id) === broker)
     const whose = broker === ALL_BROKERS ? 'all brokers' : `broker ${broker}`
-    const planned: Settings = host === undefined ? NONE : parseProperties(host.plan.serverProperties)
+    const planned: Settings = host === undefined ? NONE : host.plan.settings
     for (const [key, value] of settings) {
       const wanted = planned.get(key)
       if (value === (wanted ?? defaultText(key)) || (broker === ALL_BROKERS && toldKeys.has(key))) continue
@@ -80,7 +79,7 @@ function keysToTell(
   const keys = hosts.flatMap((host) => {
     const started = startedWith(host)
     if (started === undefined) return []
-    const planned = parseProperties(host.plan.serverProperties)
+    const planned = host.plan.settings
     const fixed = keysThatWantARestart(started, planned)
     return differingKeys(started, planned).filter((key) => !fixed.includes(key))
   })
@@ -90,7 +89,7 @@ function keysToTell(
 /** Sets the key for all brokers, because cluster.yaml has one value for all. A default is sent as a value. */
 function tell(hosts: readonly PlannedHost[], key: string, overrides: Settings): RuntimeSettings['pending'] {
   const { inventory, plan } = hosts[0]!
-  const wanted = parseProperties(plan.serverProperties).get(key) ?? defaultText(key)!
+  const wanted = plan.settings.get(key) ?? defaultText(key)!
   if (overrides.get(key) === wanted) return []
   const before = overrides.get(key)
   const pending: Pending = {

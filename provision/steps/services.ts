@@ -109,7 +109,7 @@ export function lookAtServices(
  * Settings that a running broker can take over are left to runtime-settings.ts.
  */
 export function staleness(
-  { digests, startsWith, serverProperties, quorumConfig }: Omit<NodePlan, 'node' | 'units'>,
+  { digests, startsWith, settings, quorumConfig }: Omit<NodePlan, 'node' | 'units'>,
   unit: Unit,
   state: Pick<UnitState, 'digest' | 'startedWith' | 'startedSettings'>,
 ): string | undefined {
@@ -121,7 +121,7 @@ export function staleness(
   if (started !== undefined && others.join() === CONFIG_FILES[unit]) {
     const keys =
       unit === BROKER_UNIT
-        ? keysThatWantARestart(parseProperties(started), parseProperties(serverProperties))
+        ? keysThatWantARestart(parseProperties(started), settings)
         : quorumKeysThatWantARestart(started, quorumConfig)
     return keys.length === 0 ? undefined : `it was started with another ${keys.join(', ')}`
   }
