@@ -45,11 +45,11 @@ interface Look {
 }
 
 export class BatchRepairs {
-  readonly #o: BatchRepairsOptions
+  readonly #options: BatchRepairsOptions
   readonly #looks = new WeakMap<Partition, Look>()
 
   constructor(options: BatchRepairsOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /**
@@ -58,11 +58,11 @@ export class BatchRepairs {
    */
   suspect(partition: Partition, offset: number): void {
     const look = this.#looks.get(partition) ?? { nextMs: Number.NEGATIVE_INFINITY, toldOffset: -1 }
-    if (this.#o.clock.monotonicMs() < look.nextMs) return
+    if (this.#options.clock.monotonicMs() < look.nextMs) return
     this.#looks.set(partition, look)
     look.nextMs = Infinity
     void this.#mend(partition, offset, look).then((isMended) => {
-      look.nextMs = isMended ? Number.NEGATIVE_INFINITY : this.#o.clock.monotonicMs() + PAUSE_MS
+      look.nextMs = isMended ? Number.NEGATIVE_INFINITY : this.#options.clock.monotonicMs() + PAUSE_MS
     })
   }
 
@@ -74,7 +74,7 @@ export class BatchRepairs {
       await log.readAhead(offset, MAX_BYTES)
       const damage = findDamage(log, offset, MAX_BYTES)
       if (damage === undefined) {
-        this.#o.logger.warn(
+        this.#options.logger.warn(
           { ...fields, offset },
           'a follower got a damaged batch that is whole in the log here: memory or the network may be failing',
         )
@@ -82,7 +82,10 @@ export class BatchRepairs {
       }
       return await this.#replace(partition, damage, look)
     } catch (error) {
-      this.#o.logger.warn({ ...fields, offset, error: log.failure(error) }, 'cannot mend a damaged batch')
+      this.#options.logger.warn(
+        { ...fields, offset, error: log.failure(error) },
+        'cannot mend a damaged batch',
+      )
       return false
     }
   }
@@ -95,7 +98,7 @@ export class BatchRepairs {
       if (batches.length === 0) continue
       holders.push(broker.id)
       if (!(await replaceDamaged(partition.log, damage, batches))) continue
-      this.#o.logger.warn(
+      this.#options.logger.warn(
         { ...fields, from: broker.id },
         'mended a damaged batch with what another broker has: the disk may be failing',
       )
@@ -103,7 +106,7 @@ export class BatchRepairs {
     }
     const level = look.toldOffset === damage.offset ? 'debug' : 'error'
     look.toldOffset = damage.offset
-    this.#o.logger[level]({ ...fields, holders }, holders.length > 0 ? COMPACTED : ALONE)
+    this.#options.logger[level]({ ...fields, holders }, holders.length > 0 ? COMPACTED : ALONE)
     await this.#handOver(partition, holders)
     return false
   }
@@ -113,14 +116,14 @@ export class BatchRepairs {
    * controller would take the leadership back.
    */
   async #handOver({ topic, index, isLeader, state }: Partition, holders: readonly number[]): Promise<void> {
-    const { brokers } = this.#o.metadata.image
+    const { brokers } = this.#options.metadata.image
     const next = holders.find((id) => state?.isr.includes(id) && !brokers.get(id)?.shortOfSpace)
     if (!isLeader || state === undefined || next === undefined) return
     try {
-      await this.#o.metadata.changePartition(topic, state, withLeader(state, next, state.isr))
+      await this.#options.metadata.changePartition(topic, state, withLeader(state, next, state.isr))
     } catch (error) {
       // This is not an error of the disk, so the log directory must stay online. The next check tries again.
-      this.#o.logger.warn(
+      this.#options.logger.warn(
         { topic, partition: index, broker: next, error },
         'cannot hand a damaged partition to another leader: the quorum does not answer',
       )
@@ -128,10 +131,10 @@ export class BatchRepairs {
   }
 
   #otherReplicas({ state, topicId, index }: Partition): BrokerRegistration[] {
-    const { brokers } = this.#o.metadata.image
+    const { brokers } = this.#options.metadata.image
     return (state?.replicas ?? []).flatMap((id) => {
       const broker = brokers.get(id)
-      return id !== this.#o.brokerId && hasReplica(broker, topicId, index) ? broker : []
+      return id !== this.#options.brokerId && hasReplica(broker, topicId, index) ? broker : []
     })
   }
 
@@ -144,7 +147,7 @@ export class BatchRepairs {
     { topicId, index, log }: Partition,
     offset: number,
   ): Promise<BatchView[]> {
-    const peer = this.#o.connect(broker)
+    const peer = this.#options.connect(broker)
     try {
       const asked = { partition: index, fetchOffset: offset, partitionMaxBytes: MAX_BYTES }
       const topics = [{ topicId, partitions: [asked] }]
@@ -156,7 +159,7 @@ export class BatchRepairs {
       )
       return bad === -1 ? batches : batches.slice(0, bad)
     } catch (error) {
-      this.#o.logger.debug({ error, broker: broker.id }, 'cannot fetch a good batch')
+      this.#options.logger.debug({ error, broker: broker.id }, 'cannot fetch a good batch')
       return []
     } finally {
       await peer.close()

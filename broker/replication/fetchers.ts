@@ -16,12 +16,12 @@ export interface FetchersOptions extends Pick<
 }
 
 export class Fetchers {
-  readonly #o: FetchersOptions
+  readonly #options: FetchersOptions
   readonly #byLeader = new Map<number, FollowerFetcher>()
   #isClosed = false
 
   constructor(options: FetchersOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Follows `partition` from broker `leaderId`, in the partition's present leader epoch. */
@@ -51,7 +51,7 @@ export class Fetchers {
   }
 
   #fetcher(leaderId: number): FollowerFetcher {
-    const { brokerId, brokerEpoch, config, metadata, peers, throttles, clock, logger } = this.#o
+    const { brokerId, brokerEpoch, config, metadata, peers, throttles, clock, logger } = this.#options
     return new FollowerFetcher({
       brokerId,
       brokerEpoch,

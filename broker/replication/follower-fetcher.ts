@@ -284,7 +284,7 @@ export class FollowerFetcher {
     try {
       response = await peer.request(Fetch, FETCH_VERSION, this.#request(), this.#pollMs + LEADER_TIMEOUT_MS)
     } catch (error) {
-      this.#session.beginAnew()
+      this.#session.restart()
       return this.#leaderFailed(error)
     }
     this.#options.clock.hear(this.#options.leaderId, response.senderTimeMs)
@@ -309,7 +309,7 @@ export class FollowerFetcher {
   async #refused(error: ErrorName): Promise<void> {
     const wasInSession = !this.#session.isFull
     if (error === 'FETCH_SESSION_ID_NOT_FOUND') this.#session.lost()
-    else this.#session.beginAnew()
+    else this.#session.restart()
     if (wasInSession && SESSION_ERRORS.has(error)) {
       this.#logger.debug({ error }, 'starting a new fetch session')
       return

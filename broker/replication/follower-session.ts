@@ -108,11 +108,11 @@ export class FollowerSession<P extends Fetchable> {
     const goesOn = sessionId !== NO_SESSION && (this.isFull || sessionId === this.#id)
     this.#id = sessionId
     if (goesOn) this.#epoch = epochAfter(this.#epoch)
-    else this.beginAnew()
+    else this.restart()
   }
 
   /** The next request names all partitions, and ends the present session if there is one. */
-  beginAnew(): void {
+  restart(): void {
     this.#epoch = FULL
     this.#known.clear()
     this.#touched.clear()
@@ -121,7 +121,7 @@ export class FollowerSession<P extends Fetchable> {
   /** The leader is a new process, or has said that it does not know the session. */
   lost(): void {
     this.#id = NO_SESSION
-    this.beginAnew()
+    this.restart()
   }
 }
 

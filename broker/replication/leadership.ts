@@ -273,7 +273,7 @@ export class Leadership {
   }
 
   /** Like reviewIsr(), but also repeats a proposal that got no answer, or whose change was never seen. */
-  reviewIsrAnew(highWatermark: number): void {
+  reviewIsrAndRetry(highWatermark: number): void {
     this.#reviewDeletions()
     if (!this.#isProposing) this.#proposedFor = undefined
     this.reviewIsr(highWatermark)

@@ -133,9 +133,9 @@ export function readLog(
 ): FetchedRecords {
   const { offset, replica, readCommitted = false } = request
   const upTo = readableEnd(log, replica !== undefined, readCommitted)
-  const beginsAnew = parted === undefined && hasMissedRemovals(log, request)
-  const divergingEpoch = beginsAnew && !isr.includes(replica!.id) ? NOTHING_IN_COMMON : parted
-  const isNothing = beginsAnew || parted !== undefined || offset >= upTo
+  const startsOver = parted === undefined && hasMissedRemovals(log, request)
+  const divergingEpoch = startsOver && !isr.includes(replica!.id) ? NOTHING_IN_COMMON : parted
+  const isNothing = startsOver || parted !== undefined || offset >= upTo
   const { records, sizeBytes } = isNothing ? NO_RECORDS : readRecords(log, request, upTo)
   return {
     records,

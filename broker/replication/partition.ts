@@ -467,9 +467,9 @@ export class Partition {
    * Like reviewIsr(), but called at intervals. A follower that stops fetching triggers no review, and a lost
    * proposal must be made again.
    */
-  reviewIsrAnew(): void {
+  reviewIsrAndRetry(): void {
     this.#advanceHighWatermark()
-    this.#leadership?.reviewIsrAnew(this.highWatermark)
+    this.#leadership?.reviewIsrAndRetry(this.highWatermark)
   }
 }
 

@@ -212,7 +212,7 @@ export class ReplicaManager {
   async #reviewIsrs(): Promise<void> {
     const turns = new Turns(this.#options.clock)
     for (const partition of this.#partitions.values()) {
-      if (partition.isLeader) partition.reviewIsrAnew()
+      if (partition.isLeader) partition.reviewIsrAndRetry()
       if (turns.isOver()) await turns.next()
     }
   }

@@ -38,7 +38,7 @@ export interface ReplicaMovesOptions {
 }
 
 export class ReplicaMoves {
-  readonly #o: ReplicaMovesOptions
+  readonly #options: ReplicaMovesOptions
   readonly #orders = new SerialQueue(MAX_QUEUED_ORDERS)
   readonly #closing = new AbortController()
   /** Partitions that are being moved, the next one first. */
@@ -46,7 +46,7 @@ export class ReplicaMoves {
   #running: Promise<void> | undefined
 
   constructor(options: ReplicaMovesOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /**
@@ -64,31 +64,31 @@ export class ReplicaMoves {
           `the name of ${topic} is too long for the name of a copy`,
         )
       }
-      const { logs } = this.#o
+      const { logs } = this.#options
       const target = logs.target(path)
-      this.#o.mustBeServed(topic, index)
+      this.#options.mustBeServed(topic, index)
       const future = logs.future(topic, index)
       if (future?.directory === target) return
       if (future !== undefined) await logs.dropFuture(topic, index)
-      const partition = this.#o.partition(topic, index)
+      const partition = this.#options.partition(topic, index)
       if (partition === undefined) {
-        if (!this.#o.isKnown(topic, index)) throw unknownPartition(topic, index)
+        if (!this.#options.isKnown(topic, index)) throw unknownPartition(topic, index)
         logs.prefer(topic, index, path)
         throw new KafkaError('REPLICA_NOT_AVAILABLE', `${topic}-${index} has no replica here yet`)
       }
       if (logs.isIn(partition.log, path)) return
       await logs.createFuture(partition.log, target)
-      this.#o.logger.info({ topic, partition: index, target: path }, 'begins to move the replica')
+      this.#options.logger.info({ topic, partition: index, target: path }, 'begins to move the replica')
       this.#begin(partition)
     })
   }
 
   /** Continues with a copy that was found when the broker started. */
   resume(partition: Partition): void {
-    const found = this.#o.logs.future(partition.topic, partition.index)
+    const found = this.#options.logs.future(partition.topic, partition.index)
     if (found === undefined) return
     const { topic, index } = partition
-    this.#o.logger.info(
+    this.#options.logger.info(
       { topic, partition: index, target: found.directory.path },
       'goes on moving the replica',
     )
@@ -115,7 +115,7 @@ export class ReplicaMoves {
     while (this.#partitions.size > 0 && !signal.aborted) {
       const failures = await this.#round()
       if (failures > 0 && failures === this.#partitions.size) {
-        await this.#o.clock.sleep(RETRY_MS, signal).catch(() => {})
+        await this.#options.clock.sleep(RETRY_MS, signal).catch(() => {})
       }
     }
   }
@@ -131,7 +131,7 @@ export class ReplicaMoves {
         if (await this.#advance(partition)) this.#partitions.delete(partition)
       } catch (error) {
         failures += 1
-        this.#o.logger.warn({ topic, partition: index, error }, 'cannot go on moving the replica yet')
+        this.#options.logger.warn({ topic, partition: index, error }, 'cannot go on moving the replica yet')
       }
     }
     return failures
@@ -140,11 +140,11 @@ export class ReplicaMoves {
   async #waitForRate(): Promise<void> {
     const { signal } = this.#closing
     for (
-      let waitMs = this.#o.throttle.waitMs;
+      let waitMs = this.#options.throttle.waitMs;
       waitMs > 0 && !signal.aborted;
-      waitMs = this.#o.throttle.waitMs
+      waitMs = this.#options.throttle.waitMs
     ) {
-      await this.#o.clock.sleep(waitMs, signal).catch(() => {})
+      await this.#options.clock.sleep(waitMs, signal).catch(() => {})
     }
   }
 
@@ -153,20 +153,22 @@ export class ReplicaMoves {
     const { topic, index } = partition
     const future = this.#futureOf(partition)
     if (future === undefined) {
-      this.#o.logger.info({ topic, partition: index }, 'no longer moves the replica')
+      this.#options.logger.info({ topic, partition: index }, 'no longer moves the replica')
       return true
     }
-    if (!(await copyPiece(partition.log, future, this.#o.throttle))) return false
+    if (!(await copyPiece(partition.log, future, this.#options.throttle))) return false
     // Flush now, so that little is left to flush while writes wait.
     await future.flush()
-    await this.#o.undisturbed(topic, index, () => this.#takeOver(partition))
+    await this.#options.undisturbed(topic, index, () => this.#takeOver(partition))
     return this.#futureOf(partition) === undefined
   }
 
   /** The copy; undefined if there is none, or if the partition is no longer served here. */
   #futureOf(partition: Partition): PartitionLog | undefined {
     const { topic, index } = partition
-    return this.#o.partition(topic, index) === partition ? this.#o.logs.future(topic, index)?.log : undefined
+    return this.#options.partition(topic, index) === partition
+      ? this.#options.logs.future(topic, index)?.log
+      : undefined
   }
 
   async #takeOver(partition: Partition): Promise<void> {
@@ -176,12 +178,12 @@ export class ReplicaMoves {
       const future = this.#futureOf(partition)
       if (future === undefined) return
       await partition.replaceLog(async () => {
-        while (!(await copyPiece(partition.log, future, this.#o.throttle))) continue
-        const promoted = await this.#o.logs.promote(partition.log)
+        while (!(await copyPiece(partition.log, future, this.#options.throttle))) continue
+        const promoted = await this.#options.logs.promote(partition.log)
         discard = promoted.discard
         return promoted.log
       })
-      this.#o.logger.info(
+      this.#options.logger.info(
         { topic, partition: index, directory: partition.log.directory },
         'moved the replica',
       )

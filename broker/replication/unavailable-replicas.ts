@@ -23,11 +23,11 @@ interface OfflineReplicasOptions {
  * disk is back, two directories would claim the partition, and the empty replica might lead.
  */
 export class OfflineReplicas {
-  readonly #o: OfflineReplicasOptions
+  readonly #options: OfflineReplicasOptions
   readonly #replicas = new ReplicasByTopic()
 
   constructor(options: OfflineReplicasOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Finds the replicas that must be in directories that could not be opened. Called before the broker registers. */
@@ -38,12 +38,12 @@ export class OfflineReplicas {
 
   /** Like lookFor(), for topics whose metadata could not be read at that time. */
   lookInLate(topics: Iterable<TopicImage>): void {
-    if (this.#lookIn(topics)) this.#o.changed(this.#replicas.all)
+    if (this.#lookIn(topics)) this.#options.changed(this.#replicas.all)
   }
 
   /** Returns whether it found any lost replicas. */
   #lookIn(topics: Iterable<TopicImage>): boolean {
-    const { brokerId, logs } = this.#o
+    const { brokerId, logs } = this.#options
     if (logs.offlineAtStart.length === 0) return false
     let isFound = false
     for (const { id, name, partitions } of topics) {
@@ -58,7 +58,7 @@ export class OfflineReplicas {
 
   add(replicas: Iterable<{ readonly topicId: string; readonly partition: number }>): void {
     for (const { topicId, partition } of replicas) this.#replicas.add(topicId, partition)
-    this.#o.changed(this.#replicas.all)
+    this.#options.changed(this.#replicas.all)
   }
 
   has(topicId: string | undefined, index: number): boolean {
@@ -67,7 +67,7 @@ export class OfflineReplicas {
 
   forget(deletedTopics: ReadonlyMap<string, string>): void {
     if (this.#replicas.keepTopics((topicId) => !deletedTopics.has(topicId)))
-      this.#o.changed(this.#replicas.all)
+      this.#options.changed(this.#replicas.all)
   }
 }
 
@@ -91,16 +91,16 @@ interface MissingReplicasOptions {
  * decided, the topic is just new.
  */
 export class MissingReplicas {
-  readonly #o: MissingReplicasOptions
+  readonly #options: MissingReplicasOptions
   readonly #replicas = new ReplicasByTopic()
 
   constructor(options: MissingReplicasOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Called before the broker registers. `offline` has the replicas that are probably in directories that failed. */
   lookFor(image: MetadataImage, offline: ReplicaSet): ReplicaSet {
-    const { brokerId, logs, logger } = this.#o
+    const { brokerId, logs, logger } = this.#options
     const completeSince = logs.completeSince() ?? Infinity
     const names: string[] = []
     for (const { id, name, partitions } of image.topics.values()) {
@@ -134,12 +134,12 @@ export class MissingReplicas {
 
   /** A state that cannot be read may count this replica as in sync. */
   #mayBeInSync({ isr, unreadableAt }: PartitionImage): boolean {
-    return isr.includes(this.#o.brokerId) || unreadableAt !== undefined
+    return isr.includes(this.#options.brokerId) || unreadableAt !== undefined
   }
 
   /** Called when the replica has been created again, with an empty log. */
   made(topicId: string, index: number): void {
-    if (this.#replicas.delete(topicId, index)) this.#o.changed(this.#replicas.all)
+    if (this.#replicas.delete(topicId, index)) this.#options.changed(this.#replicas.all)
   }
 }
 

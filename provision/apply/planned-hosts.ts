@@ -23,7 +23,7 @@ import {
   isAccepted,
   survey,
 } from '../steps/preflight.ts'
-import type { Finding } from '../steps/preflight.ts'
+import type { Shortcoming } from '../steps/preflight.ts'
 import type { ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitTemplates } from '../plan/unit-templates.ts'
@@ -133,7 +133,7 @@ async function preflight(
   return new Map(surveyed.map(([node, facts]) => [node, architectureOf(facts)]))
 }
 
-function refusal(found: readonly Finding[]): string {
+function refusal(found: readonly Shortcoming[]): string {
   const acceptable = found.filter((finding) => isAccepted(finding, ACCEPTABLE_FINDINGS))
   const kinds = [...new Set(acceptable.map(({ kind }) => kind))]
   const lines = found.map(({ kind, text }) => `${text} [${kind}]`)

@@ -49,8 +49,8 @@ export async function moveReplicas(
   const first = await imageOf(hosts)
   const planned = movesOf(first)
   // A new move replaces the one under way for its partition, which may lead to a lost node.
-  const anew = new Set(planned.map(nameOf))
-  const begun = underWay(first).filter((move) => !anew.has(nameOf(move)))
+  const again = new Set(planned.map(nameOf))
+  const begun = underWay(first).filter((move) => !again.has(nameOf(move)))
   const all = [...begun, ...planned]
   if (all.length === 0) {
     await letCopy(hosts)

@@ -3,7 +3,7 @@ import process from 'node:process'
 
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { describeFinding, type Finding } from './describe.ts'
+import { describeReport, type RecoveryReport } from './describe.ts'
 
 export interface Answering {
   /** Go on without asking. */
@@ -14,11 +14,11 @@ export interface Answering {
 
 /** Shows what was found. Returns true if the quorum is to be rebuilt. Throws ProvisionError if no person can answer. */
 export async function ask(
-  finding: Finding,
+  report: RecoveryReport,
   progress: Progress,
   { yes, interactive = process.stdin.isTTY }: Answering,
 ): Promise<boolean> {
-  const found = describeFinding(finding)
+  const found = describeReport(report)
   if (yes) {
     progress.line(`\n${found}\n`)
     return true
@@ -30,7 +30,7 @@ export async function ask(
     )
   }
   const { question } = await import('zx')
-  const asked = `This stops all brokers and rebuilds the quorum. Type the cluster's name, ${finding.cluster}, to go on: `
+  const asked = `This stops all brokers and rebuilds the quorum. Type the cluster's name, ${report.cluster}, to go on: `
   const answer = await question(`\n${found}\n\n${asked}`, { output: process.stderr })
-  return answer.trim() === finding.cluster
+  return answer.trim() === report.cluster
 }

@@ -3,7 +3,7 @@ import { formatTable } from '../operator/table.ts'
 import type { Rebuilt, RebuiltTopic } from './rebuild.ts'
 import type { AccessChanges } from './restored-access.ts'
 
-export interface Finding {
+export interface RecoveryReport {
   readonly cluster: string
   readonly clusterId: string
   /** Where the snapshot is and when it was taken. Null if there is none. */
@@ -27,13 +27,13 @@ export interface TopicSummary {
 
 const SHOWN_LINES = 50
 
-export function findingOf(
+export function reportOf(
   cluster: string,
   rebuilt: Rebuilt,
   snapshot: { readonly place: string; readonly content: { readonly takenAt: string } } | undefined,
   remarks: readonly string[],
   access: AccessChanges,
-): Finding {
+): RecoveryReport {
   return {
     cluster,
     clusterId: rebuilt.clusterId,
@@ -52,7 +52,7 @@ function summaryOf({ name, id, partitions, settingsKnown }: RebuiltTopic): Topic
   return { name, id, partitions: partitions.length, replicas, records, settingsKnown }
 }
 
-export function describeFinding({
+export function describeReport({
   cluster,
   clusterId,
   snapshot,
@@ -60,7 +60,7 @@ export function describeFinding({
   access,
   losses,
   remarks,
-}: Finding): string {
+}: RecoveryReport): string {
   const source =
     snapshot === null
       ? 'There is no snapshot, so settings of topics and brokers, and quotas, are lost'

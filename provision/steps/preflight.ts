@@ -12,10 +12,10 @@ import type { Architecture } from '../commands/facts.ts'
 import { reserveBytes } from '../plan/reserve-bytes.ts'
 import type { Node } from '../hosts/node.ts'
 
-export type FindingKind = AcceptedFinding | 'architecture' | 'glibc' | 'systemd' | 'ports'
+export type ShortcomingKind = AcceptedFinding | 'architecture' | 'glibc' | 'systemd' | 'ports'
 
-export interface Finding {
-  readonly kind: FindingKind
+export interface Shortcoming {
+  readonly kind: ShortcomingKind
   readonly text: string
 }
 
@@ -71,9 +71,9 @@ export async function survey({ host }: Node, { names }: Pick<Wanted, 'names'>): 
 }
 
 /** Returns the problems of one host. */
-export function findings(facts: Facts, wanted: Wanted): Finding[] {
-  const found: Finding[] = []
-  const report = (kind: FindingKind, text: string): void => void found.push({ kind, text })
+export function findings(facts: Facts, wanted: Wanted): Shortcoming[] {
+  const found: Shortcoming[] = []
+  const report = (kind: ShortcomingKind, text: string): void => void found.push({ kind, text })
   if (facts.os !== OS) report('os', `runs ${facts.os}; brokerkit is tested on ${OS}`)
   if (facts.architecture === undefined)
     report('architecture', `is a ${facts.machine}; x86_64 or aarch64 is needed`)
@@ -110,7 +110,7 @@ export function findings(facts: Facts, wanted: Wanted): Finding[] {
 }
 
 /** Reports a node that listens on a public address. That matters while clients need no login. */
-export function internetFinding(node: PlannedNode): Finding | undefined {
+export function internetFinding(node: PlannedNode): Shortcoming | undefined {
   const addresses = publicAddresses(node)
   if (addresses.length === 0) return undefined
   return {
@@ -125,7 +125,7 @@ export function internetFinding(node: PlannedNode): Finding | undefined {
  * Brokers and clients connect by these names. If a name leads elsewhere, replicas cannot follow and clients cannot
  * connect.
  */
-function nameFindings({ names }: Facts, wanted: readonly WantedName[]): Finding[] {
+function nameFindings({ names }: Facts, wanted: readonly WantedName[]): Shortcoming[] {
   return wanted.flatMap(({ id, hostName, address }) => {
     const addresses = names.find(({ name }) => name === hostName)?.addresses ?? []
     if (addresses.includes(address)) return []
@@ -138,7 +138,7 @@ function nameFindings({ names }: Facts, wanted: readonly WantedName[]): Finding[
 }
 
 /** Reports hosts whose clocks differ, because timestamps, retention and logs would not agree. */
-export function clockFinding(surveyed: ReadonlyMap<string, ClockOffset>): Finding | undefined {
+export function clockFinding(surveyed: ReadonlyMap<string, ClockOffset>): Shortcoming | undefined {
   const byOffset = [...surveyed].toSorted(([, a], [, b]) => a.clockOffsetMs - b.clockOffsetMs)
   const [first, last] = [byOffset[0], byOffset.at(-1)]
   if (first === undefined || last === undefined) return undefined
@@ -151,7 +151,7 @@ export function clockFinding(surveyed: ReadonlyMap<string, ClockOffset>): Findin
   }
 }
 
-export function isAccepted(finding: Finding, accepted: readonly AcceptedFinding[]): boolean {
+export function isAccepted(finding: Shortcoming, accepted: readonly AcceptedFinding[]): boolean {
   return accepted.some((kind) => kind === finding.kind)
 }
 
@@ -161,7 +161,7 @@ export function architectureOf(facts: Facts): Architecture {
   return facts.architecture
 }
 
-function portFindings(facts: Facts, brokerPorts: readonly number[]): Finding[] {
+function portFindings(facts: Facts, brokerPorts: readonly number[]): Shortcoming[] {
   const all = { ...PORTS, [BROKER_UNIT]: [...PORTS[BROKER_UNIT], ...brokerPorts] }
   const ours = Object.entries(all).flatMap(([unit, ports]) => ports.map((port) => ({ unit, port })))
   return ours.flatMap(({ unit, port }) => {

@@ -1,7 +1,7 @@
 /** `recover-quorum` rebuilds a quorum that has lost its data on all nodes, or on most of them. */
 import { Option } from 'commander'
 
-import { madeAnew, recoveryOptions, type RecoveryOptions } from './recovery-outcome.ts'
+import { runRecovery, recoveryOptions, type RecoveryOptions } from './recovery-outcome.ts'
 import { verb } from './verb.ts'
 
 export const recoverQuorum = verb<RecoveryOptions & { readonly snapshot?: false }>({
@@ -15,6 +15,6 @@ export const recoverQuorum = verb<RecoveryOptions & { readonly snapshot?: false 
     ...recoveryOptions(),
   ],
   hosts: (place, { snapshot, ...options }) =>
-    madeAnew(place, 'recover-quorum', { kind: snapshot === false ? 'none' : 'newest' }, options),
+    runRecovery(place, 'recover-quorum', { kind: snapshot === false ? 'none' : 'newest' }, options),
   local: { instead: 'its metadata is one file, metadata.db in its folder' },
 })

@@ -20,17 +20,17 @@ export function recoveryOptions(): Option[] {
   ]
 }
 
-export async function madeAnew(
+export async function runRecovery(
   { target, ...place }: HostsPlace,
   verb: 'restore' | 'recover-quorum',
   source: Source,
   { yes = false, acceptLoss = false, keepUsers = false }: Partial<Record<keyof RecoveryOptions, boolean>>,
 ): Promise<Outcome> {
-  const [{ makeAnew }, { ask }] = [
-    await import('../recovery/make-anew.ts'),
+  const [{ recoverQuorum }, { ask }] = [
+    await import('../recovery/recover-quorum.ts'),
     await import('../recovery/ask.ts'),
   ]
-  const made = await makeAnew(target, {
+  const made = await recoverQuorum(target, {
     ...place,
     verb,
     source,

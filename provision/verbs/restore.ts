@@ -4,7 +4,7 @@ import path from 'node:path'
 import { Option } from 'commander'
 
 import type { Source } from '../recovery/gather.ts'
-import { madeAnew, recoveryOptions, type RecoveryOptions } from './recovery-outcome.ts'
+import { runRecovery, recoveryOptions, type RecoveryOptions } from './recovery-outcome.ts'
 import { verb } from './verb.ts'
 
 export const restore = verb<RecoveryOptions & { readonly from?: string }>({
@@ -24,7 +24,7 @@ export const restore = verb<RecoveryOptions & { readonly from?: string }>({
   async hosts(place, { from, ...options }) {
     const source: Source =
       from === undefined ? { kind: 'newest backup' } : { kind: 'file', path: path.resolve(from) }
-    return madeAnew(place, 'restore', source, options)
+    return runRecovery(place, 'restore', source, options)
   },
   local: { instead: 'stop it, then put back the copy of its folder' },
 })

@@ -33,7 +33,7 @@ const HOLD_MS = 300
 const MAX_HELD_CHARS = 16 * 1024 * 1024
 
 export class LogMerge<T extends Timed> {
-  readonly #o: Required<LogMergeOptions<T>>
+  readonly #options: Required<LogMergeOptions<T>>
   #held: Held<T>[] = []
   #heldChars = 0
   #backlogs: number
@@ -41,15 +41,15 @@ export class LogMerge<T extends Timed> {
   #writing: Promise<void> = Promise.resolve()
 
   constructor(options: LogMergeOptions<T>) {
-    this.#o = { holdMs: HOLD_MS, maxHeldChars: MAX_HELD_CHARS, ...options }
+    this.#options = { holdMs: HOLD_MS, maxHeldChars: MAX_HELD_CHARS, ...options }
     this.#backlogs = options.sources
   }
 
   /** Resolves once there is room for more. */
   async push(entry: T): Promise<void> {
-    this.#held.push({ entry, arrivedMs: this.#o.clock.monotonicMs() })
+    this.#held.push({ entry, arrivedMs: this.#options.clock.monotonicMs() })
     this.#heldChars += entry.text.length
-    if (this.#heldChars > this.#o.maxHeldChars) await this.#flush(() => true)
+    if (this.#heldChars > this.#options.maxHeldChars) await this.#flush(() => true)
     else this.#flushSoon()
   }
 
@@ -67,7 +67,7 @@ export class LogMerge<T extends Timed> {
   #flushSoon(): void {
     if (this.#isTimed || this.#backlogs > 0 || this.#held.length === 0) return
     this.#isTimed = true
-    const { clock, holdMs } = this.#o
+    const { clock, holdMs } = this.#options
     clock.after(holdMs, () => {
       this.#isTimed = false
       const arrivedBy = clock.monotonicMs() - holdMs
@@ -86,7 +86,7 @@ export class LogMerge<T extends Timed> {
       this.#held = staying
       this.#heldChars = this.#held.reduce((sum, { entry }) => sum + entry.text.length, 0)
       for (const { entry } of going.toSorted((a, b) => (a.entry.timeMs ?? 0) - (b.entry.timeMs ?? 0)))
-        await this.#o.write(entry)
+        await this.#options.write(entry)
     })
     return this.#writing
   }

@@ -30,14 +30,14 @@ interface Waiting {
 }
 
 export class EmbeddedThread {
-  readonly #o: EmbeddedThreadOptions
+  readonly #options: EmbeddedThreadOptions
   readonly #worker: Worker
   readonly #waiting = new Map<number, Waiting>()
   #nextId = 0
   #closed: Error | undefined
 
   constructor(options: EmbeddedThreadOptions) {
-    this.#o = options
+    this.#options = options
     this.#worker = startWorker(options.file)
     this.#worker.unref()
     this.#worker.on('message', (message: FromThread) => this.#take(message))
@@ -55,10 +55,10 @@ export class EmbeddedThread {
     this.#waiting.set(id, { resolve, reject })
     // A thread that has only been started does not keep the process alive. From the first call on it does.
     this.#worker.ref()
-    const cancel = this.#o.clock.after(timeoutMs + STUCK_MS, () =>
+    const cancel = this.#options.clock.after(timeoutMs + STUCK_MS, () =>
       reject(
         new StoreUnavailableError(
-          `the metadata database ${this.#o.file} has not answered for ${timeoutMs + STUCK_MS} ms: the disk does not respond`,
+          `the metadata database ${this.#options.file} has not answered for ${timeoutMs + STUCK_MS} ms: the disk does not respond`,
         ),
       ),
     )
@@ -79,7 +79,7 @@ export class EmbeddedThread {
     const ended = once(this.#worker, 'exit')
     this.#post({ close: true })
     const giveUp = new AbortController()
-    await Promise.race([ended, this.#o.clock.sleep(CLOSE_MS, giveUp.signal).catch(() => {})])
+    await Promise.race([ended, this.#options.clock.sleep(CLOSE_MS, giveUp.signal).catch(() => {})])
     giveUp.abort()
     void this.#worker.terminate()
   }
@@ -91,8 +91,8 @@ export class EmbeddedThread {
 
   #take(message: FromThread): void {
     if (this.#closed !== undefined) return
-    if ('update' in message) this.#o.onUpdate(message.update)
-    else if ('log' in message) this.#o.logger[message.log](message.fields, message.message)
+    if ('update' in message) this.#options.onUpdate(message.update)
+    else if ('log' in message) this.#options.logger[message.log](message.fields, message.message)
     else if ('error' in message) this.#waiting.get(message.id)?.reject(errorOf(message.error))
     else this.#waiting.get(message.id)?.resolve(message.value)
   }

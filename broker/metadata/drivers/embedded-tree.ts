@@ -39,7 +39,7 @@ export interface SharedTreeOptions {
 }
 
 export class SharedTree {
-  readonly #o: SharedTreeOptions
+  readonly #options: SharedTreeOptions
   /** Leases of this store, which it keeps alive. */
   readonly #ownLeases = new Set<string>()
   readonly #others = new Map<string, { row: LeaseRow; sinceMs: number }>()
@@ -54,12 +54,12 @@ export class SharedTree {
   #failedLooks = 0
 
   constructor(options: SharedTreeOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Delivers the whole tree before it resolves. Throws StoreDamagedError, StoreUnavailableError. */
   async open(timeoutMs: number): Promise<void> {
-    const { file, log } = this.#o
+    const { file, log } = this.#options
     mkdirSync(path.dirname(file), { recursive: true })
     const notice = new ChangeNotice(file)
     this.#notice = notice
@@ -107,12 +107,12 @@ export class SharedTree {
     const row = await this.#retried(timeoutMs, () => this.#opened().leaseOf(key))
     if (row === undefined) return undefined
     const seen = this.#others.get(row.id)
-    const unseenMs = seen?.row.beat === row.beat ? this.#o.clock.monotonicMs() - seen.sinceMs : 0
+    const unseenMs = seen?.row.beat === row.beat ? this.#options.clock.monotonicMs() - seen.sinceMs : 0
     return row.ttlMs - unseenMs
   }
 
   close(): void {
-    this.#closing.abort(new StoreUnavailableError(`the metadata store ${this.#o.file} is closed`))
+    this.#closing.abort(new StoreUnavailableError(`the metadata store ${this.#options.file} is closed`))
     this.#cancelTick()
     this.#stopWatching()
     this.#notice?.close()
@@ -131,7 +131,7 @@ export class SharedTree {
    * passed.
    */
   async #retried<T>(timeoutMs: number, work: () => T): Promise<T> {
-    const { clock } = this.#o
+    const { clock } = this.#options
     const deadline = clock.monotonicMs() + timeoutMs
     for (;;) {
       try {
@@ -159,7 +159,7 @@ export class SharedTree {
       : this.#others.size === 0
         ? ALONE_MS
         : Math.min(OWNERS_MS, this.#lookEveryMs())
-    this.#cancelTick = this.#o.clock.after(delayMs, () => {
+    this.#cancelTick = this.#options.clock.after(delayMs, () => {
       if (this.#closing.signal.aborted) return
       this.#look(() => this.#tick())
       this.#tickAgain()
@@ -173,7 +173,7 @@ export class SharedTree {
   }
 
   #tick(): void {
-    const isDue = this.#o.clock.monotonicMs() - (this.#lookedMs ?? -Infinity) >= this.#lookEveryMs()
+    const isDue = this.#options.clock.monotonicMs() - (this.#lookedMs ?? -Infinity) >= this.#lookEveryMs()
     if (isDue) this.#checkLeases()
     else for (const { row } of this.#others.values()) if (mayBeGone(row.owner)) this.#endIfGone(row)
     if (isDue || !this.#isWatching) this.#deliver()
@@ -187,7 +187,7 @@ export class SharedTree {
       this.#failedLooks = 0
     } catch (error) {
       if (this.#failedLooks++ % LOGGED_FAILURES !== 1) return
-      this.#o.log('error', { error, file: this.#o.file }, 'cannot read the metadata database')
+      this.#options.log('error', { error, file: this.#options.file }, 'cannot read the metadata database')
     }
   }
 
@@ -195,11 +195,11 @@ export class SharedTree {
     const update = this.#opened().changesAfter(this.#revision)
     if (update === undefined) return
     this.#revision = update.revision
-    this.#o.onUpdate(update)
+    this.#options.onUpdate(update)
   }
 
   #checkLeases(): void {
-    const now = this.#o.clock.monotonicMs()
+    const now = this.#options.clock.monotonicMs()
     const pausedMs = now - (this.#lookedMs ?? now)
     const stillMs = Math.max(3 * this.#lookEveryMs(), MAX_LOOK_MS)
     this.#lookedMs = now
@@ -230,7 +230,7 @@ export class SharedTree {
 
   #end(row: LeaseRow, reason: string, beat?: number): void {
     const { id, owner, ttlMs } = row
-    this.#o.log('info', { lease: id, owner, ttlMs }, reason)
+    this.#options.log('info', { lease: id, owner, ttlMs }, reason)
     const revision = this.#opened().endLease(id, beat)
     this.#others.delete(id)
     if (revision !== undefined) this.#tell(revision)

@@ -36,7 +36,7 @@ export interface EmbeddedStoreOptions {
 
 export class EmbeddedStore implements MetadataStore {
   readonly #file: string
-  readonly #o: EmbeddedStoreOptions
+  readonly #options: EmbeddedStoreOptions
   readonly #leases = new Set<EmbeddedLease>()
   /** Started with the store, so that it loads its modules while the caller is still doing the same. */
   readonly #thread: EmbeddedThread
@@ -46,7 +46,7 @@ export class EmbeddedStore implements MetadataStore {
 
   constructor(options: EmbeddedStoreOptions) {
     this.#file = path.resolve(options.file)
-    this.#o = options
+    this.#options = options
     const onUpdate = (update: TreeUpdate): void => this.#listener?.(update)
     this.#thread = new EmbeddedThread({ ...options, file: this.#file, onUpdate })
   }
@@ -69,9 +69,9 @@ export class EmbeddedStore implements MetadataStore {
   async lease(ttlMs: number, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<Lease> {
     const thread = this.#opened()
     const row = { id: randomUUID(), owner: ownIdentity(), ttlMs, beat: 0 }
-    const startedMs = this.#o.clock.monotonicMs()
+    const startedMs = this.#options.clock.monotonicMs()
     await thread.call({ name: 'addLease', row }, timeoutMs)
-    const lease = new EmbeddedLease(row.id, ttlMs, startedMs, thread, this.#o)
+    const lease = new EmbeddedLease(row.id, ttlMs, startedMs, thread, this.#options)
     this.#leases.add(lease)
     lease.lost.addEventListener('abort', () => this.#leases.delete(lease))
     return lease

@@ -111,7 +111,7 @@ export class EtcdWatch {
     const { clock, closing, logger } = this.#options
     while (!closing.aborted) {
       try {
-        if (this.#gap !== undefined) await this.#readAnew(this.#gap)
+        if (this.#gap !== undefined) await this.#readWholeTree(this.#gap)
         else await this.#watchOnce()
       } catch (error) {
         if (closing.aborted) return
@@ -133,7 +133,7 @@ export class EtcdWatch {
   }
 
   /** Reads the whole tree and delivers it. If that fails, `#gap` stays set. */
-  async #readAnew(gap: Gap): Promise<void> {
+  async #readWholeTree(gap: Gap): Promise<void> {
     const { clock, closing, logger, read } = this.#options
     if (gap === 'compacted')
       logger.warn({ revision: this.#revision }, 'the quorum compacted changes that were not seen yet')

@@ -12,13 +12,13 @@ export interface CleanedWriterOptions {
 }
 
 export class CleanedWriter {
-  readonly #o: CleanedWriterOptions
+  readonly #options: CleanedWriterOptions
   #pending: BatchView[] = []
   #pendingBytes = 0
   bytesWritten = 0
 
   constructor(options: CleanedWriterOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Adds one batch. Copies `bytes`. */
@@ -26,17 +26,17 @@ export class CleanedWriter {
     this.#pending.push(new BatchView(Buffer.from(bytes)))
     this.#pendingBytes += bytes.length
     this.bytesWritten += bytes.length
-    if (this.#pendingBytes >= this.#o.bufferBytes) this.#write()
+    if (this.#pendingBytes >= this.#options.bufferBytes) this.#write()
   }
 
   /** Adds an aborted transaction that still has records. */
   addAborted(transaction: AbortedTransaction): void {
-    this.#o.segment.addAborted(transaction)
+    this.#options.segment.addAborted(transaction)
   }
 
   #write(): void {
     if (this.#pending.length === 0) return
-    this.#o.segment.append(this.#pending, this.#o.limits)
+    this.#options.segment.append(this.#pending, this.#options.limits)
     this.#pending = []
     this.#pendingBytes = 0
   }
@@ -44,7 +44,7 @@ export class CleanedWriter {
   /** Writes the remaining batches and flushes the segment. It is complete then, and survives a crash. */
   async finish(): Promise<void> {
     this.#write()
-    this.#o.segment.seal()
-    await this.#o.segment.flush()
+    this.#options.segment.seal()
+    await this.#options.segment.flush()
   }
 }

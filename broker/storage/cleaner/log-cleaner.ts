@@ -56,7 +56,7 @@ export function isCompacted(log: PartitionLog): boolean {
 
 export class LogCleaner {
   readonly totals: CleanerTotals = { compactions: 0, bytesRead: 0, bytesWritten: 0, elapsedMs: 0 }
-  readonly #o: LogCleanerOptions
+  readonly #options: LogCleanerOptions
   readonly #logger: Logger
   readonly #stop = new AbortController()
   readonly #setAside = new Set<PartitionLog>()
@@ -65,7 +65,7 @@ export class LogCleaner {
   #running: Promise<void> = Promise.resolve()
 
   constructor(options: LogCleanerOptions) {
-    this.#o = options
+    this.#options = options
     this.#logger = options.logger.child({ part: 'storage' })
     // For example, a skipped log may need more memory for keys.
     this.#unsubscribe = options.config.onChange((keys) => {
@@ -88,7 +88,7 @@ export class LogCleaner {
   }
 
   async #run(): Promise<void> {
-    const { clock, config } = this.#o
+    const { clock, config } = this.#options
     while (!this.#stop.signal.aborted) {
       const hasCompacted = await this.round()
       if (hasCompacted) continue
@@ -98,7 +98,7 @@ export class LogCleaner {
 
   /** Compacts one log if any qualifies. Resolves to whether it did. Never rejects. */
   async round(): Promise<boolean> {
-    const logs = [...this.#o.logs()].filter((log) => isCompacted(log) && log.isUsable)
+    const logs = [...this.#options.logs()].filter((log) => isCompacted(log) && log.isUsable)
     for (const log of this.#setAside) if (!logs.includes(log)) this.#setAside.delete(log)
     const cleanable = logs.filter((log) => !this.#setAside.has(log))
     await this.#rollOverdue(cleanable)
@@ -110,7 +110,7 @@ export class LogCleaner {
 
   /** The active segment is never compacted. So it is rolled in time if the topic sets `max.compaction.lag.ms`. */
   async #rollOverdue(logs: readonly PartitionLog[]): Promise<void> {
-    const nowMs = this.#o.clock.now()
+    const nowMs = this.#options.clock.now()
     for (const log of logs) {
       if (log.topicConfig.get('max.compaction.lag.ms') >= nowMs) continue
       await this.#guarded(log, async () => {
@@ -120,7 +120,7 @@ export class LogCleaner {
   }
 
   #dirtiest(logs: readonly PartitionLog[]): Candidate | undefined {
-    const time = this.#o.clock.timeOfDay()
+    const time = this.#options.clock.timeOfDay()
     const candidates = logs
       .filter((log) => log.isUsable && !this.#isMoving(log))
       .flatMap((log) => this.#candidateOf(log, time) ?? [])
@@ -130,7 +130,7 @@ export class LogCleaner {
   }
 
   #isMoving(log: PartitionLog): boolean {
-    return this.#o.isMoving?.(log) === true
+    return this.#options.isMoving?.(log) === true
   }
 
   #candidateOf(log: PartitionLog, time: TimeOfDay): Candidate | undefined {
@@ -148,7 +148,7 @@ export class LogCleaner {
   }
 
   async #compact({ log, range }: Candidate): Promise<boolean> {
-    const { clock, config } = this.#o
+    const { clock, config } = this.#options
     const startedMs = clock.monotonicMs()
     const slices = new WorkSlices({
       clock,
@@ -205,7 +205,7 @@ export class LogCleaner {
   async #removeOld(log: PartitionLog): Promise<void> {
     if (this.#stop.signal.aborted || !log.isUsable) return
     await this.#guarded(log, async () => {
-      await applyRetention(log, this.#o.clock.timeOfDay())
+      await applyRetention(log, this.#options.clock.timeOfDay())
     })
   }
 

@@ -18,34 +18,34 @@ export interface LogRetentionOptions {
 }
 
 export class LogRetention {
-  readonly #o: LogRetentionOptions
+  readonly #options: LogRetentionOptions
   readonly #logger: Logger
   #cancel: (() => void) | undefined
   #running: Promise<void> = Promise.resolve()
   #isClosed = false
 
   constructor(options: LogRetentionOptions) {
-    this.#o = options
+    this.#options = options
     this.#logger = options.logger.child({ part: 'storage' })
   }
 
   start(): void {
-    this.#schedule(this.#o.config.get('log.initial.task.delay.ms'))
+    this.#schedule(this.#options.config.get('log.initial.task.delay.ms'))
   }
 
   #schedule(delayMs: number): void {
     if (this.#isClosed) return
-    this.#cancel = this.#o.clock.after(delayMs, () => {
+    this.#cancel = this.#options.clock.after(delayMs, () => {
       this.#running = this.check().finally(() =>
-        this.#schedule(this.#o.config.get('log.retention.check.interval.ms')),
+        this.#schedule(this.#options.config.get('log.retention.check.interval.ms')),
       )
     })
   }
 
   /** Checks all logs once. Never rejects: a log that fails is checked again in the next round. */
   async check(): Promise<void> {
-    const turns = new Turns(this.#o.clock)
-    for (const log of [...this.#o.logs()].filter((candidate) => !isCompacted(candidate))) {
+    const turns = new Turns(this.#options.clock)
+    for (const log of [...this.#options.logs()].filter((candidate) => !isCompacted(candidate))) {
       if (this.#isClosed) return
       if (turns.isOver()) await turns.next()
       await this.#checkLog(log)
@@ -55,7 +55,7 @@ export class LogRetention {
   async #checkLog(log: PartitionLog): Promise<void> {
     if (!log.isUsable) return
     try {
-      await applyRetention(log, this.#o.clock.timeOfDay())
+      await applyRetention(log, this.#options.clock.timeOfDay())
     } catch (error) {
       const { topic, partition } = log
       if (log.isUsable) this.#logger.error({ topic, partition, err: error }, 'retention failed')

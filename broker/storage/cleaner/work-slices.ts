@@ -26,14 +26,14 @@ export interface WorkSlicesOptions {
 }
 
 export class WorkSlices {
-  readonly #o: WorkSlicesOptions
+  readonly #options: WorkSlicesOptions
   #sliceStartMs: number
   /** Bytes read and written beyond what the limit has allowed so far. */
   #debtBytes = 0
   #paidMs: number
 
   constructor(options: WorkSlicesOptions) {
-    this.#o = options
+    this.#options = options
     this.#sliceStartMs = options.clock.monotonicMs()
     this.#paidMs = this.#sliceStartMs
   }
@@ -45,7 +45,7 @@ export class WorkSlices {
 
   /** Whether it is time to rest. */
   isOver(): boolean {
-    return this.#o.clock.monotonicMs() - this.#sliceStartMs >= SLICE_MS
+    return this.#options.clock.monotonicMs() - this.#sliceStartMs >= SLICE_MS
   }
 
   /**
@@ -53,21 +53,23 @@ export class WorkSlices {
    * broker stops.
    */
   async rest(): Promise<void> {
-    const restedMs = this.#o.clock.monotonicMs()
+    const restedMs = this.#options.clock.monotonicMs()
     for (let turns = 0; turns < REST_TURNS; turns++) {
       await nextTurn()
       this.#mustGoOn()
-      if (this.#o.clock.monotonicMs() - restedMs >= REST_MS) break
+      if (this.#options.clock.monotonicMs() - restedMs >= REST_MS) break
     }
     for (let waitMs = this.#pay(); waitMs > 0; waitMs = this.#pay()) {
-      await this.#o.clock.sleep(Math.min(waitMs, MAX_WAIT_MS), this.#o.signal).catch(() => this.#mustGoOn())
+      await this.#options.clock
+        .sleep(Math.min(waitMs, MAX_WAIT_MS), this.#options.signal)
+        .catch(() => this.#mustGoOn())
       this.#mustGoOn()
     }
-    this.#sliceStartMs = this.#o.clock.monotonicMs()
+    this.#sliceStartMs = this.#options.clock.monotonicMs()
   }
 
   #mustGoOn(): void {
-    if (this.#o.signal.aborted) throw new CompactionAbortedError('the broker stops')
+    if (this.#options.signal.aborted) throw new CompactionAbortedError('the broker stops')
   }
 
   /**
@@ -75,8 +77,8 @@ export class WorkSlices {
    * of the debt is paid, or 0 if that takes less than one.
    */
   #pay(): number {
-    const nowMs = this.#o.clock.monotonicMs()
-    const bytesPerMs = Math.max(0, this.#o.maxBytesPerSecond()) / 1000
+    const nowMs = this.#options.clock.monotonicMs()
+    const bytesPerMs = Math.max(0, this.#options.maxBytesPerSecond()) / 1000
     this.#debtBytes = Math.max(0, this.#debtBytes - (nowMs - this.#paidMs) * bytesPerMs)
     this.#paidMs = nowMs
     return this.#debtBytes < bytesPerMs ? 0 : this.#debtBytes / bytesPerMs

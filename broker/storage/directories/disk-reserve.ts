@@ -63,21 +63,21 @@ interface Watched {
 }
 
 export class DiskReserve {
-  readonly #o: DiskReserveOptions
+  readonly #options: DiskReserveOptions
   #watched: readonly Watched[] = []
   #isShort = false
   #tell: (isShort: boolean) => void = () => {}
   #isClosed = false
 
   constructor(options: DiskReserveOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Measures the free space now, and then again and again until `close`. */
   async start(): Promise<void> {
-    const spaces = await Promise.all(this.#o.directories.map(async (health) => this.#measure(health)))
-    const byFileSystem = Map.groupBy(this.#o.directories, (health) => {
-      const space = spaces[this.#o.directories.indexOf(health)]
+    const spaces = await Promise.all(this.#options.directories.map(async (health) => this.#measure(health)))
+    const byFileSystem = Map.groupBy(this.#options.directories, (health) => {
+      const space = spaces[this.#options.directories.indexOf(health)]
       return space?.fileSystem ?? health.path
     })
     this.#watched = [...byFileSystem.values()].map((directories) => ({
@@ -110,14 +110,14 @@ export class DiskReserve {
     const space = await this.#measure(first)
     if (this.#isClosed) return
     const nextMs = space === undefined ? LATEST_MS : this.#judge(watched, online, space)
-    watched.cancel = this.#o.clock.after(nextMs, () => void this.#look(watched))
+    watched.cancel = this.#options.clock.after(nextMs, () => void this.#look(watched))
   }
 
   async #measure({ path }: DirectoryHealth): Promise<DiskSpace | undefined> {
     try {
-      return await this.#o.measure(path)
+      return await this.#options.measure(path)
     } catch (error) {
-      this.#o.logger.warn({ directory: path, err: error }, 'free space cannot be measured')
+      this.#options.logger.warn({ directory: path, err: error }, 'free space cannot be measured')
       return undefined
     }
   }
@@ -125,7 +125,7 @@ export class DiskReserve {
   /** Applies a measurement to the directories. Returns the time until the next one. */
   #judge(watched: Watched, online: readonly DirectoryHealth[], space: DiskSpace): number {
     const { totalBytes, usableBytes } = space
-    const reserveBytes = this.#o.reserveBytes(totalBytes)
+    const reserveBytes = this.#options.reserveBytes(totalBytes)
     const isBelow = usableBytes < reserveBytes * (watched.isBelow ? LEAVE_ABOVE : 1)
     this.#judgeLeading(watched, usableBytes < reserveBytes * (watched.isShort ? LEAD_ABOVE : 1))
     if (isBelow !== watched.isBelow) {
@@ -133,11 +133,12 @@ export class DiskReserve {
       const directories = online.map(({ path }) => path)
       const fields = { directories, usableBytes, reserveBytes, totalBytes }
       if (isBelow)
-        this.#o.logger.warn(
+        this.#options.logger.warn(
           fields,
           'free space is below the reserve: other brokers lead where they can, and the remaining partitions refuse records',
         )
-      else this.#o.logger.info(fields, 'free space is above the reserve again: the broker accepts records')
+      else
+        this.#options.logger.info(fields, 'free space is above the reserve again: the broker accepts records')
     }
     for (const health of online) {
       health.shortage = isBelow ? describe(health.path, space, reserveBytes) : undefined

@@ -63,7 +63,7 @@ export interface LogManagerOptions {
 }
 
 export class LogManager {
-  readonly #o: LogManagerOptions
+  readonly #options: LogManagerOptions
   readonly #files: Files
   readonly #recent = new RecentBatches()
   readonly #logger: Logger
@@ -102,7 +102,7 @@ export class LogManager {
   }
 
   private constructor(options: LogManagerOptions) {
-    this.#o = options
+    this.#options = options
     this.#files = pooledFiles(options.files ?? nodeFiles)
     this.#measure = options.measure ?? measureSpace
     this.#pieces = new PieceQueue(options.clock)
@@ -116,14 +116,14 @@ export class LogManager {
       open: (directory, log, at) => this.#openLog(directory, log, at),
       add: (directory, log) => this.#addLog(directory, log),
       removeLater: (directory, path) => this.#removeLater(directory, path),
-      knowsTopic: (topicId) => this.#o.knowsTopic?.(topicId) ?? false,
+      knowsTopic: (topicId) => this.#options.knowsTopic?.(topicId) ?? false,
     })
   }
 
   async #open(): Promise<void> {
-    const { dirs, config, clusterId, nodeId, knowsTopic, soleReplicas, lock } = this.#o
+    const { dirs, config, clusterId, nodeId, knowsTopic, soleReplicas, lock } = this.#options
     const isDefault = !config.isSet('log.dir') && (config.get('log.dirs') ?? []).length === 0
-    if (isDefault && this.#o.files === undefined) dirs.forEach(claimDefaultDirectory)
+    if (isDefault && this.#options.files === undefined) dirs.forEach(claimDefaultDirectory)
     const { healths, directories } = await takeOverDirectories({
       dirs,
       clusterId,
@@ -134,8 +134,8 @@ export class LogManager {
       soleReplicas,
       logger: this.#logger,
       onOffline: (health) => this.#wentOffline(health),
-      bootId: this.#o.bootId ?? bootIdOfMachine(),
-      random: this.#o.random ?? Math.random,
+      bootId: this.#options.bootId ?? bootIdOfMachine(),
+      random: this.#options.random ?? Math.random,
       pieces: this.#pieces,
     })
     this.#healths = healths
@@ -203,7 +203,7 @@ export class LogManager {
   }
 
   async #keepReserve(): Promise<void> {
-    const { config, clock } = this.#o
+    const { config, clock } = this.#options
     this.#reserve = new DiskReserve({
       directories: this.#directories.map(({ health }) => health),
       reserveBytes: (totalBytes) => reserveBytes(config, totalBytes),
@@ -242,14 +242,14 @@ export class LogManager {
   }
 
   async #openLogs(directory: LogDirectory): Promise<void> {
-    const startedMs = this.#o.clock.monotonicMs()
+    const startedMs = this.#options.clock.monotonicMs()
     const partitions = directory.partitions()
     await this.#files.syncDirectory(directory.path)
-    const overridesOf = this.#o.overridesOf ?? (() => new Map<string, string>())
+    const overridesOf = this.#options.overridesOf ?? (() => new Map<string, string>())
     await atOnce(OPENED_AT_ONCE, partitions, async (at) => {
       if (!(await this.moves.isCurrent(directory, at))) return
       const topicId = readPartitionMetadata(this.#files, directory.partitionPath(at)) ?? ZERO_TOPIC_ID
-      const topicConfig = this.#o.config.topic(overridesOf(at.topic))
+      const topicConfig = this.#options.config.topic(overridesOf(at.topic))
       const log = await this.#openLog(directory, { ...at, topicId, topicConfig })
       // If the log ends before its last known high watermark, the disk has lost replicated records. Then do not trust
       // `.complete-since`.
@@ -266,7 +266,7 @@ export class LogManager {
         directory: directory.path,
         partitions: partitions.length,
         stoppedCleanly: directory.stoppedCleanly,
-        tookMs: Math.round(this.#o.clock.monotonicMs() - startedMs),
+        tookMs: Math.round(this.#options.clock.monotonicMs() - startedMs),
       },
       'log directory opened',
     )
@@ -284,13 +284,13 @@ export class LogManager {
       topicId,
       topicConfig,
       directory: path ?? directory.partitionPath(at),
-      producerExpirationMs: () => this.#o.config.get('producer.id.expiration.ms'),
+      producerExpirationMs: () => this.#options.config.get('producer.id.expiration.ms'),
       files: this.#files,
       health: directory.health,
       recent: this.#recent,
-      clock: this.#o.clock,
+      clock: this.#options.clock,
       logger: this.#logger.child(at),
-      random: this.#o.random ?? Math.random,
+      random: this.#options.random ?? Math.random,
       recoveryPoint: closedWithStart === undefined ? (directory.recoveryPoints.get(name) ?? 0) : 0,
       logStartOffset: closedWithStart ?? directory.startOffsets.get(name) ?? 0,
       compactedUpTo: closedWithStart === undefined ? (directory.compactionEnds.get(name) ?? 0) : 0,
@@ -312,7 +312,7 @@ export class LogManager {
   }
 
   #scheduleUpkeep(): void {
-    const { config, clock } = this.#o
+    const { config, clock } = this.#options
     const checkpointMs = (): number =>
       Math.min(
         config.get('log.flush.offset.checkpoint.interval.ms'),
@@ -450,7 +450,7 @@ export class LogManager {
   }
 
   #removeLater(directory: LogDirectory, path: string): void {
-    const cancel = this.#o.clock.after(this.#o.config.get('log.segment.delete.delay.ms'), () => {
+    const cancel = this.#options.clock.after(this.#options.config.get('log.segment.delete.delay.ms'), () => {
       this.#cancels.delete(cancel)
       if (!directory.health.isOnline) return
       directory.remove(path).catch((error: unknown) => {

@@ -64,23 +64,23 @@ export interface Promoted {
 }
 
 export class LogMoves {
-  readonly #o: LogMovesOptions
+  readonly #options: LogMovesOptions
   /** The directories that were chosen for logs that do not exist yet, by partition directory name. */
   readonly #preferred = new Map<string, string>()
 
   constructor(options: LogMovesOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   /** Returns the log directory with this path. Throws LOG_DIR_NOT_FOUND or KAFKA_STORAGE_ERROR. */
   target(path: string): LogDirectory {
-    const health = this.#o.healths().find((candidate) => candidate.path === path)
+    const health = this.#options.healths().find((candidate) => candidate.path === path)
     if (health === undefined) {
-      const dirs = this.#o.healths().map((known) => known.path)
+      const dirs = this.#options.healths().map((known) => known.path)
       throw new KafkaError('LOG_DIR_NOT_FOUND', `${path} is not one of log.dirs: ${dirs.join(', ')}`)
     }
     health.mustBeOnline()
-    return this.#o.directories().find((directory) => directory.path === path)!
+    return this.#options.directories().find((directory) => directory.path === path)!
   }
 
   /** Chooses the directory in which a log of this name will be created. */
@@ -96,7 +96,7 @@ export class LogMoves {
     const name = partitionDirectoryName(topic, partition)
     const preferred = this.#preferred.get(name)
     this.#preferred.delete(name)
-    const directories = this.#o.directories()
+    const directories = this.#options.directories()
     const count = ({ logs, futures, beingMade }: LogDirectory): number => logs.size + futures.size + beingMade
     const chosen =
       directories.find(({ path }) => path === preferred) ??
@@ -108,7 +108,7 @@ export class LogMoves {
   /** Returns the future log of a partition, with its directory. */
   future(topic: string, partition: number): { log: PartitionLog; directory: LogDirectory } | undefined {
     const name = partitionDirectoryName(topic, partition)
-    for (const directory of this.#o.directories()) {
+    for (const directory of this.#options.directories()) {
       const log = directory.futures.get(name)
       if (log !== undefined) return { log, directory }
     }
@@ -122,7 +122,7 @@ export class LogMoves {
 
   #directoryOf(log: PartitionLog): LogDirectory | undefined {
     const name = partitionDirectoryName(log.topic, log.partition)
-    return this.#o.directories().find(({ logs }) => logs.get(name) === log)
+    return this.#options.directories().find(({ logs }) => logs.get(name) === log)
   }
 
   /**
@@ -135,7 +135,7 @@ export class LogMoves {
     await target.makeDirectory(path, topicId)
     const name = partitionDirectoryName(topic, partition)
     target.forget(name)
-    const future = await this.#o.open(target, log, { path, closedWithStart: 0 })
+    const future = await this.#options.open(target, log, { path, closedWithStart: 0 })
     if (this.#directoryOf(log) === undefined) {
       // Otherwise the next log of this name would continue this copy.
       await this.#discard(target, future)
@@ -162,8 +162,8 @@ export class LogMoves {
     if (!directory.health.isOnline) return
     try {
       const path = await directory.renameDisused(log, disuse, log.directory)
-      if (disuse === 'delete') return this.#o.removeLater(directory, path)
-      this.#o.logger.warn(
+      if (disuse === 'delete') return this.#options.removeLater(directory, path)
+      this.#options.logger.warn(
         { directory: log.directory, topicId: log.topicId, setAside: path },
         'another log directory holds the partition of the present topic of this name: this log is kept, but not served',
       )
@@ -194,7 +194,7 @@ export class LogMoves {
       await future.lacksRemoved(current.removedUpTo)
       await future.close()
       await to.takePlace(future.directory, current)
-      log = await this.#o.open(to, current, { closedWithStart })
+      log = await this.#options.open(to, current, { closedWithStart })
     } catch (error) {
       const failure = to.health.failure(future.directory, error)
       await this.#unmark(from, current)
@@ -203,9 +203,9 @@ export class LogMoves {
     }
     from.logs.delete(name)
     from.forget(name)
-    this.#o.add(to, log)
+    this.#options.add(to, log)
     await to.checkpoint().catch((err: unknown) => {
-      this.#o.logger.warn(
+      this.#options.logger.warn(
         { directory: to.path, err },
         'checkpoint failed after a move, the next one will follow',
       )
@@ -215,7 +215,7 @@ export class LogMoves {
 
   async #mark(directory: LogDirectory, log: PartitionLog, path: string): Promise<void> {
     try {
-      await replaceFile(this.#o.files, `${log.directory}/${MOVING_TO}`, path)
+      await replaceFile(this.#options.files, `${log.directory}/${MOVING_TO}`, path)
     } catch (error) {
       throw directory.health.failedWrite(log.directory, error)
     }
@@ -223,8 +223,8 @@ export class LogMoves {
 
   async #unmark(directory: LogDirectory, log: Pick<PartitionLog, 'directory'>): Promise<void> {
     try {
-      this.#o.files.remove(`${log.directory}/${MOVING_TO}`)
-      await this.#o.files.syncDirectory(log.directory)
+      this.#options.files.remove(`${log.directory}/${MOVING_TO}`)
+      await this.#options.files.syncDirectory(log.directory)
     } catch (error) {
       throw directory.health.failure(log.directory, error)
     }
@@ -238,20 +238,26 @@ export class LogMoves {
    */
   async isCurrent(directory: LogDirectory, at: TopicPartition): Promise<boolean> {
     const path = directory.partitionPath(at)
-    const target = this.#o.files.readFile(`${path}/${MOVING_TO}`)?.toString()
+    const target = this.#options.files.readFile(`${path}/${MOVING_TO}`)?.toString()
     if (target === undefined) return true
-    const isKnown = this.#o.healths().find((health) => health.path === target)
+    const isKnown = this.#options.healths().find((health) => health.path === target)
     const fields = { directory: path, target }
     if (isKnown?.isOnline === false) {
-      this.#o.logger.warn(fields, 'partition was being moved to a directory that is offline: not served')
+      this.#options.logger.warn(
+        fields,
+        'partition was being moved to a directory that is offline: not served',
+      )
       return false
     }
     if (
       isKnown !== undefined &&
-      this.#o.files.exists(`${target}/${partitionDirectoryName(at.topic, at.partition)}`)
+      this.#options.files.exists(`${target}/${partitionDirectoryName(at.topic, at.partition)}`)
     ) {
-      this.#o.logger.info(fields, 'partition was moved when the broker stopped, the former log is removed')
-      this.#o.removeLater(directory, await directory.renameDisused(at, 'delete'))
+      this.#options.logger.info(
+        fields,
+        'partition was moved when the broker stopped, the former log is removed',
+      )
+      this.#options.removeLater(directory, await directory.renameDisused(at, 'delete'))
       return false
     }
     await this.#unmark(directory, { directory: path })
@@ -270,7 +276,7 @@ export class LogMoves {
    */
   async supersedes(log: PartitionLog, directory: LogDirectory, other: PartitionLog): Promise<boolean> {
     if (log.topicId !== other.topicId) {
-      return this.#decide(log, directory, other, this.#o.knowsTopic(log.topicId))
+      return this.#decide(log, directory, other, this.#options.knowsTopic(log.topicId))
     }
     const [epoch, otherEpoch] = [lastEpoch(log), lastEpoch(other)]
     const isFurther = epoch > otherEpoch || (epoch === otherEpoch && log.logEndOffset > other.logEndOffset)
@@ -293,19 +299,22 @@ export class LogMoves {
   /** Opens the unfinished copies in `directory`. A copy that cannot be completed is removed. */
   async reopenFutures(directory: LogDirectory): Promise<void> {
     for (const { path, ...at } of directory.futurePartitions()) {
-      const current = this.#o.current.get(partitionDirectoryName(at.topic, at.partition))
-      const isOffline = this.#o.healths().some(({ isOnline }) => !isOnline)
+      const current = this.#options.current.get(partitionDirectoryName(at.topic, at.partition))
+      const isOffline = this.#options.healths().some(({ isOnline }) => !isOnline)
       const isWanted =
         current !== undefined &&
         !this.isIn(current, directory.path) &&
         this.future(at.topic, at.partition) === undefined &&
-        readPartitionMetadata(this.#o.files, path) === current.topicId
+        readPartitionMetadata(this.#options.files, path) === current.topicId
       if (isWanted) {
         const name = partitionDirectoryName(at.topic, at.partition)
-        directory.futures.set(name, await this.#o.open(directory, current, { path }))
+        directory.futures.set(name, await this.#options.open(directory, current, { path }))
       } else if (current !== undefined || !isOffline) {
-        this.#o.logger.warn({ directory: path }, 'removed the copy of a log that this broker does not have')
-        this.#o.removeLater(directory, await directory.renameDisused(at, 'delete', path))
+        this.#options.logger.warn(
+          { directory: path },
+          'removed the copy of a log that this broker does not have',
+        )
+        this.#options.removeLater(directory, await directory.renameDisused(at, 'delete', path))
       }
     }
   }

@@ -35,11 +35,11 @@ export interface LogBoundsOptions {
 }
 
 export class LogBounds {
-  readonly #o: LogBoundsOptions
+  readonly #options: LogBoundsOptions
   #logStartOffset: number
 
   constructor(options: LogBoundsOptions, logStartOffset: number) {
-    this.#o = options
+    this.#options = options
     this.#logStartOffset = logStartOffset
   }
 
@@ -52,7 +52,7 @@ export class LogBounds {
    * before `offset`.
    */
   async truncateTo(offset: number): Promise<void> {
-    const { segments, writer, flusher, epochs } = this.#o
+    const { segments, writer, flusher, epochs } = this.#options
     writer.write()
     if (offset >= writer.logEndOffset) {
       // Remove an epoch in which this broker led without writing a record. Otherwise this log would always seem to
@@ -74,7 +74,7 @@ export class LogBounds {
 
   /** Removes all records. The next record gets `offset`. */
   async restartAt(offset: number): Promise<void> {
-    const { segments, writer, flusher, epochs, snapshots } = this.#o
+    const { segments, writer, flusher, epochs, snapshots } = this.#options
     writer.write()
     await flusher.lowerTo(Math.min(offset, this.#logStartOffset))
     writer.write()
@@ -83,23 +83,23 @@ export class LogBounds {
     this.#logStartOffset = offset
     epochs.truncateEnd(0)
     await this.#afterCut()
-    this.#o.startMoved()
-    await this.#o.checkpoint()
+    this.#options.startMoved()
+    await this.#options.checkpoint()
   }
 
   async #afterCut(): Promise<void> {
-    const { segments, writer, epochs, snapshots } = this.#o
+    const { segments, writer, epochs, snapshots } = this.#options
     const end = segments.active.endOffset
     epochs.truncateEnd(end)
     snapshots.removeAfter(end)
-    writer.restartAt(end, this.#o.loadProducers())
+    writer.restartAt(end, this.#options.loadProducers())
     await segments.syncNames()
     await epochs.flush(writer.logEndOffset)
   }
 
   /** Makes the records before `offset` unreadable, and removes the segments that hold no others. */
   async raiseStartTo(offset: number): Promise<void> {
-    const { writer, epochs } = this.#o
+    const { writer, epochs } = this.#options
     writer.write()
     if (offset <= this.#logStartOffset) return
     if (offset > writer.logEndOffset) {
@@ -107,8 +107,8 @@ export class LogBounds {
     }
     this.#logStartOffset = offset
     epochs.truncateStart(offset)
-    this.#o.startMoved()
-    await this.#o.checkpoint()
+    this.#options.startMoved()
+    await this.#options.checkpoint()
     this.#removeSegmentsBelow(offset)
     await epochs.flush(writer.logEndOffset)
   }
@@ -118,7 +118,7 @@ export class LogBounds {
    * segments.
    */
   async removeSegmentsBefore(offset: number, reason: string): Promise<number> {
-    const { segments, writer, logger } = this.#o
+    const { segments, writer, logger } = this.#options
     writer.write()
     if (offset >= writer.logEndOffset && segments.active.sizeBytes > 0) writer.roll()
     const before = segments.all.length
@@ -136,7 +136,7 @@ export class LogBounds {
   }
 
   #removeSegmentsBelow(offset: number): number {
-    const { segments, snapshots } = this.#o
+    const { segments, snapshots } = this.#options
     const kept = segments.all.findIndex(
       (_, index) => (segments.all[index + 1]?.baseOffset ?? Infinity) > offset,
     )
@@ -151,7 +151,7 @@ export class LogBounds {
    * segments and rejects with SegmentsChangedError.
    */
   async replace(old: readonly Segment[], cleaned: readonly Segment[], removedUpTo: number): Promise<void> {
-    const { segments, snapshots, flusher, removals, copies } = this.#o
+    const { segments, snapshots, flusher, removals, copies } = this.#options
     const position = segments.all.indexOf(old[0]!)
     const isRun = position >= 0 && old.every((segment, index) => segments.all[position + index] === segment)
     if (!isRun || position + old.length >= segments.all.length || cleaned.length === 0) {
@@ -167,7 +167,7 @@ export class LogBounds {
     // First make a higher recovery point durable. A cleaned segment may end before the next one begins, and recovery
     // would take that gap for a loss.
     await flusher.flushNow()
-    await this.#o.checkpoint()
+    await this.#options.checkpoint()
     removals.raiseTo(removedUpTo)
     await removals.save()
     await segments.replace(old, cleaned, () => copies.removedBelow(removedUpTo))

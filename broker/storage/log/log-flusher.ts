@@ -25,7 +25,7 @@ export interface LogFlusherOptions extends Pick<
 }
 
 export class LogFlusher {
-  readonly #o: LogFlusherOptions
+  readonly #options: LogFlusherOptions
   #recoveryPoint: number
   #queued: Promise<void> | undefined
   #cancelTimed: (() => void) | undefined
@@ -33,7 +33,7 @@ export class LogFlusher {
 
   /** `recoveryPoint` is the offset up to which the log is known to be flushed when it is opened. */
   constructor(options: LogFlusherOptions, recoveryPoint: number) {
-    this.#o = options
+    this.#options = options
     this.#recoveryPoint = recoveryPoint
   }
 
@@ -45,18 +45,18 @@ export class LogFlusher {
   async lowerTo(offset: number): Promise<void> {
     if (this.#recoveryPoint <= offset) return
     this.#recoveryPoint = offset
-    await this.#o.checkpoint()
+    await this.#options.checkpoint()
   }
 
   /** Flushes everything that was appended so far. Calls that arrive before the flush begins share it. */
   flush(): Promise<void> {
-    this.#queued ??= this.#o.exclusive(async () => {
+    this.#queued ??= this.#options.exclusive(async () => {
       this.#queued = undefined
       try {
         await this.flushNow()
       } catch (error) {
         // If there was no space for an index or a checkpoint, the next flush writes it.
-        throw this.#o.health.failedWrite(this.#o.directory, error)
+        throw this.#options.health.failedWrite(this.#options.directory, error)
       }
     })
     return this.#queued
@@ -64,7 +64,10 @@ export class LogFlusher {
 
   flushInBackground(): void {
     this.flush().catch((error: unknown) => {
-      this.#o.logger.error({ directory: this.#o.directory, err: error }, 'background flush failed')
+      this.#options.logger.error(
+        { directory: this.#options.directory, err: error },
+        'background flush failed',
+      )
     })
   }
 
@@ -72,23 +75,23 @@ export class LogFlusher {
    * Call this only inside a task, or before the log is in use. It does not cover records that are appended meanwhile.
    */
   async flushNow(): Promise<void> {
-    this.#o.writer.write()
-    const end = this.#o.writer.logEndOffset
-    for (const segment of this.#o.segments.all.filter(({ isDirty }) => isDirty)) await segment.flush()
-    await this.#o.snapshots.flush()
-    await this.#o.segments.syncNames()
-    await this.#o.epochs.flush(end)
+    this.#options.writer.write()
+    const end = this.#options.writer.logEndOffset
+    for (const segment of this.#options.segments.all.filter(({ isDirty }) => isDirty)) await segment.flush()
+    await this.#options.snapshots.flush()
+    await this.#options.segments.syncNames()
+    await this.#options.epochs.flush(end)
     this.#recoveryPoint = Math.max(this.#recoveryPoint, end)
   }
 
   /** Call this after an append. Flushes immediately or starts a timer, according to the topic's configuration. */
   flushIfDue(topicConfig: TopicConfig): Promise<void> | undefined {
-    const unflushed = this.#o.writer.logEndOffset - this.#recoveryPoint
+    const unflushed = this.#options.writer.logEndOffset - this.#recoveryPoint
     if (unflushed >= topicConfig.get('flush.messages')) return this.flush()
     const flushMs = topicConfig.get('flush.ms')
     const isTimed = flushMs < Number.MAX_SAFE_INTEGER && this.#cancelTimed === undefined
     if (!isTimed || this.#isStopped) return undefined
-    this.#cancelTimed = this.#o.clock.after(flushMs, () => {
+    this.#cancelTimed = this.#options.clock.after(flushMs, () => {
       this.#cancelTimed = undefined
       this.flushInBackground()
     })

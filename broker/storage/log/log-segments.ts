@@ -25,14 +25,14 @@ export interface LogSegmentsOptions {
 }
 
 export class LogSegments {
-  readonly #o: LogSegmentsOptions
+  readonly #options: LogSegmentsOptions
   readonly #removals = new Set<() => void>()
   #all: Segment[]
   #namesChanged = false
 
   /** `found` are the segments that recovery has opened. If there are none, call `add` next. */
   constructor(options: LogSegmentsOptions, found: readonly Segment[]) {
-    this.#o = options
+    this.#options = options
     this.#all = [...found]
   }
 
@@ -50,7 +50,7 @@ export class LogSegments {
   }
 
   #optionsFor(baseOffset: number) {
-    const { files, directory, clock, random } = this.#o
+    const { files, directory, clock, random } = this.#options
     return { files, directory, baseOffset, createdMs: clock.now(), jitter: random() }
   }
 
@@ -78,7 +78,7 @@ export class LogSegments {
    * cleaner left there.
    */
   newCleaned(baseOffset: number): Segment {
-    const { files, directory } = this.#o
+    const { files, directory } = this.#options
     new SegmentFiles(files, directory, baseOffset, CLEANED).remove()
     return Segment.create({ ...this.#optionsFor(baseOffset), state: CLEANED })
   }
@@ -138,10 +138,10 @@ export class LogSegments {
     if (segments.length === 0) return
     this.#namesChanged = true
     const paths = segments.flatMap((segment) => segment.markDeleted())
-    const cancel = this.#o.clock.after(this.#o.deleteDelayMs(), () => {
+    const cancel = this.#options.clock.after(this.#options.deleteDelayMs(), () => {
       this.#removals.delete(cancel)
       this.#removeAside(paths).catch((error: unknown) => {
-        this.#o.logger.warn(
+        this.#options.logger.warn(
           { paths, err: error },
           'cannot remove a deleted segment; the next start removes it',
         )
@@ -151,7 +151,7 @@ export class LogSegments {
   }
 
   async #removeAside(paths: readonly string[]): Promise<void> {
-    for (const path of paths) await this.#o.files.removeAside(path)
+    for (const path of paths) await this.#options.files.removeAside(path)
   }
 
   /** Makes the current file names survive a crash. */
@@ -159,7 +159,7 @@ export class LogSegments {
     if (!this.#namesChanged) return
     this.#namesChanged = false
     try {
-      await this.#o.files.syncDirectory(this.#o.directory)
+      await this.#options.files.syncDirectory(this.#options.directory)
     } catch (error) {
       this.#namesChanged = true
       throw error

@@ -44,7 +44,7 @@ interface Turn {
 }
 
 export class LogWriter {
-  readonly #o: LogWriterOptions
+  readonly #options: LogWriterOptions
   #producers: ProducerState
   #logEndOffset: number
   /** Batches that have their offsets and wait for the end of the turn. */
@@ -56,7 +56,7 @@ export class LogWriter {
   #turn: Turn | undefined
 
   constructor(options: LogWriterOptions, logEndOffset: number, producers: ProducerState) {
-    this.#o = options
+    this.#options = options
     this.#logEndOffset = logEndOffset
     this.#nextOffset = logEndOffset
     this.#producers = producers
@@ -86,14 +86,14 @@ export class LogWriter {
 
   /** Stages batches that have their offsets. Resolves when they are in the file. */
   stage(batches: readonly BatchView[]): Promise<void> {
-    const { segments, clock } = this.#o
+    const { segments, clock } = this.#options
     for (const batch of batches) {
-      if (segments.active.isFullFor(batch, this.#stagedBytes, clock.now(), this.#o.limits())) {
+      if (segments.active.isFullFor(batch, this.#stagedBytes, clock.now(), this.#options.limits())) {
         const failure = this.write()
         if (failure !== undefined) throw failure
         this.roll()
       }
-      this.#o.epochs.assign(batch.leaderEpoch, batch.baseOffset)
+      this.#options.epochs.assign(batch.leaderEpoch, batch.baseOffset)
       const aborted = this.#producers.update(batch)
       if (aborted !== undefined) segments.addAborted(aborted)
       this.#staged.push(batch)
@@ -123,8 +123,8 @@ export class LogWriter {
     if (this.#stagedBytes - this.#aheadBytes <= MAX_BYTES_AT_ONCE) return void this.write()
     const to = this.#aheadBytes + MAX_BYTES_AT_ONCE
     try {
-      this.#o.mustBeUsable()
-      this.#o.segments.active.writeAhead(this.#staged, this.#aheadBytes, to)
+      this.#options.mustBeUsable()
+      this.#options.segments.active.writeAhead(this.#staged, this.#aheadBytes, to)
       this.#aheadBytes = to
       setImmediate(() => this.#endTurn(turn))
     } catch (error) {
@@ -137,11 +137,11 @@ export class LogWriter {
    * the log is restored to its state before the appends. Other errors take the directory offline.
    */
   write(): Error | undefined {
-    const { active } = this.#o.segments
+    const { active } = this.#options.segments
     try {
       if (this.#staged.length > 0) {
-        this.#o.mustBeUsable()
-        active.append(this.#staged, this.#o.limits(), this.#aheadBytes)
+        this.#options.mustBeUsable()
+        active.append(this.#staged, this.#options.limits(), this.#aheadBytes)
         this.#logEndOffset = this.#nextOffset
       }
       this.#takeTurn()?.resolve()
@@ -153,8 +153,8 @@ export class LogWriter {
 
   #fail(error: unknown): Error {
     const turn = this.#takeTurn()
-    const { path } = this.#o.segments.active
-    const failure = this.#o.health.failedWrite(path, error, () => this.#undo())
+    const { path } = this.#options.segments.active
+    const failure = this.#options.health.failedWrite(path, error, () => this.#undo())
     turn?.reject(failure)
     return failure
   }
@@ -170,22 +170,24 @@ export class LogWriter {
   }
 
   #undo(): void {
-    this.#o.onUndo()
-    this.#o.segments.active.undoAppend(this.#logEndOffset)
-    this.#o.epochs.truncateEnd(this.#logEndOffset + 1)
-    this.restartAt(this.#logEndOffset, this.#o.loadProducers())
+    this.#options.onUndo()
+    this.#options.segments.active.undoAppend(this.#logEndOffset)
+    this.#options.epochs.truncateEnd(this.#logEndOffset + 1)
+    this.restartAt(this.#logEndOffset, this.#options.loadProducers())
   }
 
   /** Begins a new segment at the end of the log. The old one is flushed in the background. */
   roll(): void {
     const baseOffset = this.#nextOffset
     try {
-      this.#o.segments.active.seal()
-      this.#o.snapshots.write(baseOffset, encodeSnapshot(this.#producers))
-      this.#o.segments.add(baseOffset)
+      this.#options.segments.active.seal()
+      this.#options.snapshots.write(baseOffset, encodeSnapshot(this.#producers))
+      this.#options.segments.add(baseOffset)
     } catch (error) {
-      throw this.#o.health.failedWrite(this.#o.directory, error, () => this.#o.snapshots.remove(baseOffset))
+      throw this.#options.health.failedWrite(this.#options.directory, error, () =>
+        this.#options.snapshots.remove(baseOffset),
+      )
     }
-    this.#o.onRoll()
+    this.#options.onRoll()
   }
 }

@@ -114,7 +114,7 @@ export class PartitionLog {
   readonly producers: LogProducers
   /** The replicas that fetch this log from this broker, its leader. */
   readonly copies: LogCopies
-  readonly #o: PartitionLogOptions
+  readonly #options: PartitionLogOptions
   readonly #epochs: LeaderEpochs
   readonly #snapshots: ProducerSnapshots
   readonly #removals: RemovalCheckpoint
@@ -145,7 +145,7 @@ export class PartitionLog {
 
   private constructor(options: PartitionLogOptions) {
     const { topicConfig, files, directory, logger, clock, checkpoint } = options
-    this.#o = options
+    this.#options = options
     this.#guard = new LogGuard(options.health, options.directory)
     this.topic = options.topic
     this.partition = options.partition
@@ -278,7 +278,7 @@ export class PartitionLog {
   ): Promise<AppendInfo> {
     this.#guard.mustBeUsable()
     const { origin = 'client' } = append
-    const toAppend = { records, origin, config: this.#topicConfig, nowMs: this.#o.clock.now() }
+    const toAppend = { records, origin, config: this.#topicConfig, nowMs: this.#options.clock.now() }
     const begun = this.#preparation.run(toAppend, (batch) => this.#beginAppend(batch, leaderEpoch, append))
     const { info, written } = begun instanceof Promise ? await begun : begun
     await written
@@ -299,14 +299,14 @@ export class PartitionLog {
         written: this.#writer.settled(),
       }
     }
-    if (append.origin === 'coordinator') this.#o.health.mustHaveSpace()
-    else this.#o.health.mustHaveRoom()
+    if (append.origin === 'coordinator') this.#options.health.mustHaveSpace()
+    else this.#options.health.mustHaveRoom()
     const usesAppendTime = this.#topicConfig.get('message.timestamp.type') === 'LogAppendTime'
-    if (usesAppendTime) batch.stampAppendTime(this.#o.clock.now())
+    if (usesAppendTime) batch.stampAppendTime(this.#options.clock.now())
     const baseOffset = this.#writer.nextOffset
     stampBatch(batch.buffer, batch.position, baseOffset, leaderEpoch)
     const written = this.#writer.stage([batch])
-    this.#o.recent.keep(this, batch)
+    this.#options.recent.keep(this, batch)
     if (append.endsTurn === true) this.#writer.write()
     return { info: appendInfo(batch, { baseOffset, lastOffset: batch.lastOffset, logStartOffset }), written }
   }
@@ -320,14 +320,14 @@ export class PartitionLog {
    */
   async appendAsFollower(records: Buffer): Promise<void> {
     this.#guard.mustBeUsable()
-    this.#o.health.mustHaveSpace()
+    this.#options.health.mustHaveSpace()
     const { nextOffset } = this.#writer
     const isEmpty = this.logStartOffset === nextOffset
     const batches = checkReplicated(records, isEmpty ? 0 : nextOffset)
     const [first] = batches
     if (first === undefined) return
     if (first.baseOffset < nextOffset) await this.truncateFullyAndStartAt(first.baseOffset)
-    this.#o.recent.forget(this)
+    this.#options.recent.forget(this)
     await this.#writer.stage(batches)
     await this.#flusher.flushIfDue(this.#topicConfig)
   }
@@ -344,7 +344,7 @@ export class PartitionLog {
   read(offset: number, maxBytes: number, options: ReadOptions): ReadResult {
     const end = this.#readableTo(offset, options.upTo)
     if (offset >= end) return NO_RECORDS
-    const recent = end === this.logEndOffset ? this.#o.recent.find(this, offset, end) : undefined
+    const recent = end === this.logEndOffset ? this.#options.recent.find(this, offset, end) : undefined
     if (recent !== undefined && recent.sizeBytes <= maxBytes) {
       return { records: recent.bytes, sizeBytes: recent.sizeBytes }
     }
@@ -413,7 +413,7 @@ export class PartitionLog {
   /** All in-sync replicas have the records before `offset`. Transaction markers before it are final. */
   updateHighWatermark(offset: number): void {
     this.#highWatermark = offset
-    this.#o.recent.replicated(this, offset)
+    this.#options.recent.replicated(this, offset)
     this.#writer.producers.highWatermarkMoved(offset)
   }
 
@@ -482,7 +482,7 @@ export class PartitionLog {
   #cut(task: () => Promise<void>): Promise<void> {
     return this.#guard.exclusive(async () => {
       await task()
-      this.#o.recent.forget(this)
+      this.#options.recent.forget(this)
       this.#compactedUpTo = Math.min(this.#compactedUpTo, this.logEndOffset)
       if (this.sizeBytes === 0) this.#copy = undefined
       this.updateHighWatermark(Math.min(this.#highWatermark, this.logEndOffset))
@@ -567,14 +567,14 @@ export class PartitionLog {
   /** Resolves when the new value is on disk. */
   async markCompacted(upTo: number): Promise<void> {
     this.#compactedUpTo = Math.min(upTo, this.logEndOffset)
-    await this.#o.checkpoint()
+    await this.#options.checkpoint()
   }
 
   // Closing
 
   /** False if the log is closed or its directory is offline. */
   get isUsable(): boolean {
-    return !this.#guard.isClosed && this.#o.health.isOnline
+    return !this.#guard.isClosed && this.#options.health.isOnline
   }
 
   /**
@@ -582,7 +582,7 @@ export class PartitionLog {
    * directory offline.
    */
   failure(error: unknown): Error {
-    return this.#o.health.failure(this.directory, error)
+    return this.#options.health.failure(this.directory, error)
   }
 
   /** Flushes the log, writes a producer snapshot at its end, and closes the files. */
@@ -602,7 +602,7 @@ export class PartitionLog {
   abandon(): void {
     if (this.#guard.isClosed) return
     this.#guard.isClosed = true
-    this.#o.recent.forget(this)
+    this.#options.recent.forget(this)
     this.#flusher.stop()
     this.#segments.close()
   }
@@ -675,14 +675,14 @@ interface LogProducersOptions {
 
 /** Gives other parts of the broker access to the producer state of a log. Appends use producer-state.ts directly. */
 class LogProducers {
-  readonly #o: LogProducersOptions
+  readonly #options: LogProducersOptions
 
   constructor(options: LogProducersOptions) {
-    this.#o = options
+    this.#options = options
   }
 
   active(): ActiveProducer[] {
-    return this.#o.state().activeProducers()
+    return this.#options.state().activeProducers()
   }
 
   /**
@@ -691,20 +691,20 @@ class LogProducers {
    * VerificationGuard.
    */
   guardOf(batch: Beginning, adds: boolean): VerificationGuard {
-    const state = this.#o.state()
+    const state = this.#options.state()
     return state.isInTransaction(batch)
       ? NO_BEGINNING
-      : state.guardOf(batch, adds, this.#o.clock.monotonicMs())
+      : state.guardOf(batch, adds, this.#options.clock.monotonicMs())
   }
 
   /** Whether the earliest open transaction has had no record for more than `patienceMs`. */
   hasLateTransaction(patienceMs: number): boolean {
-    const since = this.#o.state().earliestTransactionTimestamp
-    return since !== undefined && this.#o.clock.now() - since > patienceMs
+    const since = this.#options.state().earliestTransactionTimestamp
+    return since !== undefined && this.#options.clock.now() - since > patienceMs
   }
 
   /** Forgets producers that have written nothing for `producer.id.expiration.ms`. */
   expire(): void {
-    this.#o.state().expire(this.#o.clock.monotonicMs(), this.#o.expirationMs())
+    this.#options.state().expire(this.#options.clock.monotonicMs(), this.#options.expirationMs())
   }
 }

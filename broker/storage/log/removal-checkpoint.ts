@@ -28,14 +28,14 @@ export interface RemovalCheckpointOptions {
 }
 
 export class RemovalCheckpoint {
-  readonly #o: RemovalCheckpointOptions
+  readonly #options: RemovalCheckpointOptions
   readonly #path: string
   #offset: number
   /** The offset in the file. */
   #saved: number
 
   constructor(options: RemovalCheckpointOptions) {
-    this.#o = options
+    this.#options = options
     this.#path = `${options.directory}/${FILE}`
     this.#saved = this.#read()
     this.#offset = this.#saved
@@ -43,10 +43,10 @@ export class RemovalCheckpoint {
 
   #read(): number {
     try {
-      const [line] = readCheckpoint(this.#o.files, this.#path, 1)
+      const [line] = readCheckpoint(this.#options.files, this.#path, 1)
       return line === undefined ? 0 : checkpointNumber(line[0]!, this.#path)
     } catch (error) {
-      if (error instanceof CorruptCheckpointError) return this.#o.compactedUpTo
+      if (error instanceof CorruptCheckpointError) return this.#options.compactedUpTo
       throw error
     }
   }
@@ -78,9 +78,9 @@ export class RemovalCheckpoint {
     if (this.isSaved) return
     const offset = this.#offset
     try {
-      await writeCheckpoint(this.#o.files, this.#path, [[offset]])
+      await writeCheckpoint(this.#options.files, this.#path, [[offset]])
     } catch (error) {
-      throw this.#o.health.failedWrite(this.#path, error)
+      throw this.#options.health.failedWrite(this.#path, error)
     }
     this.#saved = offset
   }

@@ -78,7 +78,7 @@ interface RebuildResult {
 export class Segment {
   readonly baseOffset: number
   readonly createdMs: number
-  readonly #o: SegmentOptions
+  readonly #options: SegmentOptions
   readonly #modifiedMs: number
   readonly #files: SegmentFiles
   readonly #indexes: SegmentIndexes
@@ -119,7 +119,7 @@ export class Segment {
     const { files, directory, baseOffset, state = '' } = options
     this.baseOffset = baseOffset
     this.createdMs = options.createdMs
-    this.#o = options
+    this.#options = options
     this.#files = new SegmentFiles(files, directory, baseOffset, state)
     this.#indexes = new SegmentIndexes(this.#files, baseOffset)
     const found = isNew ? undefined : files.stat(this.path)
@@ -136,7 +136,7 @@ export class Segment {
 
   #open(create = false): OpenFile {
     if (this.#isGone) throw new KafkaError('OFFSET_OUT_OF_RANGE', `${this.path} was removed meanwhile`)
-    this.#file ??= this.#o.files.open(this.path, { create })
+    this.#file ??= this.#options.files.open(this.path, { create })
     return this.#file
   }
 
@@ -194,7 +194,7 @@ export class Segment {
   #isTooOld(nowMs: number, newestMs: number, limits: SegmentLimits): boolean {
     const first = this.firstTimestamp
     const ageMs = first >= 0 && newestMs >= 0 ? newestMs - first : nowMs - this.createdMs
-    return ageMs > limits.segmentMs - Math.floor((this.#o.jitter ?? 0) * limits.jitterMs)
+    return ageMs > limits.segmentMs - Math.floor((this.#options.jitter ?? 0) * limits.jitterMs)
   }
 
   /** The largest timestamp of the first batch. -1 if there is none. */
@@ -357,10 +357,10 @@ export class Segment {
   #learnEnd(): void {
     let problem = this.findEnd()
     if (!this.#isEndKnown) {
-      this.#o.onProblem?.(this.path, `${problem}; rebuilding it`)
+      this.#options.onProblem?.(this.path, `${problem}; rebuilding it`)
       problem = this.#reindex()
     }
-    if (problem !== undefined) this.#o.onProblem?.(this.path, problem)
+    if (problem !== undefined) this.#options.onProblem?.(this.path, problem)
     this.#isEndKnown = true
   }
 

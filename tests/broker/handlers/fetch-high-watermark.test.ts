@@ -57,7 +57,7 @@ describe.each([
     await settle()
     expect(isAnswered).toBe(false)
     contentWithOne()
-    partition.reviewIsrAnew()
+    partition.reviewIsrAndRetry()
     await settle()
     expect([partition.highWatermark, isAnswered]).toEqual([1, isToldAtOnce])
     gone.abort()

@@ -197,12 +197,12 @@ describe('a leader', () => {
     scene.clock.advance(10 * LAG_MAX_MS)
     await scene.partition.append(batchOf(1), one)
     await scene.partition.log.flush()
-    scene.partition.reviewIsrAnew()
+    scene.partition.reviewIsrAndRetry()
     scene.clock.advance(LAG_MAX_MS)
-    scene.partition.reviewIsrAnew()
+    scene.partition.reviewIsrAndRetry()
     expect(scene.quorum.proposals).toEqual([])
     scene.clock.advance(1)
-    scene.partition.reviewIsrAnew()
+    scene.partition.reviewIsrAndRetry()
     expect(scene.quorum.proposals).toMatchObject([{ isr: [1] }])
   })
 
@@ -280,7 +280,7 @@ describe('the in-sync replicas of a leader', () => {
     await partition.append(batchOf(1), one)
     clock.advance(LAG_MAX_MS + 1)
     scene.fetchAs(3, 1)
-    partition.reviewIsrAnew()
+    partition.reviewIsrAndRetry()
   }
 
   test('a leader flushes its log before it becomes the only in-sync replica', async () => {
@@ -295,7 +295,7 @@ describe('the in-sync replicas of a leader', () => {
         return true
       }
     })
-    partition.reviewIsrAnew()
+    partition.reviewIsrAndRetry()
     expect(await proposed).toEqual({ isr: [1], flushedUpTo: 6 })
   })
 
@@ -315,14 +315,14 @@ describe('the in-sync replicas of a leader', () => {
     await broker2Lags()
     const { partition, quorum } = scene
     scene.fetchAs(3, 1)
-    partition.reviewIsrAnew()
+    partition.reviewIsrAndRetry()
     expect(quorum.proposals).toHaveLength(1)
     quorum.proposals[0]!.fail(new StoreUnavailableError('the quorum is silent'))
     await settle()
     expect(partition.highWatermark).toBe(0)
     // Another part of the broker logs the silent quorum, once for all partitions.
     expect(scene.log.lines.filter(({ level }) => level === 'warn')).toEqual([])
-    partition.reviewIsrAnew()
+    partition.reviewIsrAndRetry()
     expect(quorum.proposals).toHaveLength(2)
     expect(quorum.proposals[1]!.expected).toBe(partition.state)
     quorum.proposals[1]!.fail(new Error('a bug'))
@@ -364,7 +364,7 @@ describe('the in-sync replicas of a leader', () => {
   test('a deposed leader proposes no ISR changes', async () => {
     await scene.decide({ leader: 2, leaderEpoch: 6 })
     scene.quorum.brokers.delete(2)
-    scene.partition.reviewIsrAnew()
+    scene.partition.reviewIsrAndRetry()
     expect(scene.quorum.proposals).toEqual([])
   })
 })

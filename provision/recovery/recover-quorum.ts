@@ -27,14 +27,14 @@ import { awaitServices, restart, stopWhereRunning } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitState } from '../steps/units.ts'
 import { withHosts } from '../apply/with-hosts.ts'
-import { describeFinding, findingOf, type Finding } from './describe.ts'
+import { describeReport, reportOf, type RecoveryReport } from './describe.ts'
 import { beginQuorum, settleLater, type FreshQuorum } from './fresh-quorum.ts'
 import { newToken } from '../plan/quorum-token.ts'
 import { gather, type Gathered, type Source } from './gather.ts'
 import { rebuild, type Rebuilt } from './rebuild.ts'
 import { restoredAccess } from './restored-access.ts'
 
-export interface MakeAnewOptions extends HostsOptions {
+export interface QuorumRecoveryOptions extends HostsOptions {
   readonly verb: 'restore' | 'recover-quorum'
   readonly source: Source
   /** Go on although records are lost or may be lost. */
@@ -42,10 +42,10 @@ export interface MakeAnewOptions extends HostsOptions {
   /** Keep the present users, ACLs and delegation tokens. */
   readonly keepUsers: boolean
   /** Gets what was found, and returns whether to go on. */
-  readonly confirm: (finding: Finding) => Promise<boolean>
+  readonly confirm: (report: RecoveryReport) => Promise<boolean>
 }
 
-export interface MadeAnew extends Finding {
+export interface RecoveredQuorum extends RecoveryReport {
   readonly written: boolean
   /** Where the data of the old quorum's members is now. */
   readonly setAside: FreshQuorum['setAside']
@@ -60,11 +60,14 @@ const USERS_UNKNOWN =
 interface Found {
   readonly gathered: Gathered
   readonly rebuilt: Rebuilt
-  readonly finding: Finding
+  readonly report: RecoveryReport
 }
 
 /** After a ProvisionError, either nothing was written or the next run completes the work. */
-export async function makeAnew(target: HostsTarget, options: MakeAnewOptions): Promise<MadeAnew> {
+export async function recoverQuorum(
+  target: HostsTarget,
+  options: QuorumRecoveryOptions,
+): Promise<RecoveredQuorum> {
   const { progress, verb, confirm } = options
   return withHosts(target, options, (nodes) =>
     whileLocked(nodes, verb, async (assertLocked) => {
@@ -74,10 +77,10 @@ export async function makeAnew(target: HostsTarget, options: MakeAnewOptions): P
       if (verb === 'recover-quorum' && view?.image?.clusterId === found.rebuilt.clusterId)
         return complete(nodes, target, progress, found)
       refuseLosses(options, found, 'Nothing was changed.')
-      if (!(await confirm(found.finding))) return { ...found.finding, written: false, setAside: [] }
+      if (!(await confirm(found.report))) return { ...found.report, written: false, setAside: [] }
       assertLocked()
       const deeds: string[] = []
-      const meant = [`rebuild the quorum from ${found.finding.snapshot?.place ?? 'the logs'}`]
+      const meant = [`rebuild the quorum from ${found.report.snapshot?.place ?? 'the logs'}`]
       return audited(
         nodes,
         verb,
@@ -113,7 +116,7 @@ function refuseAlarmed(view: ClusterView | undefined): void {
 async function look(
   nodes: readonly Node[],
   target: HostsTarget,
-  { source, verb, keepUsers }: MakeAnewOptions,
+  { source, verb, keepUsers }: QuorumRecoveryOptions,
   view: ClusterView | undefined,
   result: (text: string) => void,
 ): Promise<Found> {
@@ -151,8 +154,8 @@ async function look(
   })
   const isSecure = mode !== undefined && mode !== 'none'
   const unknown = isSecure && present === undefined ? [USERS_UNKNOWN] : []
-  const finding = findingOf(target.inventory.cluster, rebuilt, snapshot, [...unknown, ...remarks], changes)
-  return { gathered, rebuilt: { ...rebuilt, entries }, finding }
+  const report = reportOf(target.inventory.cluster, rebuilt, snapshot, [...unknown, ...remarks], changes)
+  return { gathered, rebuilt: { ...rebuilt, entries }, report }
 }
 
 /** Returns the quorum's keys if it knows this cluster, and otherwise the newest copy of them on the hosts. */
@@ -173,8 +176,8 @@ async function complete(
   nodes: readonly Node[],
   { inventory: { cluster } }: HostsTarget,
   progress: Progress,
-  { finding, rebuilt }: Found,
-): Promise<MadeAnew> {
+  { report, rebuilt }: Found,
+): Promise<RecoveredQuorum> {
   const states = await Promise.all(nodes.map((node) => unitState(node, BROKER_UNIT)))
   const down = nodes.filter((_, index) => !isRunning(states[index]!))
   if (down.length === 0) {
@@ -197,16 +200,16 @@ async function complete(
     async () => {
       await progress.step('settle', () => settleLater(nodes, cluster, systemClock))
       await progress.step('brokers', () => startBrokers(nodes, down, progress))
-      return { ...finding, written: true, setAside: [] }
+      return { ...report, written: true, setAside: [] }
     },
   )
 }
 
-function refuseLosses({ acceptLoss }: MakeAnewOptions, { finding }: Found, standing: string): void {
-  if (acceptLoss || finding.losses.length === 0) return
+function refuseLosses({ acceptLoss }: QuorumRecoveryOptions, { report }: Found, standing: string): void {
+  if (acceptLoss || report.losses.length === 0) return
   throw new ProvisionError(
     [
-      describeFinding(finding),
+      describeReport(report),
       '',
       `${standing} Fix what you can (mount the disk, start the host) and run this again. Or accept the loss: --accept-loss`,
     ].join('\n'),
@@ -217,9 +220,9 @@ function refuseLosses({ acceptLoss }: MakeAnewOptions, { finding }: Found, stand
 async function carryOut(
   nodes: readonly Node[],
   target: HostsTarget,
-  options: MakeAnewOptions,
+  options: QuorumRecoveryOptions,
   assertLocked: () => void,
-): Promise<MadeAnew> {
+): Promise<RecoveredQuorum> {
   const { progress } = options
   const { cluster } = target.inventory
   // Users may have changed while the operator read the question.
@@ -244,7 +247,7 @@ async function carryOut(
   })
   await progress.step('settle', () => quorum.settle())
   await progress.step('brokers', () => startBrokers(nodes, nodes, progress))
-  return { ...found.finding, written: true, setAside: quorum.setAside }
+  return { ...found.report, written: true, setAside: quorum.setAside }
 }
 
 async function stopAll(nodes: readonly Node[]): Promise<void> {
