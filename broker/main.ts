@@ -7,14 +7,9 @@
  */
 import { enableCompileCache } from 'node:module'
 import path from 'node:path'
-import { setFlagsFromString } from 'node:v8'
-
-// V8 takes the memory of requests and responses for a growing heap, and marks the whole heap far too often
-// (docs/design/event-loop.md).
-setFlagsFromString('--external-memory-accounted-in-global-limit')
-setFlagsFromString('--heap-growing-percent=200')
 
 if (process.env['NODE_COMPILE_CACHE'] === undefined) {
   enableCompileCache(path.join(import.meta.dirname, '../node_modules/.cache/brokerkit'))
 }
-await import('./run.ts')
+const { runCommandLine } = await import('./run.ts')
+await runCommandLine(process.argv.slice(2))

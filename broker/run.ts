@@ -1,5 +1,5 @@
 /**
- * Runs one broker with the settings from the command line, until SIGTERM or SIGINT.
+ * Makes this process one broker, until SIGTERM or SIGINT. main.ts, kafka-server-start and the container all start here.
  *
  * The log goes to stdout as JSON lines (LOG_LEVEL=debug for more). If the start fails, one line on stderr says why,
  * and the process exits with 1. After a stop it exits with 0, within STOP_TIMEOUT_MS. If systemd started the process,
@@ -7,6 +7,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { setFlagsFromString } from 'node:v8'
 import { type Config, loadConfig } from './config/config.ts'
 import { asTyped } from './runtime/as-typed.ts'
 import { systemClock } from './runtime/clock.ts'
@@ -52,10 +53,15 @@ function readCommandLine(args: readonly string[]): Asked | undefined {
     if (at < 1) throw new Error(`--override ${text}: must be key=value`)
     return [text.slice(0, at).trim(), text.slice(at + 1)]
   })
+  return { file, overrides: Object.fromEntries(overrides), logLevel: askedLogLevel() }
+}
+
+/** Throws if LOG_LEVEL is invalid. */
+export function askedLogLevel(): LogLevel {
   const level = process.env['LOG_LEVEL']?.toLowerCase() ?? 'info'
   const logLevel = LOG_LEVELS.find((known) => known === level)
   if (logLevel === undefined) throw new Error(`LOG_LEVEL=${level}: must be one of ${LOG_LEVELS.join(', ')}`)
-  return { file, overrides: Object.fromEntries(overrides), logLevel }
+  return logLevel
 }
 
 function readProperties(file: string): string {
@@ -80,7 +86,10 @@ function report(logger: Logger, error: unknown, message: string): void {
  * Exits after a failed start. If the system caused the failure, systemd should keep retrying. The process then waits
  * first, because too many failures in a short time reach systemd's start limit.
  */
-async function failStart({ manager, logger }: Omit<Running, 'server'>, error: unknown): Promise<never> {
+async function failStart(
+  { manager, logger }: Pick<Running, 'manager' | 'logger'>,
+  error: unknown,
+): Promise<never> {
   report(logger, error, 'broker cannot start')
   if (manager !== undefined && isFromSystem(error)) await systemClock.sleep(FAILED_START_MS)
   process.exit(1)
@@ -91,7 +100,23 @@ function isFromSystem(error: unknown): boolean {
   return error instanceof Error && ('syscall' in error || isFromSystem(error.cause))
 }
 
+/** A program that runs beside the broker, and without which the broker must not go on. */
+export interface Companion {
+  /** Resolves if the program ends by itself. */
+  readonly failure: Promise<Error>
+  /** Runs after the broker has stopped. */
+  stop(): Promise<void>
+}
+
+export interface Launch {
+  /** May throw, which is a failed start. */
+  readonly loadSettings: () => Config
+  readonly logger: Logger
+  readonly companion?: Companion | undefined
+}
+
 interface Running {
+  readonly companion: Companion | undefined
   readonly server: BrokerServer
   /** Undefined unless systemd started the process and waits for its reports. */
   readonly manager: ServiceManager | undefined
@@ -112,7 +137,7 @@ async function serviceManager(logger: Logger): Promise<ServiceManager | undefine
 }
 
 /** Closes the broker and exits. Exits after STOP_TIMEOUT_MS even if closing takes longer. */
-async function stopAndExit({ server, manager, logger }: Running, code: number): Promise<never> {
+async function stopAndExit({ server, manager, logger, companion }: Running, code: number): Promise<never> {
   setTimeout(() => {
     logger.error({ timeoutMs: STOP_TIMEOUT_MS }, 'stopped without a clean mark: closing took too long')
     process.exit(code)
@@ -120,6 +145,7 @@ async function stopAndExit({ server, manager, logger }: Running, code: number): 
   manager?.stopping()
   await server.stop()
   logger.info({}, 'broker stopped')
+  await companion?.stop()
   process.exit(code)
 }
 
@@ -142,21 +168,31 @@ function storeOf(config: Config, logger: Logger): MetadataStore {
   return openStore(config.get('quorum.connect') ?? '', { clock: systemClock, logger, certificates })
 }
 
-async function main(): Promise<void> {
+export async function runCommandLine(args: readonly string[]): Promise<void> {
   let asked: Asked | undefined
   try {
-    asked = readCommandLine(process.argv.slice(2))
+    asked = readCommandLine(args)
   } catch (error) {
     process.stderr.write(`${messageOf(error)}\n\n${USAGE}`)
     process.exitCode = 1
     return
   }
   if (asked === undefined) return void process.stdout.write(USAGE)
-  await run(asked)
+  const { file, overrides, logLevel } = asked
+  const loadSettings = (): Config => loadConfig(readProperties(file), { file, overrides })
+  await runBroker({ loadSettings, logger: createLogger(logLevel) })
 }
 
-async function run({ file, overrides, logLevel }: Asked): Promise<void> {
-  const logger = createLogger(logLevel)
+/** Resolves when the broker serves, or with undefined if a signal ends its start. Exits the process if the start fails. */
+export async function runBroker({
+  loadSettings,
+  logger,
+  companion,
+}: Launch): Promise<BrokerServer | undefined> {
+  // V8 takes the memory of requests and responses for a growing heap, and marks the whole heap far too often
+  // (docs/design/event-loop.md).
+  setFlagsFromString('--external-memory-accounted-in-global-limit')
+  setFlagsFromString('--heap-growing-percent=200')
   // Without this handler, a failed write to stderr would end the process.
   process.stderr.on('error', () => {})
   process.on('uncaughtException', (error) => {
@@ -168,7 +204,7 @@ async function run({ file, overrides, logLevel }: Asked): Promise<void> {
   try {
     manager = await serviceManager(logger)
     manager?.starting()
-    const config = loadConfig(readProperties(file), { file, overrides })
+    const config = loadSettings()
     for (const warning of config.warnings) logger.warn({ warning }, 'setting ignored')
     const onFailure = (error: Error): void => {
       report(logger, error, 'broker failed')
@@ -180,7 +216,8 @@ async function run({ file, overrides, logLevel }: Asked): Promise<void> {
     const { BrokerServer } = await import('./server.ts')
     const clock = systemClock
     const server = new BrokerServer({ config, store, clock, logger, random: Math.random, onFailure })
-    running = { server, manager, logger }
+    running = { server, manager, logger, companion }
+    void companion?.failure.then(onFailure)
   } catch (error) {
     return failStart({ manager, logger }, error)
   }
@@ -190,6 +227,5 @@ async function run({ file, overrides, logLevel }: Asked): Promise<void> {
     if (!stopping()) await failStart(running, error)
   })
   running.manager?.serving()
+  return stopping() ? undefined : running.server
 }
-
-await main()

@@ -64,7 +64,7 @@ import type { DirectoryLock } from './storage/directories/directory-lock.ts'
 import type { MeasureSpace } from './storage/disk-space.ts'
 import type { Files } from './storage/files.ts'
 import { LogManager } from './storage/directories/log-manager.ts'
-import { checkNoCluster } from './storage/directories/meta-properties.ts'
+import { newClusterOf, removeFormatMarks } from './storage/directories/formatting.ts'
 
 const QUORUM_WAIT_LOGGED_EVERY_MS = 5_000
 /** A broker that stops does not wait for a quorum that has been silent for this long. */
@@ -181,6 +181,7 @@ export class BrokerServer {
     await checkBrokerRights({ config, metadata, certificate: this.#tls?.certificate, logger: this.#logger })
     const clock = new BrokerClock(this.#options.clock, recallClock(this.#options))
     const logs = await this.#openLogs(metadata, clusterId, clock)
+    await removeFormatMarks(config.logDirs, this.#options.surroundings?.files)
     this.#watchClock(clock, logs)
     this.#closers.push('copy of the metadata', keepMetadata({ ...this.#options, metadata, logs }))
     const parts = this.#buildParts(metadata, clusterId, logs, clock)
@@ -249,10 +250,12 @@ export class BrokerServer {
       await metadata.open(timeoutMs)
       // This must be the first listener on the image, so that the other listeners read current settings.
       followDynamicSettings(metadata, config, this.#logger)
-      if (metadata.image.clusterId === undefined)
-        checkNoCluster([...config.logDirs], quorum ?? '', this.#options.surroundings?.files)
+      const newCluster =
+        metadata.image.clusterId === undefined
+          ? newClusterOf(config.logDirs, quorum ?? '', this.#options.surroundings?.files)
+          : undefined
       this.#closers.push('quorum report', reportSilence({ metadata, clock, logger: this.#logger }))
-      return { metadata, clusterId: await metadata.ensureClusterId(timeoutMs) }
+      return { metadata, clusterId: await metadata.ensureClusterId(timeoutMs, newCluster) }
     } finally {
       cancel()
     }

@@ -10,7 +10,10 @@ import { GatheredUpdates } from './gathered-updates.ts'
 import { ImageFold } from './image-fold.ts'
 import type { BrokerRegistration, ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 import * as keys from './keys.ts'
+import { encodeConfigs } from './json-values.ts'
 import { newUuid } from './new-uuid.ts'
+import { userKey } from './security-keys.ts'
+import type { NewCluster } from '../storage/directories/formatting.ts'
 import { cannotChange } from './readable-values.ts'
 import { encodeAssignments } from './reassignment.ts'
 import { Registration, type BrokerIdentity } from './registration.ts'
@@ -188,14 +191,21 @@ export class ClusterMetadata {
     })
   }
 
-  /** Returns the cluster's id. The first broker of a new cluster creates it. */
-  async ensureClusterId(timeoutMs: number): Promise<string> {
+  /** Returns the cluster's id. The first broker of a new cluster creates it, together with the first users. */
+  async ensureClusterId(
+    timeoutMs: number,
+    { clusterId: wanted, users = [] }: NewCluster = {},
+  ): Promise<string> {
     const deadline = this.#clock.monotonicMs() + timeoutMs
     if (this.image.clusterId === undefined) {
-      const value = keys.encodeClusterId(newUuid())
+      const value = keys.encodeClusterId(wanted ?? newUuid())
       const condition = { key: keys.CLUSTER_ID_KEY, modRevision: 0 }
+      const firstUsers = users.map(({ name, credentials }) => ({
+        key: userKey(name),
+        value: encodeConfigs(new Map(Object.entries(credentials))),
+      }))
       await this.#store.commit(
-        { conditions: [condition], changes: [{ key: keys.CLUSTER_ID_KEY, value }] },
+        { conditions: [condition], changes: [{ key: keys.CLUSTER_ID_KEY, value }, ...firstUsers] },
         timeoutMs,
       )
     }

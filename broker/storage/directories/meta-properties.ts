@@ -167,7 +167,7 @@ function completed(properties: MetaProperties | undefined, check: MetaCheck): Me
 }
 
 /** Returns a random uuid. It never begins with a dash, because command lines would take it for an option. */
-function newDirectoryId(): string {
+export function newDirectoryId(): string {
   const id = randomBytes(16)
   id[6] = (id[6]! & 0x0f) | 0x40
   id[8] = (id[8]! & 0x3f) | 0x80

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import process from 'node:process'
 
-import { identify, isRunning } from '../../../provision/local/process-identity.ts'
+import { identify, isRunning } from '../../../broker/runtime/process-identity.ts'
 
 test('a process is recognized while it runs, but not after it has ended', async () => {
   const child = spawn('sleep', ['60'])

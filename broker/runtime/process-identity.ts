@@ -7,7 +7,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import process from 'node:process'
-import { bootId, startTicks } from '../../broker/runtime/process-start.ts'
+import { bootId, startTicks } from './process-start.ts'
 
 export interface ProcessIdentity {
   readonly pid: number
