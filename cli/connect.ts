@@ -56,7 +56,7 @@ export async function clientProperties(
 ): Promise<ClientProperties> {
   const [name, file] = [given.text('cluster'), given.text('command-config')]
   const bootstrap = given.text('bootstrap-server') ?? brokersForZooKeeper(given.text('zookeeper'), terminal)
-  return new ClientProperties([
+  const settings = new Map([
     ...defaults,
     ...(name === undefined
       ? []
@@ -65,6 +65,9 @@ export async function clientProperties(
     ...overrides,
     ...(bootstrap === undefined ? [] : [['bootstrap.servers', bootstrap] as const]),
   ])
+  const server = terminal.streams.env['BROKERKIT_SERVER_PROPERTIES']
+  const beside = server ? await (await import('./own-broker.ts')).settingsBeside(server, settings) : []
+  return new ClientProperties([...settings, ...beside])
 }
 
 /** `HOST:2181,…[/chroot]` stands for the brokers on the same hosts. */

@@ -3,6 +3,12 @@
 launch() {
   root=$1
   shift
+  # On a host, a release has compiled sources, and the tools find the cluster by the broker's settings (cli/own-broker.ts).
+  if [ -e "$root/RELEASE" ]; then
+    export NODE_COMPILE_CACHE="$root/.compiled" NODE_COMPILE_CACHE_PORTABLE=1
+    settings="${root%/releases/*}/config/server.properties"
+    if [ -r "$settings" ]; then export BROKERKIT_SERVER_PROPERTIES="$settings"; fi
+  fi
   # A release has Node in bin/. A checkout and a global package have it among their packages, and a project has it beside brokerkit.
   for node in "$root/bin/node" "$root/node_modules/.bin/node" "$root/../.bin/node"; do
     if [ -x "$node" ]; then exec "$node" "$root/packaging/brokerkit.cjs" "$@"; fi

@@ -24,7 +24,7 @@ import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
 import { DEFRAGMENTATION_SERVICE, DEFRAGMENTATION_TIMER } from '../steps/defragmentation.ts'
 import { KERNEL_FILES } from '../steps/kernel.ts'
 import { NEEDRESTART_FILE } from '../steps/needrestart.ts'
-import { ROTATION_FILE, ROTATION_SERVICE, ROTATION_TIMER } from '../steps/settings.ts'
+import { PROFILE_FILE, ROTATION_FILE, ROTATION_SERVICE, ROTATION_TIMER } from '../steps/settings.ts'
 
 export const FOOTPRINT = {
   /** In the order in which they are stopped. */
@@ -40,6 +40,7 @@ export const FOOTPRINT = {
     `${UNIT_FOLDER}/${ROTATION_SERVICE}`,
     `${UNIT_FOLDER}/${ROTATION_TIMER}`,
     ROTATION_FILE,
+    PROFILE_FILE,
     NEEDRESTART_FILE,
     ...KERNEL_FILES,
     sudoersFile(USER),

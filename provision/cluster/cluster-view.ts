@@ -1,11 +1,9 @@
 /** Reads the state of a cluster from its quorum, through one of its nodes, and describes what is wrong with it. */
-import { readFile } from 'node:fs/promises'
-import path from 'node:path'
-
 import { ImageFold } from '../../broker/metadata/image-fold.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { silentLogger } from '../../broker/runtime/logger.ts'
 import { runProgram } from '../commands/on-host.ts'
+import { programText } from '../hosts/program-text.ts'
 import { currentRelease } from '../commands/release.ts'
 import type { Command } from '../commands/shell.ts'
 import { memberName, BROKER_UNIT, CERTIFICATE_FILES, HOME, USER } from '../commands/host-layout.ts'
@@ -35,11 +33,9 @@ export interface MemberView {
   readonly known: KnownMember | undefined
 }
 
-const PROGRAM = path.join(import.meta.dirname, '../on-host/quorum-view.ts')
-
 /** Asks all members of the quorum from `node`. The host must have a release. */
 export async function viewCluster({ host }: Node, nodes: readonly PlannedNode[]): Promise<ClusterView> {
-  const { stdout } = await host.run(viewProgram(nodes), { stdin: await readFile(PROGRAM) })
+  const { stdout } = await host.run(viewProgram(nodes), { stdin: programText('quorum-view') })
   return parseView(JSON.parse(stdout) as QuorumView, nodes)
 }
 
@@ -68,7 +64,9 @@ export async function viewIfReleased(
   node: Node,
   nodes: readonly PlannedNode[],
 ): Promise<ClusterView | undefined> {
-  const { exitCode, stdout } = await node.host.attempt(viewProgram(nodes), { stdin: await readFile(PROGRAM) })
+  const { exitCode, stdout } = await node.host.attempt(viewProgram(nodes), {
+    stdin: programText('quorum-view'),
+  })
   if (exitCode === 0) return parseView(JSON.parse(stdout) as QuorumView, nodes)
   if ((await node.host.attempt(currentRelease(HOME))).exitCode !== 0) return undefined
   return viewCluster(node, nodes)

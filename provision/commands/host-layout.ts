@@ -6,6 +6,8 @@ export const USER_HOME = '/home/kafka'
 /** The folder of releases, settings and output. Root owns it, so that a broker cannot change what it runs. */
 export const HOME = `${USER_HOME}/kafka`
 export const CONFIG_FOLDER = `${HOME}/config`
+/** A link to Kafka's tools in a release. */
+export const TOOLS_FOLDER = `${HOME}/bin`
 export const LOG_FOLDER = `${USER_HOME}/logs`
 /** An empty file beside the records of a secure cluster. It outlives the settings, which `destroy` removes. */
 export const SECURE_MARK = `${LOG_FOLDER}/secure-cluster`

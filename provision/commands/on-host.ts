@@ -15,9 +15,9 @@ function node(home: string, user: string, ...words: readonly string[]): Command 
   return asUser(user, command('env', ...variables, `${home}/current/bin/node`, ...words))
 }
 
-/** Runs the TypeScript program on stdin. It can import only Node's own modules. */
+/** Runs the program on stdin (hosts/program-text.ts). It can import only Node's own modules. */
 export function runProgram(home: string, user: string, ...values: readonly string[]): Command {
-  return node(home, user, '--input-type=module-typescript', '-', ...values)
+  return node(home, user, '--input-type=module', '-', ...values)
 }
 
 /** Runs a program of the release's provision/on-host. */

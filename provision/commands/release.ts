@@ -5,6 +5,7 @@
  *   <home>/releases/<id>/VERIFIED    sizes and times of its files when their checksums were right
  *   <home>/releases/<id>/.compiled/  compiled sources; only root can write them, as they are not checked against the sources
  *   <home>/current                   link to the release in use; replaced by a rename
+ *   <home>/bin                       link to Kafka's tools: those of the release in use, or of the last one that had tools
  *   <home>/used/history              ids of the releases that were in use, one a line, the oldest first and the current one last
  *   <home>/used/<id>/                settings and units of that release when another one replaced it
  *   <home>/used/back-to              the id that a rollback goes to, from its beginning to its end
@@ -34,11 +35,13 @@ export interface FoundRelease {
   readonly freeBytes: number
   /** The first few files of the wanted release that differ from the released ones. */
   readonly altered: readonly string[]
+  /** True if the release in use has tools, and the link `bin` does not lead to them. */
+  readonly lacksLink: boolean
 }
 
 /**
- * Prints "<id of the release in use or -> present|absent <free KiB>", then a line for each altered file of the wanted
- * release. Files are read only if their sizes or times have changed since they were verified, or if `verify` is set.
+ * Prints "<id of the release in use or -> present|absent <free KiB> linked|unlinked", then a line for each altered file
+ * of the wanted release. Files are read only if their sizes or times have changed since they were verified, or if `verify` is set.
  */
 export function lookAtRelease(home: string, id: string, verify = false): Command {
   return asRoot(
@@ -46,7 +49,11 @@ export function lookAtRelease(home: string, id: string, verify = false): Command
       `current=-; if [ -L "$1/current" ]; then current=$(basename "$(readlink "$1/current")"); fi
 there=present; if [ ! -d "$1/releases/$2" ]; then there=absent; fi
 folder="$1/releases"; while [ ! -d "$folder" ]; do folder=$(dirname "$folder"); done
-echo "$current $there $(df -Pk "$folder" | sed 1d | tr -s ' ' | cut -d' ' -f4)"
+tools=linked
+if [ -e "$1/current/bin/kafka-topics" ] && [ ! "$1/bin" -ef "$1/current/bin" ] && { [ -L "$1/bin" ] || [ ! -e "$1/bin" ]; }; then
+  tools=unlinked
+fi
+echo "$current $there $(df -Pk "$folder" | sed 1d | tr -s ' ' | cut -d' ' -f4) $tools"
 if [ $there = absent ]; then exit 0; fi
 cd "$1/releases/$2"
 if [ "$3" = times ] && ${STATES} | cmp -s - VERIFIED; then exit 0; fi
@@ -60,26 +67,31 @@ sha256sum --check --quiet SHA256SUMS 2> /dev/null | sed -n 's/: FAILED.*//p' | h
 
 export function parseRelease(stdout: string): FoundRelease {
   const [first, ...altered] = stdout.trim().split('\n')
-  const [current, there, freeKiB] = first!.split(' ')
+  const [current, there, freeKiB, tools] = first!.split(' ')
   return {
     current: current === '-' ? undefined : current,
     present: there === 'present',
     freeBytes: Number(freeKiB) * 1024,
     altered,
+    lacksLink: tools === 'unlinked',
   }
 }
 
 /**
- * The modules to compile when a release is unpacked. They load everything that the broker and the kit's programs use.
- * The entry files are not among them, because importing one would start its program.
+ * Fills the compile cache of a release. Node compiles all modules of an import before it runs the first, which here throws. So no
+ * program starts, and even entry files are compiled: one source that is not would cost each start the loading of Node's TypeScript.
+ * CommonJS packages are compiled only when they run, so the broker's modules also run once.
  */
-const LOADED = [
-  'broker/server.ts',
-  'broker/metadata/open-store.ts',
-  'tools/cluster-probe.ts',
-  'tools/broker-request.ts',
-  'provision/on-host/open-quorum.ts',
-]
+const COMPILE = `import { globSync } from "node:fs"
+const inline = (text) => "data:text/javascript," + encodeURIComponent(text)
+const sources = globSync("{broker,cli,client,provision,tools}/**/*.ts").map((file) => import.meta.resolve("./" + file))
+await import(inline([inline("throw 0"), ...sources].map((url) => "import " + JSON.stringify(url)).join(";"))).catch(() => {})
+for (const module of ["./broker/server.ts", "./broker/metadata/open-store.ts", "commander"]) await import(module)`
+
+/** Points the link `bin` to the tools of the release in use, if it has any. Somebody's own folder of that name stays. */
+const LINK_TOOLS = `if [ -e "$home/current/bin/kafka-topics" ] && { [ -L "$home/bin" ] || [ ! -e "$home/bin" ]; }; then
+  ln -sfn "$(readlink "$home/current")/bin" "$home/bin.new"; mv -fT "$home/bin.new" "$home/bin"
+fi`
 
 /** Environment variables for a release's Node. Without them, half of a start is spent on compiling. */
 export function compiledIn(release: string): readonly [string, string] {
@@ -116,7 +128,7 @@ if [ "$made" != "$2" ] || [ "$there" != "$({ cut -c 67- SHA256SUMS; echo SHA256S
 fi
 sha256sum --check --quiet SHA256SUMS >&2; ${STATES} > VERIFIED
 env ${compiledIn('"$partial"').join(' ')} timeout 60 bin/node --input-type=module \\
-  --eval 'for (const file of process.argv.slice(1)) await import("./" + file)' ${LOADED.join(' ')} > /dev/null 2>&1 || rm -rf .compiled
+  --eval '${COMPILE}' > /dev/null 2>&1 || rm -rf .compiled
 cd /
 sync -f "$partial"
 rm -rf "$releases/.altered"; [ ! -e "$releases/$2" ] || mv -T "$releases/$2" "$releases/.altered"
@@ -144,8 +156,8 @@ export function packRelease(home: string, id: string): Command {
  * it, and later releases are forgotten.
  *
  * `files` are the settings and units of the release that is replaced; their present content is kept. Releases that are
- * not in the history are removed, except the one that was just replaced and any that a unit names. Running processes
- * keep their release until they restart.
+ * not in the history are removed, except the one that was just replaced, the one with the tools, and any that a unit
+ * names. Running processes keep their release until they restart.
  */
 export function switchRelease(
   home: string,
@@ -173,11 +185,14 @@ else
   rm -f "$used/back-to"
 fi
 sync "$used/history.new"; mv -fT "$used/history.new" "$used/history"
-ln -sfn "releases/$id" "$home/current.new"; mv -fT "$home/current.new" "$home/current"; sync -f "$home"
+ln -sfn "releases/$id" "$home/current.new"; mv -fT "$home/current.new" "$home/current"
+${LINK_TOOLS}
+sync -f "$home"
 for folder in "$home"/releases/* "$used"/*; do
   name=$(basename "$folder")
   if [ ! -d "$folder" ] || [ "$name" = "$current" ] || grep -qxF "$name" "$used/history"; then continue; fi
   if grep -qsF "/releases/$name/" "$@" "$used"/*/*.service; then continue; fi
+  if [ "$folder" -ef "$home/bin/.." ]; then continue; fi
   rm -rf "$folder"
 done`,
       home,
@@ -186,6 +201,10 @@ done`,
       ...files,
     ),
   )
+}
+
+export function linkTools(home: string): Command {
+  return asRoot(script(`home=$1; ${LINK_TOOLS}`, home))
 }
 
 /** The releases that a host has used. */

@@ -8,6 +8,7 @@
 import { readFileSync } from 'node:fs'
 import https from 'node:https'
 import { text as textOf } from 'node:stream/consumers'
+import { createSecureContext, type SecureContext } from 'node:tls'
 
 /** The line of JSON that is printed. */
 export interface QuorumView {
@@ -63,6 +64,7 @@ interface Range {
 
 const TIMEOUT_MS = 2_000
 
+let secureContext: SecureContext | undefined
 const [trustFile, ownFile, ...urls] = process.argv.slice(2)
 const members = await Promise.all(
   urls.map(async (url) => {
@@ -153,7 +155,7 @@ function ask(url: string, path: string, body?: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     const method = body === undefined ? 'GET' : 'POST'
-    const request = https.request(`${url}${path}`, { method, signal, ...certificates() })
+    const request = https.request(`${url}${path}`, { method, signal, ...trust() })
     request.on('error', (error) =>
       reject(signal.aborted ? new Error(`no answer within ${TIMEOUT_MS} ms`) : error),
     )
@@ -166,7 +168,9 @@ function ask(url: string, path: string, body?: string): Promise<unknown> {
   })
 }
 
-function certificates(): { ca: Buffer; key: Buffer; cert: Buffer } {
+/** All requests share one context, because making one costs as much as a handshake. */
+function trust(): { secureContext: SecureContext } {
   const own = readFileSync(ownFile!)
-  return { ca: readFileSync(trustFile!), key: own, cert: own }
+  secureContext ??= createSecureContext({ ca: readFileSync(trustFile!), key: own, cert: own })
+  return { secureContext }
 }

@@ -1,20 +1,16 @@
 /** Reads from the hosts what `judge` needs for its decision. Changes nothing. */
-import { readFile } from 'node:fs/promises'
-import path from 'node:path'
-
 import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { runProgram } from '../commands/on-host.ts'
+import { programText } from '../hosts/program-text.ts'
 import type { LogDirectories } from '../on-host/log-directories.ts'
 import { CONFIG_FOLDER, HOME, USER } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import type { DirectoryEvidence, Evidence } from './meta-verdict.ts'
 
-const PROGRAM = path.join(import.meta.dirname, '../on-host/log-directories.ts')
-
 export async function readLogDirectories({ host }: Node): Promise<LogDirectories> {
   const { stdout } = await host.run(runProgram(HOME, USER, `${CONFIG_FOLDER}/server.properties`), {
-    stdin: await readFile(PROGRAM),
+    stdin: programText('log-directories'),
   })
   return JSON.parse(stdout) as LogDirectories
 }

@@ -3,8 +3,8 @@
  *
  *   RELEASE          its id and architecture (JSON)
  *   SHA256SUMS       of every other file, for `sha256sum --check`; RELEASE is not in it
- *   bin/             node, etcd
- *   broker/ tools/ provision/   our sources, and package.json, which makes them ES modules
+ *   bin/             node, etcd, and the scripts of Kafka's tools with and without .sh; packaging/ has what they start
+ *   broker/ cli/ client/ tools/ provision/   our sources, and package.json, which makes them ES modules
  *   systemd/         the units that it is started with, before they are rendered
  *   node_modules/    the packages that those import, from package-lock.json; for another architecture from the registry
  *
@@ -56,9 +56,9 @@ export interface ReleaseOptions {
   readonly fetch?: typeof fetch
 }
 
-const BROKER = 'broker'
+/** Their programs load modules by computed names, so a release has all their sources. */
+const WHOLE_FOLDERS = ['broker', 'cli']
 const ENTRY_POINTS = [
-  'broker/main.ts',
   'tools/probe.ts',
   'tools/broker-admin.ts',
   'provision/on-host/take-backup.ts',
@@ -70,6 +70,7 @@ const ENTRY_POINTS = [
   'provision/on-host/plan-program.ts',
 ]
 const UNITS = ['systemd/broker.service', 'systemd/quorum.service']
+const LAUNCHERS = ['packaging/launch.sh', 'packaging/brokerkit.cjs']
 const ARCHITECTURES: readonly Architecture[] = ['x64', 'arm64']
 const RELEASE_LOCK = 'packaging/release-lock.json'
 const KEPT_ARCHIVES = 3
@@ -169,7 +170,8 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
       mode: 0o755,
       content: { file: await etcdBinary(options.etcd, architecture, downloads) },
     },
-    ...[...UNITS, ...sources].map((file): ArchiveEntry => ({
+    ...(await toolScripts(root)),
+    ...[...UNITS, ...LAUNCHERS, ...sources].map((file): ArchiveEntry => ({
       path: file,
       mode: 0o644,
       content: { file: path.join(root, file) },
@@ -177,6 +179,17 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
   ]
   for (const wanted of packages) entries.push(...(await packageEntries(root, wanted, downloads)))
   return entries.toSorted((a, b) => (a.path < b.path ? -1 : 1))
+}
+
+async function toolScripts(root: string): Promise<ArchiveEntry[]> {
+  const scripts = (await readdir(path.join(root, 'bin'))).filter((name) => name.endsWith('.sh'))
+  return scripts.flatMap((script) =>
+    [script, path.basename(script, '.sh')].map((name): ArchiveEntry => ({
+      path: `bin/${name}`,
+      mode: 0o755,
+      content: { file: path.join(root, 'bin', script) },
+    })),
+  )
 }
 
 /**
@@ -206,17 +219,20 @@ async function packagesOf(root: string, sources: readonly string[]): Promise<str
   return texts.flatMap((source) => importedPackages(source))
 }
 
-/** The broker's sources, and everything that the other entry points import. */
+/** The sources of the broker, of the tools and of the other entry points, with everything that they import. */
 async function sourcesOf(root: string): Promise<string[]> {
-  const broker = await filesBelow(path.join(root, BROKER))
-  const found = new Set(broker.map((file) => `${BROKER}/${file}`).filter((file) => file.endsWith('.ts')))
+  const found = new Set<string>()
   const queue = [...ENTRY_POINTS]
+  for (const folder of WHOLE_FOLDERS) {
+    const files = await filesBelow(path.join(root, folder))
+    queue.push(...files.filter((file) => file.endsWith('.ts')).map((file) => `${folder}/${file}`))
+  }
   for (let file = queue.pop(); file !== undefined; file = queue.pop()) {
+    if (found.has(file)) continue
     const source = await readFile(path.join(root, file), 'utf8')
     found.add(file)
     for (const module of importedModules(source).filter((module) => module.startsWith('.'))) {
-      const target = path.posix.join(path.posix.dirname(file), module)
-      if (!found.has(target)) queue.push(target)
+      queue.push(path.posix.join(path.posix.dirname(file), module))
     }
   }
   return [...found].toSorted()

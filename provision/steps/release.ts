@@ -3,7 +3,7 @@ import * as commands from '../commands/release.ts'
 import { NO_SPACE } from '../commands/shell.ts'
 import type { Pending } from '../plan/difference.ts'
 import { CommandFailed, HostError, type Host } from '../ssh/host.ts'
-import { HOME, STARTED_WITH } from '../commands/host-layout.ts'
+import { HOME, STARTED_WITH, TOOLS_FOLDER } from '../commands/host-layout.ts'
 import type { Release } from '../release/release.ts'
 import { lookAtFolder } from './files.ts'
 import type { Look, Node } from '../hosts/node.ts'
@@ -47,6 +47,7 @@ export async function lookAtRelease(
     })
   }
   if (found.current !== release.id) pending.push(switchTo(host, release.id, found.current, 'next'))
+  else if (found.lacksLink) pending.push(linkTools(host))
   return pending
 }
 
@@ -60,6 +61,17 @@ export function switchTo(host: Host, id: string, current: string | undefined, ho
     done: `uses release ${id}${current === undefined ? '' : ` instead of ${current}`}`,
     withRestart: 'any',
     carryOut: async () => void (await host.run(commands.switchRelease(HOME, id, how, STARTED_WITH))),
+  }
+}
+
+function linkTools(host: Host): Pending {
+  return {
+    kind: 'folder',
+    name: TOOLS_FOLDER,
+    before: null,
+    after: 'the tools of the release in use',
+    done: `linked ${TOOLS_FOLDER}`,
+    carryOut: async () => void (await host.run(commands.linkTools(HOME))),
   }
 }
 

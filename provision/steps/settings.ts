@@ -16,6 +16,7 @@ import {
   QUORUM_UNIT,
   READABLE,
   SECURE_MARK,
+  TOOLS_FOLDER,
   USER,
 } from '../commands/host-layout.ts'
 import { plannedMode, type NodePlan } from '../plan/plan.ts'
@@ -31,7 +32,12 @@ import { unitFileOf } from './units.ts'
 export const ROTATION_FILE = '/etc/logrotate.d/brokerkit'
 export const ROTATION_SERVICE = 'log-rotation.service'
 export const ROTATION_TIMER = 'log-rotation.timer'
+/** Login shells read it. The user's own profile would not do, because on some hosts the user owns its home, where root must not write. */
+export const PROFILE_FILE = '/etc/profile.d/brokerkit.sh'
 
+const PROFILE = `# Written by brokerkit.
+if [ "$(id -un)" = ${USER} ]; then PATH="$PATH:${TOOLS_FOLDER}"; fi
+`
 const OWN = `${USER}:${USER}`
 
 export async function lookAtSettings(node: Node, plan: NodePlan): Look {
@@ -49,6 +55,7 @@ export async function lookAtSettings(node: Node, plan: NodePlan): Look {
     refuseMissingAddresses(node, plan),
     lookAtNeedrestart(host),
     lookAtFile(host, { path: ROTATION_FILE, text: rotation(), ...rooted }),
+    lookAtFile(host, { path: PROFILE_FILE, text: PROFILE, ...rooted }),
     lookAtTimer(node, ROTATION_TIMER, {
       [ROTATION_SERVICE]: { settings: ROTATION_FILE },
       [ROTATION_TIMER]: {},

@@ -2,9 +2,6 @@
  * Collects the facts for `status` and `doctor` from the quorum and from all hosts that can be reached, at the same time.
  * Changes nothing and takes no lock.
  */
-import { readFile } from 'node:fs/promises'
-import path from 'node:path'
-
 import { loadConfig, TopicConfig, type Config } from '../../broker/config/config.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk-reserve.ts'
@@ -15,6 +12,7 @@ import { whyLocked } from '../commands/encryption.ts'
 import { isRunning } from '../commands/units.ts'
 import { readFile as readText } from '../commands/files.ts'
 import { runProgram } from '../commands/on-host.ts'
+import { programText } from '../hosts/program-text.ts'
 import { certificatesOf, readHostCertificates } from '../certificates/host-certificates.ts'
 import { sudoersFile } from '../commands/users.ts'
 import { askVitals, parseVitals } from '../commands/vitals.ts'
@@ -32,8 +30,6 @@ import { UNITS, unitStates } from '../steps/units.ts'
 import { forecast, type TopicGrowth } from './disk-forecast.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { lookAtSecurity } from './gather-security.ts'
-
-const DISK_USE_PROGRAM = path.join(import.meta.dirname, '../on-host/disk-use.ts')
 
 /** What was read from one host. */
 interface HostLook extends Omit<HostFacts, 'reserveBytes' | 'forecast' | 'logBytes'> {
@@ -159,7 +155,7 @@ function messageOf(error: unknown): string {
 async function diskUse({ host }: Node): Promise<DiskUse | undefined> {
   try {
     const program = runProgram(HOME, USER, CONFIG_FILES[BROKER_UNIT])
-    const { stdout } = await host.run(program, { stdin: await readFile(DISK_USE_PROGRAM) })
+    const { stdout } = await host.run(program, { stdin: programText('disk-use') })
     return JSON.parse(stdout) as DiskUse
   } catch {
     return undefined

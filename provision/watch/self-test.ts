@@ -4,10 +4,9 @@
  * meanwhile. Brokers and quorum keep running.
  */
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
-import path from 'node:path'
 
 import { runProgram } from '../commands/on-host.ts'
+import { programText } from '../hosts/program-text.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Output } from '../ssh/host.ts'
 import type { DiskTest } from '../on-host/disk-test.ts'
@@ -31,9 +30,6 @@ const NETWORK_BYTES = 256 * MIB
 const NETWORK_MS = 1_000
 const TIMEOUT_MS = 60_000
 const LISTENING = 'listening'
-
-const DISK_PROGRAM = path.join(import.meta.dirname, '../on-host/disk-test.ts')
-const NETWORK_PROGRAM = path.join(import.meta.dirname, '../on-host/network-test.ts')
 
 /** Throws ProvisionError if a host cannot be reached, or if it has no release to run the test with. */
 export async function selfTest(target: HostsTarget, port: number, options: HostsOptions): Promise<SelfTest> {
@@ -64,7 +60,7 @@ async function testDisk(node: Node): Promise<DiskFigures> {
 
 async function runDiskTest({ host }: Node, folder: string, bytes: number): Promise<DiskTest> {
   const values = [folder, bytes, DISK_MS, KEEP_FREE_BYTES].map(String)
-  const stdin = await readFile(DISK_PROGRAM)
+  const stdin = programText('disk-test')
   const { stdout } = await host.run(runProgram(HOME, USER, ...values), { stdin, timeoutMs: TIMEOUT_MS })
   return JSON.parse(stdout) as DiskTest
 }
@@ -112,7 +108,7 @@ async function runNetworkTest(
   onOutput?: (text: string) => void,
 ): Promise<Output> {
   const whole: NetworkTestTask = { ...task, maxMs: NETWORK_MS, maxBytes: NETWORK_BYTES }
-  const stdin = `globalThis.networkTest = ${JSON.stringify(whole)}\n${await readFile(NETWORK_PROGRAM, 'utf8')}`
+  const stdin = `globalThis.networkTest = ${JSON.stringify(whole)}\n${programText('network-test')}`
   return host.run(runProgram(HOME, USER), {
     stdin,
     timeoutMs: TIMEOUT_MS,

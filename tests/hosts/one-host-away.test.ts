@@ -33,6 +33,18 @@ await describeWith(hostsWithEtcd, 'three hosts, one of them away', (needed) => {
     expect(await used.trial.invocations('broker.service')).toEqual(before)
   })
 
+  test("the user kafka has Kafka's tools on its path, and needs no address or password for them", async () => {
+    const asKafka = (line: string): Promise<string> =>
+      used.trial.onHost(2, `runuser --login kafka --command '${line}'`)
+    expect(await asKafka('kafka-topics --list')).toContain(TOPIC)
+    expect(await asKafka('kafka-topics.sh --bootstrap-server localhost:9092 --describe')).toContain(
+      `Topic: ${TOPIC}`,
+    )
+    const loaded = await asKafka('NODE_DEBUG_NATIVE=COMPILE_CACHE kafka-topics --list 2>&1')
+    expect(loaded).toMatch(/cli\/main\.ts was accepted/)
+    expect(loaded).not.toMatch(/\.ts was (rejected|not initialized)/)
+  })
+
   test('a node hands over its partitions at stop and leads again after start, without failed sends', async () => {
     const node = await leader()
     used.ledger.startWriting()

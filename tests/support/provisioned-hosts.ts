@@ -39,7 +39,18 @@ import type { Login } from './ledger.ts'
 const KNOWLEDGE = '.brokerkit'
 const PROGRAM = path.join(import.meta.dirname, 'provision-program.ts')
 /** All that a release and its provisioning are made of, except the packages. */
-export const CHECKOUT = ['broker', 'tools', 'provision', 'systemd', 'package.json', 'package-lock.json']
+export const CHECKOUT = [
+  'bin',
+  'broker',
+  'cli',
+  'client',
+  'packaging',
+  'tools',
+  'provision',
+  'systemd',
+  'package.json',
+  'package-lock.json',
+]
 const BROKER_PORT = 9092
 const ANOTHER = '// Another release.\n'
 const BROKEN = "throw new Error('a fault of this release')\n"

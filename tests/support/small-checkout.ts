@@ -37,6 +37,16 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
   write('package-lock.json', JSON.stringify({ packages }))
   write('broker/main.ts', `import fast from 'fast'\nimport { part } from './part.ts'\nfast(part)\n`)
   write('broker/part.ts', `export const part = 1\n`)
+  write('cli/main.ts', `await import(\`./kafka/\${process.argv[2]}.ts\`)\n`)
+  write('cli/kafka/kafka-topics.ts', `import '../../client/cluster.ts'\n`)
+  write('client/cluster.ts', `export {}\n`)
+  for (const name of [
+    'bin/kafka-topics.sh',
+    'bin/windows/kafka-topics.bat',
+    'packaging/launch.sh',
+    'packaging/brokerkit.cjs',
+  ])
+    write(name, `${name}\n`)
   write('tools/probe.ts', `import { shared } from './shared.ts'\nshared()\n`)
   write('tools/broker-admin.ts', `import { shared } from './shared.ts'\nshared()\n`)
   for (const name of [

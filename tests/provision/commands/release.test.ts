@@ -98,6 +98,45 @@ test('a release stays while a unit runs its etcd, even if it left the history', 
   expect(readdirSync(at('releases')).toSorted()).toEqual(['five', 'four', 'one', 'three'])
 })
 
+describe('the link to the tools', () => {
+  function useWithTools(id: string, how: 'next' | 'back' = 'next'): void {
+    mkdirSync(at(`releases/${id}/bin`), { recursive: true })
+    writeFileSync(at(`releases/${id}/bin/kafka-topics`), id)
+    use(id, how)
+  }
+  const tools = (): string => readFileSync(at('bin/kafka-topics'), 'utf8')
+  const lacksLink = (): boolean => release.parseRelease(run(release.lookAtRelease(folder, 'none'))).lacksLink
+
+  test('follows the release in use, and keeps the last tools while releases have none', () => {
+    use('old')
+    useWithTools('one')
+    useWithTools('two')
+    expect(tools()).toBe('two')
+    use('one', 'back')
+    expect(tools()).toBe('one')
+    use('old', 'back')
+    use('another')
+    expect([tools(), lacksLink()]).toEqual(['one', false])
+    useWithTools('three')
+    expect(readdirSync(at('releases')).toSorted()).toEqual(['another', 'old', 'three'])
+  })
+
+  test('is made again if it is missing', () => {
+    useWithTools('one')
+    rmSync(at('bin'))
+    expect(lacksLink()).toBe(true)
+    run(release.linkTools(folder))
+    expect([tools(), lacksLink()]).toEqual(['one', false])
+  })
+
+  test('does not replace a folder', () => {
+    mkdirSync(at('bin'))
+    writeFileSync(at('bin/kafka-topics'), 'Java')
+    useWithTools('one')
+    expect([tools(), lacksLink()]).toEqual(['Java', false])
+  })
+})
+
 test.each([
   ['a cut archive', (whole: Buffer) => whole.subarray(0, -20)],
   ['a changed archive', (whole: Buffer) => Buffer.concat([whole, Buffer.from('x')])],

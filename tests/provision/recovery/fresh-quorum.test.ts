@@ -33,7 +33,7 @@ function hostWith(config: string, startedWith = config): ScriptedHost {
   return new ScriptedHost([
     [/dd if=/, config],
     [/set-aside/, '/home/kafka/quorum/set-aside.now\n'],
-    [/module-typescript/, HEALTHY],
+    [/input-type=module/, HEALTHY],
     [
       /systemctl show/,
       [
@@ -54,7 +54,7 @@ test('a new quorum starts with a new token, without the old data', async () => {
   const quorum = await beginQuorum([{ inventory, host }], 'trial', 'trial-now', systemClock)
   expect(quorum.setAside).toEqual([{ node: 1, path: '/home/kafka/quorum/set-aside.now' }])
   expect(host.sent).toEqual([settings('trial-now')])
-  const order = ['set-aside', 'quorum.json', 'systemctl stop', 'module-typescript']
+  const order = ['set-aside', 'quorum.json', 'systemctl stop', 'input-type=module']
   const places = order.map((text) => host.ran.findLastIndex((command) => command.includes(text)))
   expect(places).toEqual(places.toSorted((a, b) => a - b))
   await quorum.settle()

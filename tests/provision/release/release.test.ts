@@ -33,19 +33,26 @@ function contents({ file }: BuiltRelease): string[] {
   return execFileSync('tar', ['-tzf', file], { encoding: 'utf8' }).trim().split('\n')
 }
 
-test('a release has only the broker, the host programs, their imports, Node.js and etcd', async () => {
+test('a release has only the broker, the tools, the host programs, their imports, Node.js and etcd', async () => {
   expect(contents(await build())).toEqual([
     'RELEASE',
     'SHA256SUMS',
     'bin/etcd',
+    'bin/kafka-topics',
+    'bin/kafka-topics.sh',
     'bin/node',
     'broker/main.ts',
     'broker/part.ts',
+    'cli/kafka/kafka-topics.ts',
+    'cli/main.ts',
+    'client/cluster.ts',
     'node_modules/fast-linux-x64/package.json',
     'node_modules/fast/LICENSE',
     'node_modules/fast/index.js',
     'node_modules/fast/package.json',
     'package.json',
+    'packaging/brokerkit.cjs',
+    'packaging/launch.sh',
     'provision/on-host/anonymous-rights.ts',
     'provision/on-host/defragment.ts',
     'provision/on-host/load-metadata.ts',
@@ -76,7 +83,7 @@ test('the checksums of a release match its files, and its programs are executabl
       .trim()
       .split('\n')
       .toSorted(),
-  ).toEqual(['bin/etcd', 'bin/node'])
+  ).toEqual(['bin/etcd', 'bin/kafka-topics', 'bin/kafka-topics.sh', 'bin/node'])
   expect(JSON.parse(readFileSync(path.join(unpacked, 'RELEASE'), 'utf8'))).toMatchObject({ id: release.id })
 })
 
