@@ -103,7 +103,8 @@ export const NOT_AS_MADE = 'is not what this release was made of'
 
 /**
  * Unpacks the archive on stdin. The archive must arrive whole, and have exactly the files that the id is a digest of
- * (release/release.ts). Then compiles the sources; a release also runs if this fails.
+ * (release/release.ts). Then compiles the sources; a release also runs if this fails. Node makes its cache readable
+ * only for its owner, so the script opens it to the services' user.
  *
  * Each process works in folders with its own id in their names. It removes what dead processes have left, and leaves
  * the folders of running ones alone.
@@ -128,7 +129,7 @@ if [ "$made" != "$2" ] || [ "$there" != "$({ cut -c 67- SHA256SUMS; echo SHA256S
 fi
 sha256sum --check --quiet SHA256SUMS >&2; ${STATES} > VERIFIED
 env ${compiledIn('"$partial"').join(' ')} timeout 60 bin/node --input-type=module \\
-  --eval '${COMPILE}' > /dev/null 2>&1 || rm -rf .compiled
+  --eval '${COMPILE}' > /dev/null 2>&1 && chmod -R a+rX .compiled || rm -rf .compiled
 cd /
 sync -f "$partial"
 rm -rf "$releases/.altered"; [ ! -e "$releases/$2" ] || mv -T "$releases/$2" "$releases/.altered"

@@ -8,10 +8,10 @@ import process from 'node:process'
 
 const texts = new Map<string, string>()
 
-export function programText(name: string): string {
+export function programText(name: string): Buffer {
   if (!texts.has(name))
     texts.set(name, withoutTypes(readFileSync(new URL(`../on-host/${name}.ts`, import.meta.url), 'utf8')))
-  return texts.get(name)!
+  return Buffer.from(texts.get(name)!)
 }
 
 /** Node warns that this function may change. An operator can do nothing about that. */

@@ -108,7 +108,7 @@ async function runNetworkTest(
   onOutput?: (text: string) => void,
 ): Promise<Output> {
   const whole: NetworkTestTask = { ...task, maxMs: NETWORK_MS, maxBytes: NETWORK_BYTES }
-  const stdin = `globalThis.networkTest = ${JSON.stringify(whole)}\n${programText('network-test')}`
+  const stdin = `globalThis.networkTest = ${JSON.stringify(whole)}\n${programText('network-test').toString()}`
   return host.run(runProgram(HOME, USER), {
     stdin,
     timeoutMs: TIMEOUT_MS,

@@ -40,6 +40,7 @@ await describeWith(hostsWithEtcd, 'three hosts, one of them away', (needed) => {
     expect(await asKafka('kafka-topics.sh --bootstrap-server localhost:9092 --describe')).toContain(
       `Topic: ${TOPIC}`,
     )
+    // The user kafka can read what root has compiled.
     const loaded = await asKafka('NODE_DEBUG_NATIVE=COMPILE_CACHE kafka-topics --list 2>&1')
     expect(loaded).toMatch(/cli\/main\.ts was accepted/)
     expect(loaded).not.toMatch(/\.ts was (rejected|not initialized)/)
