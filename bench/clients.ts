@@ -69,10 +69,14 @@ function settingsOption({ settingsFile }: Load): string[] {
   return settingsFile === undefined ? [] : [`--command-config=${settingsFile}`]
 }
 
-function runTool({ java, classPath }: KafkaTools, tool: string, args: readonly string[]): Promise<string> {
-  return runProgram(java, [...JVM, '-cp', classPath, `org.apache.kafka.tools.${tool}`, ...args], {
-    timeoutMs: RUN_TIMEOUT_MS,
-  })
+/** The command line that starts a class of Kafka's tools, as its script does. */
+export function toolCommand({ java, classPath }: KafkaTools, tool: string): [string, ...string[]] {
+  return [java, ...JVM, '-cp', classPath, `org.apache.kafka.tools.${tool}`]
+}
+
+function runTool(tools: KafkaTools, tool: string, args: readonly string[]): Promise<string> {
+  const [java, ...options] = toolCommand(tools, tool)
+  return runProgram(java, [...options, ...args], { timeoutMs: RUN_TIMEOUT_MS })
 }
 
 /** Runs `clients` processes of kcat, which share the records. */

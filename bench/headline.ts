@@ -32,6 +32,11 @@ const HEADLINES: readonly Headline[] = [
   { what: 'memory of an idle broker, MiB', part: 'resources', row: ['one server', 'resident memory, idle'] },
   { what: 'start of a broker, s', part: 'resources', row: ['one server', 'start-up'] },
   {
+    what: 'processor time of `kafka-topics --list`, ms',
+    part: 'tools',
+    row: ['kafka-topics --list', 'processor'],
+  },
+  {
     what: 'pause of a producer after `kill -9` of the leader, s',
     part: 'failover',
     row: ['kill -9 of the leader', 'gap'],

@@ -31,6 +31,10 @@ export const MEASURES = {
   idleMemory: { title: 'resident memory, idle', unit: 'MiB', digits: 0, goal: { atMost: 0.35 } },
   loadedMemory: { title: 'resident memory, after the load', unit: 'MiB', digits: 0, goal: { atMost: 0.35 } },
   idleCpu: { title: 'processor, idle', unit: '% of a core', digits: 2 },
+  listCpu: { title: 'processor', unit: 'CPU-ms', digits: 0, goal: { atMost: 0.04 } },
+  toolCpu: { title: 'processor', unit: 'CPU-ms', digits: 0 },
+  producedRecords: { title: 'produced', unit: 'records/s', digits: 0, goal: { atLeast: 1 } },
+  consumedRecords: { title: 'consumed', unit: 'records/s', digits: 0, goal: { atLeast: 1 } },
 } as const satisfies Readonly<Record<string, Measure>>
 
 export type MeasureName = keyof typeof MEASURES

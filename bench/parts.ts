@@ -9,6 +9,7 @@ import { GROUPS } from './groups/part.ts'
 import { REPLICATION } from './replication.ts'
 import { SCALE } from './scale.ts'
 import { SECURITY } from './security.ts'
+import { TOOLS } from './tools.ts'
 
 export interface PartOptions {
   /** Smaller cases or fewer repetitions, so that the part takes only minutes. */
@@ -41,4 +42,12 @@ export interface ClusterPart {
   run(options: PartOptions): Promise<PartResults>
 }
 
-export const CLUSTER_PARTS: readonly ClusterPart[] = [REPLICATION, FAILOVER, SCALE, GROUPS, LOOP, SECURITY]
+export const CLUSTER_PARTS: readonly ClusterPart[] = [
+  REPLICATION,
+  FAILOVER,
+  SCALE,
+  GROUPS,
+  LOOP,
+  SECURITY,
+  TOOLS,
+]
