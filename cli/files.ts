@@ -1,6 +1,4 @@
 /** Reads the files that a command line names. The readers load only when a tool needs them. */
-import { readFileSync } from 'node:fs'
-
 import { ToolError } from './failures.ts'
 
 /** Reads a file in the format of Java's properties. */
@@ -12,6 +10,7 @@ export async function readProperties(file: string): Promise<Map<string, string>>
 /** Reads a text file that the user has named, in any encoding. */
 export async function readText(file: string): Promise<string> {
   const { decodeText } = await import('../broker/runtime/text-file.ts')
+  const { readFileSync } = await import('node:fs')
   try {
     return decodeText(readFileSync(file))
   } catch (error) {

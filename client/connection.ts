@@ -61,6 +61,9 @@ const API_VERSIONS_VERSION = 3
 const UNSUPPORTED_VERSION = errorCode('UNSUPPORTED_VERSION')
 const MAX_TIMER_MS = 2 ** 31 - 1
 
+/** The first use of `performance` would load nine modules of Node, which each call of a tool would pay for. */
+const nowMs = (): number => process.uptime() * 1000
+
 export class Connection {
   readonly address: Address
   readonly #settings: ConnectionSettings
@@ -130,7 +133,7 @@ export class Connection {
   }
 
   #loggedIn(): Promise<BrokerVersions> {
-    if (performance.now() >= this.#logInAgainMs) {
+    if (nowMs() >= this.#logInAgainMs) {
       this.#logInAgainMs = Infinity
       this.#ready = this.#ready.then((versions) => this.#logIn().then(() => versions))
       this.#ready.catch((error: unknown) => this.close(this.#asKafkaError(error)))
@@ -185,7 +188,7 @@ export class Connection {
     if (login === undefined) return
     const { logIn } = await import('../broker/security/sasl/client.ts')
     const credentials = typeof login === 'function' ? await login() : login
-    const startedMs = performance.now()
+    const startedMs = nowMs()
     const lifetimeMs = await logIn((...request) => this.#exchange(...request), credentials)
     if (lifetimeMs > 0) this.#logInAgainMs = startedMs + lifetimeMs * LOG_IN_AGAIN_AFTER
   }
@@ -245,8 +248,7 @@ export class Connection {
         // A broker that refuses the version of ApiVersions answers in version 0.
         const isRefusal = due.api === ApiVersions && frame.readInt16BE(4) === UNSUPPORTED_VERSION
         const response = due.api.response.decode(isRefusal ? 0 : due.version, reader)
-        if (response['throttleTimeMs'] > 0)
-          this.#throttledUntilMs = performance.now() + response['throttleTimeMs']
+        if (response['throttleTimeMs'] > 0) this.#throttledUntilMs = nowMs() + response['throttleTimeMs']
         if (due.api !== ApiVersions) this.#hint = ''
         this.#inFlight.shift()
         clearTimeout(due.timer)
@@ -259,7 +261,7 @@ export class Connection {
 
   /** Closes the connection after `timeoutMs`. Later responses could only come after the late one. */
   #timer(timeoutMs: number, problem: string): NodeJS.Timeout {
-    const throttledMs = Math.max(0, this.#throttledUntilMs - performance.now())
+    const throttledMs = Math.max(0, this.#throttledUntilMs - nowMs())
     return setTimeout(
       () =>
         this.close(

@@ -1,4 +1,4 @@
-/** `npm run launchers`: writes bin/, and the commands in package.json and its lock. Run it after you add or remove a tool. */
+/** `npm run launchers`: writes the files of launchers.ts, and the commands in package.json. Run it after a change of the tools or of client/api.ts. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 

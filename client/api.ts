@@ -1,0 +1,36 @@
+/** What applications get from `brokerkit/client`. After a change, run `npm run launchers`. */
+export { KafkaError, type ErrorName } from '../broker/protocol/errors.ts'
+export type { Address } from './address.ts'
+export { Cluster } from './cluster.ts'
+export type {
+  Broker,
+  ClusterMetadata,
+  ClusterOptions,
+  RetryOptions,
+  TopicMetadata,
+  TopicPartition,
+} from './cluster.ts'
+export { ClosedError, TlsError } from './errors.ts'
+export { ClientProperties, clusterOptionsOf } from './properties.ts'
+
+export { Producer, producerOptionsOf } from './producer/producer.ts'
+export type * from './producer/producer.ts'
+export { partitionOfKey, type Partitioner, roundRobin } from './producer/partitioner.ts'
+
+export { Consumer, consumerOptionsOf } from './consumer/consumer.ts'
+export type * from './consumer/consumer.ts'
+export {
+  type Assignor,
+  cooperativeStickyAssignor,
+  rangeAssignor,
+  roundRobinAssignor,
+} from './consumer/group/assignors.ts'
+
+export type { PartitionResult } from './admin/leaders.ts'
+export * from './admin/acls.ts'
+export * from './admin/configs.ts'
+export * from './admin/offsets.ts'
+export * from './admin/quotas.ts'
+export * from './admin/tokens.ts'
+export * from './admin/topics.ts'
+export * from './admin/users.ts'

@@ -1,0 +1,49 @@
+// npm run launchers writes this file.
+'use strict'
+
+const client = require('./library.cjs').load('client/api.ts')
+
+exports.ANY_NAME = client.ANY_NAME
+exports.ClientProperties = client.ClientProperties
+exports.ClosedError = client.ClosedError
+exports.Cluster = client.Cluster
+exports.Consumer = client.Consumer
+exports.EARLIEST = client.EARLIEST
+exports.EARLIEST_LOCAL = client.EARLIEST_LOCAL
+exports.EARLIEST_PENDING_UPLOAD = client.EARLIEST_PENDING_UPLOAD
+exports.KafkaError = client.KafkaError
+exports.LATEST = client.LATEST
+exports.LATEST_TIERED = client.LATEST_TIERED
+exports.MAX_TIMESTAMP = client.MAX_TIMESTAMP
+exports.MECHANISMS = client.MECHANISMS
+exports.Producer = client.Producer
+exports.RESOURCE_TYPES = client.RESOURCE_TYPES
+exports.TlsError = client.TlsError
+exports.alterConfigs = client.alterConfigs
+exports.alterPasswords = client.alterPasswords
+exports.alterQuotas = client.alterQuotas
+exports.clusterOptionsOf = client.clusterOptionsOf
+exports.consumerOptionsOf = client.consumerOptionsOf
+exports.cooperativeStickyAssignor = client.cooperativeStickyAssignor
+exports.createAcls = client.createAcls
+exports.createPartitions = client.createPartitions
+exports.createToken = client.createToken
+exports.createTopics = client.createTopics
+exports.deleteAcls = client.deleteAcls
+exports.deleteTopics = client.deleteTopics
+exports.describeAcls = client.describeAcls
+exports.describeConfigs = client.describeConfigs
+exports.describeQuotas = client.describeQuotas
+exports.describeTokens = client.describeTokens
+exports.describeTopics = client.describeTopics
+exports.describeUsers = client.describeUsers
+exports.expireToken = client.expireToken
+exports.listOffsets = client.listOffsets
+exports.listTopics = client.listTopics
+exports.partitionOfKey = client.partitionOfKey
+exports.producerOptionsOf = client.producerOptionsOf
+exports.rangeAssignor = client.rangeAssignor
+exports.renewToken = client.renewToken
+exports.roundRobin = client.roundRobin
+exports.roundRobinAssignor = client.roundRobinAssignor
+exports.salted = client.salted
