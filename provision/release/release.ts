@@ -232,7 +232,9 @@ async function sourcesOf(root: string): Promise<string[]> {
     const source = await readFile(path.join(root, file), 'utf8')
     found.add(file)
     for (const module of importedModules(source).filter((module) => module.startsWith('.'))) {
-      queue.push(path.posix.join(path.posix.dirname(file), module))
+      const target = path.posix.join(path.posix.dirname(file), module)
+      // Tools load provisioning only to read a cluster.yaml. Hosts have none, and would get thirty more packages for it.
+      if (!(file.startsWith('cli/') && target.startsWith('provision/'))) queue.push(target)
     }
   }
   return [...found].toSorted()

@@ -38,7 +38,8 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
   write('broker/main.ts', `import fast from 'fast'\nimport { part } from './part.ts'\nfast(part)\n`)
   write('broker/part.ts', `export const part = 1\n`)
   write('cli/main.ts', `await import(\`./kafka/\${process.argv[2]}.ts\`)\n`)
-  write('cli/kafka/kafka-topics.ts', `import '../../client/cluster.ts'\n`)
+  write('cli/kafka/kafka-topics.ts', `import '../../client/cluster.ts'\nimport('../../provision/large.ts')\n`)
+  write('provision/large.ts', `import 'cdktf'\n`)
   write('client/cluster.ts', `export {}\n`)
   for (const name of [
     'bin/kafka-topics.sh',
