@@ -2,7 +2,7 @@
  * Holds a producer's records until they are settled. A record goes into a batch at once if its topic is known and there is
  * memory. Otherwise it waits, and so do the later records of its topic.
  */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError, shortened } from '../../broker/protocol/errors.ts'
 import { BATCH_HEADER_BYTES } from '../../broker/protocol/record-batch.ts'
 import { Batch } from './batch.ts'
 import { BufferPool } from './buffer-pool.ts'
@@ -13,6 +13,7 @@ import { Topic } from './topic.ts'
 
 /** What Java's producer adds to the content of a record when it checks the size. */
 const MAX_RECORD_OVERHEAD_BYTES = BATCH_HEADER_BYTES + 21
+const MAX_TOPIC_CHARS = 249
 /** The limit for an application that goes on sending without waiting for anything. */
 const MAX_WAITING_RECORDS = 1_000_000
 
@@ -53,6 +54,12 @@ export class Accumulator {
 
   add(entry: Entry): void {
     if (entry.contentBytes > this.#maxContentBytes) return this.#refuse(entry, this.#tooLarge(entry))
+    // A request could not hold every such name, and would then fail for other topics too.
+    if (entry.topic.length > MAX_TOPIC_CHARS)
+      return this.#refuse(
+        entry,
+        new KafkaError('INVALID_TOPIC_EXCEPTION', `Invalid topics: [${shortened(entry.topic)}]`),
+      )
     const topic = this.topic(entry.topic)
     if (topic.waiting.length === 0 && this.#canPlace(topic, entry)) return this.#place(topic, entry)
     if (topic.waiting.length >= MAX_WAITING_RECORDS) {
@@ -147,7 +154,7 @@ export class Accumulator {
 
   #refuse({ callback }: Entry, error: KafkaError): void {
     this.#events.onFailure(error, 1, callback === undefined)
-    if (callback !== undefined) callBack(callback, error, undefined)
+    if (callback !== undefined) callBack(callback, error)
   }
 
   #tooLarge({ contentBytes }: Entry): KafkaError {

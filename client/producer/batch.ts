@@ -149,7 +149,7 @@ export class Batch {
   fail(error: KafkaError): void {
     this.isOpen = false
     this.isSettled = true
-    for (const { callback } of this.#listeners) callBack(callback, error, undefined)
+    for (const { callback } of this.#listeners) callBack(callback, error)
   }
 
   /** `isDelivered`: the bytes have left, so the buffer can be used again. */

@@ -89,7 +89,7 @@ export class Producer {
    */
   send(record: ProducerRecord): Promise<Delivery> {
     return new Promise((resolve, reject) => {
-      this.write(record, (error, delivery) => (error === undefined ? resolve(delivery) : reject(error)))
+      this.write(record, (error, delivery) => (delivery === undefined ? reject(error) : resolve(delivery)))
     })
   }
 

@@ -35,8 +35,7 @@ export interface Delivery {
 }
 
 /** Is called once, with an error or with the record's place. */
-export type DeliveryCallback = (...outcome: Outcome) => void
-type Outcome = [error: KafkaError, delivery: undefined] | [error: undefined, delivery: Delivery]
+export type DeliveryCallback = (error: KafkaError | undefined, delivery?: Delivery) => void
 
 const NO_HEADERS: readonly Header[] = []
 
@@ -88,9 +87,13 @@ export function lengthOf(bytes: Bytes, part: string): number {
 }
 
 /** A callback that throws must not disturb the producer, so its error becomes an uncaught exception. */
-export function callBack(callback: DeliveryCallback, ...outcome: Outcome): void {
+export function callBack(
+  callback: DeliveryCallback,
+  error: KafkaError | undefined,
+  delivery?: Delivery,
+): void {
   try {
-    callback(...outcome)
+    callback(error, delivery)
   } catch (thrown) {
     queueMicrotask(() => {
       throw thrown

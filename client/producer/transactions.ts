@@ -213,9 +213,13 @@ export class Transactions implements Session {
     const versions = this.#version === 2 ? { minVersion: 5 } : { maxVersion: 4 }
     const next = await this.#ask('EndTxn', async (coordinator) => {
       const response = await coordinator.request(EndTxn, request, versions)
+      if (errorOf(response)?.error !== 'INVALID_TXN_STATE') return checked(response)
       // If no partition could be added, the coordinator has nothing to abort.
-      const isEmpty = !committed && this.#version === 1 && errorOf(response)?.error === 'INVALID_TXN_STATE'
-      return isEmpty ? response : checked(response)
+      if (!committed && this.#version === 1) return response
+      if (!committed || this.#version === 1) throw errorOf(response)!
+      // An abort gets the epoch that the coordinator's own abort has begun.
+      const why = `It may have been open for more than ${this.#settings.transactionTimeoutMs} ms.`
+      throw new KafkaError('TRANSACTION_ABORTABLE', `The coordinator has aborted the transaction. ${why}`)
     })
     if (this.#version === 2) this.#identity = next
   }
