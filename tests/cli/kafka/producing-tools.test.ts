@@ -1,0 +1,151 @@
+/** What the recordings of the three producing tools cannot show: our options, odd input, Ctrl+C and bounded memory. */
+import { PassThrough, Readable } from 'node:stream'
+
+import { Lines } from '../../../cli/kafka/kafka-console-producer/lines.ts'
+import { Tally } from '../../../cli/kafka/kafka-producer-perf-test/tally.ts'
+import { Cluster } from '../../../client/cluster.ts'
+import { readBack, valuesOf } from '../../client/producer/read-back.ts'
+import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+import { type Output, runOurs, type Surroundings } from '../harness/in-process.ts'
+
+let broker: BrokerProcess
+let cluster: Cluster
+
+beforeAll(async () => {
+  broker = await startBroker()
+  cluster = new Cluster({ bootstrap: [broker.address] })
+}, 120_000)
+afterAll(async () => {
+  cluster.close()
+  await broker.stop()
+})
+
+function run(tool: string, options: string, surroundings?: Surroundings): Promise<Output> {
+  return runOurs(`kafka-${tool} --bootstrap-server ${broker.address} ${options}`, surroundings)
+}
+
+describe('kafka-console-producer', () => {
+  const produce = (options: string, surroundings: Surroundings): Promise<Output> =>
+    run('console-producer', `--request-timeout-ms 60000 ${options}`, surroundings)
+
+  test('finds the same lines wherever the chunks of its input end', () => {
+    const input = Buffer.from('a\r\n\r\rbb\n\ntoo long\r\n\0c')
+    for (let first = 0; first <= input.length; first++)
+      for (let second = first; second <= input.length; second++) {
+        const lines = new Lines(4)
+        const chunks = [input.subarray(0, first), input.subarray(first, second), input.subarray(second)]
+        const found = [...chunks.flatMap((chunk) => lines.push(chunk)), ...lines.end()]
+        const texts = found.map((line) =>
+          'longBytes' in line ? line.longBytes : line.length > 4 ? line.length : String(line),
+        )
+        expect(texts).toEqual(['a', '', '', 'bb', '', 8, '\0c'])
+      }
+  })
+
+  test('takes --broker-list, and keeps bytes that are no UTF-8', async () => {
+    const value = Buffer.from([0xe4, 0, 0xff])
+    const { code, stderr } = await runOurs(
+      `kafka-console-producer --broker-list ${broker.address} --topic "bytes"`,
+      { stdin: value },
+    )
+    expect([code, stderr]).toEqual([
+      0,
+      expect.stringContaining('--broker-list is called --bootstrap-server now.'),
+    ])
+    expect(await readBack(cluster, 'bytes')).toMatchObject([{ value }])
+  })
+
+  test('reports a line without an end in sight, goes on, and exits with 1 for --fail-on-error', async () => {
+    const filler = Buffer.alloc(1024 * 1024, 'x')
+    const stdin = Readable.from([Buffer.from('a\n'), ...Array<Buffer>(1024).fill(filler), Buffer.from('\nb')])
+    const { code, stderr } = await produce('--topic long --fail-on-error', { stdin })
+    expect(stderr).toMatch('RecordTooLargeException: Line 2 has 1073741824 bytes')
+    expect(stderr).toMatch('1 of 3 records were not delivered to topic long.')
+    expect([code, await valuesOf(cluster, 'long')]).toEqual([1, ['a', 'b']])
+  })
+
+  test('reads no faster than the broker writes', async () => {
+    await produce('--topic paced', { stdin: 'first' })
+    let read = 0
+    const lines = function* (): Generator<Buffer> {
+      for (; read < 300; read++) yield Buffer.from(`${'x'.repeat(1000)}\n`)
+    }
+    broker.pause()
+    const running = produce('--topic paced --max-memory-bytes 20000', {
+      stdin: Readable.from(lines(), { highWaterMark: 1 }),
+    })
+    await waitUntil(() => read > 0, 'the tool reads')
+    const readMeanwhile = read
+    broker.resume()
+    expect(await running).toMatchObject({ code: 0, stderr: '' })
+    expect([readMeanwhile < 30, (await valuesOf(cluster, 'paced')).length]).toEqual([true, 301])
+  })
+
+  test('delivers what it has read when Ctrl+C ends it', async () => {
+    const [stdin, stop] = [new PassThrough(), new AbortController()]
+    const running = produce('--topic stopped --timeout 3600000', { stdin, signal: stop.signal })
+    stdin.write('whole\nhalf')
+    const exists = async (): Promise<boolean> =>
+      (await cluster.metadata(['stopped'])).topics[0]!.errorCode === 0
+    await waitUntil(exists, 'the tool has read the line')
+    stop.abort()
+    expect(await running).toMatchObject({ code: 0 })
+    expect(await valuesOf(cluster, 'stopped')).toEqual(['whole'])
+  })
+
+  test('names a wrong setting', async () => {
+    expect(await produce('--topic t --compression-codec brotli', {})).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('It must be one of none, gzip, snappy, lz4, zstd.') as string,
+    })
+  })
+})
+
+describe('kafka-producer-perf-test', () => {
+  test('keeps to --throughput, shows progress, and prints JSON', async () => {
+    const options =
+      '--topic perf --num-records 21 --record-size 10 --throughput 100 --reporting-interval 1 --warmup-records 1'
+    const { stdout, stderr } = await run('producer-perf-test', `${options} --print-metrics --output json`)
+    const result = JSON.parse(stdout) as { recordsPerSecond: number }
+    expect(result).toMatchObject({
+      records: 21,
+      failedRecords: 0,
+      steadyState: { records: 20 },
+      metrics: { 'record-send-total': 21 },
+    })
+    expect(result.recordsPerSecond).toBeLessThan(110)
+    expect(stderr).toMatch(
+      /In steady state.\n\d+ records sent, [\d.]+ records\/sec \(0.\d\d MB\/sec\), [\d.]+ ms avg latency/,
+    )
+  })
+
+  test('computes its figures from every record', () => {
+    const tally = new Tally(0)
+    for (let latencyMs = 1000; latencyMs > 0; latencyMs--) tally.add(1024 * 1024, latencyMs)
+    expect(tally.result(2000)).toEqual({
+      records: 1000,
+      recordsPerSecond: 500,
+      mibPerSecond: 500,
+      averageLatencyMs: 500.5,
+      maxLatencyMs: 1000,
+      latencyPercentilesMs: { 50: 501, 95: 951, 99: 991, 99.9: 1000 },
+    })
+  })
+})
+
+test('kafka-verifiable-producer goes on until Ctrl+C, and then accounts for every record', async () => {
+  const stop = new AbortController()
+  const onStdout = (text: string): void => void (text.includes('producer_send_success') && stop.abort())
+  const { stdout } = await run('verifiable-producer', '--topic verified --throughput 50', {
+    signal: stop.signal,
+    onStdout,
+  })
+  const events = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as { name: string; value?: string })
+  const acked = events.filter(({ name }) => name === 'producer_send_success').map(({ value }) => value)
+  expect(events.at(-1)).toMatchObject({ name: 'tool_data', sent: events.length - 3, acked: acked.length })
+  expect(await valuesOf(cluster, 'verified')).toEqual(acked)
+})
