@@ -7,8 +7,7 @@
  *   holds the last stable offset: later records may still be truncated, or their transaction is open,
  *   holds records younger than min.compaction.lag.ms.
  */
-import type { TimeOfDay } from '../../runtime/broker-clock.ts'
-import { ageMs, type DatedSegment } from './segment-age.ts'
+import { ageMs, type DatedSegment, type PossibleTimes } from './segment-age.ts'
 
 /** What these rules need to know about a segment. */
 export interface CompactedSegment extends DatedSegment {
@@ -32,7 +31,7 @@ export interface CompactedLog<S extends CompactedSegment = CompactedSegment> {
   readonly compactedUpTo: number
 }
 
-export interface LagRules extends TimeOfDay {
+export interface LagRules extends PossibleTimes {
   readonly minLagMs: number
   readonly maxLagMs: number
 }

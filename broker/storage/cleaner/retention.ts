@@ -3,8 +3,7 @@
  * oldest first, up to the first one that must stay. Records above the high watermark always stay. Each
  * replica decides for itself.
  */
-import type { TimeOfDay } from '../../runtime/broker-clock.ts'
-import { ageMs, type DatedSegment } from './segment-age.ts'
+import { ageMs, type DatedSegment, type PossibleTimes } from './segment-age.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 
 /** What retention needs to know about a segment. */
@@ -21,7 +20,7 @@ export interface RetainedLog {
   readonly highWatermark: number
 }
 
-export interface RetentionRules extends TimeOfDay {
+export interface RetentionRules extends PossibleTimes {
   /** -1: no time limit. */
   readonly retentionMs: number
   /** -1: no size limit. */
@@ -117,7 +116,7 @@ function bytesOf(segments: readonly RetainedSegment[]): number {
  * Removes the segments that the topic's retention settings no longer keep. Resolves to the number of removed segments. Rejects
  * like PartitionLog.removeSegmentsBefore().
  */
-export async function applyRetention(log: PartitionLog, time: TimeOfDay): Promise<number> {
+export async function applyRetention(log: PartitionLog, time: PossibleTimes): Promise<number> {
   let removed = 0
   for (const { beforeOffset, reason } of removals(retainedLog(log), rulesOf(log, time))) {
     removed += await log.removeSegmentsBefore(beforeOffset, reason)
@@ -130,7 +129,7 @@ function retainedLog(log: PartitionLog) {
   return { segments: log.segments(), logStartOffset, logEndOffset, highWatermark }
 }
 
-function rulesOf({ topicConfig }: PartitionLog, time: TimeOfDay): RetentionRules | undefined {
+function rulesOf({ topicConfig }: PartitionLog, time: PossibleTimes): RetentionRules | undefined {
   if (!topicConfig.get('cleanup.policy').includes('delete')) return undefined
   const retentionMs = topicConfig.get('retention.ms')
   const retentionBytes = topicConfig.get('retention.bytes')

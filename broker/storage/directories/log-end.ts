@@ -73,7 +73,7 @@ function walkFlushed(bases: readonly number[], walk: Walk, o: LogEndOptions): vo
   if (last === undefined) return
   walk.endOffset = last
   for (const base of bases.toReversed()) {
-    const segment = Segment.open({ files: o.files, directory: o.directory, baseOffset: base, createdMs: 0 })
+    const segment = Segment.open({ files: o.files, directory: o.directory, baseOffset: base })
     try {
       const hasIndex = o.files.exists(`${o.directory}/${offsetFileName(base, '.index')}`)
       const near = hasIndex ? segment.boundaryAt(segment.sizeBytes).position : 0

@@ -67,7 +67,7 @@ function completeSwap(files: Files, directory: string, swaps: readonly Leftover[
 }
 
 function endOffsetOf(files: Files, directory: string, baseOffset: number): number {
-  const segment = Segment.open({ files, directory, baseOffset, createdMs: 0, state: SWAP })
+  const segment = Segment.open({ files, directory, baseOffset, state: SWAP })
   try {
     return Math.max(segment.endOffset, baseOffset + 1)
   } finally {

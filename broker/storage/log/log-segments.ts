@@ -51,7 +51,7 @@ export class LogSegments {
 
   #optionsFor(baseOffset: number) {
     const { files, directory, clock, random } = this.#options
-    return { files, directory, baseOffset, createdMs: clock.now(), jitter: random() }
+    return { files, directory, baseOffset, clock, jitter: random() }
   }
 
   /** Creates a new active segment. Removes its files if that fails. */

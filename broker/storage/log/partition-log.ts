@@ -159,7 +159,7 @@ export class PartitionLog {
     this.copies = new LogCopies(clock)
     const parts = { epochs: this.#epochs, snapshots: this.#snapshots }
     const { indexIntervalBytes } = this.#limits
-    const found = recoverSegments({ ...options, ...parts, nowMs: clock.now(), indexIntervalBytes })
+    const found = recoverSegments({ ...options, ...parts, indexIntervalBytes })
     const deleteDelayMs = (): number => this.#topicConfig.get('file.delete.delay.ms')
     this.#segments = new LogSegments({ ...options, deleteDelayMs }, found.segments)
     if (found.changed) this.#segments.namesChanged()

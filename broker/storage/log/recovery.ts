@@ -7,6 +7,7 @@
  * kept for people to look at.
  */
 import type { BatchView } from '../../protocol/record-batch.ts'
+import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { offsetFileName, offsetOfFile, type OffsetSuffix, SEGMENT_SUFFIXES } from '../file-names.ts'
 import type { Files } from '../files.ts'
@@ -24,7 +25,7 @@ export interface RecoveryOptions {
   readonly epochs: LeaderEpochs
   readonly snapshots: ProducerSnapshots
   readonly logger: Logger
-  readonly nowMs: number
+  readonly clock: Clock
   readonly logStartOffset: number
   /** Everything before this offset was flushed, except the indexes of the segment that was active at that time. */
   readonly recoveryPoint: number
@@ -110,11 +111,11 @@ function problemOf(segment: Segment, isLast: boolean, names: ReadonlySet<string>
 }
 
 function openSegment(baseOffset: number, options: RecoveryOptions): Segment {
-  const { files, directory, nowMs, logger } = options
+  const { files, directory, clock, logger } = options
   const onProblem = (file: string, problem: string): void => {
     logger.warn({ file, problem }, 'segment is not as it was left')
   }
-  return Segment.open({ files, directory, baseOffset, createdMs: nowMs, onProblem })
+  return Segment.open({ files, directory, baseOffset, clock, onProblem })
 }
 
 /** Returns whether the segment was truncated. */

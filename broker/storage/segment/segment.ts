@@ -9,6 +9,7 @@
  */
 import { KafkaError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/record-batch.ts'
+import type { Clock } from '../../runtime/clock.ts'
 import { BatchScanner, CHUNK_BYTES } from './batch-scanner.ts'
 import type { SegmentState } from '../file-names.ts'
 import type { Files, OpenFile } from '../files.ts'
@@ -61,7 +62,8 @@ interface SegmentOptions {
   readonly files: Files
   readonly directory: string
   readonly baseOffset: number
-  readonly createdMs: number
+  /** Programs that only read the segment need no clock. */
+  readonly clock?: Pick<Clock, 'now' | 'monotonicMs'>
   /** From 0 to 1: the part of `jitterMs` that this segment uses. */
   readonly jitter?: number
   readonly state?: SegmentState
@@ -77,8 +79,10 @@ interface RebuildResult {
 
 export class Segment {
   readonly baseOffset: number
-  readonly createdMs: number
   readonly #options: SegmentOptions
+  /** When this process created or opened the segment, by the time of day and by the monotonic clock. */
+  readonly #createdMs: number
+  readonly #openedMs: number
   readonly #modifiedMs: number
   readonly #files: SegmentFiles
   readonly #indexes: SegmentIndexes
@@ -116,18 +120,24 @@ export class Segment {
   }
 
   private constructor(options: SegmentOptions, isNew: boolean) {
-    const { files, directory, baseOffset, state = '' } = options
+    const { files, directory, baseOffset, clock, state = '' } = options
     this.baseOffset = baseOffset
-    this.createdMs = options.createdMs
+    this.#createdMs = clock?.now() ?? 0
+    this.#openedMs = clock?.monotonicMs() ?? 0
     this.#options = options
     this.#files = new SegmentFiles(files, directory, baseOffset, state)
     this.#indexes = new SegmentIndexes(this.#files, baseOffset)
     const found = isNew ? undefined : files.stat(this.path)
     this.#sizeBytes = found?.sizeBytes ?? 0
-    this.#modifiedMs = found?.modifiedMs ?? options.createdMs
+    this.#modifiedMs = found?.modifiedMs ?? this.#createdMs
     this.#isEndKnown = isNew
     this.#endOffset = baseOffset
     this.#maxTimestampOffset = baseOffset
+  }
+
+  /** Time since this process created or opened the segment. A wrong time of day does not change it. */
+  get openForMs(): number {
+    return (this.#options.clock?.monotonicMs() ?? 0) - this.#openedMs
   }
 
   get path(): string {
@@ -193,7 +203,7 @@ export class Segment {
    */
   #isTooOld(nowMs: number, newestMs: number, limits: SegmentLimits): boolean {
     const first = this.firstTimestamp
-    const ageMs = first >= 0 && newestMs >= 0 ? newestMs - first : nowMs - this.createdMs
+    const ageMs = first >= 0 && newestMs >= 0 ? newestMs - first : nowMs - this.#createdMs
     return ageMs > limits.segmentMs - Math.floor((this.#options.jitter ?? 0) * limits.jitterMs)
   }
 

@@ -21,7 +21,7 @@ const directory = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-read-ahead-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 function options(baseOffset: number) {
-  return { files: nodeFiles, directory, baseOffset, createdMs: 0 }
+  return { files: nodeFiles, directory, baseOffset }
 }
 
 function batchAt(offset: number): BatchView {

@@ -31,7 +31,7 @@ function segmentAt(baseOffset: number, more: Partial<CompactedSegment> = {}): Co
     timeIndexBytes: 12,
     firstTimestamp: NOW - 1000 + baseOffset,
     largestTimestamp: NOW - 1000 + baseOffset + 9,
-    createdMs: NOW - 1000 + baseOffset,
+    openForMs: 1000 - baseOffset,
     ...more,
   }
 }
@@ -41,8 +41,6 @@ const noLag: LagRules = {
   maxLagMs: Infinity,
   nowMs: NOW,
   surelyMs: NOW,
-  onceJumpedMs: NOW,
-  jumpedForMs: Infinity,
 }
 
 test('in a log that was never compacted, all segments except the active one are dirty', () => {

@@ -1,6 +1,6 @@
 /** Retention of real logs, with files in memory and a clock that the test moves. */
 import { encodeBatch } from '../../../../broker/protocol/record-codec.ts'
-import { BrokerClock } from '../../../../broker/runtime/broker-clock.ts'
+import { BrokerClock, DOUBTED_FOR_MS } from '../../../../broker/runtime/broker-clock.ts'
 import { silentLogger } from '../../../../broker/runtime/logger.ts'
 import { LogRetention } from '../../../../broker/storage/cleaner/log-retention.ts'
 import type { LogManager } from '../../../../broker/storage/directories/log-manager.ts'
@@ -191,4 +191,25 @@ test('applies retention.ms to records written after a clock jump, so that the di
   expect(brokerClock.timeOfDay().surelyMs).toBeLessThan(clock.now())
   // The log has the records of an hour, and one segment that is only partly too old.
   expect(largestBytes).toBeLessThan(70 * 150)
+})
+
+test('keeps records whose segments were created by a clock that was behind, when the clock is then ahead', async () => {
+  const log = await create('t', {
+    'retention.ms': String(7 * 24 * HOUR_MS),
+    'message.timestamp.after.max.ms': String(2 ** 50),
+  })
+  const records = [{ timestamp: clock.now(), key: null, value: Buffer.from('right time') }]
+  clock.jump(-24 * 24 * HOUR_MS)
+  for (let count = 0; count < 20; count++) await log.appendAsLeader(encodeBatch(records), 0)
+  log.updateHighWatermark(log.logEndOffset)
+  expect(log.segments().length).toBeGreaterThan(1)
+  await retention.check()
+  // The clock is set to a time that is less wrong, and the broker comes to believe it.
+  clock.jump(12 * 24 * HOUR_MS)
+  await retention.check()
+  clock.advance(DOUBTED_FOR_MS)
+  await retention.check()
+  clock.jump(23 * 24 * HOUR_MS)
+  await retention.check()
+  expect(log.logStartOffset).toBe(0)
 })

@@ -13,7 +13,7 @@ function logOf(agesMs: readonly number[], more: Partial<RetainedLog> = {}): Reta
     baseOffset: index * 10,
     sizeBytes: 100,
     largestTimestamp: NOW - ageMs,
-    createdMs: NOW - ageMs,
+    openForMs: ageMs,
   }))
   const logEndOffset = agesMs.length * 10
   return { segments, logStartOffset: 0, logEndOffset, highWatermark: logEndOffset, ...more }
@@ -24,8 +24,6 @@ const rules = (more: Partial<RetentionRules>): RetentionRules => ({
   retentionBytes: -1,
   nowMs: NOW,
   surelyMs: NOW,
-  onceJumpedMs: NOW,
-  jumpedForMs: Infinity,
   ...more,
 })
 
@@ -120,14 +118,15 @@ test('while the clock is in doubt, another jump does not make records older', ()
     retentionMs: 100,
     nowMs: NOW + 8 * DAY,
     surelyMs: NOW - 5 * DAY,
-    onceJumpedMs: NOW,
   })
   expect(removals(logOf([500, 300, 101, 50, 5]), inDoubt)).toMatchObject([{ beforeOffset: 20 }])
 })
 
-test('while the clock is in doubt, no record with its time is older than the doubt', () => {
-  const inDoubt = rules({ retentionMs: 100, nowMs: NOW, surelyMs: NOW - 26 * DAY, jumpedForMs: 90 })
-  expect(removals(logOf([11 * DAY, 10 * DAY, 5]), inDoubt)).toEqual([])
+test('while the clock is in doubt, no record with its time is older than the next segment has been open', () => {
+  const log = logOf([11 * DAY, 10 * DAY, 5])
+  const segments = log.segments.map((segment) => ({ ...segment, openForMs: 90 }))
+  const inDoubt = rules({ retentionMs: 100, nowMs: NOW, surelyMs: NOW - 26 * DAY })
+  expect(removals({ ...log, segments }, inDoubt)).toEqual([])
 })
 
 test('while the clock is in doubt, records with the right time are no older than the next segment', () => {
@@ -137,7 +136,7 @@ test('while the clock is in doubt, records with the right time are no older than
     baseOffset: index * 10,
     sizeBytes: 100,
     largestTimestamp: NOW - ageMs,
-    createdMs: NOW - 60,
+    openForMs: 60,
   }))
   const log = { segments, logStartOffset: 0, logEndOffset: 30, highWatermark: 30 }
   expect(removals(log, rules({ retentionMs: 100, nowMs: NOW, surelyMs: NOW - 5 * DAY - 10 }))).toEqual([])
@@ -148,7 +147,6 @@ test('while the clock is in doubt, clocks that differ by minutes do not make a s
     retentionMs: 7 * DAY,
     nowMs: NOW + 14 * DAY,
     surelyMs: NOW - 200_000,
-    onceJumpedMs: NOW + 14 * DAY,
   })
   expect(removals(logOf([50, 20, 5]), inDoubt)).toEqual([])
 })
