@@ -20,9 +20,12 @@ export class UsageError extends Error {
 export class ToolError extends Error {
   override readonly name = 'ToolError'
   readonly javaClass: string
+  /** A further line for a message of Kafka's that does not say what to do. */
+  readonly advice: string | undefined
 
-  constructor(message: string, javaClass = 'java.lang.IllegalArgumentException') {
+  constructor(message: string, javaClass = 'java.lang.IllegalArgumentException', advice?: string) {
     super(message)
+    this.advice = advice
     this.javaClass = javaClass
   }
 }
@@ -105,7 +108,7 @@ export function exceptionOf(error: unknown): string {
   return `${javaClassOf(error)}: ${messageOf(error)}`
 }
 
-function javaClassOf(error: unknown): string {
+export function javaClassOf(error: unknown): string {
   if (error instanceof ToolError) return error.javaClass
   if (error instanceof UsageError) return 'joptsimple.OptionArgumentConversionException'
   if (error instanceof TlsError) return 'org.apache.kafka.common.errors.SslAuthenticationException'

@@ -31,3 +31,15 @@ export function topicMatcher(list: string): Promise<(name: string) => boolean> {
       .replaceAll(/^["']+|["']+$/g, ''),
   )
 }
+
+/** Says what is wrong with an expression in the syntax of RE2, which brokers use for subscriptions. */
+export async function regexProblem(pattern: string): Promise<string | undefined> {
+  const { RE2JS, RE2JSSyntaxException } = await import('re2js')
+  try {
+    RE2JS.compile(pattern)
+    return undefined
+  } catch (error) {
+    if (error instanceof RE2JSSyntaxException) return error.getDescription()
+    throw error
+  }
+}
