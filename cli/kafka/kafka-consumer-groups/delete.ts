@@ -1,0 +1,80 @@
+/** kafka-consumer-groups --delete and --delete-offsets */
+import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { forEachKey } from '../../../client/admin/coordinators.ts'
+import { deleteGroup, deleteGroupOffsets } from '../../../client/admin/groups.ts'
+import type { PartitionResult } from '../../../client/admin/leaders.ts'
+import { errorOf } from '../../../client/errors.ts'
+import { exceptionOf, messageOf } from '../../failures.ts'
+import { compareTexts, distinctPartitions, partitionsOf } from '../../partitions.ts'
+import { type Column, tableLines } from '../../text/columns.ts'
+import { topicsOf } from './options.ts'
+import { chosenGroups, NAME_COLUMN, type Session } from './session.ts'
+
+function asKafkaError(error: unknown): KafkaError {
+  if (error instanceof KafkaError) return error
+  throw error
+}
+
+export async function deleteGroups(session: Session): Promise<void> {
+  const { terminal, cluster, complain } = session
+  const results = await forEachKey(await chosenGroups(session), async (groupId) => ({
+    groupId,
+    error: await deleteGroup(cluster, groupId).then(() => undefined, asKafkaError),
+  }))
+  const failed = results.filter(({ error }) => error)
+  if (failed.length > 0) complain('Deletion of some consumer groups failed:')
+  if (session.json) return terminal.json({ groups: results.map(withErrorText) })
+
+  const deleted = results.flatMap(({ groupId, error }) => (error ? [] : [`'${groupId}'`])).join(', ')
+  if (failed.length === 0)
+    return terminal.out(`Deletion of requested consumer groups (${deleted}) was successful.`)
+  for (const { groupId, error } of failed)
+    terminal.out(`* Group '${groupId}' could not be deleted due to: ${exceptionOf(error)}`)
+  if (deleted !== '') terminal.out(`\nThese consumer groups were deleted successfully: ${deleted}`)
+}
+
+export async function deleteOffsets({ given, terminal, cluster, json, complain }: Session): Promise<void> {
+  const groupId = given.required('group')
+  const named = topicsOf(given)
+  const { topics } = await cluster.metadata(named.wholeTopics)
+  const partitions = distinctPartitions([
+    ...named.partitions,
+    ...topics.filter(({ errorCode }) => errorCode === 0).flatMap(partitionsOf),
+  ])
+  const answer = await deleteGroupOffsets(cluster, groupId, partitions).catch(asKafkaError)
+  const results: PartitionResult<object>[] =
+    answer instanceof KafkaError
+      ? partitions.map(({ topic, partition }) => ({ topic, partition, error: answer }))
+      : answer
+
+  if (answer instanceof KafkaError) complain(messageOf(answer))
+  else if (results.some(({ error }) => error))
+    complain('Encountered some partition-level error, see the follow-up details.')
+  else if (!json) terminal.out(`Request succeeded for deleting offsets from group ${groupId}.`)
+
+  const missing = topics.flatMap((topic) => {
+    const error = errorOf(topic)
+    return error ? [{ topic: topic.name!, partition: null, error }] : []
+  })
+  const rows = [...results, ...missing].sort((a, b) =>
+    compareTexts(`${a.topic}${a.partition ?? -1}`, `${b.topic}${b.partition ?? -1}`),
+  )
+  if (json) {
+    for (const { topic, error } of missing) complain(`${topic}: ${messageOf(error)}`)
+    return terminal.json({ groupId, partitions: rows.map(withErrorText) })
+  }
+  const columns: Column<(typeof rows)[number]>[] = [
+    { title: 'TOPIC', ...NAME_COLUMN, cell: (row) => row.topic },
+    { title: 'PARTITION', width: 10, cell: (row) => row.partition },
+    {
+      title: 'STATUS',
+      width: 15,
+      cell: ({ error }) => (error ? `Error: ${exceptionOf(error)}` : 'Successful'),
+    },
+  ]
+  terminal.out(`\n${tableLines(columns, rows).join('\n')}`)
+}
+
+function withErrorText(result: { readonly error?: KafkaError | undefined }): object {
+  return { ...result, error: result.error ? messageOf(result.error) : null }
+}

@@ -1,0 +1,242 @@
+/** kafka-consumer-groups --reset-offsets. It computes the new offsets of all groups before it commits any. */
+import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { alterGroupOffsets, describeGroup, listGroupOffsets } from '../../../client/admin/groups.ts'
+import { partitionName } from '../../../client/admin/leaders.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../../client/admin/offsets.ts'
+import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
+import { javaClassOf, messageOf, ToolError, UsageError } from '../../failures.ts'
+import { readText } from '../../files.ts'
+import { distinctPartitions, inPartitionHashOrder, partitionsOf } from '../../partitions.ts'
+import { type Column, tableLines } from '../../text/columns.ts'
+import { fromCsv, type NewOffset, toCsv } from './offsets-csv.ts'
+import { SCENARIOS, topicsOf } from './options.ts'
+import {
+  carried,
+  checkConsumerGroup,
+  chosenGroups,
+  NAME_COLUMN,
+  type Session,
+  throwCarriedTwice,
+} from './session.ts'
+import { parseDateTime, parseDuration } from './times.ts'
+
+/** A partition with its first offset, its end, and the group's offset. */
+interface Position extends TopicPartition {
+  readonly start: number
+  readonly end: number
+  readonly committed: number | undefined
+}
+
+/** Returns the wanted offset of each partition, in the same order. It may lie outside of the log. */
+type Scenario = (positions: readonly Position[]) => number[] | Promise<number[]>
+
+export async function resetOffsets(session: Session): Promise<void> {
+  const { given, terminal } = session
+  if (!given.has('execute') && !given.has('dry-run'))
+    terminal.err(
+      'WARN: No action will be performed as the --execute option is missing. In version 5.0, this command will require either --dry-run or --execute to be specified. You should add the --dry-run option explicitly if you are scripting this command and want to keep the current default behavior without prompting.',
+    )
+  for (const name of SCENARIOS) given.exclude(name, SCENARIOS)
+  const plan = given.has('from-file') ? await planFromFile(session) : planFromOptions(session)
+
+  const groupIds = await chosenGroups(session)
+  const plans = new Map<string, NewOffset[]>()
+  for (const groupId of groupIds)
+    if (await isInactive(session, groupId)) plans.set(groupId, await plan(groupId))
+  if (given.has('execute'))
+    for (const [groupId, offsets] of plans)
+      if (!(await commit(session, groupId, offsets))) plans.delete(groupId)
+
+  const offsets = [...plans.values()].flat()
+  if (session.json) terminal.json({ executed: given.has('execute'), offsets })
+  else if (given.has('export')) terminal.out(toCsv(offsets, given.all('group').length !== 1))
+  else terminal.out(groupIds.length === 0 ? '' : tableOf(groupIds, offsets))
+}
+
+async function isInactive({ cluster, complain }: Session, groupId: string): Promise<boolean> {
+  try {
+    const group = await describeGroup(cluster, groupId)
+    checkConsumerGroup(group)
+    if (group.state === 'Empty' || group.state === 'Dead') return true
+    complain(
+      `Assignments can only be reset if the group '${groupId}' is inactive, but the current state is ${group.state}.`,
+    )
+    return false
+  } catch (error) {
+    if (error instanceof KafkaError && error.error === 'GROUP_ID_NOT_FOUND') return true
+    throw carried(error instanceof KafkaError ? carried(error) : error, 'java.lang.RuntimeException')
+  }
+}
+
+/** A group that fails, for example because a member has just joined, does not hide what was committed for the others. */
+async function commit(
+  { cluster, complain }: Session,
+  groupId: string,
+  offsets: readonly NewOffset[],
+): Promise<boolean> {
+  if (offsets.length === 0) return true
+  const failed = (await alterGroupOffsets(cluster, groupId, offsets)).filter(({ error }) => error)
+  if (failed.length === 0) return true
+  const others = failed.length < offsets.length ? ' The other partitions were reset.' : ''
+  complain(
+    `Failed altering offsets of group '${groupId}' for the following partitions: [${failed.map(partitionName).join(', ')}]. ${messageOf(failed[0]!.error)}${others}`,
+  )
+  return false
+}
+
+async function planFromFile(session: Session): Promise<(groupId: string) => Promise<NewOffset[]>> {
+  const [file, groups] = [session.given.required('from-file'), session.given.all('group')]
+  const text = await readText(file).catch((error: unknown) => {
+    throw carried(error, 'java.lang.RuntimeException')
+  })
+  const byGroup = Map.groupBy(
+    fromCsv(text, file, groups.length === 1 ? groups[0] : undefined),
+    (line) => line.groupId,
+  )
+  return (groupId) => {
+    const wanted = inPartitionHashOrder(distinctPartitions(byGroup.get(groupId) ?? []))
+    if (wanted.length === 0) session.complain(`No reset plan for group ${groupId} found`)
+    return newOffsets(session, groupId, wanted, () => wanted.map(({ offset }) => offset))
+  }
+}
+
+function planFromOptions(session: Session): (groupId: string) => Promise<NewOffset[]> {
+  const { given, cluster } = session
+  if (!given.has('all-topics') && !given.has('topic'))
+    throw new UsageError('One of the reset scopes should be defined: --all-topics, --topic.')
+  const [scenario, { partitions, wholeTopics }] = [scenarioOf(session), topicsOf(given)]
+  return async (groupId) => {
+    const chosen: TopicPartition[] = given.has('all-topics')
+      ? await listGroupOffsets(cluster, groupId).catch(throwCarriedTwice)
+      : [...partitions, ...(await cluster.metadata(wholeTopics)).topics.flatMap(partitionsOrFail)]
+    return newOffsets(session, groupId, inPartitionHashOrder(distinctPartitions(chosen)), scenario)
+  }
+}
+
+function partitionsOrFail(topic: Parameters<typeof partitionsOf>[0]): TopicPartition[] {
+  try {
+    return partitionsOf(topic)
+  } catch (error) {
+    throw uncarried(error, `The topic is ${topic.name}.`)
+  }
+}
+
+function uncarried(error: unknown, advice?: string): ToolError {
+  return new ToolError(messageOf(error), javaClassOf(error), advice)
+}
+
+function scenarioOf(session: Session): Scenario {
+  const { given } = session
+  const [offset, shift] = [given.integer('to-offset'), given.integer('shift-by')]
+  const [time, duration] = [given.text('to-datetime'), given.text('by-duration')]
+  if (given.has('to-earliest')) return (positions) => positions.map(({ start }) => start)
+  if (given.has('to-latest')) return (positions) => positions.map(({ end }) => end)
+  if (given.has('to-current')) return (positions) => positions.map(({ committed, end }) => committed ?? end)
+  if (offset !== undefined) return (positions) => positions.map(() => offset)
+  if (shift !== undefined) return (positions) => positions.map((position) => committedOf(position) + shift)
+  if (time !== undefined) return atTime(session, parseDateTime(time))
+  if (duration !== undefined) return atTime(session, Date.now() - parseDuration(duration))
+  throw new UsageError(
+    `Option '[reset-offsets]' requires one of the following scenarios: [[${SCENARIOS.join('], [')}]]`,
+  )
+}
+
+function committedOf(position: Position): number {
+  if (position.committed !== undefined) return position.committed
+  throw new UsageError(
+    `Cannot shift offset for partition ${partitionName(position)} since there is no current committed offset`,
+  )
+}
+
+/** A time before 1970 would read as one of the timestamps that stand for a place in the log. */
+function atTime({ given, cluster, terminal, json }: Session, timeMs: number): Scenario {
+  return async (positions) => {
+    const found = await offsetsAt(cluster, positions, Math.max(timeMs, 0))
+    return positions.map(({ topic, partition, end }, index) => {
+      if (found[index]! >= 0) return found[index]!
+      const warning = `\nWarn: Partition ${partition} from topic ${topic} is empty. Falling back to latest known offset.`
+      // --from-file could not read an export that has this line.
+      if (json || given.has('export')) terminal.err(warning)
+      else terminal.out(warning)
+      return end
+    })
+  }
+}
+
+async function offsetsAt(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  timestamp: number,
+): Promise<number[]> {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }))
+  const results = await listOffsets(cluster, queries)
+  return results.map((result) =>
+    result.error === undefined ? result.offset : throwCarriedTwice(result.error),
+  )
+}
+
+async function newOffsets(
+  session: Session,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+  scenario: Scenario,
+): Promise<NewOffset[]> {
+  const positions = await positionsOf(session.cluster, groupId, partitions)
+  const wanted = await scenario(positions)
+  return positions.map((position, index) => ({
+    groupId,
+    topic: position.topic,
+    partition: position.partition,
+    offset: session.given.has('to-current') ? wanted[index]! : withinLog(session, position, wanted[index]!),
+  }))
+}
+
+async function positionsOf(
+  cluster: Cluster,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+): Promise<Position[]> {
+  await cluster.metadata([...new Set(partitions.map(({ topic }) => topic))])
+  const missing = partitions.filter(({ topic, partition }) => !cluster.topic(topic)?.partitions[partition])
+  const leaderless = partitions.filter((partition) => cluster.leaderOf(partition) === undefined)
+  const those = (some: TopicPartition[]): string => `The partitions "${some.map(partitionName).join()}"`
+  if (missing.length > 0)
+    throw uncarried(new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `${those(missing)} do not exist`))
+  if (leaderless.length > 0)
+    throw uncarried(new KafkaError('LEADER_NOT_AVAILABLE', `${those(leaderless)} have no leader`))
+
+  const offsets = await listGroupOffsets(cluster, groupId).catch(throwCarriedTwice)
+  const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
+  const starts = await offsetsAt(cluster, partitions, EARLIEST)
+  const ends = await offsetsAt(cluster, partitions, LATEST)
+  return partitions.map(({ topic, partition }, index) => ({
+    topic,
+    partition,
+    start: starts[index]!,
+    end: ends[index]!,
+    committed: committed.get(partitionName({ topic, partition })),
+  }))
+}
+
+function withinLog({ terminal }: Session, position: Position, wanted: number): number {
+  const offset = Math.min(Math.max(wanted, position.start), position.end)
+  if (offset !== wanted) {
+    const beyond = wanted > offset ? 'higher than latest' : 'lower than earliest'
+    terminal.log(
+      'WARN',
+      `New offset (${wanted}) is ${beyond} offset for topic partition ${partitionName(position)}. Value will be set to ${offset}`,
+    )
+  }
+  return offset
+}
+
+function tableOf(groupIds: readonly string[], offsets: readonly NewOffset[]): string {
+  const width = groupIds.reduce((most, id) => Math.max(most, id.length), NAME_COLUMN.width)
+  const columns: Column<NewOffset>[] = [
+    { title: 'GROUP', width, cell: (row) => row.groupId },
+    { title: 'TOPIC', ...NAME_COLUMN, cell: (row) => row.topic },
+    { title: 'PARTITION', width: 10, cell: (row) => row.partition },
+    { title: 'NEW-OFFSET', cell: (row) => row.offset },
+  ]
+  return `\n${tableLines(columns, offsets).join('\n')}`
+}

@@ -1,0 +1,49 @@
+/** Proposes brokers for the replicas of partitions. The same input gives the same proposal. */
+import { KafkaError } from '../../../broker/protocol/errors.ts'
+import type { PlacedPartition } from '../../partitions.ts'
+
+export interface Candidate {
+  readonly nodeId: number
+  readonly rack: string | null
+}
+
+/**
+ * Brokers take turns as leaders, also from one topic to the next. The followers come from racks that the partition does
+ * not use yet. They shift after each round, so that the partitions of a failed broker go to all the others.
+ */
+export function place(
+  partitions: readonly PlacedPartition[],
+  brokers: readonly Candidate[],
+): PlacedPartition[] {
+  const ring = alternatingRacks(brokers)
+  return partitions.map(({ topic, partition, replicas: { length } }, turn) => {
+    if (length > ring.length)
+      throw new KafkaError(
+        'INVALID_REPLICATION_FACTOR',
+        `The target replication factor of ${length} cannot be reached because only ${ring.length} broker(s) are registered.`,
+      )
+    const [leader, ...others] = rotated(ring, turn)
+    const waiting = rotated(others, Math.floor(turn / ring.length))
+    const chosen = [leader!]
+    while (chosen.length < length) {
+      const uses = waiting.map(({ rack }) => chosen.filter((broker) => broker.rack === rack).length)
+      chosen.push(...waiting.splice(uses.indexOf(Math.min(...uses)), 1))
+    }
+    return { topic, partition, replicas: chosen.map(({ nodeId }) => nodeId) }
+  })
+}
+
+/** The first broker of each rack, then the second of each rack, and so on. */
+function alternatingRacks(brokers: readonly Candidate[]): Candidate[] {
+  const racks = [
+    ...Map.groupBy(
+      brokers.toSorted((a, b) => a.nodeId - b.nodeId),
+      ({ rack }) => rack,
+    ).values(),
+  ]
+  return brokers.flatMap((_, row) => racks.flatMap((rack) => rack[row] ?? []))
+}
+
+function rotated<T>(list: readonly T[], by: number): T[] {
+  return list.map((_, index) => list[(index + by) % list.length]!)
+}
