@@ -123,3 +123,9 @@ export function javaClassOf(error: unknown): string {
   )
   return `org.apache.kafka.common.errors.${CLASSES[error.error] ?? name}Exception`
 }
+
+/** The message, and a line with the advice if the error has one. */
+export function messageWithAdvice(error: unknown): string {
+  const advice = error instanceof ToolError ? error.advice : undefined
+  return advice === undefined ? messageOf(error) : `${messageOf(error)}\n${advice}`
+}

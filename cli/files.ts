@@ -19,3 +19,11 @@ export async function readText(file: string): Promise<string> {
     throw new ToolError(`${file} cannot be read: ${message}`, 'java.io.IOException')
   }
 }
+
+/** Like `readText`, with the error that Kafka's tools have for files of offsets and partitions. */
+export function readInput(file: string): Promise<string> {
+  return readText(file).catch((error: ToolError) => {
+    const why = error.message === file ? 'It does not exist.' : error.message
+    throw new ToolError(`Unable to read file ${file}`, 'java.io.IOException', why)
+  })
+}

@@ -1,7 +1,7 @@
 /** Reads the JSON files with which users name topics and partitions. An error names the file and the place in it. */
 import type { TopicPartition } from '../client/cluster.ts'
 import { ToolError } from './failures.ts'
-import { readText } from './files.ts'
+import { readInput } from './files.ts'
 
 const INT32_LIMIT = 2 ** 31
 
@@ -64,12 +64,16 @@ export class JsonValue {
 
 /** All these files are objects, and their only version is 1. */
 export async function readJsonFile(file: string): Promise<JsonValue> {
-  const text = await readText(file)
+  const text = await readInput(file)
   let json: JsonValue
   try {
     json = new JsonValue(JSON.parse(text), file)
   } catch (error) {
-    throw new ToolError(`The input string is not a valid JSON\n${file}: ${(error as Error).message}`)
+    throw new ToolError(
+      'The input string is not a valid JSON',
+      undefined,
+      `${file}: ${(error as Error).message}`,
+    )
   }
   const version = json.optional('version')?.integer() ?? 1
   if (version !== 1) throw new ToolError(`Not supported version field value ${version}`)

@@ -2,7 +2,7 @@
 import { partitionName } from '../../client/admin/leaders.ts'
 import { deleteRecords, type RecordsToDelete } from '../../client/admin/records.ts'
 import { connect, CONNECTION_OPTIONS, OUTPUT_OPTION, wantsJson } from '../connect.ts'
-import { exceptionOf, messageOf, ToolError } from '../failures.ts'
+import { exceptionOf, messageOf, messageWithAdvice, ToolError } from '../failures.ts'
 import { readJsonFile } from '../json-file.ts'
 import { inPartitionHashOrder, repeated } from '../partitions.ts'
 import { defineTool } from '../tool.ts'
@@ -34,7 +34,7 @@ export const tool = defineTool({
         lowWatermark: result.error ? null : result.lowWatermark,
         error: result.error ? messageOf(result.error) : null,
       }))
-      terminal.json({ partitions: entries })
+      terminal.json(entries)
       return results.some(({ error }) => error) ? 1 : 0
     }
     terminal.out('Records delete operation completed:')
@@ -43,10 +43,15 @@ export const tool = defineTool({
         ? `error: ${exceptionOf(result.error)}`
         : `low_watermark: ${result.lowWatermark}`
       terminal.out(`partition: ${partitionName(result)}\t${outcome}`)
+      if (result.error)
+        terminal.log(
+          'ERROR',
+          `The records of ${partitionName(result)} may still be there: ${messageOf(result.error)}`,
+        )
     }
     return 0
   },
-  report: (error, terminal) => terminal.err(messageOf(error)),
+  report: (error, terminal) => terminal.err(messageWithAdvice(error)),
 })
 
 async function readOffsets(file: string): Promise<RecordsToDelete[]> {

@@ -73,8 +73,7 @@ export const tool = defineTool({
       terminal.err(
         `Skip getting offsets for topic-partition ${partitionName(result)} due to error: ${exceptionOf(result.error)}`,
       )
-    if (json)
-      terminal.json({ offsets: found.map(({ topic, partition, offset }) => ({ topic, partition, offset })) })
+    if (json) terminal.json(found.map(({ topic, partition, offset }) => ({ topic, partition, offset })))
     else for (const { topic, partition, offset } of found) terminal.out(`${topic}:${partition}:${offset}`)
     return json && failed.length > 0 ? 1 : 0
   },

@@ -41,7 +41,7 @@ export const tool = defineTool({
         (protocol === undefined || protocol === group.protocolType) &&
         (!given.has('consumer') || isConsumerGroup(group)),
     )
-    if (json) terminal.json({ groups })
+    if (json) terminal.json(groups)
     else terminal.out(tableOf(groups))
   },
   report(error, terminal) {

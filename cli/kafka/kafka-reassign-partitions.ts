@@ -8,7 +8,7 @@ import {
   wantsJson,
   ZOOKEEPER_OPTION,
 } from '../connect.ts'
-import { exceptionOf, messageOf, ToolError, UsageError } from '../failures.ts'
+import { exceptionOf, messageWithAdvice, UsageError } from '../failures.ts'
 import type { Given, OptionTable } from '../options.ts'
 import { defineTool } from '../tool.ts'
 import { cancel, execute, generate, list, verify } from './kafka-reassign-partitions/actions.ts'
@@ -107,7 +107,9 @@ export const tool = defineTool({
   options: { ...CONNECTION_OPTIONS, ...ACTION_OPTIONS, ...OUTPUT_OPTION, ...ZOOKEEPER_OPTION },
   async run(given, terminal) {
     const [action, json] = [actionOf(given), wantsJson(given)]
-    const say = json ? () => {} : (line?: string) => terminal.out(line)
+    const say = (line: string, end = '\n'): void => {
+      if (!json) terminal.streams.stdout.write(line + end)
+    }
     if (given.has('zookeeper'))
       say('Warning: --zookeeper is deprecated, and will be removed in a future version of Kafka.')
     const result = {}
@@ -145,6 +147,5 @@ function actionOf(given: Given): Action {
 function failureText(error: unknown): string {
   if (error instanceof Refusal) return error.message
   const isRemote = error instanceof KafkaError && error.error !== 'INVALID_REPLICATION_FACTOR'
-  const advice = error instanceof ToolError && error.advice !== undefined ? `\n${error.advice}` : ''
-  return `Error: ${isRemote ? exceptionOf(error) : messageOf(error)}${advice}`
+  return `Error: ${isRemote ? exceptionOf(error) : messageWithAdvice(error)}`
 }

@@ -166,7 +166,7 @@ async function list(given: Options, cluster: Cluster): ReturnType<Command['run']
     },
     transactions,
   )
-  return { table, json: { transactions } }
+  return { table, json: transactions }
 }
 
 async function describe(given: Options, cluster: Cluster): ReturnType<Command['run']> {
@@ -218,7 +218,7 @@ async function describeProducers(given: Options, cluster: Cluster): ReturnType<C
     },
     producers,
   )
-  return { table, json: { producers } }
+  return { table, json: producers }
 }
 
 async function findHanging(given: Options, cluster: Cluster): ReturnType<Command['run']> {
@@ -254,7 +254,7 @@ async function findHanging(given: Options, cluster: Cluster): ReturnType<Command
     },
     transactions,
   )
-  return { table, json: { transactions } }
+  return { table, json: transactions }
 }
 
 async function abort(given: Options, cluster: Cluster): Promise<void> {

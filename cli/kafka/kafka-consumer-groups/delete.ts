@@ -23,7 +23,7 @@ export async function deleteGroups(session: Session): Promise<void> {
   }))
   const failed = results.filter(({ error }) => error)
   if (failed.length > 0) complain('Deletion of some consumer groups failed:')
-  if (session.json) return terminal.json({ groups: results.map(withErrorText) })
+  if (session.json) return terminal.json(results.map(withErrorText))
 
   const deleted = results.flatMap(({ groupId, error }) => (error ? [] : [`'${groupId}'`])).join(', ')
   if (failed.length === 0)
@@ -61,7 +61,7 @@ export async function deleteOffsets({ given, terminal, cluster, json, complain }
   )
   if (json) {
     for (const { topic, error } of missing) complain(`${topic}: ${messageOf(error)}`)
-    return terminal.json({ groupId, partitions: rows.map(withErrorText) })
+    return terminal.json(rows.map(withErrorText))
   }
   const columns: Column<(typeof rows)[number]>[] = [
     { title: 'TOPIC', ...NAME_COLUMN, cell: (row) => row.topic },

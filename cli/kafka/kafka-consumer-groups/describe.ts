@@ -25,7 +25,7 @@ export async function describe(session: Session): Promise<void> {
       topics: totalsByTopic(partitions),
       ...(!given.has('total-lag') && { partitions }),
     })
-    return terminal.json({ groups: needsLag ? groups.map(withLag) : described })
+    return terminal.json(needsLag ? groups.map(withLag) : described)
   }
   if (given.has('total-lag')) return terminal.out(totalLagTable(groups).join('\n'))
 

@@ -11,7 +11,7 @@ export async function list({ given, terminal, cluster, json }: Session): Promise
   const groups = (await consumerGroups(cluster)).filter(
     ({ type, state }) => hasType(type ?? 'Classic') && hasState(state),
   )
-  if (json) return terminal.json({ groups })
+  if (json) return terminal.json(groups)
   if (!given.has('type') && !given.has('state')) return groups.forEach(({ groupId }) => terminal.out(groupId))
 
   const width = groups.reduce((most, { groupId }) => Math.max(most, groupId.length), 15) + 10

@@ -4,8 +4,9 @@ import { alterGroupOffsets, describeGroup, listGroupOffsets } from '../../../cli
 import { partitionName } from '../../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../../client/admin/offsets.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
+import { errorOf } from '../../../client/errors.ts'
 import { javaClassOf, messageOf, ToolError, UsageError } from '../../failures.ts'
-import { readText } from '../../files.ts'
+import { readInput } from '../../files.ts'
 import { distinctPartitions, inPartitionHashOrder, partitionsOf } from '../../partitions.ts'
 import { type Column, tableLines } from '../../text/columns.ts'
 import { fromCsv, type NewOffset, toCsv } from './offsets-csv.ts'
@@ -75,7 +76,10 @@ async function commit(
   offsets: readonly NewOffset[],
 ): Promise<boolean> {
   if (offsets.length === 0) return true
-  const failed = (await alterGroupOffsets(cluster, groupId, offsets)).filter(({ error }) => error)
+  const results = await alterGroupOffsets(cluster, groupId, offsets).catch((error: unknown) =>
+    offsets.map((offset) => ({ ...offset, error })),
+  )
+  const failed = results.filter(({ error }) => error)
   if (failed.length === 0) return true
   const others = failed.length < offsets.length ? ' The other partitions were reset.' : ''
   complain(
@@ -86,7 +90,7 @@ async function commit(
 
 async function planFromFile(session: Session): Promise<(groupId: string) => Promise<NewOffset[]>> {
   const [file, groups] = [session.given.required('from-file'), session.given.all('group')]
-  const text = await readText(file).catch((error: unknown) => {
+  const text = await readInput(file).catch((error: unknown) => {
     throw carried(error, 'java.lang.RuntimeException')
   })
   const byGroup = Map.groupBy(
@@ -108,17 +112,17 @@ function planFromOptions(session: Session): (groupId: string) => Promise<NewOffs
   return async (groupId) => {
     const chosen: TopicPartition[] = given.has('all-topics')
       ? await listGroupOffsets(cluster, groupId).catch(throwCarriedTwice)
-      : [...partitions, ...(await cluster.metadata(wholeTopics)).topics.flatMap(partitionsOrFail)]
+      : [...partitions, ...(await allPartitions(cluster, wholeTopics))]
     return newOffsets(session, groupId, inPartitionHashOrder(distinctPartitions(chosen)), scenario)
   }
 }
 
-function partitionsOrFail(topic: Parameters<typeof partitionsOf>[0]): TopicPartition[] {
-  try {
-    return partitionsOf(topic)
-  } catch (error) {
-    throw uncarried(error, `The topic is ${topic.name}.`)
-  }
+/** Fails if a topic does not exist, or if the user may not see it. */
+async function allPartitions(cluster: Cluster, names: readonly string[]): Promise<TopicPartition[]> {
+  const { topics } = await cluster.metadata(names)
+  const failed = topics.find(({ errorCode }) => errorCode !== 0)
+  if (failed !== undefined) throw uncarried(errorOf(failed), `The topic is ${failed.name}.`)
+  return topics.flatMap(partitionsOf)
 }
 
 function uncarried(error: unknown, advice?: string): ToolError {
@@ -196,7 +200,7 @@ async function positionsOf(
   groupId: string,
   partitions: readonly TopicPartition[],
 ): Promise<Position[]> {
-  await cluster.metadata([...new Set(partitions.map(({ topic }) => topic))])
+  await allPartitions(cluster, [...new Set(partitions.map(({ topic }) => topic))]).catch(throwCarriedTwice)
   const missing = partitions.filter(({ topic, partition }) => !cluster.topic(topic)?.partitions[partition])
   const leaderless = partitions.filter((partition) => cluster.leaderOf(partition) === undefined)
   const those = (some: TopicPartition[]): string => `The partitions "${some.map(partitionName).join()}"`

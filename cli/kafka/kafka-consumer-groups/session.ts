@@ -21,7 +21,8 @@ export const NAME_COLUMN = { width: 15, grows: true } satisfies Partial<Column<n
 
 /** Kafka's tool prints a broker's error inside the Java exception that carried it. */
 export function carried(error: unknown, javaClass = 'java.util.concurrent.ExecutionException'): Error {
-  return error instanceof UsageError ? error : new ToolError(exceptionOf(error), javaClass)
+  if (error instanceof UsageError) return error
+  return new ToolError(exceptionOf(error), javaClass, error instanceof ToolError ? error.advice : undefined)
 }
 
 /** Many calls of Kafka's tool wrap the error a second time. */

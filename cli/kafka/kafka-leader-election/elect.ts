@@ -4,7 +4,7 @@ import { type ElectionType, electLeaders } from '../../../client/admin/elections
 import { partitionName, type PartitionResult } from '../../../client/admin/leaders.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
 import { clientProperties, connect } from '../../connect.ts'
-import { exceptionOf, ToolError } from '../../failures.ts'
+import { exceptionOf, messageWithAdvice, ToolError } from '../../failures.ts'
 import { readProperties } from '../../files.ts'
 import { readJsonFile } from '../../json-file.ts'
 import type { Given, OptionTable } from '../../options.ts'
@@ -68,5 +68,5 @@ export function reportFailure(error: unknown, terminal: Terminal): void {
     terminal.out(headline)
     terminal.err(headline)
   }
-  terminal.err(error instanceof ToolError ? error.message : exceptionOf(error))
+  terminal.err(error instanceof ToolError ? messageWithAdvice(error) : exceptionOf(error))
 }

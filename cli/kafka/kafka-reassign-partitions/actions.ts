@@ -107,16 +107,14 @@ export async function verify(session: Session): Promise<void> {
       'Warning: because you are using the deprecated --zookeeper option, the results may be incomplete.  Use --bootstrap-server instead for more accurate results.',
     )
   say('Status of partition reassignment:')
+  const done = given.has('zookeeper') ? 'complete' : 'completed'
   for (const one of partitions) {
     const name = partitionName(one)
     if (one.state === 'different')
       say(
         `There is no active reassignment of partition ${name}, but replica set is ${one.replicas.join()} rather than ${one.target.join()}.`,
       )
-    else
-      say(
-        `Reassignment of partition ${name} is ${one.state === 'moving' ? 'still in progress' : 'completed'}.`,
-      )
+    else say(`Reassignment of partition ${name} is ${one.state === 'moving' ? 'still in progress' : done}.`)
   }
 
   const found = await findReplicas(cluster, plan.dirs)
@@ -158,7 +156,8 @@ export async function cancel(session: Session): Promise<void> {
     const { current, future } = found.get(replicaName(move))!
     return current && future ? [{ ...move, path: current }] : []
   })
-  if (back.length === 0) say('None of the specified partition moves are active.')
+  // Kafka's tool does not end this line.
+  if (back.length === 0) say('None of the specified partition moves are active.', '')
   await moveDirs(session, back, timeoutMs)
   if (!given.has('preserve-throttles')) await clearThrottles(session, plan)
 }

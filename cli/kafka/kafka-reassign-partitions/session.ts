@@ -7,7 +7,7 @@ export interface Session {
   readonly given: Given
   readonly cluster: Cluster
   /** Prints a line on stdout. With `--output json`, it prints nothing. */
-  readonly say: (line?: string) => void
+  readonly say: (line: string, end?: string) => void
   readonly warn: (line: string) => void
   /** With `--output json`, the tool prints these fields at its end, also after a failure. */
   readonly result: Record<string, unknown>
