@@ -19,14 +19,14 @@ import {
 } from './protocol/headers.ts'
 import { ByteReader, MalformedFrameError } from './protocol/reader.ts'
 import { type AnyApi, type ResponseOf } from './protocol/schema.ts'
-import { inPortions, LongMessageError } from './protocol/steps.ts'
+import { inPortions, LongMessageError, ownTurn } from './protocol/steps.ts'
 import { includesVersion } from './protocol/versions.ts'
 import type { ByteWriter, Part } from './protocol/writer.ts'
 import { unsupportedVersion } from './handlers/api-versions.ts'
 import type { BrokerParts, RequestContext } from './handlers/context.ts'
 import { type Route, ROUTES } from './handlers/registry.ts'
 import { auditChanges } from './handlers/support/audit-summaries.ts'
-import { TooCostlyError } from './handlers/support/long-lists.ts'
+import { RequestBudget, TooCostlyError } from './handlers/support/request-budget.ts'
 import { throttled } from './handlers/support/throttling.ts'
 import type { Metrics, RequestOutcome } from './runtime/metrics.ts'
 import type { Login } from './security/sasl/login.ts'
@@ -34,6 +34,8 @@ import type { Session } from './security/sessions.ts'
 
 /** Array elements that are decoded or encoded in one turn of the event loop. They take about a millisecond. */
 const ELEMENTS_AT_ONCE = 2000
+/** About the memory of a decoded element, with what a handler needs to group or check it. */
+const ELEMENT_BYTES = 128
 
 /** The frame of the response. null: there is none. 'close': only closing the connection can report the failure. */
 export type Answer = readonly Part[] | 'close' | null
@@ -61,22 +63,22 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
     if (!session.admits(api, clientId)) return 'close'
     // Before the login, it is unknown whose quotas apply.
     const { isLoggingIn } = session
-    const decoded = decodeBody(frame, reader.position, route, prefix.apiVersion)
+    const budget = new RequestBudget(session.identity.isBroker)
+    const decoded = decodeBody(frame, reader.position, route, prefix.apiVersion, budget)
     const request = decoded instanceof Promise ? await decoded : decoded
-    const context = contextOf(parts, connection, session, prefix.apiVersion, clientId)
+    const context = contextOf(parts, connection, session, prefix.apiVersion, clientId, budget)
     let busyMs = 0
     let outcome: RequestOutcome = 'answered'
     const answer = (response: unknown): Answer | Promise<Answer> => {
       const told = isLoggingIn ? response : throttled(route, request, response, frame.length, busyMs, context)
-      return told === null ? null : encodeAnswer(api, prefix, told)
+      return told === null ? null : encodeAnswer(api, prefix, told, budget)
     }
     try {
       const handled = route.handle(request, context)
       if (quotas.active) busyMs = clock.monotonicMs() - startedMs
       const response = await handled
       if (response === null) outcome = 'unanswered'
-      else if (route.audit !== undefined)
-        auditChanges(context, api.name, route.audit(request, response)?.changes ?? [])
+      else if (route.audit !== undefined) auditChanges(context, api.name, route.audit(request, response))
       const answered = answer(response)
       return answered instanceof Promise ? await answered : answered
     } catch (error) {
@@ -86,8 +88,9 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
       }
       const refusal = refuse(error, route, request, context)
       if (refusal === null || !(error instanceof KafkaError)) outcome = 'failed'
-      return refusal === null ? 'close' : answer(refusal)
+      return refusal === null ? 'close' : await answer(refusal)
     } finally {
+      budget.release()
       metrics.countRequest(api.name, outcome, clock.monotonicMs() - startedMs)
     }
   }
@@ -100,11 +103,13 @@ function contextOf(
   session: Session,
   apiVersion: number,
   clientId: string,
+  budget: RequestBudget,
 ): RequestContext {
   return {
     ...parts,
     apiVersion,
     clientId,
+    budget,
     session,
     identity: session.identity,
     access: session.access,
@@ -138,7 +143,7 @@ function refuseVersion(prefix: Prefix, session: Session): Answer | Promise<Answe
     throw new MalformedFrameError(`API ${apiKey} in version ${apiVersion} is not served`)
   }
   if (!session.admits(ApiVersions, '')) return 'close'
-  return encodeAnswer(ApiVersions, { ...prefix, apiVersion: 0 }, unsupportedVersion())
+  return encodeAnswer(ApiVersions, { ...prefix, apiVersion: 0 }, unsupportedVersion(), new RequestBudget())
 }
 
 /** Returns the response that reports the failure, or null if the API has no response for it. */
@@ -167,18 +172,46 @@ function logUnexpected(error: unknown, route: Route, context: RequestContext): v
  * work in between. A request that may overlap with others is decoded at once, because such requests must be handled
  * in order.
  */
-function decodeBody(frame: Buffer, position: number, route: Route, version: number): unknown {
+function decodeBody(
+  frame: Buffer,
+  position: number,
+  route: Route,
+  version: number,
+  budget: RequestBudget,
+): unknown {
   const { api, overlapsUpToBytes, limits } = route
   const atOnce = frame.length > overlapsUpToBytes ? ELEMENTS_AT_ONCE : undefined
   try {
     return api.request.decode(version, new ByteReader(frame, position, atOnce, limits))
   } catch (error) {
     if (!(error instanceof LongMessageError)) throw error
-    return inPortions(api.request.decodeSteps(version, new ByteReader(frame, position, Infinity, limits)))
+    return decodeLong(new ByteReader(frame, position, Infinity, limits), api, version, budget)
   }
 }
 
-function encodeAnswer(api: AnyApi, prefix: Prefix, response: unknown): Part[] | Promise<Part[]> {
+/** Releases the budget if it rejects. */
+async function decodeLong(
+  reader: ByteReader,
+  api: AnyApi,
+  version: number,
+  budget: RequestBudget,
+): Promise<unknown> {
+  await ownTurn()
+  try {
+    const steps = api.request.decodeSteps(version, reader)
+    return await inPortions(budget.during(steps, () => reader.elements * ELEMENT_BYTES))
+  } catch (error) {
+    budget.release()
+    throw error
+  }
+}
+
+function encodeAnswer(
+  api: AnyApi,
+  prefix: Prefix,
+  response: unknown,
+  budget: RequestBudget,
+): Part[] | Promise<Part[]> {
   const { apiVersion, correlationId } = prefix
   const body = response as ResponseOf<AnyApi>
   const start = (elementsAtOnce?: number): ByteWriter => {
@@ -193,6 +226,12 @@ function encodeAnswer(api: AnyApi, prefix: Prefix, response: unknown): Part[] | 
   } catch (error) {
     if (!(error instanceof LongMessageError)) throw error
     const writer = start()
-    return inPortions(api.response.encodeSteps(apiVersion, body, writer)).then(() => finishFrameParts(writer))
+    const steps = budget.during(
+      api.response.encodeSteps(apiVersion, body, writer),
+      () => writer.allocatedBytes,
+    )
+    return ownTurn()
+      .then(() => inPortions(steps))
+      .then(() => finishFrameParts(writer))
   }
 }

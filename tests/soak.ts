@@ -21,9 +21,10 @@ interface Part {
 const PARTS: readonly Part[] = [
   {
     name: 'suites',
-    doc: 'every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
+    doc: 'the longest request of each kind; every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
     words: () => [
       'run.ts',
+      'tests/broker/longest-requests.test.ts',
       'tests/compat',
       'tests/simulation',
       'tests/provision',

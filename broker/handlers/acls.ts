@@ -18,6 +18,7 @@ import type { CreateAcls } from '../protocol/apis/create-acls.ts'
 import type { DeleteAcls } from '../protocol/apis/delete-acls.ts'
 import type { DescribeAcls } from '../protocol/apis/describe-acls.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import { inTurns, Turns } from '../runtime/event-loop.ts'
 import { hasAuthorizer } from '../security/authorizer.ts'
@@ -168,12 +169,12 @@ export const describeAclsFailed: ErrorResponse<typeof DescribeAcls> = (_request,
 
 export const createAclsFailed: ErrorResponse<typeof CreateAcls> = (request, error) => ({
   throttleTimeMs: 0,
-  results: request.creations.map(() => ({ errorCode: error.code, errorMessage: error.text })),
+  results: lazyMap(request.creations, () => ({ errorCode: error.code, errorMessage: error.text })),
 })
 
 export const deleteAclsFailed: ErrorResponse<typeof DeleteAcls> = (request, error) => ({
   throttleTimeMs: 0,
-  filterResults: request.filters.map(() => ({
+  filterResults: lazyMap(request.filters, () => ({
     errorCode: error.code,
     errorMessage: error.text,
     matchingAcls: [],

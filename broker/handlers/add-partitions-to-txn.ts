@@ -9,6 +9,7 @@ import type { TopicPartition } from '../coordinator/transactions/requests.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
 import type { AddPartitionsToTxn } from '../protocol/apis/add-partitions-to-txn.ts'
 import { errorCode, type ErrorName } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
@@ -28,7 +29,7 @@ export const addPartitionsToTxn: Handler<typeof AddPartitionsToTxn> = async (req
     return { throttleTimeMs: 0, resultsByTopicV3AndBelow: await add(ofProducer(request), context) }
   }
   demandOnCluster(context, 'clusterAction')
-  const results = await answerEach(request.transactions, async (transaction) => ({
+  const results = await answerEach(context, request.transactions, async (transaction) => ({
     transactionalId: transaction.transactionalId,
     topicResults: await add(transaction, context),
   }))
@@ -102,9 +103,9 @@ function asKnown(error: ErrorName, apiVersion: number): ErrorName {
 export const addPartitionsToTxnFailed: ErrorResponse<typeof AddPartitionsToTxn> = (request, error) => ({
   throttleTimeMs: 0,
   errorCode: error.code,
-  resultsByTopicV3AndBelow: request.v3AndBelowTopics.map(({ name, partitions }) => ({
+  resultsByTopicV3AndBelow: lazyMap(request.v3AndBelowTopics, ({ name, partitions }) => ({
     name,
-    resultsByPartition: partitions.map((partitionIndex) => ({
+    resultsByPartition: lazyMap(partitions, (partitionIndex) => ({
       partitionIndex,
       partitionErrorCode: error.code,
     })),

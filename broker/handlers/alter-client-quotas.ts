@@ -4,7 +4,7 @@
  * succeeds or fails on its own.
  */
 import { isIP } from 'node:net'
-import { alterSettings, type Settings, settingsAt } from '../metadata/alter-settings.ts'
+import { alterSettings, checkSettingsCount, type Settings, settingsAt } from '../metadata/alter-settings.ts'
 import {
   QUOTA_ENTITY_TYPES,
   type QuotaEntity,
@@ -14,15 +14,20 @@ import {
 import { isScramMechanism } from '../metadata/security-keys.ts'
 import type { AlterClientQuotas } from '../protocol/apis/alter-client-quotas.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { type Audit, changes } from './support/audit-summaries.ts'
 import { repeatedNames, toKafkaError } from './support/each-partition.ts'
+import { answerEach, groupEach } from './support/long-lists.ts'
 import { quorumErrors } from './support/quorum-errors.ts'
 
 type Entry = RequestOf<typeof AlterClientQuotas>['entries'][number]
 type Operation = Entry['ops'][number]
-type Answer = ResponseOf<typeof AlterClientQuotas>['entries'][number]
+/** Only the audit log gets `ops`; the protocol has no such field. */
+type Answer = ResponseOf<typeof AlterClientQuotas>['entries'][number] & {
+  readonly ops?: readonly Operation[]
+}
 
 /** The quotas that can be set. `whole`: the value must be a whole number. */
 const CLIENT_QUOTAS: ReadonlyMap<string, { readonly whole: boolean }> = new Map([
@@ -36,13 +41,16 @@ const ADDRESS_QUOTAS: ReadonlyMap<string, { readonly whole: boolean }> = new Map
 ])
 /** A value that is this close to a whole number counts as that number. */
 const WHOLE_WITHIN = 1e-6
+/** Each entry is a transaction of the quorum. */
+const EFFORT_OF_ENTRY = 10
 
 export const alterClientQuotas: Handler<typeof AlterClientQuotas> = async (request, context) => {
-  const byEntity = Map.groupBy(request.entries, idOf)
-  const entries = await Promise.all(
-    [...byEntity.values()].map(([entry, ...others]) =>
-      alterEntry(entry!, others.length > 0, request.validateOnly, context),
-    ),
+  const byEntity = await groupEach(request.entries, idOf, ({ entity }) => entity.length)
+  const entries = await answerEach(
+    context,
+    byEntity.values(),
+    (same) => alterEntry(same[0], same.length > 1, request.validateOnly, context),
+    ([{ entity, ops }]) => EFFORT_OF_ENTRY + entity.length + ops.length,
   )
   return { throttleTimeMs: 0, entries }
 }
@@ -66,16 +74,17 @@ async function alterEntry(
   const told = Array.from(names, ([entityType, entityName]) => ({ entityType, entityName }))
   try {
     if (repeated) throw invalid('the entity is named more than once in the request')
+    checkSettingsCount(ops.length)
     const known = knownEntity(names)
     const allowed = known.has('ip') ? ADDRESS_QUOTAS : CLIENT_QUOTAS
     const change = (current: Settings): Settings => altered(current, ops, allowed)
     const key = quotaKey(known)
     if (validateOnly) change(settingsAt(context.metadata, key))
     else await quorumErrors(() => alterSettings(context.metadata, key, change))
-    return { errorCode: 0, errorMessage: null, entity: told }
+    return { errorCode: 0, errorMessage: null, entity: told, ops }
   } catch (error) {
     const { code, detail } = toKafkaError(error, context.logger, { entity: told })
-    return { errorCode: code, errorMessage: detail ?? null, entity: told }
+    return { errorCode: code, errorMessage: detail ?? null, entity: told, ops }
   }
 }
 
@@ -134,21 +143,15 @@ function invalid(detail: string): KafkaError {
   return new KafkaError('INVALID_REQUEST', detail)
 }
 
-export const alteredQuotas: Audit<typeof AlterClientQuotas> = (request, { entries }) => {
-  if (request.validateOnly) return undefined
-  let asked: Map<string, Entry[]> | undefined
-  return changes(entries, (answer) => {
-    const { entity, ops } = (asked ??= Map.groupBy(request.entries, idOf)).get(idOf(answer))![0]!
-    return {
-      entity: Object.fromEntries(namesByType(entity)),
-      quotas: Object.fromEntries(ops.map(({ key, value, remove }) => [key, remove ? null : value])),
-    }
-  })
-}
+export const alteredQuotas: Audit<typeof AlterClientQuotas> = ({ validateOnly }, { entries }) =>
+  changes(validateOnly ? [] : entries, ({ entity, ops = [] }: Answer) => ({
+    entity: Object.fromEntries(namesByType(entity)),
+    quotas: Object.fromEntries(ops.map(({ key, value, remove }) => [key, remove ? null : value])),
+  }))
 
 export const alterClientQuotasFailed: ErrorResponse<typeof AlterClientQuotas> = (request, error) => ({
   throttleTimeMs: 0,
-  entries: request.entries.map(({ entity }) => ({
+  entries: lazyMap(request.entries, ({ entity }) => ({
     errorCode: error.code,
     errorMessage: error.text,
     entity,

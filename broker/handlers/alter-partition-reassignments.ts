@@ -4,26 +4,28 @@
  * then the controller completes the reassignment (metadata/reassignment.ts). A partition with an error does not
  * change.
  */
-import type { Decision, TopicPartition } from '../metadata/controller-decisions.ts'
+import type { Decision } from '../metadata/controller-decisions.ts'
 import { findPartition } from '../metadata/find-partition.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { MAX_REASSIGNED_AT_ONCE, originOf, reassign } from '../metadata/reassignment.ts'
 import type { AlterPartitionReassignments } from '../protocol/apis/alter-partition-reassignments.ts'
 import { KafkaError } from '../protocol/errors.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
-import { commitEach } from './support/commit-each.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
+import type { ResponseOf } from '../protocol/schema.ts'
+import { type Audit, partitionChanges } from './support/audit-summaries.ts'
+import { commitEach, partitionsToChange, type PartitionToChange } from './support/commit-each.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { byPartition, toKafkaError } from './support/each-partition.ts'
+import { toKafkaError } from './support/each-partition.ts'
+import { answerTopics, byPartition, groupEach } from './support/long-lists.ts'
 import { Deadline } from './support/quorum-errors.ts'
 
+/** Only the audit log gets `replicas`; the protocol has no such field. */
 type PartitionResponse = ResponseOf<
   typeof AlterPartitionReassignments
->['responses'][number]['partitions'][number]
+>['responses'][number]['partitions'][number] & { readonly replicas?: readonly number[] | null }
 
-interface Asked extends TopicPartition {
-  /** More than one if the request repeats the partition, which is an error. */
-  readonly targets: readonly (readonly number[] | null)[]
-}
+/** A partition that the request repeats has more than one target, which is an error. */
+type Asked = PartitionToChange<{ readonly replicas: readonly number[] | null }>
 
 export const alterPartitionReassignments: Handler<typeof AlterPartitionReassignments> = async (
   request,
@@ -31,69 +33,53 @@ export const alterPartitionReassignments: Handler<typeof AlterPartitionReassignm
 ) => {
   const { allowReplicationFactorChange } = request
   const deadline = new Deadline(context.clock, request.timeoutMs)
-  const asked = partitionsOf(request)
-  const errors = await commitEach(
+  const items = await partitionsToChange(await byPartition(request.topics))
+  await commitEach(
     {
-      items: asked,
+      items,
       decide: (partition, image) => decide(partition, allowReplicationFactorChange, image),
       atOnce: MAX_REASSIGNED_AT_ONCE,
       deadline,
     },
     context,
   )
-  const byTopic = Map.groupBy(asked, ({ topic }) => topic)
-  const names = new Set(request.topics.map(({ name }) => name))
-  return {
-    throttleTimeMs: 0,
-    allowReplicationFactorChange,
-    errorCode: 0,
-    responses: [...names].map((name) => ({
-      name,
-      partitions: (byTopic.get(name) ?? []).map((partition) =>
-        answerOf(partition, errors.has(partition), errors.get(partition), context),
-      ),
-    })),
-  }
+  const byTopic = await groupEach(items, ({ topic }) => topic)
+  const names = await groupEach(request.topics, ({ name }) => name)
+  const responses = await answerTopics(
+    context,
+    names.keys().map((name) => [name, byTopic.get(name) ?? []] as const),
+    (_topic, partition) => answerOf(partition, context),
+  )
+  return { throttleTimeMs: 0, allowReplicationFactorChange, errorCode: 0, responses }
 }
 
 function answerOf(
-  { topic, index: partitionIndex, targets }: Asked,
-  failed: boolean,
-  failure: unknown,
+  { topic, index: partitionIndex, asked, failure }: Asked,
   { logger, clientId }: RequestContext,
 ): PartitionResponse {
-  const fields = { topic, partition: partitionIndex, replicas: targets[0] }
-  if (!failed) {
+  const { replicas } = asked[0]!
+  const fields = { topic, partition: partitionIndex, replicas }
+  if (failure === undefined) {
     logger.info({ ...fields, clientId }, 'reassignment asked for')
-    return { partitionIndex, errorCode: 0 }
+    return { partitionIndex, errorCode: 0, replicas }
   }
   const { error, code, detail } = toKafkaError(failure, logger, fields)
-  return { partitionIndex, errorCode: code, errorMessage: detail ?? error }
-}
-
-function partitionsOf({ topics }: RequestOf<typeof AlterPartitionReassignments>): Asked[] {
-  return [...byPartition(topics)].flatMap(([topic, partitions]) =>
-    [...partitions].map(([index, asked]) => ({
-      topic,
-      index,
-      targets: asked.map(({ replicas }) => replicas),
-    })),
-  )
+  return { partitionIndex, errorCode: code, errorMessage: detail ?? error, replicas }
 }
 
 function decide(
-  { topic: name, index, targets }: Asked,
+  { topic: name, index, asked }: Asked,
   allowReplicationFactorChange: boolean,
   image: MetadataImage,
 ): Decision | undefined {
   const partition = findPartition(image, name, index)
-  const [target, ...others] = targets
-  if (others.length > 0) {
+  const target = asked[0]!.replicas
+  if (asked.length > 1) {
     throw new KafkaError('INVALID_REQUEST', `${name}-${index} is named more than once`)
   }
-  const decision = reassign(image, image.topics.get(name)!, partition, target!)
+  const decision = reassign(image, image.topics.get(name)!, partition, target)
   const present = originOf(partition).length
-  if (!allowReplicationFactorChange && target != null && target.length !== present) {
+  if (!allowReplicationFactorChange && target !== null && target.length !== present) {
     throw new KafkaError(
       'INVALID_REPLICATION_FACTOR',
       `[${target.join(', ')}] would change the replication factor of ${name}-${index} from ${present} to ${target.length}, ` +
@@ -103,6 +89,11 @@ function decide(
   return decision
 }
 
+export const reassignedPartitions: Audit<typeof AlterPartitionReassignments> = (_request, { responses }) =>
+  partitionChanges(responses, (_topic, { replicas }: PartitionResponse) =>
+    replicas === null ? { cancelled: true } : { replicas },
+  )
+
 export const alterPartitionReassignmentsFailed: ErrorResponse<typeof AlterPartitionReassignments> = (
   request,
   error,
@@ -110,9 +101,9 @@ export const alterPartitionReassignmentsFailed: ErrorResponse<typeof AlterPartit
   throttleTimeMs: 0,
   errorCode: error.code,
   errorMessage: error.text,
-  responses: request.topics.map(({ name, partitions }) => ({
+  responses: lazyMap(request.topics, ({ name, partitions }) => ({
     name,
-    partitions: partitions.map(({ partitionIndex }) => ({
+    partitions: lazyMap(partitions, ({ partitionIndex }) => ({
       partitionIndex,
       errorCode: error.code,
       errorMessage: error.text,

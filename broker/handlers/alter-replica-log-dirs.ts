@@ -6,11 +6,11 @@
  * the requested directory. This is how tools reassign a partition to a certain directory.
  */
 import type { AlterReplicaLogDirs } from '../protocol/apis/alter-replica-log-dirs.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
-import { partitionDirectoryName } from '../storage/file-names.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
-import { answerTopics } from './support/long-lists.ts'
+import { answerTopics, groupPartitions } from './support/long-lists.ts'
 
 type PartitionResult = ResponseOf<typeof AlterReplicaLogDirs>['results'][number]['partitions'][number]
 
@@ -21,15 +21,18 @@ interface Order {
 }
 
 export const alterReplicaLogDirs: Handler<typeof AlterReplicaLogDirs> = async (request, context) => {
-  const orders = request.dirs.flatMap(({ path, topics }) =>
-    topics.flatMap(({ name, partitions }) =>
-      partitions.map((partition): Order => ({ topic: name, partition, path })),
-    ),
-  )
   // If the request names several directories for one replica, the last one counts.
-  const last = new Map(orders.map((order) => [partitionDirectoryName(order.topic, order.partition), order]))
-  const byTopic = Map.groupBy(last.values(), ({ topic }) => topic)
-  const topics = await answerTopics([...byTopic], (_topic, order) => carryOut(order, context))
+  const byTopic = await groupPartitions(
+    request.dirs.values().flatMap(({ path, topics }) => topics.values().map((topic) => ({ path, topic }))),
+    ({ path, topic: { name, partitions } }) => [
+      name,
+      lazyMap(partitions, (partition): Order => ({ topic: name, partition, path })),
+    ],
+    ({ partition }) => partition,
+  )
+  const topics = await answerTopics(context, byTopic, (_topic, [, orders]) =>
+    carryOut(orders.at(-1)!, context),
+  )
   const results = topics.map(({ name, partitions }) => ({ topicName: name, partitions }))
   return { throttleTimeMs: 0, results }
 }
@@ -48,10 +51,11 @@ function carryOut({ topic, partition, path }: Order, context: RequestContext): P
 
 export const alterReplicaLogDirsFailed: ErrorResponse<typeof AlterReplicaLogDirs> = (request, error) => ({
   throttleTimeMs: 0,
-  results: request.dirs.flatMap(({ topics }) =>
-    topics.map(({ name, partitions }) => ({
+  results: lazyMap(
+    request.dirs.flatMap(({ topics }) => topics),
+    ({ name, partitions }) => ({
       topicName: name,
-      partitions: partitions.map((partitionIndex) => ({ partitionIndex, errorCode: error.code })),
-    })),
+      partitions: lazyMap(partitions, (partitionIndex) => ({ partitionIndex, errorCode: error.code })),
+    }),
   ),
 })

@@ -5,6 +5,7 @@
 import type { DescribedAssignment } from '../coordinator/groups/consumer/description.ts'
 import type { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
@@ -18,7 +19,7 @@ const MEMBER_TYPE = { classic: 0, consumer: 1 } as const
 
 export const consumerGroupDescribe: Handler<typeof ConsumerGroupDescribe> = async (request, context) => ({
   throttleTimeMs: 0,
-  groups: await answerEach(request.groupIds, (groupId) =>
+  groups: await answerEach(context, request.groupIds, (groupId) =>
     describe(groupId, request.includeAuthorizedOperations, context),
   ),
 })
@@ -85,7 +86,7 @@ export function nothingOf(groupId: string): Group {
 
 export const consumerGroupDescribeFailed: ErrorResponse<typeof ConsumerGroupDescribe> = (request, error) => ({
   throttleTimeMs: 0,
-  groups: request.groupIds.map((groupId) => ({
+  groups: lazyMap(request.groupIds, (groupId) => ({
     ...nothingOf(groupId),
     errorCode: error.code,
     errorMessage: error.text,

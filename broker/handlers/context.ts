@@ -11,6 +11,7 @@ import type { TransactionVerification } from '../coordinator/transactions/verifi
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { ConnectionInfo } from '../protocol/connection-info.ts'
 import type { KafkaError } from '../protocol/errors.ts'
+import type { WithLazyLists } from '../protocol/lazy-list.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import type { ReplicationThrottles } from '../replication/replication-throttle.ts'
@@ -23,6 +24,7 @@ import type { DepartedBrokers } from '../metadata/departed-brokers.ts'
 import type { FetchSessions } from './support/fetch-sessions.ts'
 import type { ProducerIds } from '../metadata/producer-ids.ts'
 import type { Quotas } from './support/quotas.ts'
+import type { RequestBudget } from './support/request-budget.ts'
 import type { TopicCreator } from '../metadata/topic-creator.ts'
 
 /** The parts of one broker, built by server.ts. */
@@ -52,6 +54,7 @@ export interface RequestContext extends BrokerParts, ConnectionInfo {
   readonly apiVersion: number
   /** Empty if the client sent none. */
   readonly clientId: string
+  readonly budget: RequestBudget
   readonly session: Session
   readonly identity: Identity
   readonly access: Access
@@ -65,8 +68,10 @@ export type Handler<A extends AnyApi> = (
 /**
  * Builds the response to a request that failed as a whole. Returns null if no response can have the error. The
  * connection must then be closed.
+ *
+ * Any client can cause this response. So use `lazyMap` for lists that are as long as those of the request.
  */
 export type ErrorResponse<A extends AnyApi> = (
   request: RequestOf<A>,
   error: KafkaError,
-) => ResponseOf<A> | null
+) => WithLazyLists<ResponseOf<A>> | null

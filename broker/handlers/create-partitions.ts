@@ -7,10 +7,11 @@ import type { TopicImage } from '../metadata/image.ts'
 import { targetOf } from '../metadata/reassignment.ts'
 import type { CreatePartitions } from '../protocol/apis/create-partitions.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
-import { answerEach } from './support/long-lists.ts'
+import { answerEach, groupEach } from './support/long-lists.ts'
 import { checkReplicas } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
@@ -29,8 +30,8 @@ const FIRST_VERSION_WITH_QUOTA_ERROR = 3
 
 export const createPartitions: Handler<typeof CreatePartitions> = async (request, context) => {
   const deadline = new Deadline(context.clock, request.timeoutMs)
-  const byName = Map.groupBy(request.topics, ({ name }) => name)
-  const results = await answerEach([...byName.values()], (topics) =>
+  const byName = await groupEach(request.topics, ({ name }) => name)
+  const results = await answerEach(context, byName.values(), (topics) =>
     growTopic(topics, request.validateOnly, deadline, context),
   )
   return { throttleTimeMs: context.quotas.mutationDebtMs(context), results }
@@ -112,7 +113,7 @@ function additionOf(
 
 export const createPartitionsFailed: ErrorResponse<typeof CreatePartitions> = (request, error) => ({
   throttleTimeMs: 0,
-  results: request.topics.map(({ name }) => ({
+  results: lazyMap(request.topics, ({ name }) => ({
     name,
     errorCode: error.code,
     errorMessage: error.text,

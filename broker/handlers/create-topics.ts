@@ -7,9 +7,12 @@
  */
 import { checkTopicConfigs, checkTopicConfigsTogether } from '../config/topic-config.ts'
 import type { CreateTopics } from '../protocol/apis/create-topics.ts'
+import { checkSettingsCount } from '../metadata/alter-settings.ts'
 import { newUuid } from '../metadata/new-uuid.ts'
 import { atOnce } from '../runtime/at-once.ts'
+import { Turns } from '../runtime/event-loop.ts'
 import { errorCode, KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import { topicEntries } from './support/config-entries.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -42,9 +45,12 @@ export const createTopics: Handler<typeof CreateTopics> = async (request, contex
   // Names that differ only in "." and "_" collide. Their topics are created one after another, so that the second one
   // fails.
   const groups = Map.groupBy(once, ({ name }) => plainName(name))
+  const turns = new Turns(context.clock)
   await atOnce(AT_ONCE, groups.values(), async (group) => {
-    for (const topic of group)
+    for (const topic of group) {
+      if (turns.isOver()) await turns.next()
       made.set(topic, await createTopic(topic, request.validateOnly, deadline, context))
+    }
   })
   topics.push(...once.map((topic) => made.get(topic)!))
   return { throttleTimeMs: context.quotas.mutationDebtMs(context), topics }
@@ -98,6 +104,7 @@ function checkTopic(topic: Topic, context: RequestContext): Map<string, string> 
     throw new KafkaError('TOPIC_ALREADY_EXISTS', `topic "${topic.name}" already exists`)
   }
   checkCollision(topic.name, image)
+  checkSettingsCount(topic.configs.length)
   checkTopicConfigs(topic.configs.map(({ name, value }) => [name, value]))
   const configs = new Map(topic.configs.map(({ name, value }) => [name, value ?? '']))
   checkTopicConfigsTogether(context.config, configs)
@@ -152,7 +159,7 @@ function refused(name: string, error: KafkaError): TopicResponse {
 
 export const createTopicsFailed: ErrorResponse<typeof CreateTopics> = (request, error) => ({
   throttleTimeMs: 0,
-  topics: request.topics.map(({ name }) => ({
+  topics: lazyMap(request.topics, ({ name }) => ({
     name,
     topicId: ZERO_UUID,
     errorCode: error.code,

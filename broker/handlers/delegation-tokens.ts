@@ -141,7 +141,7 @@ export const createdToken: Audit<typeof CreateDelegationToken> = ({ renewers }, 
     expiryTimestampMs,
   }))
 
-export function changedExpiry(_request: unknown, response: NewExpiry): Changes | undefined {
+export function changedExpiry(_request: unknown, response: NewExpiry): Changes {
   return changes([response], ({ tokenId, expiryTimestampMs }) => ({ tokenId, expiryTimestampMs }))
 }
 

@@ -1,16 +1,21 @@
 /** DeleteGroups: deletes groups without members, with their offsets (KIP-229). Each group has its own result. */
 import type { DeleteGroups } from '../protocol/apis/delete-groups.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
-import { answerEach } from './support/long-lists.ts'
+import { answerEach, groupEach } from './support/long-lists.ts'
 import { demand } from './support/rights.ts'
 
 export const deleteGroups: Handler<typeof DeleteGroups> = async ({ groupsNames }, context) => ({
   throttleTimeMs: 0,
-  results: await answerEach([...new Set(groupsNames)], async (groupId) => ({
-    groupId,
-    errorCode: await deleteGroup(groupId, context),
-  })),
+  results: await answerEach(
+    context,
+    (await groupEach(groupsNames, (name) => name)).keys(),
+    async (groupId) => ({
+      groupId,
+      errorCode: await deleteGroup(groupId, context),
+    }),
+  ),
 })
 
 async function deleteGroup(groupId: string, context: RequestContext): Promise<number> {
@@ -27,5 +32,5 @@ async function deleteGroup(groupId: string, context: RequestContext): Promise<nu
 
 export const deleteGroupsFailed: ErrorResponse<typeof DeleteGroups> = (request, error) => ({
   throttleTimeMs: 0,
-  results: request.groupsNames.map((groupId) => ({ groupId, errorCode: error.code })),
+  results: lazyMap(request.groupsNames, (groupId) => ({ groupId, errorCode: error.code })),
 })

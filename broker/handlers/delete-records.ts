@@ -5,10 +5,11 @@
  */
 import type { DeleteRecords } from '../protocol/apis/delete-records.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerPartition, byPartition } from './support/each-partition.ts'
-import { answerTopics } from './support/long-lists.ts'
+import { answerPartition } from './support/each-partition.ts'
+import { answerTopics, byPartition } from './support/long-lists.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
 import { demand } from './support/rights.ts'
 
@@ -18,7 +19,7 @@ const NO_LOW_WATERMARK = -1
 
 export const deleteRecords: Handler<typeof DeleteRecords> = async (request, context) => ({
   throttleTimeMs: 0,
-  topics: await answerTopics([...byPartition(request.topics)], (name, [index, asked]) =>
+  topics: await answerTopics(context, await byPartition(request.topics), (name, [index, asked]) =>
     deleteOf(name, index, asked.at(-1)!.offset, request, context),
   ),
 })
@@ -51,9 +52,9 @@ function deleteOf(
 
 export const deleteRecordsFailed: ErrorResponse<typeof DeleteRecords> = (request, error) => ({
   throttleTimeMs: 0,
-  topics: request.topics.map(({ name, partitions }) => ({
+  topics: lazyMap(request.topics, ({ name, partitions }) => ({
     name,
-    partitions: partitions.map(({ partitionIndex }) => ({
+    partitions: lazyMap(partitions, ({ partitionIndex }) => ({
       partitionIndex,
       lowWatermark: -1,
       errorCode: error.code,

@@ -7,10 +7,11 @@
 import type { DeleteTopics } from '../protocol/apis/delete-topics.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { type LazyList, lazyMap } from '../protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
-import { answerEach } from './support/long-lists.ts'
+import { answerEach, groupEach } from './support/long-lists.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { demand, hasOnCluster, refusal } from './support/rights.ts'
 
@@ -34,15 +35,16 @@ export const deleteTopics: Handler<typeof DeleteTopics> = async (request, contex
     )
   }
   const deadline = new Deadline(context.clock, request.timeoutMs)
-  const byIdentity = Map.groupBy(targetsOf(request), (target) => identityOf(target, context))
-  const responses = await answerEach([...byIdentity.values()], (targets) =>
+  const byIdentity = await groupEach(targetsOf(request), (target) => identityOf(target, context))
+  const responses = await answerEach(context, byIdentity.values(), (targets) =>
     deleteTopic(distinctTarget(targets, context), targets.length > 1, deadline, context),
   )
   return { throttleTimeMs: context.quotas.mutationDebtMs(context), responses }
 }
 
-function targetsOf(request: RequestOf<typeof DeleteTopics>): Target[] {
-  return [...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID })), ...request.topics]
+/** A request has either names or topics, depending on its version. */
+function targetsOf({ topicNames, topics }: RequestOf<typeof DeleteTopics>): LazyList<Target> {
+  return topics.length > 0 ? topics : lazyMap(topicNames, (name) => ({ name, topicId: ZERO_UUID }))
 }
 
 /**
@@ -125,15 +127,12 @@ function unknownTopic({ name, topicId }: Target): KafkaError {
     : new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${name}"`)
 }
 
-export const deleteTopicsFailed: ErrorResponse<typeof DeleteTopics> = (request, error) => {
-  const byName = request.topicNames.map((name) => ({ name, topicId: ZERO_UUID }))
-  return {
-    throttleTimeMs: 0,
-    responses: [...byName, ...request.topics].map(({ name, topicId }) => ({
-      name,
-      topicId,
-      errorCode: error.code,
-      errorMessage: error.text,
-    })),
-  }
-}
+export const deleteTopicsFailed: ErrorResponse<typeof DeleteTopics> = (request, error) => ({
+  throttleTimeMs: 0,
+  responses: lazyMap(targetsOf(request), ({ name, topicId }) => ({
+    name,
+    topicId,
+    errorCode: error.code,
+    errorMessage: error.text,
+  })),
+})

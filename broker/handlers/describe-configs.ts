@@ -4,6 +4,7 @@
  */
 import type { DescribeConfigs } from '../protocol/apis/describe-configs.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import {
   brokerEntries,
@@ -36,6 +37,7 @@ const EFFORT_OF_RESOURCE = 20
 export const describeConfigs: Handler<typeof DescribeConfigs> = async (request, context) => ({
   throttleTimeMs: 0,
   results: await answerEach(
+    context,
     request.resources,
     (resource) => describeResource(resource, request, context),
     ({ configurationKeys }) => EFFORT_OF_RESOURCE + (configurationKeys?.length ?? 0),
@@ -93,7 +95,7 @@ function groupEntriesOf(name: string, { config, metadata }: RequestContext): Con
 
 export const describeConfigsFailed: ErrorResponse<typeof DescribeConfigs> = (request, error) => ({
   throttleTimeMs: 0,
-  results: request.resources.map(({ resourceType, resourceName }) => ({
+  results: lazyMap(request.resources, ({ resourceType, resourceName }) => ({
     errorCode: error.code,
     errorMessage: error.text,
     resourceType,

@@ -4,6 +4,7 @@
  * error with a message (KIP-1043).
  */
 import type { DescribeGroups } from '../protocol/apis/describe-groups.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
@@ -15,7 +16,7 @@ const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 6
 type Group = ResponseOf<typeof DescribeGroups>['groups'][number]
 
 export const describeGroups: Handler<typeof DescribeGroups> = async (request, context) => ({
-  groups: await answerEach(request.groups, (groupId) =>
+  groups: await answerEach(context, request.groups, (groupId) =>
     describe(groupId, request.includeAuthorizedOperations, context),
   ),
 })
@@ -58,7 +59,7 @@ function nothing(groupId: string): Group {
 }
 
 export const describeGroupsFailed: ErrorResponse<typeof DescribeGroups> = (request, error) => ({
-  groups: request.groups.map((groupId) => ({
+  groups: lazyMap(request.groups, (groupId) => ({
     errorCode: error.code,
     groupId,
     groupState: '',

@@ -5,6 +5,7 @@
 import { findPartition } from '../metadata/find-partition.ts'
 import type { DescribeProducers } from '../protocol/apis/describe-producers.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -18,7 +19,8 @@ type PartitionResponse = ResponseOf<typeof DescribeProducers>['topics'][number][
 export const describeProducers: Handler<typeof DescribeProducers> = async (request, context) => ({
   throttleTimeMs: 0,
   topics: await answerTopics(
-    request.topics.map(({ name, partitionIndexes }) => [name, partitionIndexes]),
+    context,
+    request.topics.values().map(({ name, partitionIndexes }) => [name, partitionIndexes] as const),
     (name, partitionIndex) =>
       answerPartition<PartitionResponse>(
         () => ({
@@ -50,9 +52,9 @@ function logHere(topic: string, index: number, context: RequestContext): Partiti
 
 export const describeProducersFailed: ErrorResponse<typeof DescribeProducers> = (request, error) => ({
   throttleTimeMs: 0,
-  topics: request.topics.map(({ name, partitionIndexes }) => ({
+  topics: lazyMap(request.topics, ({ name, partitionIndexes }) => ({
     name,
-    partitions: partitionIndexes.map((partitionIndex) => ({
+    partitions: lazyMap(partitionIndexes, (partitionIndex) => ({
       partitionIndex,
       errorCode: error.code,
       errorMessage: error.text,

@@ -6,10 +6,12 @@
  */
 import type { DescribeTopicPartitions } from '../protocol/apis/describe-topic-partitions.ts'
 import { errorCode, KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { Turns } from '../runtime/event-loop.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { groupEach, sortEach, visitEach } from './support/long-lists.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { checkTopicName, isInternalTopic } from '../metadata/topic-names.ts'
 import { authorizedOperations, describable } from './support/rights.ts'
@@ -21,11 +23,13 @@ type TopicResponse = Response['topics'][number]
 export const describeTopicPartitions: Handler<typeof DescribeTopicPartitions> = async (request, context) => {
   const { cursor } = request
   const { access } = context
-  const names = namesFrom(request, context)
+  const names = await namesFrom(request, context)
   const permitted = await describable(context, 'Topic', names, (name) => name)
   // A forbidden topic is in the response only if the request names it.
-  const named = request.topics.length === 0 ? [] : names
-  const topics = named.filter((name) => !access.allows('describe', 'Topic', name)).map(forbidden)
+  const topics: TopicResponse[] = []
+  await visitEach(request.topics.length === 0 ? [] : names, (name) => {
+    if (!access.allows('describe', 'Topic', name)) topics.push(forbidden(name))
+  })
   let left = pageSize(request, context)
   const turns = new Turns(context.clock)
   for (const name of permitted) {
@@ -51,7 +55,7 @@ export const describeTopicPartitions: Handler<typeof DescribeTopicPartitions> = 
  * The requested names from the cursor on, sorted and without duplicates. Throws INVALID_REQUEST if the cursor does
  * not fit the request.
  */
-function namesFrom({ topics, cursor }: Request, { metadata }: RequestContext): string[] {
+async function namesFrom({ topics, cursor }: Request, { metadata }: RequestContext): Promise<string[]> {
   const names = topics.length === 0 ? [...metadata.image.topics.keys()] : topics.map(({ name }) => name)
   const from = cursor === null ? names : names.filter((name) => name >= cursor.topicName)
   if (cursor !== null && topics.length > 0 && !names.includes(cursor.topicName)) {
@@ -63,7 +67,7 @@ function namesFrom({ topics, cursor }: Request, { metadata }: RequestContext): s
   if (cursor !== null && cursor.partitionIndex < 0) {
     throw new KafkaError('INVALID_REQUEST', `the cursor's partition ${cursor.partitionIndex} is negative`)
   }
-  return [...new Set(from)].toSorted((a, b) => (a < b ? -1 : 1))
+  return sortEach([...(await groupEach(from, (name) => name)).keys()])
 }
 
 function pageSize({ responsePartitionLimit }: Request, { config }: RequestContext): number {
@@ -116,7 +120,7 @@ export const describeTopicPartitionsFailed: ErrorResponse<typeof DescribeTopicPa
   error,
 ) => ({
   throttleTimeMs: 0,
-  topics: request.topics.map(({ name }) => ({
+  topics: lazyMap(request.topics, ({ name }) => ({
     errorCode: error.code,
     name,
     topicId: ZERO_UUID,

@@ -2,6 +2,7 @@
  * DescribeTransactions: describes the transactions of the transactional ids that this broker coordinates (KIP-664).
  */
 import type { DescribeTransactions } from '../protocol/apis/describe-transactions.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
@@ -12,8 +13,8 @@ type Described = ResponseOf<typeof DescribeTransactions>['transactionStates'][nu
 
 export const describeTransactions: Handler<typeof DescribeTransactions> = async (request, context) => {
   // While a coordinator loads, many ids wait for the same moment. Their answers must not all be built in it.
-  const found = await answerEach(request.transactionalIds, (id) => find(id, context))
-  return { throttleTimeMs: 0, transactionStates: await answerEach(found, (describe) => describe()) }
+  const found = await answerEach(context, request.transactionalIds, (id) => find(id, context))
+  return { throttleTimeMs: 0, transactionStates: await answerEach(context, found, (describe) => describe()) }
 }
 
 /** Resolves to a function that describes the transaction. */
@@ -56,5 +57,5 @@ export function notDescribed(transactionalId: string, errorCode: number): Descri
 
 export const describeTransactionsFailed: ErrorResponse<typeof DescribeTransactions> = (request, error) => ({
   throttleTimeMs: 0,
-  transactionStates: request.transactionalIds.map((id) => notDescribed(id, error.code)),
+  transactionStates: lazyMap(request.transactionalIds, (id) => notDescribed(id, error.code)),
 })

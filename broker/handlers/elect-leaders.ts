@@ -17,11 +17,12 @@ import { findPartition } from '../metadata/find-partition.ts'
 import type { BrokerRegistration, MetadataImage, PartitionImage } from '../metadata/image.ts'
 import type { ElectLeaders } from '../protocol/apis/elect-leaders.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
-import { commitEach } from './support/commit-each.ts'
+import { commitEach, partitionsToChange, type PartitionToChange } from './support/commit-each.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
-import { answerTopics } from './support/long-lists.ts'
+import { answerTopics, groupEach, groupPartitions } from './support/long-lists.ts'
 import { Deadline } from './support/quorum-errors.ts'
 
 type Request = RequestOf<typeof ElectLeaders>
@@ -37,38 +38,46 @@ const UNCLEAN = 1
 export const electLeaders: Handler<typeof ElectLeaders> = async (request, context) => {
   const elect = electionOf(request.electionType)
   const deadline = new Deadline(context.clock, request.timeoutMs)
-  const asked = partitionsOf(request, context.metadata.image)
-  const errors = await commitEach({ items: asked, decide: elect, atOnce: Infinity, deadline }, context)
-  const byTopic = Map.groupBy(asked, ({ topic }) => topic)
-  const topics = await answerTopics([...byTopic], async (topic, partition): Promise<PartitionResult[]> => {
-    const { index: partitionId } = partition
-    if (!errors.has(partition)) return [{ partitionId, errorCode: 0 }]
-    const fields = { topic, partition: partitionId }
-    const { error, code, detail } = toKafkaError(errors.get(partition), context.logger, fields)
-    if (request.topicPartitions === null && error === 'ELECTION_NOT_NEEDED') return []
-    return [{ partitionId, errorCode: code, errorMessage: detail ?? error }]
-  })
+  const items = await partitionsOf(request, context.metadata.image)
+  await commitEach({ items, decide: elect, atOnce: Infinity, deadline }, context)
+  const isShown = ({ failure }: PartitionToChange<number>): boolean =>
+    request.topicPartitions !== null ||
+    !(failure instanceof KafkaError && failure.error === 'ELECTION_NOT_NEEDED')
+  const byTopic = await groupEach(items, ({ topic }) => topic)
+  const topics = await answerTopics(
+    context,
+    byTopic.entries().map(([topic, partitions]) => [topic, partitions.filter(isShown)] as const),
+    (topic, { index, failure }): PartitionResult => {
+      if (failure === undefined) return { partitionId: index, errorCode: 0 }
+      const { error, code, detail } = toKafkaError(failure, context.logger, { topic, partition: index })
+      return { partitionId: index, errorCode: code, errorMessage: detail ?? error }
+    },
+  )
   return {
     throttleTimeMs: 0,
     errorCode: 0,
     replicaElectionResults: topics.map(({ name, partitions }) => ({
       topic: name,
-      partitionResult: partitions.flat(),
+      partitionResult: partitions,
     })),
   }
 }
 
-function partitionsOf({ topicPartitions }: Request, image: MetadataImage): TopicPartition[] {
-  if (topicPartitions === null) {
-    return [...image.topics.values()].flatMap(({ name, partitions }) =>
-      partitions.map(({ index }) => ({ topic: name, index })),
-    )
-  }
-  const byTopic = Map.groupBy(topicPartitions, ({ topic }) => topic)
-  return [...byTopic].flatMap(([topic, asked]) => {
-    const indexes = new Set(asked.flatMap(({ partitions }) => partitions))
-    return [...indexes].map((index) => ({ topic, index }))
-  })
+/** A partition that the request repeats is elected once. */
+async function partitionsOf(
+  { topicPartitions }: Request,
+  image: MetadataImage,
+): Promise<PartitionToChange<number>[]> {
+  const topics: Iterable<{ topic: string; partitions: Iterable<number> }> =
+    topicPartitions ??
+    image.topics.values().map(({ name, partitions }) => ({ topic: name, partitions: partitions.keys() }))
+  return partitionsToChange(
+    await groupPartitions(
+      topics,
+      ({ topic, partitions }) => [topic, partitions],
+      (index) => index,
+    ),
+  )
 }
 
 type Elect = (partition: TopicPartition, image: MetadataImage) => Decision
@@ -130,9 +139,9 @@ function nameOf({ topic, index }: TopicPartition): string {
 export const electLeadersFailed: ErrorResponse<typeof ElectLeaders> = (request, error) => ({
   throttleTimeMs: 0,
   errorCode: error.code,
-  replicaElectionResults: (request.topicPartitions ?? []).map(({ topic, partitions }) => ({
+  replicaElectionResults: lazyMap(request.topicPartitions ?? [], ({ topic, partitions }) => ({
     topic,
-    partitionResult: partitions.map((partitionId) => ({
+    partitionResult: lazyMap(partitions, (partitionId) => ({
       partitionId,
       errorCode: error.code,
       errorMessage: error.text,

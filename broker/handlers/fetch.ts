@@ -16,6 +16,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CLUSTER_NAME } from '../protocol/acl-codes.ts'
 import type { Fetch } from '../protocol/apis/fetch.ts'
 import { errorCode, type ErrorName, KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { FetchingReplica } from '../replication/leadership.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -244,10 +245,10 @@ function refused(partitionIndex: number, error: KafkaError, hint: LeaderHint | u
 export const fetchFailed: ErrorResponse<typeof Fetch> = (request, error) => ({
   throttleTimeMs: 0,
   errorCode: error.code,
-  responses: request.topics.map(({ topic, topicId, partitions }) => ({
+  responses: lazyMap(request.topics, ({ topic, topicId, partitions }) => ({
     topic,
     topicId,
-    partitions: partitions.map(({ partition }) => ({
+    partitions: lazyMap(partitions, ({ partition }) => ({
       partitionIndex: partition,
       errorCode: error.code,
       highWatermark: -1,

@@ -10,6 +10,7 @@ import { endpointOf } from '../metadata/endpoints.ts'
 import type { BrokerRegistration } from '../metadata/image.ts'
 import type { FindCoordinator } from '../protocol/apis/find-coordinator.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
@@ -25,7 +26,7 @@ type Coordinator = NonNullable<ResponseOf<typeof FindCoordinator>['coordinators'
 export const findCoordinator: Handler<typeof FindCoordinator> = async (request, context) => {
   const isBatch = context.apiVersion >= FIRST_VERSION_WITH_BATCHES
   const keys = isBatch ? request.coordinatorKeys : [request.key]
-  const coordinators = await answerEach(keys, (key) => answerKey(key, request.keyType, context))
+  const coordinators = await answerEach(context, keys, (key) => answerKey(key, request.keyType, context))
   return isBatch ? { coordinators } : coordinators[0]!
 }
 
@@ -87,6 +88,6 @@ export const findCoordinatorFailed: ErrorResponse<typeof FindCoordinator> = (req
   return {
     throttleTimeMs: 0,
     ...failed,
-    coordinators: request.coordinatorKeys.map((key) => ({ key, ...failed })),
+    coordinators: lazyMap(request.coordinatorKeys, (key) => ({ key, ...failed })),
   }
 }

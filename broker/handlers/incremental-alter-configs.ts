@@ -66,11 +66,11 @@ function valueAfter(
     )
   }
   const before = elements(current.get(name) ?? formatValue(row.default, row.type) ?? '')
-  const given = elements(value)
+  const given = new Set(elements(value))
   const after =
     configOperation === APPEND
       ? [...new Set([...before, ...given])]
-      : before.filter((element) => !given.includes(element))
+      : before.filter((element) => !given.has(element))
   return after.join(',')
 }
 

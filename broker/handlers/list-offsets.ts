@@ -14,11 +14,12 @@
  */
 import type { ListOffsets } from '../protocol/apis/list-offsets.ts'
 import { type ErrorName, KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
-import { answerPartition, byPartition } from './support/each-partition.ts'
-import { answerTopics } from './support/long-lists.ts'
+import { answerPartition } from './support/each-partition.ts'
+import { answerTopics, byPartition } from './support/long-lists.ts'
 import { isReadCommitted } from './support/isolation-level.ts'
 import { demand } from './support/rights.ts'
 
@@ -64,13 +65,16 @@ export const listOffsets: Handler<typeof ListOffsets> = async (request, context)
     isConsumer: request.replicaId === CONSUMER,
     readCommitted: isReadCommitted(request.isolationLevel),
   }
-  const topics = await answerTopics([...byPartition(request.topics)], (name, [partitionIndex, partitions]) =>
-    answerPartition<PartitionResponse>(
-      () => listOne(name, partitions, reader, context),
-      (error) => ({ partitionIndex, errorCode: error.code }),
-      context.logger,
-      { topic: name, partition: partitionIndex },
-    ),
+  const topics = await answerTopics(
+    context,
+    await byPartition(request.topics),
+    (name, [partitionIndex, partitions]) =>
+      answerPartition<PartitionResponse>(
+        () => listOne(name, partitions, reader, context),
+        (error) => ({ partitionIndex, errorCode: error.code }),
+        context.logger,
+        { topic: name, partition: partitionIndex },
+      ),
   )
   return { throttleTimeMs: 0, topics }
 }
@@ -154,8 +158,8 @@ function mustKnowHighWatermark(partition: Partition, { apiVersion }: RequestCont
 
 export const listOffsetsFailed: ErrorResponse<typeof ListOffsets> = (request, error) => ({
   throttleTimeMs: 0,
-  topics: request.topics.map(({ name, partitions }) => ({
+  topics: lazyMap(request.topics, ({ name, partitions }) => ({
     name,
-    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
+    partitions: lazyMap(partitions, ({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
   })),
 })

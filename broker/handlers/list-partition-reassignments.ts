@@ -7,42 +7,50 @@ import { isReassigned } from '../metadata/reassignment.ts'
 import type { ListPartitionReassignments } from '../protocol/apis/list-partition-reassignments.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
+import { visitEach } from './support/long-lists.ts'
 
 type Topic = ResponseOf<typeof ListPartitionReassignments>['topics'][number]
 
-export const listPartitionReassignments: Handler<typeof ListPartitionReassignments> = (
+export const listPartitionReassignments: Handler<typeof ListPartitionReassignments> = async (
   { topics: asked },
   { metadata },
 ) => {
   const { topics } = metadata.image
-  const found =
-    asked === null
-      ? [...topics.values()].map(({ name, partitions }) => underWay(name, partitions))
-      : [...Map.groupBy(asked, ({ name }) => name)].map(([name, parts]) => {
-          const indexes = new Set(parts.flatMap(({ partitionIndexes }) => partitionIndexes))
-          return underWay(
-            name,
-            [...indexes].flatMap((index) => topics.get(name)?.partitions[index] ?? []),
-          )
-        })
+  const found = new Map<string, Set<PartitionImage>>()
+  const look = (name: string, partition: PartitionImage | undefined): void => {
+    if (partition !== undefined && isReassigned(partition))
+      found.set(name, (found.get(name) ?? new Set<PartitionImage>()).add(partition))
+  }
+  if (asked === null) {
+    await visitEach(topics.values(), ({ name, partitions }) => {
+      for (const partition of partitions) look(name, partition)
+    })
+  } else {
+    await visitEach(
+      asked,
+      ({ name, partitionIndexes }) => {
+        const partitions = topics.get(name)?.partitions ?? []
+        for (const index of partitionIndexes) look(name, partitions[index])
+      },
+      ({ partitionIndexes }) => 1 + partitionIndexes.length,
+    )
+  }
   return {
     throttleTimeMs: 0,
     errorCode: 0,
-    topics: found.filter(({ partitions }) => partitions.length > 0),
+    topics: Array.from(found, ([name, partitions]) => underWay(name, [...partitions])),
   }
 }
 
 function underWay(name: string, partitions: readonly PartitionImage[]): Topic {
   return {
     name,
-    partitions: partitions
-      .filter(isReassigned)
-      .map(({ index, replicas, addingReplicas, removingReplicas }) => ({
-        partitionIndex: index,
-        replicas: [...replicas],
-        addingReplicas: [...addingReplicas],
-        removingReplicas: [...removingReplicas],
-      })),
+    partitions: partitions.map(({ index, replicas, addingReplicas, removingReplicas }) => ({
+      partitionIndex: index,
+      replicas: [...replicas],
+      addingReplicas: [...addingReplicas],
+      removingReplicas: [...removingReplicas],
+    })),
   }
 }
 

@@ -14,11 +14,12 @@
 import type { Metadata } from '../protocol/apis/metadata.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { errorCode, KafkaError } from '../protocol/errors.ts'
-import { inTurns } from '../runtime/event-loop.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import { auditChanges } from './support/audit-summaries.ts'
 import { type BrokerView, brokersOf, controllerOf } from './support/cluster-view.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { visitEach } from './support/long-lists.ts'
 import { viewPartition } from './support/partition-view.ts'
 import { untilLeadersAreSettled } from './support/settled-leaders.ts'
 import { checkTopicName, isInternalTopic } from '../metadata/topic-names.ts'
@@ -40,8 +41,8 @@ const FORBIDDEN = errorCode('TOPIC_AUTHORIZATION_FAILED')
 const FIRST_VERSION_WITH_NULL = 1
 const FIRST_VERSION_WITH_LISTENER_ERROR = 6
 const FIRST_VERSION_BY_ID = 12
-/** How much is described in one turn of the event loop. A partition weighs 1, and a topic 4 more. */
-const WEIGHT_PER_TURN = 2000
+/** A topic takes as long as four of its partitions. */
+const EFFORT_OF_PARTITION = 1 / 4
 
 export const metadata: Handler<typeof Metadata> = async (request, context) => {
   if (isAtWork(request)) {
@@ -84,19 +85,18 @@ function brokersFor(request: Request, context: RequestContext): BrokerView[] {
 
 async function describeTopics(request: Request, context: RequestContext): Promise<TopicResponse[]> {
   const { topics } = request
-  if (topics === null || (topics.length === 0 && context.apiVersion < FIRST_VERSION_WITH_NULL)) {
-    const described = await inTurns(
-      [...context.metadata.image.topics.values()],
-      WEIGHT_PER_TURN,
-      (topic) =>
-        context.access.has('describe', 'Topic', topic.name)
-          ? describeTopic(topic, request, context)
-          : undefined,
-      weightOf,
-    )
-    return described.filter((topic) => topic !== undefined)
-  }
-  return await describeAsked(topics, request, context)
+  if (topics !== null && (topics.length > 0 || context.apiVersion >= FIRST_VERSION_WITH_NULL))
+    return await describeAsked(topics, request, context)
+  const described: TopicResponse[] = []
+  await visitEach(
+    context.metadata.image.topics.values(),
+    (topic) => {
+      if (context.access.has('describe', 'Topic', topic.name))
+        described.push(describeTopic(topic, request, context))
+    },
+    effortOf,
+  )
+  return described
 }
 
 /** A topic that the request repeats is described once. */
@@ -107,28 +107,30 @@ async function describeAsked(
 ): Promise<TopicResponse[]> {
   const { image } = context.metadata
   const seen = new Set<string>()
-  const described = await inTurns(
+  const described: TopicResponse[] = []
+  await visitEach(
     topics,
-    WEIGHT_PER_TURN,
     ({ name, topicId }) => {
       const identity = topicId === ZERO_UUID ? `name ${name}` : topicId
-      if (seen.has(identity)) return undefined
+      if (seen.has(identity)) return
       seen.add(identity)
-      return topicId === ZERO_UUID
-        ? describeByName(name, request, context)
-        : describeById(topicId, request, context)
+      described.push(
+        topicId === ZERO_UUID
+          ? describeByName(name, request, context)
+          : describeById(topicId, request, context),
+      )
     },
-    (topic) => weightOf(topicOf(topic, image)),
+    (topic) => effortOf(topicOf(topic, image)),
   )
-  return described.filter((topic) => topic !== undefined)
+  return described
 }
 
 function topicOf({ name, topicId }: AskedTopic, image: MetadataImage): TopicImage | undefined {
   return image.topics.get(name ?? image.topicNames.get(topicId) ?? '')
 }
 
-function weightOf(topic: TopicImage | undefined): number {
-  return 4 + (topic?.partitions.length ?? 0)
+function effortOf(topic: TopicImage | undefined): number {
+  return 1 + (topic?.partitions.length ?? 0) * EFFORT_OF_PARTITION
 }
 
 function describeByName(name: string | null, request: Request, context: RequestContext): TopicResponse {
@@ -205,7 +207,7 @@ export const metadataFailed: ErrorResponse<typeof Metadata> = (request, error) =
   if (error.error === 'BROKER_NOT_AVAILABLE') return null
   return {
     brokers: [],
-    topics: (request.topics ?? []).map(({ name, topicId }) => ({
+    topics: lazyMap(request.topics ?? [], ({ name, topicId }) => ({
       errorCode: error.code,
       name: name ?? '',
       topicId,

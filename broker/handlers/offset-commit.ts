@@ -8,6 +8,7 @@
 import type { OffsetToCommit } from '../coordinator/groups/offset-store.ts'
 import type { OffsetCommit } from '../protocol/apis/offset-commit.ts'
 import type { ErrorName } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
@@ -55,9 +56,9 @@ function nameOf({ name, topicId }: Topic, { metadata, apiVersion }: RequestConte
 }
 
 export const offsetCommitFailed: ErrorResponse<typeof OffsetCommit> = (request, error) => ({
-  topics: request.topics.map(({ name, topicId, partitions }) => ({
+  topics: lazyMap(request.topics, ({ name, topicId, partitions }) => ({
     name,
     topicId,
-    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
+    partitions: lazyMap(partitions, ({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
   })),
 })

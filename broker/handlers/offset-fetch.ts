@@ -12,10 +12,12 @@ import type { OffsetReader } from '../coordinator/groups/consumer/commit-rules.t
 import type { CommittedOffset, CommittedOffsets } from '../coordinator/groups/offsets.ts'
 import type { OffsetFetch } from '../protocol/apis/offset-fetch.ts'
 import { type ErrorName, errorCode } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
-import { answerEach, TooCostlyError } from './support/long-lists.ts'
+import { answerEach } from './support/long-lists.ts'
+import { TooCostlyError } from './support/request-budget.ts'
 import { demand } from './support/rights.ts'
 
 const FIRST_VERSION_WITH_GROUP_ERROR = 2
@@ -50,7 +52,7 @@ export const offsetFetch: Handler<typeof OffsetFetch> = async (request, context)
   const { requireStable } = request
   if (apiVersion >= FIRST_VERSION_WITH_GROUPS) {
     return {
-      groups: await answerEach(request.groups, ({ groupId, topics, memberId, memberEpoch }) => {
+      groups: await answerEach(context, request.groups, ({ groupId, topics, memberId, memberEpoch }) => {
         const reader = { memberId, memberEpoch }
         return answerGroup({ groupId, topics: askedTopics(topics, context), requireStable, reader }, context)
       }),
@@ -59,7 +61,7 @@ export const offsetFetch: Handler<typeof OffsetFetch> = async (request, context)
   const asked = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
   const group = { groupId: request.groupId, topics: asked, requireStable }
   // Even one group is weighed: the request may repeat a partition whose commit has long metadata.
-  const [answer] = await answerEach([group], (only) => answerGroup(only, context))
+  const [answer] = await answerEach(context, [group], (only) => answerGroup(only, context))
   const { topics, errorCode: groupError } = answer!
   return { topics, errorCode: groupError ?? 0 }
 }
@@ -156,10 +158,10 @@ function withoutCommit(error: ErrorName): Position {
 
 export const offsetFetchFailed: ErrorResponse<typeof OffsetFetch> = (request, error) => ({
   errorCode: error.code,
-  groups: request.groups.map(({ groupId }) => ({ groupId, topics: [], errorCode: error.code })),
-  topics: (request.topics ?? []).map(({ name, partitionIndexes }) => ({
+  groups: lazyMap(request.groups, ({ groupId }) => ({ groupId, topics: [], errorCode: error.code })),
+  topics: lazyMap(request.topics ?? [], ({ name, partitionIndexes }) => ({
     name,
-    partitions: partitionIndexes.map((partitionIndex) => ({
+    partitions: lazyMap(partitionIndexes, (partitionIndex) => ({
       partitionIndex,
       committedOffset: -1,
       metadata: '',

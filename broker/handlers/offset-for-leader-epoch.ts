@@ -3,6 +3,7 @@
  * leader, it learns from this whether records that it has read were truncated (KIP-320).
  */
 import type { OffsetForLeaderEpoch } from '../protocol/apis/offset-for-leader-epoch.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { ResponseOf } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
@@ -14,7 +15,8 @@ type PartitionResponse = ResponseOf<typeof OffsetForLeaderEpoch>['topics'][numbe
 export const offsetForLeaderEpoch: Handler<typeof OffsetForLeaderEpoch> = async (request, context) => {
   const seesAll = hasOnCluster(context, 'clusterAction')
   const topics = await answerTopics(
-    request.topics.map(({ topic, partitions }) => [topic, partitions]),
+    context,
+    request.topics.values().map(({ topic, partitions }) => [topic, partitions] as const),
     (topic, { partition, currentLeaderEpoch, leaderEpoch }) =>
       answerPartition<PartitionResponse>(
         () => {
@@ -33,8 +35,8 @@ export const offsetForLeaderEpoch: Handler<typeof OffsetForLeaderEpoch> = async 
 
 export const offsetForLeaderEpochFailed: ErrorResponse<typeof OffsetForLeaderEpoch> = (request, error) => ({
   throttleTimeMs: 0,
-  topics: request.topics.map(({ topic, partitions }) => ({
+  topics: lazyMap(request.topics, ({ topic, partitions }) => ({
     topic,
-    partitions: partitions.map(({ partition }) => ({ partition, errorCode: error.code })),
+    partitions: lazyMap(partitions, ({ partition }) => ({ partition, errorCode: error.code })),
   })),
 })

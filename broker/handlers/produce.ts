@@ -13,6 +13,7 @@
  */
 import type { Produce } from '../protocol/apis/produce.ts'
 import { errorName, KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import { BATCH_HEADER_BYTES, BatchView } from '../protocol/record-batch.ts'
 import { InvalidRecordsError } from '../protocol/record-errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
@@ -301,10 +302,10 @@ export const produceFailed: ErrorResponse<typeof Produce> = (request, error) =>
   request.acks === 0
     ? null
     : {
-        responses: request.topicData.map(({ name, topicId, partitionData }) => ({
+        responses: lazyMap(request.topicData, ({ name, topicId, partitionData }) => ({
           name,
           topicId,
-          partitionResponses: partitionData.map(({ index }) => ({
+          partitionResponses: lazyMap(partitionData, ({ index }) => ({
             index,
             errorCode: error.code,
             baseOffset: -1,

@@ -81,6 +81,7 @@ import { alterConfigs, alterConfigsFailed } from './alter-configs.ts'
 import {
   alterPartitionReassignments,
   alterPartitionReassignmentsFailed,
+  reassignedPartitions,
 } from './alter-partition-reassignments.ts'
 import { alterReplicaLogDirs, alterReplicaLogDirsFailed } from './alter-replica-log-dirs.ts'
 import { apiVersions, apiVersionsFailed } from './api-versions.ts'
@@ -169,13 +170,14 @@ export interface Route {
   readonly limits: ElementLimits
   readonly handle: (request: unknown, context: RequestContext) => unknown
   readonly fail: (request: unknown, error: KafkaError) => unknown
-  /** For administrative APIs: returns what has changed, without secrets, or undefined if nothing has changed. */
-  readonly audit?: (request: unknown, response: unknown) => audits.Changes | undefined
+  /** For administrative APIs: returns what has changed, without secrets. */
+  readonly audit?: (request: unknown, response: unknown) => audits.Changes
 }
 
-/** These requests have filters, or name the partitions or members of one broker, group or transaction. */
+/** These requests have filters or quotas, or name the partitions or members of one broker, group or transaction. */
 const WITH_SHORT_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
   AddPartitionsToTxn,
+  AlterClientQuotas,
   AlterReplicaLogDirs,
   DeleteRecords,
   Fetch,
@@ -204,6 +206,9 @@ const WITH_LONGEST_LISTS: ReadonlySet<AnyApi> = new Set<AnyApi>([
   OffsetFetch,
 ])
 
+/** Enough for a request about one group or transaction, whatever its names are. */
+const MAX_LONG_NAMES = 8
+
 function limitsOf(api: AnyApi): ElementLimits {
   // A request of 1 MiB, the usual limit of producers, has room for 15,000 batches.
   if (api === Produce) return { inAll: 50_000, inOneArray: 50_000 }
@@ -230,7 +235,7 @@ function handle<A extends AnyApi>(
     access,
     advertisedMin: options.advertisedMin ?? api.versions.min,
     overlapsUpToBytes: options.overlapsUpToBytes ?? 0,
-    limits: limitsOf(api),
+    limits: { ...limitsOf(api), longNames: MAX_LONG_NAMES },
     handle: (request, context) => {
       if (typeof access === 'object') demandOnCluster(context, access.cluster)
       return handler(request as RequestOf<A>, context)
@@ -328,7 +333,7 @@ const routes: readonly Route[] = [
     { cluster: 'alter' },
     alterPartitionReassignments,
     alterPartitionReassignmentsFailed,
-    { audit: audits.reassignedPartitions },
+    { audit: reassignedPartitions },
   ),
   handle(
     ListPartitionReassignments,

@@ -9,6 +9,7 @@ import { OFFSETS_TOPIC } from '../coordinator/group-coordinator.ts'
 import type { OffsetToCommit } from '../coordinator/groups/offset-store.ts'
 import type { TxnOffsetCommit } from '../protocol/apis/txn-offset-commit.ts'
 import type { ErrorName } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import type { VerificationGuard } from '../storage/log/verification-guards.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -87,8 +88,8 @@ function toAnswer(error: ErrorName, apiVersion: number): ErrorName {
 
 export const txnOffsetCommitFailed: ErrorResponse<typeof TxnOffsetCommit> = (request, error) => ({
   throttleTimeMs: 0,
-  topics: request.topics.map(({ name, partitions }) => ({
+  topics: lazyMap(request.topics, ({ name, partitions }) => ({
     name,
-    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
+    partitions: lazyMap(partitions, ({ partitionIndex }) => ({ partitionIndex, errorCode: error.code })),
   })),
 })

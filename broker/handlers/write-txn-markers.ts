@@ -10,6 +10,7 @@ import { OFFSETS_TOPIC } from '../coordinator/group-coordinator.ts'
 import type { WriteTxnMarkers } from '../protocol/apis/write-txn-markers.ts'
 import { encodeEndMarker } from '../protocol/control-records.ts'
 import { KafkaError } from '../protocol/errors.ts'
+import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf } from '../protocol/schema.ts'
 import { inTurns } from '../runtime/event-loop.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -40,7 +41,7 @@ export const writeTxnMarkers: Handler<typeof WriteTxnMarkers> = async (request, 
       return { name, partitions }
     }),
   }))
-  await answerEach(writes, async ({ marker, topic, result }) => {
+  await answerEach(context, writes, async ({ marker, topic, result }) => {
     const partition = result.partitionIndex
     try {
       await writeMarker(topic, partition, marker, context)
@@ -91,11 +92,11 @@ function mayBeCoordinator(context: RequestContext): boolean {
 }
 
 export const writeTxnMarkersFailed: ErrorResponse<typeof WriteTxnMarkers> = (request, error) => ({
-  markers: request.markers.map(({ producerId, topics }) => ({
+  markers: lazyMap(request.markers, ({ producerId, topics }) => ({
     producerId,
-    topics: topics.map(({ name, partitionIndexes }) => ({
+    topics: lazyMap(topics, ({ name, partitionIndexes }) => ({
       name,
-      partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode: error.code })),
+      partitions: lazyMap(partitionIndexes, (partitionIndex) => ({ partitionIndex, errorCode: error.code })),
     })),
   })),
 })

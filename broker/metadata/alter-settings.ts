@@ -1,4 +1,5 @@
 /** Changes the settings under one key of the tree. A change is written only if the key is still as it was read. */
+import { KafkaError } from '../protocol/errors.ts'
 import { alterValues } from './alter-values.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { decodeConfigs, encodeConfigs } from './keys.ts'
@@ -7,12 +8,21 @@ import type { Change, Condition } from './store.ts'
 
 export type { Settings } from './readable-values.ts'
 
+/** Apache Kafka's limit for the changes of one request. Every broker reads the settings under a key in one turn. */
+const MAX_SETTINGS = 10_000
+
+/** Throws POLICY_VIOLATION if one topic, group, broker or client cannot have so many settings. */
+export function checkSettingsCount(count: number): void {
+  if (count <= MAX_SETTINGS) return
+  throw new KafkaError('POLICY_VIOLATION', `${count} settings for one resource: at most ${MAX_SETTINGS}`)
+}
+
 /**
  * Replaces the settings under `key` by the result of `change`, which gets the present settings. If another broker
  * writes the key first, `change` is called again with the new settings. `guards` returns further conditions for the
  * transaction, and is called for each attempt.
  *
- * Rejects with the errors of `change` and `settingsAt`, with INVALID_CONFIG if a setting under `key` is wrong, with
+ * Rejects with the errors of `change`, `settingsAt` and `checkSettingsCount`, with INVALID_CONFIG if a setting under `key` is wrong, with
  * REQUEST_TIMED_OUT after too many conflicts, and with StoreUnavailableError.
  */
 export function alterSettings(
@@ -25,6 +35,7 @@ export function alterSettings(
     const current = settingsAt(metadata, key)
     const next = change(current)
     if (isSame(current, next)) return []
+    if (next.size > current.size) checkSettingsCount(next.size)
     checkSettings(key, next)
     return [{ key, value: next.size > 0 ? encodeConfigs(next) : null }]
   }

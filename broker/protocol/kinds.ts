@@ -5,6 +5,7 @@
 // The global `Buffer` is a getter. Calling it takes longer than the work that is done with it for each string
 // (docs/design/coordinators.md).
 import { Buffer } from 'node:buffer'
+import type { LazyList } from './lazy-list.ts'
 import { type ByteReader, MalformedFrameError } from './reader.ts'
 import type { Steps } from './steps.ts'
 import { includesVersion, type VersionRange } from './versions.ts'
@@ -175,18 +176,24 @@ function lengthPrefixed<T>(
   }
 }
 
-export const stringKind: Kind = {
-  shape: 'string',
-  implicitDefault: () => '',
-  bind: (_version, flexible, nullable) =>
-    lengthPrefixed<string>(flexible, nullable, true, {
-      read: (reader, length) => {
-        if (length <= MAX_STRING_BYTES) return reader.string(length)
-        throw new MalformedFrameError(`a string of ${length} bytes, more than ${MAX_STRING_BYTES}`)
-      },
-      length: (value) => Buffer.byteLength(value),
-      write: (writer, value, length) => writer.string(value, length),
-    }),
+export const stringKind = stringKindOf('name')
+export const textKind = stringKindOf('string')
+
+function stringKindOf(method: 'name' | 'string'): Kind {
+  return {
+    shape: 'string',
+    implicitDefault: () => '',
+    bind: (_version, flexible, nullable) =>
+      lengthPrefixed<string>(flexible, nullable, true, {
+        read: (reader, length) => {
+          if (length <= MAX_STRING_BYTES)
+            return method === 'name' ? reader.name(length) : reader.string(length)
+          throw new MalformedFrameError(`a string of ${length} bytes, more than ${MAX_STRING_BYTES}`)
+        },
+        length: (value) => Buffer.byteLength(value),
+        write: (writer, value, length) => writer.string(value, length),
+      }),
+  }
 }
 
 const NO_BYTES = Buffer.alloc(0)
@@ -226,7 +233,7 @@ export function arrayKind(item: FieldTable): Kind {
     bind(version, flexible, nullable) {
       const codec = item.kind.bind(version, flexible, includesVersion(item.options.nullable, version))
       const { steps } = codec
-      const body: Body<unknown[]> = {
+      const body: Body<LazyList<unknown>> = {
         read(reader, length) {
           reader.takeElements(length)
           const items: unknown[] = []

@@ -12,7 +12,12 @@ import { LongMessageError } from './steps.ts'
 export interface ElementLimits {
   readonly inAll: number
   readonly inOneArray: number
+  /** Names of more than LONG_NAME_BYTES. Default: any number. */
+  readonly longNames?: number
 }
+
+/** V8 hashes a longer string by its length alone. A Map with a thousand such keys takes seconds to fill. */
+const LONG_NAME_BYTES = 16_383
 
 /** Several times the elements of a message about every partition of a huge cluster. */
 const WIDEST_LIMITS: ElementLimits = { inAll: 1_000_000, inOneArray: 1_000_000 }
@@ -28,6 +33,7 @@ export class ByteReader {
   readonly #elementsAtOnce: number
   readonly #limits: ElementLimits
   #elements = 0
+  #longNames = 0
 
   /** The reader throws LongMessageError if the message has more than `elementsAtOnce` array elements. */
   constructor(bytes: Buffer, position = 0, elementsAtOnce = Infinity, limits = WIDEST_LIMITS) {
@@ -43,6 +49,11 @@ export class ByteReader {
 
   get remaining(): number {
     return this.#bytes.length - this.#position
+  }
+
+  /** The elements of all arrays that have begun so far. */
+  get elements(): number {
+    return this.#elements
   }
 
   /** Moves past `size` bytes and returns where they begin. */
@@ -131,6 +142,19 @@ export class ByteReader {
   uuid(): string {
     const start = this.#take(16)
     return this.#bytes.toString('base64url', start, start + 16)
+  }
+
+  /** Like `string`, for a string that may become the key of a map. */
+  name(size: number): string {
+    if (size > LONG_NAME_BYTES) {
+      const { longNames = Infinity } = this.#limits
+      this.#longNames += 1
+      if (this.#longNames > longNames)
+        throw new MalformedFrameError(
+          `more than ${longNames} names of over ${LONG_NAME_BYTES} bytes in one message`,
+        )
+    }
+    return this.string(size)
   }
 
   string(size: number): string {

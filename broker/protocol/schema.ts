@@ -19,6 +19,7 @@ import {
   stringKind,
   structCodec,
   structKind,
+  textKind,
 } from './kinds.ts'
 import type { ByteReader } from './reader.ts'
 import type { Steps } from './steps.ts'
@@ -119,6 +120,8 @@ export const t = {
   /** 22 characters of base64url. ZERO_UUID stands for no id. */
   uuid: fixed('uuid', 'AAAAAAAAAAAAAAAAAAAAAA'),
   string: new Field<string>(stringKind),
+  /** A string that names nothing, such as the value of a setting. A request may have any number of long ones. */
+  text: new Field<string>(textKind),
   bytes: new Field<Buffer>(bytesKind),
   /**
    * Record batches, which are not decoded here. Decoding returns a view of the frame. Encoding sends them from where

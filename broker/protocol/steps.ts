@@ -13,6 +13,17 @@ export function atOnce<T>(steps: Steps<T>): T {
   }
 }
 
+let lastTurn = Promise.resolve()
+
+/**
+ * Resolves in a later turn of the event loop, which no other caller gets. So a turn has one portion of long work,
+ * however many connections have asked for such work. Callers take their turns in order.
+ */
+export function ownTurn(): Promise<void> {
+  lastTurn = lastTurn.then(() => nextTurn())
+  return lastTurn
+}
+
 /** Runs the steps for a few milliseconds at a time, with other work in between. */
 export async function inPortions<T>(steps: Steps<T>): Promise<T> {
   let startedMs = performance.now()
@@ -20,7 +31,7 @@ export async function inPortions<T>(steps: Steps<T>): Promise<T> {
     const step = steps.next()
     if (step.done) return step.value
     if (performance.now() - startedMs < PORTION_MS) continue
-    await nextTurn()
+    await ownTurn()
     startedMs = performance.now()
   }
 }

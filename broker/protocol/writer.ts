@@ -29,10 +29,12 @@ export class ByteWriter {
   #parts: Part[] = []
   #partsSize = 0
   #elementsLeft: number
+  #allocatedBytes: number
 
   /** The writer throws LongMessageError if the message has more than `elementsAtOnce` array elements. */
   constructor(initialSize = 512, elementsAtOnce = Infinity) {
     this.#current = Buffer.allocUnsafe(initialSize)
+    this.#allocatedBytes = initialSize
     this.#elementsLeft = elementsAtOnce
   }
 
@@ -47,11 +49,17 @@ export class ByteWriter {
     return this.#partsSize + this.#used - this.#sealed
   }
 
+  /** The size of the writer's own buffers. Referenced bytes do not count. */
+  get allocatedBytes(): number {
+    return this.#allocatedBytes
+  }
+
   #reserve(size: number): number {
     const start = this.#used
     if (start + size > this.#current.length) {
       this.#seal()
       this.#current = Buffer.allocUnsafe(Math.max(size, Math.min(this.#current.length * 2, 65_536)))
+      this.#allocatedBytes += this.#current.length
       this.#used = size
       this.#sealed = 0
       return 0

@@ -58,16 +58,24 @@ export class AuditLog {
   }
 
   /** Very many changes take several turns of the event loop. */
-  recordChanges(author: Line, changes: readonly unknown[]): void {
-    void inPortions(this.#writeChanges(author, changes))
+  recordChanges(author: Line, changes: Iterable<unknown>): void {
+    inPortions(this.#writeChanges(author, changes)).catch((error: unknown) =>
+      this.#logger.error({ ...author, error }, 'cannot describe the changes of a request'),
+    )
   }
 
-  *#writeChanges(author: Line, changes: readonly unknown[]): Steps<void> {
-    for (let from = 0; from < changes.length; from += CHANGES_IN_LINE) {
-      if (from > 0) yield
-      const line = { ...author, changes: changes.slice(from, from + CHANGES_IN_LINE) }
-      this.#logger.info(JSON.parse(shortJson(line)) as object, 'cluster changed')
+  *#writeChanges(author: Line, changes: Iterable<unknown>): Steps<void> {
+    let some: unknown[] = []
+    const write = (): void => {
+      this.#logger.info(JSON.parse(shortJson({ ...author, changes: some })) as object, 'cluster changed')
+      some = []
     }
+    for (const change of changes) {
+      if (some.length === CHANGES_IN_LINE) write()
+      some.push(change)
+      if (some.length > 1) yield
+    }
+    if (some.length > 0) write()
   }
 
   /** How often the event has happened, with or without a line. */

@@ -3,9 +3,9 @@
  * the event loop, in processor time of its thread. That is how long other clients wait on a machine without other work.
  */
 import { connect } from 'node:net'
-import path from 'node:path'
 
 import { ConsumerGroupHeartbeat } from '../../broker/protocol/apis/consumer-group-heartbeat.ts'
+import { CreateAcls } from '../../broker/protocol/apis/create-acls.ts'
 import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
 import { DeleteGroups } from '../../broker/protocol/apis/delete-groups.ts'
 import { DescribeConfigs } from '../../broker/protocol/apis/describe-configs.ts'
@@ -18,21 +18,17 @@ import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
 import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
 import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
 import { Produce } from '../../broker/protocol/apis/produce.ts'
+import { UpdateFeatures } from '../../broker/protocol/apis/update-features.ts'
 import { WriteTxnMarkers } from '../../broker/protocol/apis/write-txn-markers.ts'
 import { errorName } from '../../broker/protocol/errors.ts'
 import { Peer } from '../../broker/network/peer.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
-import type { Turn } from '../../broker/runtime/loop-turns.ts'
 import { crowdedBatch } from '../support/crowded-batch.ts'
+import { LONGEST_TURN_MS, longestTurnDuring, REPORTS_TURNS } from '../support/longest-turn.ts'
 import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
 
-const REPORTER = path.resolve(import.meta.dirname, '../../bench/loop-reporter.ts')
-const BUSY_TURN = path.resolve(import.meta.dirname, '../support/busy-turn.ts')
-/** The processor time that busy-turn.ts uses in one turn. */
-const BUSY_TURN_MS = 20
-const LONGEST_TURN_MS = 100
 const LARGEST_TIMESTAMP = -3
 const TIMES = 5
 const TOPICS = 500
@@ -42,7 +38,7 @@ let broker: BrokerProcess
 let client: WireClient
 
 beforeAll(async () => {
-  broker = await startBroker({ nodeOptions: ['--import', REPORTER, '--import', BUSY_TURN] })
+  broker = await startBroker({ nodeOptions: REPORTS_TURNS })
   client = new WireClient([broker.address])
 })
 
@@ -51,27 +47,14 @@ afterAll(async () => {
   await broker.stop()
 })
 
-/**
- * The longest turn during `work`, and until the broker has answered another client after it. Fails if the reporter does
- * not report a turn that is known to be long.
- */
-async function longestTurnMs(work: () => Promise<unknown>, times = TIMES): Promise<number> {
-  const from = broker.stderr.length
-  for (let time = 0; time < times; time += 1) {
-    await work()
-    await client.partitions('none')
-  }
-  broker.signal('SIGUSR2')
-  const reported = (): string => broker.stderr.slice(from)
-  await waitUntil(() => /^busy\nturn .*\n/m.test(reported()), 'the reporter reports the busy turn')
-  const [longestMs, busyMs] = reported().split('busy\n').map(longestOf)
-  expect(busyMs).toBeGreaterThanOrEqual(BUSY_TURN_MS)
-  return longestMs!
-}
-
-function longestOf(report: string): number {
-  const turns = [...report.matchAll(/^turn (.*)\n/gm)]
-  return Math.max(0, ...turns.map(([, json]) => (JSON.parse(json!) as Turn).cpuMs))
+/** The longest turn during `work`, and until the broker has answered another client after it. */
+function longestTurnMs(work: () => Promise<unknown>, times = TIMES): Promise<number> {
+  return longestTurnDuring(broker, async () => {
+    for (let time = 0; time < times; time += 1) {
+      await work()
+      await client.partitions('none')
+    }
+  })
 }
 
 /** Asks on a connection of its own. Resolves to 'answered', or to the failure. */
@@ -215,6 +198,21 @@ describe('a request with a long list', () => {
     ).toMatch(/closed/)
   })
 
+  test('of huge names closes the connection, but a list of huge values does not', async () => {
+    const huge = indexes.slice(0, 9).map((index) => String(index).padStart(32_000, 'x'))
+    const remove = (groupsNames: string[]) =>
+      outcomeOf(broker, (other) => other.sendToAny(DeleteGroups, 2, { groupsNames }))
+    expect(await remove(huge)).toMatch(/closed/)
+    expect(await remove(huge.slice(1))).toBe('answered')
+    const partitions = huge.map((committedMetadata, partitionIndex) => ({
+      partitionIndex,
+      committedOffset: 1,
+      committedMetadata,
+    }))
+    const commit = { groupId: 'none', memberId: '', topics: [{ name: 'none', partitions }] }
+    expect((await client.sendToAny(OffsetCommit, 8, commit)).topics[0]!.partitions).toHaveLength(huge.length)
+  })
+
   test('of more than 250,000 elements closes the connection', async () => {
     const groupsNames = Array.from({ length: 250_001 }, () => 'a')
     expect(await outcomeOf(broker, (other) => other.sendToAny(DeleteGroups, 2, { groupsNames }))).toMatch(
@@ -263,6 +261,34 @@ describe('a broker with a small heap', () => {
     expect(await outcomeOf(small, (other) => other.sendToAny(OffsetFetch, 7, { groupId, topics }))).toMatch(
       /closed/,
     )
+  })
+
+  const features = (asker: WireClient, times: number) =>
+    asker.sendToAny(UpdateFeatures, 1, {
+      featureUpdates: repeated(times, { feature: '', maxVersionLevel: 1 }),
+    })
+
+  test('counts a response while it is encoded', async () => {
+    const creation = {
+      resourceType: 2,
+      resourceName: '',
+      principal: '',
+      host: '',
+      operation: 3,
+      permissionType: 3,
+    }
+    const creations = repeated(240_000, creation)
+    expect(await outcomeOf(small, (other) => other.sendToAny(CreateAcls, 2, { creations }))).toMatch(/closed/)
+    // This request has as many elements, but a short response.
+    expect(await outcomeOf(small, (other) => features(other, creations.length))).toBe('answered')
+  })
+
+  test('survives connections that send long requests together', async () => {
+    const outcomes = await Promise.all(
+      Array.from({ length: 20 }, () => outcomeOf(small, (other) => features(other, 240_000))),
+    )
+    expect(outcomes).toContain('answered')
+    expect(await outcomeOf(small, (other) => features(other, 240_000))).toBe('answered')
   })
 
   test('survives connections that ask for too many settings together, and then answers duplicates', async () => {

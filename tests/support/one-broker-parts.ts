@@ -14,6 +14,7 @@ import type { RequestContext } from '../../broker/handlers/context.ts'
 import type { DepartedBrokers } from '../../broker/metadata/departed-brokers.ts'
 import { FetchSessions } from '../../broker/handlers/support/fetch-sessions.ts'
 import type { ProducerIds } from '../../broker/metadata/producer-ids.ts'
+import { RequestBudget } from '../../broker/handlers/support/request-budget.ts'
 import { Quotas } from '../../broker/handlers/support/quotas.ts'
 import { TopicCreator } from '../../broker/metadata/topic-creator.ts'
 import { ClusterMetadata } from '../../broker/metadata/cluster-metadata.ts'
@@ -168,6 +169,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
         verification: {} as TransactionVerification,
         producerIds: {} as ProducerIds,
         apiVersion,
+        budget: new RequestBudget(),
         clientId: 'test',
         clientHost: '127.0.0.1',
         listener: 'PLAINTEXT',

@@ -6,7 +6,6 @@ import { isGroupKey } from '../../config/group-keys.ts'
 import { rowOfSetting } from '../../config/listener-keys.ts'
 import { isTopicKey } from '../../config/topic-keys.ts'
 import type { AlterConfigs } from '../../protocol/apis/alter-configs.ts'
-import type { AlterPartitionReassignments } from '../../protocol/apis/alter-partition-reassignments.ts'
 import type { AlterReplicaLogDirs } from '../../protocol/apis/alter-replica-log-dirs.ts'
 import type { CreatePartitions } from '../../protocol/apis/create-partitions.ts'
 import type { CreateTopics } from '../../protocol/apis/create-topics.ts'
@@ -20,17 +19,15 @@ import { errorCode } from '../../protocol/errors.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../../protocol/schema.ts'
 import type { RequestContext } from '../context.ts'
 import { RESOURCE } from './config-resources.ts'
-import { byPartition } from './each-partition.ts'
 
-export interface Changes {
-  readonly changes: readonly object[]
-}
+/** A request may change 100,000 things, so each is described only when its line is written. */
+export type Changes = Iterable<object>
 
-/** Returns what has changed, without secrets. Returns undefined if nothing has changed. */
-export type Audit<A extends AnyApi> = (request: RequestOf<A>, response: ResponseOf<A>) => Changes | undefined
+/** Returns what has changed, without secrets. */
+export type Audit<A extends AnyApi> = (request: RequestOf<A>, response: ResponseOf<A>) => Changes
 
 /** Writes changes into the audit log, with the client as their author. */
-export function auditChanges(context: RequestContext, api: string, changed: readonly object[]): void {
+export function auditChanges(context: RequestContext, api: string, changed: Changes): void {
   const { security, identity, clientHost, listener, clientId } = context
   const author = { client: clientHost, listener, clientId, principal: `User:${identity.user}` }
   security.audit.recordChanges({ ...author, api }, changed)
@@ -39,32 +36,31 @@ export function auditChanges(context: RequestContext, api: string, changed: read
 const TIMED_OUT = errorCode('REQUEST_TIMED_OUT')
 
 /** Describes each result that has changed something, or may still change something. */
-export function changes<Result extends { readonly errorCode: number }>(
+export function* changes<Result extends { readonly errorCode: number }>(
   results: readonly Result[],
   describe: (result: Result, index: number) => object,
-): Changes | undefined {
-  const changed = results.flatMap((result, index) => {
-    if (result.errorCode === TIMED_OUT) return { ...describe(result, index), unconfirmed: true }
-    return result.errorCode === 0 ? describe(result, index) : []
-  })
-  return changed.length === 0 ? undefined : { changes: changed }
+): Changes {
+  for (let index = 0; index < results.length; index += 1) {
+    const result = results[index]!
+    if (result.errorCode === 0) yield describe(result, index)
+    else if (result.errorCode === TIMED_OUT) yield { ...describe(result, index), unconfirmed: true }
+  }
 }
 
-interface TopicResult {
-  readonly name: string
-  readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[]
-}
-
-function partitionChanges(
-  topics: readonly TopicResult[],
-  details: (topic: string, partition: number) => object,
-): Changes | undefined {
-  const results = topics.flatMap(({ name, partitions }) => partitions.map((result) => ({ ...result, name })))
-  return changes(results, ({ name, partitionIndex }) => ({
-    topic: name,
-    partition: partitionIndex,
-    ...details(name, partitionIndex),
-  }))
+/** Like `changes`, for the partitions of topics. */
+export function* partitionChanges<
+  Result extends { readonly partitionIndex: number; readonly errorCode: number },
+>(
+  topics: Iterable<{ readonly name: string; readonly partitions: readonly Result[] }>,
+  details: (topic: string, result: Result) => object,
+): Changes {
+  for (const { name, partitions } of topics) {
+    yield* changes(partitions, (result) => ({
+      topic: name,
+      partition: result.partitionIndex,
+      ...details(name, result),
+    }))
+  }
 }
 
 /** Hides passwords. An unknown key may belong to a plug-in and hold one too. */
@@ -84,7 +80,7 @@ function ownerOf({ resourceType, resourceName }: { resourceType: number; resourc
 }
 
 export const createdTopics: Audit<typeof CreateTopics> = ({ topics, validateOnly }, response) => {
-  if (validateOnly) return undefined
+  if (validateOnly) return []
   const asked = new Map(topics.map((topic) => [topic.name, topic]))
   return changes(response.topics, ({ name, numPartitions, replicationFactor }) => ({
     topic: name,
@@ -98,20 +94,38 @@ export const deletedTopics: Audit<typeof DeleteTopics> = (_request, { responses 
   changes(responses, ({ name, topicId }) => ({ topic: name, topicId }))
 
 export const createdPartitions: Audit<typeof CreatePartitions> = ({ topics, validateOnly }, { results }) => {
-  if (validateOnly) return undefined
-  const counts = new Map(topics.map(({ name, count }) => [name, count]))
-  return changes(results, ({ name }) => ({ topic: name, partitions: counts.get(name) }))
+  if (validateOnly) return []
+  let counts: Map<string, number> | undefined
+  return changes(results, ({ name }) => {
+    counts ??= new Map(topics.map((topic) => [topic.name, topic.count]))
+    return { topic: name, partitions: counts.get(name) }
+  })
 }
 
-export const deletedRecords: Audit<typeof DeleteRecords> = (request, response) => {
-  const asked = byPartition(request.topics)
-  return partitionChanges(response.topics, (topic, partition) => ({
-    beforeOffset: asked.get(topic)?.get(partition)?.at(-1)?.offset,
+/** Returns a function that finds the last value for a partition. It reads `values` when it is first called. */
+function lastOf<Value>(
+  values: () => Iterable<readonly [topic: string, partition: number, value: Value]>,
+): (topic: string, partition: number) => Value | undefined {
+  let byName: Map<string, Value> | undefined
+  return (topic, partition) => {
+    byName ??= new Map(Iterator.from(values()).map(([name, index, value]) => [`${name}-${index}`, value]))
+    return byName.get(`${topic}-${partition}`)
+  }
+}
+
+export const deletedRecords: Audit<typeof DeleteRecords> = ({ topics }, response) => {
+  const offsetOf = lastOf(() =>
+    topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex, offset }) => [name, partitionIndex, offset] as const),
+    ),
+  )
+  return partitionChanges(response.topics, (topic, { partitionIndex }) => ({
+    beforeOffset: offsetOf(topic, partitionIndex),
   }))
 }
 
 export const replacedSettings: Audit<typeof AlterConfigs> = ({ resources, validateOnly }, { responses }) => {
-  if (validateOnly) return undefined
+  if (validateOnly) return []
   return changes(responses, (result, index) => ({
     ...ownerOf(result),
     settings: settingsOf(resources[index]!.configs),
@@ -122,7 +136,7 @@ export const replacedSettings: Audit<typeof AlterConfigs> = ({ resources, valida
 const CONFIG_OPERATIONS = ['set', 'delete', 'append', 'subtract']
 
 export const alteredSettings: Audit<typeof IncrementalAlterConfigs> = (request, { responses }) => {
-  if (request.validateOnly) return undefined
+  if (request.validateOnly) return []
   return changes(responses, (result, index) => ({
     ...ownerOf(result),
     settings: request.resources[index]!.configs.map(({ name, configOperation, value }) => ({
@@ -139,36 +153,24 @@ export const deletedGroups: Audit<typeof DeleteGroups> = (_request, { results })
 export const deletedOffsets: Audit<typeof OffsetDelete> = ({ groupId }, { topics }) =>
   partitionChanges(topics, () => ({ group: groupId }))
 
-export const electedLeaders: Audit<typeof ElectLeaders> = ({ electionType }, { replicaElectionResults }) =>
-  changes(
-    replicaElectionResults.flatMap(({ topic, partitionResult }) =>
-      partitionResult.map((result) => ({ ...result, topic })),
-    ),
-    ({ topic, partitionId }) => ({
-      topic,
-      partition: partitionId,
-      election: electionType === 0 ? 'preferred' : 'unclean',
-    }),
-  )
-
-export const reassignedPartitions: Audit<typeof AlterPartitionReassignments> = (request, { responses }) => {
-  const asked = byPartition(request.topics)
-  return partitionChanges(responses, (topic, partition) => {
-    const replicas = asked.get(topic)?.get(partition)?.[0]?.replicas
-    return replicas === null ? { cancelled: true } : { replicas }
-  })
+export const electedLeaders: Audit<typeof ElectLeaders> = function* (
+  { electionType },
+  { replicaElectionResults },
+) {
+  const election = electionType === 0 ? 'preferred' : 'unclean'
+  for (const { topic, partitionResult } of replicaElectionResults) {
+    yield* changes(partitionResult, ({ partitionId }) => ({ topic, partition: partitionId, election }))
+  }
 }
 
 export const movedReplicas: Audit<typeof AlterReplicaLogDirs> = ({ dirs }, { results }) => {
-  const directories = new Map(
+  const directoryOf = lastOf(() =>
     dirs.flatMap(({ path, topics }) =>
-      topics.flatMap(({ name, partitions }) =>
-        partitions.map((index) => [`${name}-${index}`, path] as const),
-      ),
+      topics.flatMap(({ name, partitions }) => partitions.map((index) => [name, index, path] as const)),
     ),
   )
   return partitionChanges(
     results.map(({ topicName, partitions }) => ({ name: topicName, partitions })),
-    (topic, partition) => ({ directory: directories.get(`${topic}-${partition}`) }),
+    (topic, { partitionIndex }) => ({ directory: directoryOf(topic, partitionIndex) }),
   )
 }

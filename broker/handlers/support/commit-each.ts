@@ -3,50 +3,72 @@
  * metadata image and committed if the partition has not changed since. Otherwise it is decided again on a newer
  * image.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Decision } from '../../metadata/controller-decisions.ts'
+import type { Decision, TopicPartition } from '../../metadata/controller-decisions.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { commitStates } from '../../metadata/state-commits.ts'
 import { KafkaError } from '../../protocol/errors.ts'
+import { ownTurn } from '../../protocol/steps.ts'
 import type { RequestContext } from '../context.ts'
-import { ANSWERS_PER_TURN } from './long-lists.ts'
+import { ANSWERS_PER_TURN, visitEach } from './long-lists.ts'
 import { type Deadline, quorumErrors } from './quorum-errors.ts'
 
 /** Gives up after this many attempts in a row in which other changes were faster for all remaining items. */
 const ATTEMPTS = 10
 
+/** About the memory of an error with its message. */
+const FAILURE_BYTES = 256
+
+/** A partition of a request. */
+export interface PartitionToChange<Asked> extends TopicPartition {
+  /** The elements of the request that name the partition. */
+  readonly asked: readonly Asked[]
+  /** Set if the change has failed: what `decide` threw, or why the commit failed, such as REQUEST_TIMED_OUT. */
+  failure: unknown
+}
+
+/** Lists the result of `groupPartitions`. */
+export async function partitionsToChange<Asked>(
+  byTopic: ReadonlyMap<string, ReadonlyMap<number, readonly Asked[]>>,
+): Promise<PartitionToChange<Asked>[]> {
+  const items: PartitionToChange<Asked>[] = []
+  function* everyPartition(): Generator<PartitionToChange<Asked>> {
+    for (const [topic, partitions] of byTopic) {
+      for (const [index, asked] of partitions) yield { topic, index, asked, failure: undefined }
+    }
+  }
+  await visitEach(everyPartition(), (item) => items.push(item))
+  return items
+}
+
 export interface Changes<Item> {
   /** Each item is about a different partition. */
   readonly items: readonly Item[]
-  /** Returns undefined if there is nothing to change. If it throws, the error is the item's result. */
+  /** Returns undefined if there is nothing to change. If it throws, the item has failed. */
   readonly decide: (item: Item, image: MetadataImage) => Decision | undefined
   /** The most changes that are decided on one image. */
   readonly atOnce: number
   readonly deadline: Deadline
 }
 
-/**
- * Resolves to the errors of the failed items: what `decide` threw, or why the commit failed, such as
- * REQUEST_TIMED_OUT.
- */
-export async function commitEach<Item>(
+/** Sets `failure` in each item that fails. Rejects with TooCostlyError. */
+export async function commitEach<Item extends PartitionToChange<unknown>>(
   { items, decide, atOnce, deadline }: Changes<Item>,
-  { metadata }: Pick<RequestContext, 'metadata'>,
-): Promise<Map<Item, unknown>> {
-  const errors = new Map<Item, unknown>()
+  { metadata, budget }: Pick<RequestContext, 'metadata' | 'budget'>,
+): Promise<void> {
   let waiting = items
   for (let attempt = 0; waiting.length > 0 && attempt < ATTEMPTS; attempt += 1) {
     const { image } = metadata
     const decided = new Map<Item, Decision>()
     let looked = 0
     for (; looked < waiting.length && decided.size < atOnce; looked += 1) {
-      if (looked > 0 && looked % ANSWERS_PER_TURN === 0) await nextTurn()
+      if (looked > 0 && looked % ANSWERS_PER_TURN === 0) await ownTurn()
       const item = waiting[looked]!
       try {
         const decision = decide(item, image)
         if (decision !== undefined) decided.set(item, decision)
       } catch (error) {
-        errors.set(item, error)
+        item.failure = error
+        budget.take(FAILURE_BYTES)
       }
     }
     const others = waiting.slice(looked)
@@ -57,13 +79,12 @@ export async function commitEach<Item>(
       )
       if (committed.size > 0) attempt = -1
       const late = [...decided].filter(([, decision]) => !committed.has(decision))
-      waiting = [...others, ...late.map(([item]) => item)]
+      waiting = others.concat(late.map(([item]) => item))
     } catch (error) {
-      for (const item of [...decided.keys(), ...others]) errors.set(item, error)
-      return errors
+      for (const item of [...decided.keys(), ...others]) item.failure = error
+      return
     }
   }
   const busy = new KafkaError('REQUEST_TIMED_OUT', 'others changed it meanwhile, again and again; try again')
-  for (const item of waiting) errors.set(item, busy)
-  return errors
+  for (const item of waiting) item.failure = busy
 }

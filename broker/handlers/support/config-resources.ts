@@ -9,15 +9,20 @@ import { whyIgnored } from '../../config/ignored-key.ts'
 import { rowOfSetting } from '../../config/listener-keys.ts'
 import { checkTopicConfigs, checkTopicConfigsTogether } from '../../config/topic-config.ts'
 import { isTopicKey, TOPIC_KEYS } from '../../config/topic-keys.ts'
-import { alterSettings, type Settings, settingsAt } from '../../metadata/alter-settings.ts'
+import {
+  alterSettings,
+  checkSettingsCount,
+  type Settings,
+  settingsAt,
+} from '../../metadata/alter-settings.ts'
 import { whyStillOptional } from '../../metadata/endpoints.ts'
 import { brokerConfigKey, groupConfigKey, topicConfigKey, topicKey } from '../../metadata/keys.ts'
 import type { Condition } from '../../metadata/store.ts'
 import { KafkaError } from '../../protocol/errors.ts'
-import { inTurns } from '../../runtime/event-loop.ts'
+import { type LazyList, lazyMap } from '../../protocol/lazy-list.ts'
 import type { RequestContext } from '../context.ts'
 import { repeatedNames, toKafkaError } from './each-partition.ts'
-import { answerEach, ANSWERS_PER_TURN } from './long-lists.ts'
+import { answerEach, groupEach } from './long-lists.ts'
 import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
 import { demand, demandOnCluster } from './rights.ts'
@@ -44,28 +49,25 @@ export interface ResourceResponse {
 }
 
 /** Makes each change on its own, or only checks it (`validateOnly`). */
-export async function alterResources<Asked>(
+export async function alterResources<Asked extends ResourceId & { readonly configs: readonly unknown[] }>(
   resources: readonly Asked[],
   changeOf: (resource: Asked) => ResourceChange,
   validateOnly: boolean,
   context: RequestContext,
 ): Promise<ResourceResponse[]> {
-  const counts = new Map<string, number>()
-  const changes = await inTurns(resources, ANSWERS_PER_TURN, (resource) => {
-    const change = changeOf(resource)
-    const identity = identityOf(change)
-    counts.set(identity, (counts.get(identity) ?? 0) + 1)
-    return change
-  })
+  const byIdentity = await groupEach(resources, identityOf)
   return await answerEach(
-    changes,
-    (change) => alterResource(change, counts.get(identityOf(change))!, validateOnly, context),
-    ({ keys }) => 1 + keys.length,
+    context,
+    resources,
+    (resource) =>
+      alterResource(changeOf(resource), byIdentity.get(identityOf(resource))!.length, validateOnly, context),
+    ({ configs }) => 1 + configs.length,
   )
 }
 
-const identityOf = ({ resourceType, resourceName }: ResourceChange): string =>
-  `${resourceType} ${resourceName}`
+type ResourceId = Pick<ResourceChange, 'resourceType' | 'resourceName'>
+
+const identityOf = ({ resourceType, resourceName }: ResourceId): string => `${resourceType} ${resourceName}`
 
 async function alterResource(
   change: ResourceChange,
@@ -79,6 +81,7 @@ async function alterResource(
   try {
     if (timesNamed > 1)
       throw invalid(`the resource "${resourceName}" is named ${timesNamed} times in one request`)
+    checkSettingsCount(change.keys.length)
     const [repeated] = repeatedNames(change.keys)
     if (repeated !== undefined) throw invalid(`${repeated} is named more than once`)
     if (change.keyWithoutValue !== undefined) throw invalid(`${change.keyWithoutValue} has no value`)
@@ -140,7 +143,7 @@ interface Resource {
 export function demandOnResource(
   context: RequestContext,
   operation: 'describeConfigs' | 'alterConfigs',
-  { resourceType, resourceName }: Pick<ResourceChange, 'resourceType' | 'resourceName'>,
+  { resourceType, resourceName }: ResourceId,
 ): void {
   if (resourceType === RESOURCE.topic) demand(context, operation, 'Topic', resourceName)
   else if (resourceType === RESOURCE.group) demand(context, operation, 'Group', resourceName)
@@ -252,10 +255,10 @@ function invalid(detail: string): KafkaError {
 
 /** Returns a result with this error for each resource of a request. */
 export function failedResources(
-  resources: readonly { readonly resourceType: number; readonly resourceName: string }[],
+  resources: readonly ResourceId[],
   error: KafkaError,
-) {
-  return resources.map(({ resourceType, resourceName }) => ({
+): LazyList<ResourceResponse> {
+  return lazyMap(resources, ({ resourceType, resourceName }) => ({
     errorCode: error.code,
     errorMessage: error.text,
     resourceType,

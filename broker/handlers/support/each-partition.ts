@@ -15,26 +15,6 @@ export function toKafkaError(error: unknown, logger: Logger, fields: object): Ka
   return new KafkaError('UNKNOWN_SERVER_ERROR')
 }
 
-/**
- * Groups the elements of a request by topic and partition, in their order. A partition has several elements if the
- * request repeats it.
- */
-export function byPartition<Asked extends { readonly partitionIndex: number }>(
-  topics: readonly { readonly name: string; readonly partitions: readonly Asked[] }[],
-): Map<string, Map<number, Asked[]>> {
-  const byTopic = new Map<string, Map<number, Asked[]>>()
-  for (const { name, partitions } of topics) {
-    for (const asked of partitions) {
-      const ofTopic = byTopic.get(name) ?? new Map<number, Asked[]>()
-      byTopic.set(name, ofTopic)
-      const ofPartition = ofTopic.get(asked.partitionIndex)
-      if (ofPartition === undefined) ofTopic.set(asked.partitionIndex, [asked])
-      else ofPartition.push(asked)
-    }
-  }
-  return byTopic
-}
-
 /** The names that a request has more than once. */
 export function repeatedNames(names: readonly string[]): ReadonlySet<string> {
   const seen = new Set<string>()

@@ -4,9 +4,9 @@
  */
 import { CLUSTER_NAME, type Operation, OPERATION_CODES, type ResourceType } from '../../protocol/acl-codes.ts'
 import { type ErrorName, KafkaError, shortened } from '../../protocol/errors.ts'
-import { inTurns } from '../../runtime/event-loop.ts'
 import { FULL_ACCESS } from '../../security/access.ts'
 import type { RequestContext } from '../context.ts'
+import { visitEach } from './long-lists.ts'
 
 export type Client = Pick<RequestContext, 'access' | 'identity'>
 
@@ -46,9 +46,6 @@ export function hasOnCluster({ access }: Client, operation: Operation): boolean 
   return access.has(operation, 'Cluster', CLUSTER_NAME)
 }
 
-/** The first question about a name takes some microseconds. */
-const NAMES_PER_TURN = 1000
-
 /** The items of a long list that the client may describe. */
 export async function describable<Item>(
   { access }: Client,
@@ -57,8 +54,11 @@ export async function describable<Item>(
   nameOf: (item: Item) => string,
 ): Promise<readonly Item[]> {
   if (access === FULL_ACCESS) return items
-  const answers = await inTurns(items, NAMES_PER_TURN, (item) => access.has('describe', type, nameOf(item)))
-  return items.filter((_item, index) => answers[index])
+  const permitted: Item[] = []
+  await visitEach(items, (item) => {
+    if (access.has('describe', type, nameOf(item))) permitted.push(item)
+  })
+  return permitted
 }
 
 const OPERATIONS_OF = {

@@ -12,7 +12,7 @@ export const AlterConfigs = defineApi({
       resourceName: t.string,
       configs: t.array({
         name: t.string,
-        value: t.string.nullable(),
+        value: t.text.nullable(),
       }),
     }),
     validateOnly: t.boolean,

@@ -17,7 +17,7 @@ export const CreateTopics = defineApi({
       }),
       configs: t.array({
         name: t.string,
-        value: t.string.nullable(),
+        value: t.text.nullable(),
       }),
     }),
     timeoutMs: t.int32.default(60000),

@@ -13,7 +13,7 @@ export const IncrementalAlterConfigs = defineApi({
       configs: t.array({
         name: t.string,
         configOperation: t.int8,
-        value: t.string.nullable(),
+        value: t.text.nullable(),
       }),
     }),
     validateOnly: t.boolean,

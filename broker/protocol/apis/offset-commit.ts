@@ -22,7 +22,7 @@ export const OffsetCommit = defineApi({
         partitionIndex: t.int32,
         committedOffset: t.int64,
         committedLeaderEpoch: t.int32.versions('6+').default(-1),
-        committedMetadata: t.string.nullable(),
+        committedMetadata: t.text.nullable(),
       }),
     }),
   },

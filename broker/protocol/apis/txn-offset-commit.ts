@@ -23,7 +23,7 @@ export const TxnOffsetCommit = defineApi({
         partitionIndex: t.int32,
         committedOffset: t.int64,
         committedLeaderEpoch: t.int32.versions('2+').default(-1),
-        committedMetadata: t.string.nullable(),
+        committedMetadata: t.text.nullable(),
       }),
     }),
   },

@@ -16,6 +16,8 @@ import { DescribeUserScramCredentials } from '../../../broker/protocol/apis/desc
 import { ExpireDelegationToken } from '../../../broker/protocol/apis/expire-delegation-token.ts'
 import { RenewDelegationToken } from '../../../broker/protocol/apis/renew-delegation-token.ts'
 import { errorName, KafkaError } from '../../../broker/protocol/errors.ts'
+import { ByteReader } from '../../../broker/protocol/reader.ts'
+import { ByteWriter } from '../../../broker/protocol/writer.ts'
 import type { AnyApi, RequestOf, ResponseOf } from '../../../broker/protocol/schema.ts'
 import { ANONYMOUS, type Identity } from '../../../broker/security/access.ts'
 import { Authorizer } from '../../../broker/security/authorizer.ts'
@@ -47,9 +49,11 @@ async function ask<A extends AnyApi>(
     response = await route.handle(request, broker.context(api.versions.max, more))
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
-    response = route.fail(request, error)
+    const writer = new ByteWriter()
+    api.response.encode(api.versions.max, route.fail(request, error) as ResponseOf<AnyApi>, writer)
+    response = api.response.decode(api.versions.max, new ByteReader(writer.toBuffer()))
   }
-  audited = route.audit?.(request, response)?.changes
+  audited = [...(route.audit?.(request, response) ?? [])]
   return response as ResponseOf<A>
 }
 

@@ -8,7 +8,7 @@ test('lists an election that timed out as unconfirmed, and leaves out a refused 
   )
   const request = { electionType: 1, topicPartitions: null, timeoutMs: 1 }
   const response = { throttleTimeMs: 0, replicaElectionResults: [{ topic: 'orders', partitionResult }] }
-  expect(electedLeaders(request, response)?.changes).toEqual([
+  expect([...electedLeaders(request, response)]).toEqual([
     { topic: 'orders', partition: 0, election: 'unclean' },
     { topic: 'orders', partition: 1, election: 'unclean', unconfirmed: true },
   ])
@@ -17,7 +17,7 @@ test('lists an election that timed out as unconfirmed, and leaves out a refused 
 test('names the last directory that a request has for a replica', () => {
   const dirs = ['/a', '/b'].map((path) => ({ path, topics: [{ name: 'orders', partitions: [0] }] }))
   const results = [{ topicName: 'orders', partitions: [{ partitionIndex: 0, errorCode: 0 }] }]
-  expect(movedReplicas({ dirs }, { throttleTimeMs: 0, results })?.changes).toEqual([
+  expect([...movedReplicas({ dirs }, { throttleTimeMs: 0, results })]).toEqual([
     { topic: 'orders', partition: 0, directory: '/b' },
   ])
 })

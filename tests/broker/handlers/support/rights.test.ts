@@ -21,11 +21,14 @@ test.each([
   expect(errorMessage!.length).toBeLessThan(400)
 })
 
-test('the search for repeated settings does not compare each pair of them', async () => {
-  const configs = Array.from({ length: 40_000 }, (_, index) => ({ name: `key.${index}`, value: '' }))
+test.each([
+  [10_000, 'TOPIC_AUTHORIZATION_FAILED'],
+  [10_001, 'POLICY_VIOLATION'],
+])('the search for repeated settings does not compare each pair of %i', async (length, error) => {
+  const configs = Array.from({ length }, (_, index) => ({ name: `key.${index}`, value: '' }))
   const request = { resources: [{ resourceType: 2, resourceName: 't', configs }], validateOnly: false }
   const before = process.threadCpuUsage()
   const response = await alterConfigs(request, { ...broker.context(2), access: NO_ACCESS })
-  expect(process.threadCpuUsage(before).user / 1000).toBeLessThan(500)
-  expect(errorName(response!.responses[0]!.errorCode)).toBe('TOPIC_AUTHORIZATION_FAILED')
+  expect(process.threadCpuUsage(before).user / 1000).toBeLessThan(100)
+  expect(errorName(response!.responses[0]!.errorCode)).toBe(error)
 })

@@ -1,0 +1,39 @@
+/**
+ * Measures the longest turn of a broker's event loop, in processor time of its thread. That is how long other clients
+ * wait on a machine without other work.
+ */
+import path from 'node:path'
+import type { Turn } from '../../broker/runtime/loop-turns.ts'
+import type { BrokerProcess } from './start-broker.ts'
+import { waitUntil } from './wait-until.ts'
+
+export const LONGEST_TURN_MS = 100
+
+/** The broker needs these options of Node. */
+export const REPORTS_TURNS = ['../../bench/loop-reporter.ts', 'busy-turn.ts'].flatMap((file) => [
+  '--import',
+  path.resolve(import.meta.dirname, file),
+])
+
+/** The processor time that busy-turn.ts uses in one turn. */
+const BUSY_TURN_MS = 20
+
+/** `work` must end with a further response of the broker. Fails if a turn that is known to be long is not reported. */
+export async function longestTurnDuring(
+  broker: BrokerProcess,
+  work: () => Promise<unknown>,
+): Promise<number> {
+  const from = broker.stderr.length
+  await work()
+  broker.signal('SIGUSR2')
+  const reported = (): string => broker.stderr.slice(from)
+  await waitUntil(() => /^busy\nturn .*\n/m.test(reported()), 'the reporter reports the busy turn')
+  const [longestMs, busyMs] = reported().split('busy\n').map(longestOf)
+  expect(busyMs).toBeGreaterThanOrEqual(BUSY_TURN_MS)
+  return longestMs!
+}
+
+function longestOf(report: string): number {
+  const turns = [...report.matchAll(/^turn (.*)\n/gm)]
+  return Math.max(0, ...turns.map(([, json]) => (JSON.parse(json!) as Turn).cpuMs))
+}
