@@ -4,6 +4,7 @@
  * returns, the image shows the change, unless the quorum was silent for CATCH_UP_MS.
  */
 import { KafkaError } from '../protocol/errors.ts'
+import { atOnce, inPortions, type Steps } from '../protocol/steps.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 import { GatheredUpdates } from './gathered-updates.ts'
@@ -45,6 +46,8 @@ const CALL_TIMEOUT_MS = 5_000
 const STATES_PER_COMMIT = MAX_OPERATIONS - 2
 const PRODUCER_ID_ATTEMPTS = 20
 const DELETION_ATTEMPTS = 20
+/** A tree with more keys is read again in several turns of the event loop. */
+const KEYS_AT_ONCE = 2_000
 
 export type ImageListener = (image: MetadataImage, delta: ImageDelta, previous: MetadataImage) => void
 
@@ -79,6 +82,8 @@ export class ClusterMetadata {
   readonly #updates = new GatheredUpdates((update) => this.#apply(update))
   readonly #states = new StateQueue(this)
   #registration: Registration | undefined
+  /** Set while a large tree is applied. */
+  #reading: Promise<void> | undefined
   /** The last producer id that was taken before the tree was last read again. A restored quorum may have forgotten it. */
   #lastProducerId = -1
   readonly #closing = new AbortController()
@@ -409,6 +414,8 @@ export class ClusterMetadata {
    */
   async commit(conditions: readonly Condition[], changes: readonly Change[]): Promise<number | undefined> {
     const result = await this.#store.commit({ conditions, changes }, CALL_TIMEOUT_MS)
+    // The revision of the earlier image says nothing if the quorum went back.
+    if (this.#reading !== undefined) await this.#reading
     if (!result.committed) {
       // A caller that tries again must see in the image what has changed.
       this.#updates.giveOn()
@@ -453,10 +460,19 @@ export class ClusterMetadata {
     await this.waitFor((image) => image.revision >= revision, CATCH_UP_MS)
   }
 
-  #apply(update: TreeUpdate): void {
+  /** The first tree is applied at once, because the broker serves no client yet. */
+  #apply(update: TreeUpdate): Promise<void> | undefined {
+    const isLong = update.reset && update.changes.length > KEYS_AT_ONCE && this.image.revision > 0
+    const steps = this.#applyInSteps(update)
+    if (isLong) this.#reading = inPortions(steps).finally(() => (this.#reading = undefined))
+    else atOnce(steps)
+    return this.#reading
+  }
+
+  *#applyInSteps(update: TreeUpdate): Steps<void> {
     const previous = this.image
     const lastProducerId = update.reset ? this.#lastProducerIdInTree() : -1
-    const delta = this.#fold.apply(update)
+    const delta = yield* this.#fold.applyInSteps(update)
     const { image } = this
     this.#lastProducerId = Math.max(this.#lastProducerId, lastProducerId)
     if (update.reset) this.#registration?.review()

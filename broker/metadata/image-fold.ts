@@ -3,6 +3,7 @@
  * to the same image as a read of the whole tree. The exception is a value that cannot be read. Then the last readable
  * value stays in force (readable-values.ts), so a bad key never stops a broker and never looks like a deletion.
  */
+import { atOnce, type Steps } from '../protocol/steps.ts'
 import type { Logger } from '../runtime/logger.ts'
 import type { ClientQuota, QuotaEntity } from './client-quotas.ts'
 import type { BrokerRegistration, ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'
@@ -32,7 +33,6 @@ import {
 } from './readable-values.ts'
 import { type ForgottenStates, forgottenKey, forgottenStates, isRemembered } from './rewound.ts'
 import { NO_SECURITY, SecurityChanges } from './security-fold.ts'
-import { userOf } from './security-keys.ts'
 import type { Entry, TreeChange, TreeUpdate } from './store.ts'
 
 export const EMPTY_IMAGE: MetadataImage = {
@@ -81,6 +81,8 @@ class Tree {
 interface Changed {
   /** The whole tree is read again, so a known revision may now stand for another change. */
   readonly reset: boolean
+  /** The tree after the update. With `reset` it is a new one. */
+  readonly tree: Tree
   readonly topics: Set<string>
   readonly deletedTopics: Map<string, string>
   readonly brokers: Set<number>
@@ -127,22 +129,38 @@ export class ImageFold {
 
   /** Makes the next image, and returns what differs from the one before. */
   apply(update: TreeUpdate): ImageDelta {
+    return atOnce(this.applyInSteps(update))
+  }
+
+  /**
+   * Like `apply`. With `reset`, other work may run between the steps: it sees the earlier image and entries until the
+   * last step. No other update may be applied meanwhile.
+   */
+  *applyInSteps(update: TreeUpdate): Steps<ImageDelta> {
     const before = this.#image
     const known = this.#tree
     const { reset } = update
     const changed: Changed = {
       reset,
+      tree: reset ? new Tree() : known,
       topics: new Set(reset ? known.topics.keys() : []),
       deletedTopics: new Map(),
       brokers: new Set(reset ? known.brokers.keys() : []),
       brokerConfigs: reset && known.brokerConfigs.size > 0,
       groupConfigs: reset && known.groupConfigs.size > 0,
       quotas: reset && known.clientQuotas.size > 0,
-      security: new SecurityChanges(reset ? before : undefined),
+      security: new SecurityChanges(),
     }
-    if (reset) this.#tree = new Tree()
-    for (const change of update.changes) this.#place(change, changed, known)
-    this.#image = this.#build(before, update.revision, changed)
+    for (const change of update.changes) {
+      this.#place(change, changed, known)
+      yield
+    }
+    for (const key of reset ? known.entries.keys() : []) {
+      if (!changed.tree.entries.has(key)) changed.security.add(key, meaningOf(key)!)
+      yield
+    }
+    this.#image = yield* this.#build(before, update.revision, changed)
+    this.#tree = changed.tree
     const rewound = reset && this.#rememberSince(before, changed.topics, update.rewound)
     const controllerChanged =
       before.controller?.revision !== this.#image.controller?.revision ||
@@ -168,16 +186,19 @@ export class ImageFold {
     for (const id of this.#forgotten.keys()) if (!forgotten.has(id)) this.#forgotten.delete(id)
     for (const [id, state] of forgotten) this.#forgotten.set(id, state)
     if (forgotten.size === 0) return rewound
-    this.#image = this.#build(this.#image, this.#image.revision, {
-      reset: true,
-      topics: names,
-      deletedTopics: new Map(),
-      brokers: new Set<number>(),
-      brokerConfigs: false,
-      groupConfigs: false,
-      quotas: false,
-      security: new SecurityChanges(),
-    })
+    this.#image = atOnce(
+      this.#build(this.#image, this.#image.revision, {
+        reset: true,
+        tree: this.#tree,
+        topics: names,
+        deletedTopics: new Map(),
+        brokers: new Set<number>(),
+        brokerConfigs: false,
+        groupConfigs: false,
+        quotas: false,
+        security: new SecurityChanges(),
+      }),
+    )
     return true
   }
 
@@ -185,7 +206,9 @@ export class ImageFold {
   #place({ key, entry }: TreeChange, changed: Changed, known: Tree): void {
     const meaning = meaningOf(key)
     if (meaning === undefined) return
-    const tree = this.#tree
+    const { tree } = changed
+    // Most ACLs, users and tokens are unchanged when the whole tree is read again, and there may be very many.
+    if (!changed.reset || entry?.value !== known.entries.get(key)?.value) changed.security.add(key, meaning)
     if (isKept(meaning)) setOrDelete(tree.entries, key, entry)
     switch (meaning.kind) {
       case 'broker':
@@ -210,14 +233,6 @@ export class ImageFold {
       }
       case 'quota':
         return this.#placeOfClient(meaning.entity, { key, entry }, changed, known)
-      case 'acls':
-        // Most ACLs are unchanged when the whole tree is read again, and there may be very many.
-        if (changed.reset && entry?.value === known.entries.get(key)?.value) changed.security.acls.delete(key)
-        else changed.security.acls.add(key)
-        return
-      case 'token':
-        changed.security.tokens.add(meaning.id)
-        return
       case 'controller':
         tree.controller = this.#read(CONTROLLER, entry, known.controller)
         return
@@ -227,23 +242,23 @@ export class ImageFold {
       case 'clusterId':
         tree.clusterId = this.#read(CLUSTER_ID, entry, known.clusterId)
         return
+      case 'acls':
+      case 'token':
       case 'producerIdBlock':
     }
   }
 
   /** A user's key has quotas, credentials, or both. Without a limit it is no quota: any quota makes brokers count. */
   #placeOfClient(entity: QuotaEntity, { key, entry }: TreeChange, changed: Changed, known: Tree): void {
-    const user = userOf(key)
-    if (user !== undefined) changed.security.users.add(user)
     const before = known.clientQuotas.get(key)
     const held = this.#read(quotaOf(entity), entry, before)
     const quota = held?.value.limits.size === 0 ? undefined : held
     if (quota !== before) changed.quotas = true
-    setOrDelete(this.#tree.clientQuotas, key, quota)
+    setOrDelete(changed.tree.clientQuotas, key, quota)
   }
 
   #placeOfTopic(meaning: TopicMeaning, entry: Entry | undefined, changed: Changed, known: Tree): void {
-    const { topics } = this.#tree
+    const { topics } = changed.tree
     const before = known.topics.get(meaning.topic)
     const present = topics.get(meaning.topic)
     const parts: TopicParts = present ?? { topic: undefined, config: undefined, states: new Map() }
@@ -269,17 +284,18 @@ export class ImageFold {
     return entry && this.#values.read(kind, entry, before)
   }
 
-  #build(before: MetadataImage, revision: number, changed: Changed): MetadataImage {
-    const tree = this.#tree
+  *#build(before: MetadataImage, revision: number, changed: Changed): Steps<MetadataImage> {
+    const { tree } = changed
+    const security = yield* changed.security.applyTo(before, tree.entries, this.#values)
     const shared = {
       revision,
       clusterId: tree.clusterId?.value,
-      controller: this.#controller(),
-      brokers: changed.brokers.size > 0 ? this.#brokersOf(before, changed.brokers) : before.brokers,
+      controller: controllerOf(tree),
+      brokers: changed.brokers.size > 0 ? brokersOf(before, changed) : before.brokers,
       brokerConfigs: changed.brokerConfigs ? valuesOf(tree.brokerConfigs) : before.brokerConfigs,
       groupConfigs: changed.groupConfigs ? valuesOf(tree.groupConfigs) : before.groupConfigs,
       clientQuotas: changed.quotas ? valuesOf(tree.clientQuotas) : before.clientQuotas,
-      ...changed.security.applyTo(before, tree.entries, this.#values),
+      ...security,
     }
     if (changed.topics.size === 0) return { ...before, ...shared }
     const isReadOn = !changed.reset && this.#forgotten.size === 0
@@ -295,18 +311,13 @@ export class ImageFold {
       else topics.set(name, next)
       if (next === undefined && parts?.topic !== undefined) unreadableTopics.add(name)
       else unreadableTopics.delete(name)
+      yield
     }
     for (const name of changed.topics) {
       const topic = topics.get(name)
       if (topic !== undefined) topicNames.set(topic.id, name)
     }
     return { ...shared, topics, unreadableTopics, topicNames }
-  }
-
-  #brokersOf(before: MetadataImage, changed: Iterable<number>): Map<number, BrokerRegistration> {
-    const brokers = new Map(before.brokers)
-    for (const id of changed) setOrDelete(brokers, id, brokerImage(id, this.#tree.brokers.get(id)))
-    return brokers
   }
 
   #remembered(topic: TopicImage | undefined): TopicImage | undefined {
@@ -321,13 +332,18 @@ export class ImageFold {
     })
     return { ...topic, partitions }
   }
+}
 
-  #controller(): MetadataImage['controller'] {
-    const { controller } = this.#tree
-    if (controller?.value === undefined) return undefined
-    const { value: brokerId, entry, unreadable = entry } = controller
-    return { brokerId, epoch: this.controllerEpoch, revision: unreadable.modRevision }
-  }
+function brokersOf(before: MetadataImage, changed: Changed): Map<number, BrokerRegistration> {
+  const brokers = new Map(before.brokers)
+  for (const id of changed.brokers) setOrDelete(brokers, id, brokerImage(id, changed.tree.brokers.get(id)))
+  return brokers
+}
+
+function controllerOf({ controller, controllerEpoch }: Tree): MetadataImage['controller'] {
+  if (controller?.value === undefined) return undefined
+  const { value: brokerId, entry, unreadable = entry } = controller
+  return { brokerId, epoch: controllerEpoch?.value ?? 0, revision: unreadable.modRevision }
 }
 
 /** Whether the entry itself is needed later, for its value or for its revision. */

@@ -3,7 +3,9 @@
  * keeps an earlier value in place of an unreadable one: the unreadable value may have taken a right away.
  */
 import type { Acl, AclResource } from '../protocol/acl-codes.ts'
+import type { Steps } from '../protocol/steps.ts'
 import type { SecurityDelta, SecurityImage } from './image.ts'
+import type { KeyMeaning } from './keys.ts'
 import type { ValueKind, ValueReader } from './readable-values.ts'
 import {
   aclResourceOf,
@@ -15,6 +17,7 @@ import {
   storedBytesOf,
   tokenKey,
   userKey,
+  userOf,
 } from './security-keys.ts'
 import { ShardedMap } from './sharded-map.ts'
 import type { Entry } from './store.ts'
@@ -28,15 +31,16 @@ export const NO_SECURITY: SecurityImage = {
 
 /** Collects what one update of the tree changes. */
 export class SecurityChanges {
-  readonly acls: Set<string>
-  readonly users: Set<string>
-  readonly tokens: Set<string>
+  readonly acls = new Set<string>()
+  readonly users = new Set<string>()
+  readonly tokens = new Set<string>()
 
-  /** Everything in `replaced` counts as changed. */
-  constructor(replaced: SecurityImage = NO_SECURITY) {
-    this.acls = new Set(replaced.acls.keys())
-    this.users = new Set(replaced.credentials.keys())
-    this.tokens = new Set(replaced.tokens.keys())
+  /** Notes that the key has another value, or is gone. */
+  add(key: string, meaning: KeyMeaning): void {
+    if (meaning.kind === 'acls') this.acls.add(key)
+    else if (meaning.kind === 'token') this.tokens.add(meaning.id)
+    const user = meaning.kind === 'quota' ? userOf(key) : undefined
+    if (user !== undefined) this.users.add(user)
   }
 
   get delta(): SecurityDelta {
@@ -49,20 +53,26 @@ export class SecurityChanges {
   }
 
   /** `entries` has the tree after the update. */
-  applyTo(before: SecurityImage, entries: ReadonlyMap<string, Entry>, values: ValueReader): SecurityImage {
+  *applyTo(
+    before: SecurityImage,
+    entries: ReadonlyMap<string, Entry>,
+    values: ValueReader,
+  ): Steps<SecurityImage> {
     const read = <T>(kind: ValueKind<T>, key: string): T | undefined => {
       const entry = entries.get(key)
       return entry && values.read(kind, entry, undefined).value
     }
-    const acls = before.acls.with(this.acls, (key) => read(aclsOf(aclResourceOf(key)!), key))
+    const acls = yield* before.acls.with(this.acls, (key) => read(aclsOf(aclResourceOf(key)!), key))
     let { aclBytes } = before
-    for (const key of this.acls)
+    for (const key of this.acls) {
       aclBytes += storedBytesOf(acls.get(key) ?? []) - storedBytesOf(before.acls.get(key) ?? [])
+      yield
+    }
     return {
       acls,
       aclBytes,
-      credentials: before.credentials.with(this.users, (user) => read(CREDENTIALS, userKey(user))),
-      tokens: before.tokens.with(this.tokens, (id) => read(tokenOf(id), tokenKey(id))),
+      credentials: yield* before.credentials.with(this.users, (user) => read(CREDENTIALS, userKey(user))),
+      tokens: yield* before.tokens.with(this.tokens, (id) => read(tokenOf(id), tokenKey(id))),
     }
   }
 }

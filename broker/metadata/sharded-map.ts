@@ -2,6 +2,8 @@
  * An immutable map for parts of the image that may have 100,000 keys. A changed copy shares all shards with the
  * original, except the shards of the changed keys. So one change copies a few hundred entries.
  */
+import type { Steps } from '../protocol/steps.ts'
+
 const SHARDS = 256
 
 export class ShardedMap<V> implements Iterable<[string, V]> {
@@ -22,16 +24,20 @@ export class ShardedMap<V> implements Iterable<[string, V]> {
   }
 
   /** Returns a map in which these keys have new values. A key whose value is undefined is left out. */
-  with(keys: ReadonlySet<string>, valueOf: (key: string) => V | undefined): ShardedMap<V> {
+  *with(keys: ReadonlySet<string>, valueOf: (key: string) => V | undefined): Steps<ShardedMap<V>> {
     if (keys.size === 0) return this
+    const copies = new Map<number, Map<string, V>>()
+    for (const key of keys) {
+      const index = shardOf(key)
+      const shard = copies.get(index) ?? new Map(this.#shards.get(index))
+      copies.set(index, shard)
+      const value = valueOf(key)
+      if (value === undefined) shard.delete(key)
+      else shard.set(key, value)
+      yield
+    }
     const shards = new Map(this.#shards)
-    for (const [index, changed] of Map.groupBy(keys, shardOf)) {
-      const shard = new Map(shards.get(index))
-      for (const key of changed) {
-        const value = valueOf(key)
-        if (value === undefined) shard.delete(key)
-        else shard.set(key, value)
-      }
+    for (const [index, shard] of copies) {
       if (shard.size === 0) shards.delete(index)
       else shards.set(index, shard)
     }

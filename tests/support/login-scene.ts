@@ -58,9 +58,11 @@ export async function loginScene(maxLifetimeMs = Infinity): Promise<LoginScene> 
   const clock = new ManualClock(Date.now())
   clock.sleep = async (delayMs) => void scene.delaysMs.push(delayMs)
   const { logger, lines } = recordingLogger()
-  const credentials = new ShardedMap<Credentials>().with(
-    new Set([ALICE.user]),
-    () => new Map([[ALICE.mechanism, credentialFrom(ALICE.mechanism, SALTED, SALT, ITERATIONS)]]),
+  const credentials = atOnce(
+    new ShardedMap<Credentials>().with(
+      new Set([ALICE.user]),
+      () => new Map([[ALICE.mechanism, credentialFrom(ALICE.mechanism, SALTED, SALT, ITERATIONS)]]),
+    ),
   )
   const image = { credentials, clusterId: 'cluster' }
   const [audit, limits] = [new AuditLog(logger, clock), new LoginLimits(clock)]

@@ -1,6 +1,7 @@
 import { loadConfig } from '../../../../broker/config/config.ts'
 import type { Credentials } from '../../../../broker/metadata/security-keys.ts'
 import { ShardedMap } from '../../../../broker/metadata/sharded-map.ts'
+import { atOnce } from '../../../../broker/protocol/steps.ts'
 import { systemClock as clock } from '../../../../broker/runtime/clock.ts'
 import { silentLogger as logger } from '../../../../broker/runtime/logger.ts'
 import { AuditLog } from '../../../../broker/security/audit.ts'
@@ -24,14 +25,22 @@ async function rulesWith(settings: Record<string, string>): Promise<LoginRules> 
   })
   const [mechanism, salt] = ['SCRAM-SHA-256', Buffer.from('salt')] as const
   const credential = credentialFrom(mechanism, await saltPassword(mechanism, 'pw', salt, 1), salt, 1)
-  const credentials = new ShardedMap<Credentials>().with(
-    new Set(['alice']),
-    () => new Map([[mechanism, credential]]),
+  const credentials = atOnce(
+    new ShardedMap<Credentials>().with(new Set(['alice']), () => new Map([[mechanism, credential]])),
   )
   const metadata = { image: { credentials, clusterId: 'cluster' } }
   const tokens = { valid: () => undefined, credentialOf: async () => undefined }
   const audit = new AuditLog(logger, clock)
-  return new SaslSettings({ config, metadata, tokens, audit, clock, logger, signal }).rulesOf('PLAINTEXT')
+  return new SaslSettings({
+    config,
+    metadata,
+   
+    tokens,
+    audit,
+    clock,
+    logger,
+    signal,
+  }).rulesOf('PLAINTEXT')
 }
 
 test.each([
