@@ -244,6 +244,7 @@ export class ImageFold {
         return
       case 'acls':
       case 'token':
+      case 'decoySecret':
       case 'producerIdBlock':
     }
   }

@@ -24,6 +24,8 @@ export { decodeConfigs, encodeConfigs } from './json-values.ts'
 export const CLUSTER_ID_KEY = '/cluster/id'
 export const CONTROLLER_KEY = '/controller'
 export const CONTROLLER_EPOCH_KEY = '/controller_epoch'
+/** A random secret from which brokers make the salts of unknown users. Kafka has no such znode. */
+export const DECOY_SECRET_KEY = '/cluster/decoy_secret'
 export const PRODUCER_ID_BLOCK_KEY = '/latest_producer_id_block'
 
 export const brokerKey = (id: number): string => `/brokers/ids/${id}`
@@ -47,10 +49,11 @@ export type KeyMeaning =
   | { readonly kind: 'quota'; readonly entity: QuotaEntity }
   | { readonly kind: 'acls'; readonly resource: AclResource }
   | { readonly kind: 'token'; readonly id: string }
-  | { readonly kind: 'controller' | 'controllerEpoch' | 'clusterId' | 'producerIdBlock' }
+  | { readonly kind: 'controller' | 'controllerEpoch' | 'clusterId' | 'decoySecret' | 'producerIdBlock' }
 
 const singleKeys: Readonly<Record<string, KeyMeaning>> = {
   [CLUSTER_ID_KEY]: { kind: 'clusterId' },
+  [DECOY_SECRET_KEY]: { kind: 'decoySecret' },
   [CONTROLLER_KEY]: { kind: 'controller' },
   [CONTROLLER_EPOCH_KEY]: { kind: 'controllerEpoch' },
   [PRODUCER_ID_BLOCK_KEY]: { kind: 'producerIdBlock' },

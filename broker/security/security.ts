@@ -12,6 +12,7 @@ import { repeat } from '../runtime/repeat.ts'
 import { type Files, nodeFiles } from '../storage/files.ts'
 import { AuditLog } from './audit.ts'
 import { Authorizer, hasAuthorizer, type Refusal } from './authorizer.ts'
+import { shareDecoySecret } from './decoy-secret.ts'
 import type { SaslSettings } from './sasl/settings.ts'
 import { type ListenerRules, Sessions } from './sessions.ts'
 import { Tokens } from './tokens.ts'
@@ -103,7 +104,13 @@ export class Security {
     if (usesSasl(protocol)) {
       const { SaslSettings } = await import('./sasl/settings.ts')
       const { audit, tokens } = this
-      this.#sasl ??= new SaslSettings({ ...this.#options, audit, tokens, signal: this.#closed.signal })
+      this.#sasl ??= new SaslSettings({
+        ...this.#options,
+        audit,
+        tokens,
+        decoySecret: await shareDecoySecret(this.#options),
+        signal: this.#closed.signal,
+      })
       return { protocol, isOptional, needsCertificate, login: await this.#sasl.rulesOf(name) }
     }
     const { loadPrincipalRules } = await import('./principal-rules.ts')

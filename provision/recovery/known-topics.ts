@@ -48,6 +48,7 @@ export function knownFrom(snapshot: MetadataSnapshot | undefined): Known {
       case 'quota':
       case 'acls':
       case 'token':
+      case 'decoySecret':
         others.push([key, value])
         break
       case 'broker':

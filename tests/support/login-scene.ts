@@ -64,10 +64,10 @@ export async function loginScene(maxLifetimeMs = Infinity): Promise<LoginScene> 
       () => new Map([[ALICE.mechanism, credentialFrom(ALICE.mechanism, SALTED, SALT, ITERATIONS)]]),
     ),
   )
-  const image = { credentials, clusterId: 'cluster' }
+  const image = { credentials }
   const [audit, limits] = [new AuditLog(logger, clock), new LoginLimits(clock)]
   const tokens = { valid: () => undefined, credentialOf: async () => undefined }
-  const passwords = new Passwords({ metadata: { image }, tokens, limits })
+  const passwords = new Passwords({ metadata: { image }, decoySecret: () => 'secret', tokens, limits })
   const starts = Object.entries({
     'SCRAM-SHA-256': await passwords.scram('SCRAM-SHA-256'),
     'SCRAM-SHA-512': await passwords.scram('SCRAM-SHA-512'),

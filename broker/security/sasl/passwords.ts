@@ -42,7 +42,8 @@ const STRONGEST_FIRST = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const
 const MAX_MODELS = 20
 
 export interface PasswordsOptions {
-  readonly metadata: { readonly image: Pick<MetadataImage, 'credentials' | 'clusterId'> }
+  readonly metadata: { readonly image: Pick<MetadataImage, 'credentials'> }
+  readonly decoySecret: () => string
   readonly tokens: Pick<Tokens, 'valid' | 'credentialOf'>
   readonly limits: LoginLimits
 }
@@ -202,19 +203,16 @@ export class Passwords {
     )
   }
 
-  /**
-   * The salt must be the same on all brokers and after restarts. It follows from the cluster's id, which is random and
-   * which clients learn only after a login.
-   */
+  /** The salt must be the same on all brokers and after restarts, and no client may be able to compute it. */
   #decoy(name: string, mechanism: ScramMechanism, failure: string, kind: 'user' | 'token' = 'user'): Account {
-    const { credentials, clusterId } = this.#options.metadata.image
+    const { credentials } = this.#options.metadata.image
     const model = credentials
       .values()
       .take(MAX_MODELS)
       .find((own) => own.has(mechanism))
       ?.get(mechanism)
     const bytes = createHash('shake256', { outputLength: model?.salt.length ?? 32 })
-      .update(`${clusterId} ${mechanism} ${kind} ${name}`)
+      .update(`${this.#options.decoySecret()} ${mechanism} ${kind} ${name}`)
       .digest()
     // Kafka's own tools make salts of digits and small letters.
     const isText = /^[\da-z]+$/.test(model?.salt.toString() ?? '')

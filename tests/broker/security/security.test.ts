@@ -1,4 +1,5 @@
 /** Logins at a real broker over TLS. The broker logs at debug level, and the last test searches its output for secrets. */
+import { createHash } from 'node:crypto'
 import { openSync, readFileSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { CreateDelegationToken } from '../../../broker/protocol/apis/create-delegation-token.ts'
@@ -129,6 +130,19 @@ describe.each<ClientLogin>([
     })
     expect(await principalOf(client)).toBe(`User:${SHOP.user}`)
   })
+})
+
+test('the salt of an unknown user does not follow from the id of the cluster', async () => {
+  const { clusterId } = await (await connect(ADMIN)).request(Metadata, 12, { topics: [] })
+  const client = await connect()
+  await client.request(SaslHandshake, 0, { mechanism: SHOP.mechanism })
+  client.sendBytes(framed('n,,n=nobody,r=abc'))
+  const salt = Buffer.from(/,s=(.*),/.exec(String(await client.nextFrame()))![1]!, 'base64')
+  client.close()
+  const guess = createHash('shake256', { outputLength: salt.length }).update(
+    `${clusterId} ${SHOP.mechanism} user nobody`,
+  )
+  expect(salt).not.toEqual(guess.digest())
 })
 
 test('a certificate names the user by the mapping rules, and is refused if no rule matches', async () => {

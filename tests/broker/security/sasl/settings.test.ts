@@ -28,13 +28,13 @@ async function rulesWith(settings: Record<string, string>): Promise<LoginRules> 
   const credentials = atOnce(
     new ShardedMap<Credentials>().with(new Set(['alice']), () => new Map([[mechanism, credential]])),
   )
-  const metadata = { image: { credentials, clusterId: 'cluster' } }
+  const metadata = { image: { credentials } }
   const tokens = { valid: () => undefined, credentialOf: async () => undefined }
   const audit = new AuditLog(logger, clock)
   return new SaslSettings({
     config,
     metadata,
-   
+    decoySecret: () => 'secret',
     tokens,
     audit,
     clock,
