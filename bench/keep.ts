@@ -68,7 +68,7 @@ async function describeRun({ command, times, classPath }: Run): Promise<string> 
   const processors = os.cpus()
   const memory = `${Math.round(os.totalmem() / 2 ** 30)} GiB`
   const java = /version "([^"]+)"/.exec((await execa('java', ['-version'], { reject: false })).stderr)?.[1]
-  const jars = await execa('ls', [path.dirname(classPath)], { reject: false })
+  const jars = await execa('ls', [path.dirname(classPath.split(path.delimiter)[0]!)], { reject: false })
   const kafka = KAFKA_VERSION.exec(jars.stdout)?.[1]
   return [
     `\`${command}\`, ${times === undefined ? '' : `${times}, `}${new Date().toISOString().slice(0, 16).replace('T', ' ')} UTC.`,
