@@ -23,17 +23,22 @@ export function parseAddresses(stdout: string): OwnAddresses {
 }
 
 /**
- * Prints each address at which the host cannot reach this port. Nothing needs to listen there yet: a refused connection has
- * passed the firewall.
+ * Prints each address at which the host cannot reach this port. A refused connection has passed the firewall, so it counts
+ * only with `mustListen`. Sends nothing, so brokers log nothing.
  */
-export function lookForBlocked(port: number, addresses: readonly string[]): Command {
+export function lookForBlocked(
+  port: number,
+  addresses: readonly string[],
+  { mustListen = false } = {},
+): Command {
   return script(
-    `port=$1; shift
-for address in "$@"; do
-  said=$(LC_ALL=C timeout 5 bash -c ': < "/dev/tcp/$0/$1"' "$address" "$port" 2>&1) && continue
-  case "$said" in *'Connection refused'*) ;; *) echo "$address" ;; esac
-done`,
+    `port=$1; must_listen=$2; shift 2
+{ for address in "$@"; do
+  { said=$(LC_ALL=C timeout 4 bash -c ': < "/dev/tcp/$0/$1"' "$address" "$port" 2>&1) ||
+    case "$must_listen $said" in false*'Connection refused'*) ;; *) echo "$address" ;; esac; } &
+done; wait; } | sort -V`,
     String(port),
+    String(mustListen),
     ...addresses,
   )
 }

@@ -9,6 +9,7 @@ import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import type { Acl } from '../../broker/protocol/acl-codes.ts'
 import { inLine } from '../operator/printable.ts'
 import { ANONYMOUS_ACLS, isAnonymousAcl, OPTIONAL_LISTENERS } from '../plan/security.ts'
+import { scopeText } from '../users/rights.ts'
 import { readable } from './known-topics.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
@@ -152,17 +153,8 @@ function aclsIn([key, value]: KeyValue): Acl[] | undefined {
   return resource && readable(value, (text) => securityKeys.decodeAcls(resource, text))
 }
 
-function aclText({
-  permission,
-  principal,
-  operation,
-  resourceType,
-  resourceName,
-  patternType,
-  host,
-}: Acl): string {
-  const resource = `${patternType === 'prefixed' ? 'prefix ' : ''}${resourceType}:${resourceName}`
-  return `${permission} ${principal} ${operation} on ${resource}${host === '*' ? '' : ` from ${host}`}`
+function aclText(acl: Acl): string {
+  return `${acl.permission} ${acl.principal} ${acl.operation} on ${scopeText(acl)}`
 }
 
 function onlyIn(these: Named, others: Named, lineOf: (name: string) => string | []): string[] {

@@ -39,7 +39,7 @@ export function lookAtUsers(
   }))
   return {
     pending,
-    remarks: image === undefined ? [] : remarksOn(file, image, secure),
+    remarks: image === undefined && secure ? [] : remarksOn(file, image, secure),
     firstUser: secure ? firstUserOf(file, image) : undefined,
   }
 }

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { MetadataImage, TopicImage } from '../../broker/metadata/image.ts'
 import type { Acl } from '../../broker/protocol/acl-codes.ts'
 import type { AdminRequest } from '../../tools/users.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../operator/printable.ts'
@@ -106,14 +107,25 @@ export function topicDifferences(
 }
 
 /** Describes what differs from the file and is left to the operator. */
-export function remarksOn(file: UsersFile, image: MetadataImage | undefined, isSecure: boolean): string[] {
+export function remarksOn(
+  file: UsersFile & Pick<ClusterFile, 'tls'>,
+  image: MetadataImage | undefined,
+  isSecure: boolean,
+): string[] {
   const topics = Object.entries(file.topics ?? {}).flatMap(([name, wanted]) => {
     const present = image?.topics.get(name)
     return present === undefined ? [] : topicRemarks(wanted, present)
   })
   if (isSecure) return [...userRemarks(file, image), ...topics]
-  if (Object.keys(file.users ?? {}).length === 0) return topics
-  return ['users have no effect, because the cluster is not secure: npm run provision -- secure', ...topics]
+  const ignored = [
+    ...(Object.keys(file.users ?? {}).length === 0 ? [] : ['users have no effect']),
+    ...(file.tls === undefined ? [] : ['tls has no effect, and clients connect in plain text']),
+    ...(file.oauth === undefined ? [] : ['oauth has no effect, and clients do not log in']),
+  ]
+  return [
+    ...ignored.map((what) => `${what}, because the cluster is not secure: npm run provision -- secure`),
+    ...topics,
+  ]
 }
 
 function topicRemarks({ partitions = Infinity, replicas }: TopicSettings, present: TopicImage): string[] {

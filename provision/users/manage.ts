@@ -15,6 +15,7 @@ import {
 } from '../../broker/security/credentials.ts'
 import { userText, withUser, withoutUser } from '../cluster-file/edit.ts'
 import type { UserSettings } from '../cluster-file/security.ts'
+import { quote } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
 import { checkWishes, connect, type ClientSettings, type Wishes } from './connect.ts'
@@ -31,6 +32,8 @@ interface Changed {
 export interface Credentials extends ClientSettings, Changed {
   /** Only a password that was made here. */
   readonly password?: string
+  /** What a new password does not end. */
+  readonly remarks?: readonly string[]
 }
 
 export interface PasswordWishes extends Wishes {
@@ -100,7 +103,17 @@ export async function resetPassword(
   const user = entryOf(cluster.file, name) ?? (image.credentials.has(name) ? {} : undefined)
   if (user === undefined) throw noSuchUser(cluster, name)
   demandPasswordLogin(name, user)
-  return admit(cluster, name, user, wishes, [])
+  const credentials = await admit(cluster, name, user, wishes, [])
+  return { ...credentials, remarks: tokenRemarks(image, name) }
+}
+
+/** As in Apache Kafka, tokens outlive a password, so that a new password stops no running job. */
+export function tokenRemarks({ tokens }: MetadataImage, name: string): string[] {
+  if (!tokens.values().some(({ endsWithUsers }) => endsWithUsers.includes(name))) return []
+  return [
+    `The delegation tokens of ${name} stay valid. If the old password was stolen, end them with ` +
+      `npm run provision -- remove-user ${quote(name)}, and add the user again.`,
+  ]
 }
 
 function demandPasswordLogin(name: string, user: UserSettings): void {

@@ -50,18 +50,15 @@ export function aclsByUser({ acls }: Pick<MetadataImage, 'acls'>): Map<string, A
 }
 
 /** "write Topic:orders", "deny read Group:shop-* from 10.0.0.7". */
-export function ruleText({
-  permission,
-  operation,
-  resourceType,
-  resourceName,
-  patternType,
-  host,
-}: Acl): string {
-  const resource = `${resourceType}:${resourceName}${patternType === 'prefixed' ? '*' : ''}`
-  return inLine(
-    `${permission === 'deny' ? 'deny ' : ''}${operation} ${resource}${host === '*' ? '' : ` from ${host}`}`,
-  )
+export function ruleText(acl: Acl): string {
+  return inLine(`${acl.permission === 'deny' ? 'deny ' : ''}${acl.operation} ${scopeText(acl)}`)
+}
+
+/** The resources and hosts that an ACL covers. A * at the end marks a prefix, so a name that ends in * gets quotes. */
+export function scopeText({ resourceType, resourceName, patternType, host }: Acl): string {
+  const literal = /^"|.\*$/s.test(resourceName) ? JSON.stringify(resourceName) : resourceName
+  const name = patternType === 'prefixed' ? `${resourceName}*` : literal
+  return `${resourceType}:${name}${host === '*' ? '' : ` from ${host}`}`
 }
 
 export function rulesText(acls: readonly Acl[]): string {

@@ -209,6 +209,7 @@ The lines above let the user ${user} in. The password is shown only this once. F
 }
 
 function admitted(credentials: Credentials, progress: Progress): Outcome {
+  for (const remark of credentials.remarks ?? []) progress.line(remark)
   if (credentials.password !== undefined)
     progress.line('The settings have the password. It is shown only this once.')
   progress.line(

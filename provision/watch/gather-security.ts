@@ -2,16 +2,14 @@
 import { parseProperties } from '../../broker/config/properties-file.ts'
 import { unsecuredClientsOn } from '../cluster/unsecured-clients.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
+import { lookForBlocked } from '../commands/addresses.ts'
 import { readFile } from '../commands/files.ts'
 import { BROKER_UNIT, BROKERS_PORT, CONFIG_FILES, OUTPUT_FILES } from '../commands/host-layout.ts'
 import { askSecurityWords } from '../commands/last-words.ts'
 import { parseLastWords } from '../commands/log-line.ts'
-import { script, type Command } from '../commands/shell.ts'
 import type { Node } from '../hosts/node.ts'
 import { securityModeOf } from '../plan/security.ts'
 import type { SecurityFacts } from './facts.ts'
-
-const CONNECT_SECONDS = 3
 
 export async function lookAtSecurity(node: Node, nodes: readonly PlannedNode[]): Promise<SecurityFacts> {
   const { host, inventory } = node
@@ -24,16 +22,6 @@ export async function lookAtSecurity(node: Node, nodes: readonly PlannedNode[]):
   const found = { mode, unsecured, words: parseLastWords(BROKER_UNIT, words.stdout) }
   if (mode === undefined || mode === 'none') return { ...found, unreached: [] }
   const others = nodes.filter(({ id }) => id !== inventory.id).map(({ address }) => address)
-  const { stdout } = await host.run(lookForUnreached(others))
+  const { stdout } = await host.run(lookForBlocked(BROKERS_PORT, others, { mustListen: true }))
   return { ...found, unreached: stdout.split('\n').filter((address) => address !== '') }
-}
-
-/** Prints each address whose port for brokers takes no connection. Sends nothing, so brokers log nothing. */
-function lookForUnreached(addresses: readonly string[]): Command {
-  return script(
-    `for address in "$@"; do
-  timeout ${CONNECT_SECONDS} bash -c ': < "/dev/tcp/$0/${BROKERS_PORT}"' "$address" 2>/dev/null || echo "$address" &
-done; wait`,
-    ...addresses,
-  )
 }

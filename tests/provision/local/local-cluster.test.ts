@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { LocalCluster, readLocalCluster } from '../../../provision/local/local-cluster.ts'
@@ -13,6 +13,13 @@ test('a local cluster is read back as it was saved', async () => {
   await LocalCluster.planned(folder, 19092).save()
   const read = await readLocalCluster(folder)
   expect(read?.bootstrap).toEqual(['127.0.0.1:19092', '127.0.0.1:19093', '127.0.0.1:19094'])
+})
+
+test('other users of the machine cannot look into the folder', async () => {
+  const folder = newPath('shared')
+  mkdirSync(folder, { mode: 0o755 })
+  await LocalCluster.planned(folder, 19092).save()
+  expect(statSync(folder).mode & 0o777).toBe(0o700)
 })
 
 test('a missing or empty folder has no cluster', async () => {

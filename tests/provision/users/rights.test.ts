@@ -3,12 +3,14 @@ import { ImageFold } from '../../../broker/metadata/image-fold.ts'
 import type { MetadataImage, PartitionImage } from '../../../broker/metadata/image.ts'
 import { aclKey, encodeAcls } from '../../../broker/metadata/security-keys.ts'
 import type { Acl } from '../../../broker/protocol/acl-codes.ts'
+import { atOnce } from '../../../broker/protocol/steps.ts'
 import { silentLogger } from '../../../broker/runtime/logger.ts'
 import { parseUsersFile } from '../../../provision/cluster-file/cluster-file.ts'
 import type { UsersFile } from '../../../provision/cluster-file/security.ts'
 import { explainAccess, type Question } from '../../../provision/users/access.ts'
 import { differencesFrom, firstUserOf, remarksOn } from '../../../provision/users/differences.ts'
-import { wantedAcls } from '../../../provision/users/rights.ts'
+import { tokenRemarks } from '../../../provision/users/manage.ts'
+import { rulesText, wantedAcls } from '../../../provision/users/rights.ts'
 
 const fileOf = (text: string): UsersFile => parseUsersFile(text, 'users.yaml')
 const writes = (user: string, topic: string): Acl => wantedAcls(user, { write: [topic] })[0]!
@@ -58,6 +60,38 @@ test('a plain cluster gets topics, but no users', () => {
     'created topic orders: 2 partitions',
   ])
   expect(remarksOn(file, undefined, false)).toEqual([expect.stringContaining('users have no effect')])
+})
+
+test('a plain cluster says that it ignores tls and oauth', () => {
+  const oauth = { issuer: 'a', audience: 'b', jwksUrl: 'https://login.example.com' }
+  const file = { ...fileOf(''), oauth, tls: { certificate: 'a.pem', key: 'a.key' } }
+  expect(remarksOn(file, IMAGE, false)).toEqual([
+    expect.stringMatching(/^tls has no effect.*npm run provision -- secure$/),
+    expect.stringMatching(/^oauth has no effect.*npm run provision -- secure$/),
+  ])
+  expect(remarksOn(file, IMAGE, true).join()).not.toContain('no effect')
+})
+
+test('rules for a prefix and for a name that ends in * read differently', () => {
+  const prefix = writes('shop', 'pay-*')
+  expect(
+    rulesText([prefix, { ...prefix, patternType: 'literal', resourceName: 'pay-*' }, writes('shop', '*')]),
+  ).toBe('write Topic:pay-*, write Topic:"pay-*", write Topic:*')
+})
+
+test('a new password comes with a warning if the user has delegation tokens', () => {
+  const times = { issuedMs: 1, expiresMs: 2, maxMs: 3 }
+  const token = {
+    id: 'a',
+    owner: 'shop',
+    requester: 'shop',
+    renewers: ['ops'],
+    endsWithUsers: ['shop'],
+    ...times,
+  }
+  const image = { ...IMAGE, tokens: atOnce(IMAGE.tokens.with(new Set([token.id]), () => token)) }
+  expect(tokenRemarks(image, 'shop')).toEqual([expect.stringMatching(/stay valid.*remove-user shop/)])
+  expect(tokenRemarks(image, 'ops')).toEqual([])
 })
 
 test('a topic is neither shrunk, moved nor deleted, and keeps its other settings', () => {
