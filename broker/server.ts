@@ -112,6 +112,7 @@ export class BrokerServer {
   readonly #buffers = new BufferPool(MAX_UNUSED_BUFFER_BYTES)
   #security: Security | undefined
   #quotas: Quotas | undefined
+  #topics: TopicCreator | undefined
   #metadata: ClusterMetadata | undefined
   #tls: BrokerTls | undefined
   readonly metrics = new Metrics()
@@ -152,6 +153,11 @@ export class BrokerServer {
   /** The addresses at which clients reach the broker. Empty until the listeners are open. */
   get endpoints(): readonly Endpoint[] {
     return this.#endpoints
+  }
+
+  /** Creates topics without a client. It exists once `start` has resolved. */
+  get topics(): TopicCreator {
+    return this.#topics!
   }
 
   /** Resolves when the broker serves. If the start fails, closes everything and rejects with an error that says why. */
@@ -323,6 +329,7 @@ export class BrokerServer {
       logger,
     })
     const topics = new TopicCreator({ config, metadata, logger, random })
+    this.#topics = topics
     const quotas = new Quotas({ config, metadata, clock })
     this.#quotas = quotas
     const createTopic = (spec: InternalTopicSpec): Promise<TopicImage> => topics.create(spec)

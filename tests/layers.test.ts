@@ -80,6 +80,17 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'provision/cluster-file',
     'provision/local',
   ],
+  container: [
+    'broker/protocol',
+    'broker/runtime',
+    'broker/config',
+    'broker/storage/**',
+    'broker/metadata',
+    'broker/security',
+    'broker/run.ts',
+    'client',
+    'provision/release',
+  ],
   tools: ['client', 'broker/protocol', 'broker/runtime', 'broker/config', 'broker/security'],
   docs: ['broker/runtime', 'broker/config', 'provision/cluster-file'],
   ...inOrder(
@@ -129,7 +140,7 @@ function inOrder(
   return Object.fromEntries(names.map((name, index) => [name, [...others, ...names.slice(0, index)]]))
 }
 
-const FOLDERS = ['broker', 'cli', 'client', 'docs', 'provision', 'stacks', 'tools']
+const FOLDERS = ['broker', 'cli', 'client', 'container', 'docs', 'provision', 'stacks', 'tools']
 
 /** Packages that only these files may import. The rest of the code uses our own types. */
 const packageHomes: Readonly<Record<string, readonly string[]>> = {

@@ -28,6 +28,8 @@ export class ServerList {
 
   /** Throws a ToolError if no folder is safe. */
   constructor(env: Streams['env']) {
+    if (process.platform === 'win32')
+      throw new ToolError('On Windows, servers run only in WSL or in a container.')
     const state = env['XDG_STATE_HOME'] || path.join(env['HOME'] || os.homedir(), '.local/state')
     // The users of services often have no home that they can write to.
     const folders = [path.join(state, 'brokerkit/servers'), `/tmp/brokerkit-servers-${process.getuid?.()}`]

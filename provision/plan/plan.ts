@@ -8,6 +8,7 @@ import { isIP } from 'node:net'
 import { isMap, parseDocument } from 'yaml'
 
 import { formatProperties, parseProperties } from '../../broker/config/properties-file.ts'
+import { ETCD_SETTINGS } from '../../broker/metadata/drivers/etcd-settings.ts'
 import { sealed } from '../commands/certificates.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'
 import {
@@ -287,14 +288,7 @@ export function quorumSettings(node: PlannedNode, settings: ClusterSettings): Re
     // partition cannot get a new leader before the quorum has one.
     'heartbeat-interval': 50,
     'election-timeout': 300,
-    // The creation of a topic is one transaction, with a change and a condition for each partition.
-    'max-txn-ops': 10_000,
-    'max-request-bytes': 8 * 1024 * 1024,
-    'auto-compaction-mode': 'periodic',
-    'auto-compaction-retention': '1h',
-    'quota-backend-bytes': 2 * 1024 * 1024 * 1024,
-    // Members compare their data when one starts, and after each compaction (docs/design/metadata.md).
-    'feature-gates': 'InitialCorruptCheck=true,CompactHashCheck=true',
+    ...ETCD_SETTINGS,
     'log-level': 'warn',
   }
 }

@@ -161,7 +161,10 @@ async function recordHosts(): Promise<void> {
 async function recordClusterFiles(): Promise<void> {
   const folder = path.join(output, 'cluster-files')
   for (const source of ['tests/promises/cluster-files', 'examples'])
-    cpSync(path.join(ROOT, source), folder, { recursive: true })
+    cpSync(path.join(ROOT, source), folder, {
+      recursive: true,
+      filter: (file) => !path.basename(file).startsWith('compose'),
+    })
   writeFileSync(path.join(folder, 'settings.yaml'), settingsFile())
   const text = readdirSync(folder)
     .map((name) => readFileSync(path.join(folder, name), 'utf8'))

@@ -10,6 +10,7 @@ import { type Files, nodeFiles, replaceFile } from '../files.ts'
 import {
   checkNoCluster,
   MetaPropertiesError,
+  metaPropertiesPath,
   newDirectoryId,
   writeMetaProperties,
 } from './meta-properties.ts'
@@ -34,7 +35,12 @@ export interface Format extends NewCluster {
   readonly directoryId?: string | undefined
 }
 
-/** The directory must have no `meta.properties`. That file comes last, so an interrupted call can be repeated. */
+/** Whether no broker has used the directory yet. It may be formatted. */
+export function isUnused(directory: string): boolean {
+  return isMarked(directory, nodeFiles) || !nodeFiles.exists(metaPropertiesPath(directory))
+}
+
+/** The directory must be unused. `meta.properties` comes last, so an interrupted call can be repeated. */
 export async function formatDirectory(directory: string, format: Format): Promise<void> {
   const { clusterId, nodeId, users = [], directoryId = newDirectoryId() } = format
   nodeFiles.makeDirectory(directory)

@@ -31,6 +31,8 @@ export const HIGH_WATERMARKS = 'replication-offset-checkpoint'
 export const COMPACTION_ENDS = 'cleaner-offset-checkpoint'
 /** Apache Kafka's metadata log. Its directory is named like that of a partition, but it holds none. */
 const FOREIGN = new Set(['__cluster_metadata-0'])
+/** A container keeps the data of its etcd member here, because the log directory may be its only volume. */
+export const QUORUM_FOLDER = '__quorum'
 const MAX_QUEUED_CHECKPOINTS = 10_000
 
 export class LogDirectory {
@@ -110,7 +112,7 @@ export class LogDirectory {
   partitions(): TopicPartition[] {
     const found: TopicPartition[] = []
     for (const { name, isDirectory } of this.#files.list(this.path)) {
-      if (!isDirectory || parseFutureDirectory(name) !== undefined) continue
+      if (!isDirectory || name === QUORUM_FOLDER || parseFutureDirectory(name) !== undefined) continue
       const partition = FOREIGN.has(name) ? undefined : parsePartitionDirectory(name)
       const directory = `${this.path}/${name}`
       const disuse = disuseOf(name)

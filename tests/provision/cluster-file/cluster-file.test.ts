@@ -32,7 +32,8 @@ function mistakes(text: string): string[] {
 }
 
 describe('a valid cluster.yaml', () => {
-  test.each(readdirSync(path.resolve('examples')))('is in examples/%s', async (example) => {
+  const examples = readdirSync(path.resolve('examples')).filter((name) => !name.startsWith('compose'))
+  test.each(examples)('is in examples/%s', async (example) => {
     const file = await readClusterFile(path.join('examples', example))
     expect(file.nodes.map(({ id }) => id)).toEqual([1, 2, 3])
   })

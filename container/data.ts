@@ -1,0 +1,58 @@
+/** Prepares the container's folders before the broker starts. */
+import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
+
+import { ConfigError } from '../broker/config/config-error.ts'
+import type { Config } from '../broker/config/config.ts'
+import { rowOfSetting } from '../broker/config/listener-keys.ts'
+import { formatProperties } from '../broker/config/properties-file.ts'
+import type { Logger } from '../broker/runtime/logger.ts'
+import { firstUsers } from '../broker/security/first-users.ts'
+import { formatDirectory, isUnused } from '../broker/storage/directories/formatting.ts'
+import { readMetaProperties } from '../broker/storage/directories/meta-properties.ts'
+import type { Machine } from './machine.ts'
+import type { BrokerPlan } from './plan.ts'
+import { COPY_HEADER, SETTINGS_COPY } from './variables.ts'
+
+/** Makes the folder if it is missing. Throws a ConfigError. */
+export function checkWritable(directory: string): void {
+  try {
+    mkdirSync(directory, { recursive: true })
+    accessSync(directory, constants.W_OK)
+  } catch (error) {
+    const user = process.getuid?.()
+    throw new ConfigError(
+      `The user ${user} cannot write to ${directory} (${(error as NodeJS.ErrnoException).code}). If it is a folder of the host, type there: chown -R ${user} FOLDER`,
+    )
+  }
+}
+
+/** Gives new directories the cluster's id and first users. Directories that have been in a cluster stay as they are. */
+export async function formatIfUnused(
+  { clusterId, passwords }: BrokerPlan,
+  config: Config,
+  logger: Logger,
+): Promise<void> {
+  if (config.logDirs.every(isUnused)) {
+    const format = { clusterId, nodeId: config.brokerId, users: await firstUsers(passwords) }
+    for (const directory of config.logDirs) await formatDirectory(directory, format)
+    return
+  }
+  const stored = readMetaProperties(config.logDirs[0]!)?.clusterId
+  if (clusterId !== undefined && stored !== undefined && stored !== clusterId)
+    logger.warn(
+      { stored, given: clusterId },
+      'the data keep their cluster id, which differs from the variable',
+    )
+}
+
+/** Leaves a file of the user alone. Does nothing on a read-only file system. */
+export function writeSettingsCopy({ settings }: BrokerPlan, machine: Machine): void {
+  const file = machine.root + SETTINGS_COPY
+  const shown = [...settings].filter(([key]) => (rowOfSetting(key)?.type ?? 'password') !== 'password')
+  try {
+    if (!machine.exists(file) || machine.read(file).startsWith(COPY_HEADER))
+      writeFileSync(file, `${COPY_HEADER}\n${formatProperties(shown)}`)
+  } catch {
+    // The broker does not need the copy.
+  }
+}

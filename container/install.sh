@@ -1,0 +1,23 @@
+#!/bin/sh
+# For the Dockerfile: makes the user, the folders and the links of the image.
+set -eu
+
+useradd --uid 1001 --gid 0 --home-dir /home/kafka --shell /bin/bash kafka
+ln -s /opt/kafka/node_modules/.bin/node /usr/local/bin/node
+
+# Commands and compose files that were written for other images find the same paths here.
+mkdir -p /etc/kafka/docker /etc/kafka/secrets /etc/confluent/docker /mnt/shared/config /opt/bitnami/scripts/kafka
+ln -s /opt/kafka /opt/bitnami/kafka
+for script in /etc/kafka/docker/run /etc/confluent/docker/run /opt/bitnami/scripts/kafka/run.sh /usr/bin/start-kafka.sh; do
+  ln -s /opt/kafka/container/run.sh "$script"
+done
+for script in /opt/kafka/bin/*.sh; do ln -s "$script" "/usr/bin/$(basename "$script" .sh)"; done
+
+# main.ts writes the settings in use there.
+rm /opt/kafka/config/server.properties
+
+# A new volume gets the owner of its folder in the image. Group 0 may write, because OpenShift chooses any user in it.
+for folder in /var/lib/kafka/data /bitnami /bitnami/kafka /bitnami/kafka/data /kafka /tmp/kraft-combined-logs /tmp/kafka-logs \
+  /home/kafka /opt/kafka/config /opt/kafka/logs /var/cache/brokerkit; do
+  install -d -o 1001 -g 0 -m 775 "$folder"
+done

@@ -1,0 +1,108 @@
+/** Computes what a container must run from its variables. It changes nothing, and asks only the `Machine`. */
+import { ConfigError } from '../broker/config/config-error.ts'
+import { isOnlyController, listOf, nodeIdOf } from '../broker/config/kafka-node.ts'
+import type { NewTopic } from '../broker/metadata/topic-creator.ts'
+import type { FirstPassword } from '../broker/security/first-users.ts'
+import { takeFirstTopics } from './first-topics.ts'
+import { completeListeners, restoreListenerNames, takeControllerListener } from './listeners.ts'
+import type { Machine } from './machine.ts'
+import { completeQuorum, type MemberPlan, VOTERS_EXAMPLE } from './quorum.ts'
+import { completeSecurity } from './security.ts'
+import { readSettings, type Settings, variableOf, type Variables } from './variables.ts'
+
+/** Where Apache's and Confluent's, Bitnami's, and wurstmeister's images keep records. */
+const DATA_FOLDERS = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/kafka/kafka-logs']
+/** These keys have done their work here. */
+const USED = /^(process\.roles|controller\.quorum\.(voters|bootstrap\.servers)|metadata\.log\.dir|opts)$/
+/** These keys are for Java, ZooKeeper or the scripts of other images. */
+const IDLE =
+  /^(zookeeper|jmx|log4j|tools\.log4j|gc\.log|heap|jvm|confluent|controller\.(user|password)|sasl\.mechanism\.controller|client\.(listener|sasl)|enable\.kraft|kraft\.mode|skip\.kraft|version|home|debug)(\.|$)/
+const IDLE_VARIABLES = /^(ALLOW_PLAINTEXT_LISTENER|JMX_PORT|LOG4J_\w+|CUSTOM_INIT_SCRIPT)$/
+
+export interface BrokerPlan {
+  readonly settings: ReadonlyMap<string, string>
+  /** The next two count only for a new cluster. */
+  readonly clusterId: string | undefined
+  readonly passwords: readonly FirstPassword[]
+  readonly topics: readonly NewTopic[]
+}
+
+export interface Plan {
+  /** Undefined on a node that is only a controller. */
+  readonly broker: BrokerPlan | undefined
+  readonly member: MemberPlan | undefined
+  /** The container must be able to write to them. */
+  readonly directories: readonly string[]
+  /** Sentences for the log. */
+  readonly notes: readonly string[]
+}
+
+/** Throws a ConfigError. */
+export function planOf(variables: Variables, machine: Machine): Plan {
+  const settings = readSettings(variables, machine)
+  const nodeId = completeNodeId(settings)
+  if (!settings.has('log.dir')) settings.setDefault('log.dirs', dataFolderOf(machine))
+  const logDirs = listOf(settings.get('log.dirs') ?? settings.get('log.dir'))
+  const directory = settings.get('metadata.log.dir') ?? logDirs[0]
+  if (directory === undefined) throw new ConfigError('KAFKA_LOG_DIRS must name a folder.')
+  const controllerListener = takeControllerListener(settings)
+  const hadQuorum = settings.has('quorum.connect')
+  const member = completeQuorum(settings, { nodeId, directory, controllerListener })
+  if (isOnlyController(settings)) return { broker: undefined, member, directories: [directory], notes: [] }
+  const notes = completeListeners(settings, machine.hostname)
+  restoreListenerNames(settings)
+  const passwords = completeSecurity(settings, machine)
+  const topics = takeFirstTopics(settings)
+  const isAlone = !hadQuorum && settings.get('quorum.connect')!.startsWith('embedded:')
+  if (isAlone && settings.has('zookeeper.connect')) notes.push(aloneWithoutZooKeeper(settings, topics))
+  const clusterId = settings.take('cluster.id')?.trim()
+  notes.push(...takeIdle(settings, variables))
+  return {
+    broker: { settings, clusterId, passwords, topics },
+    member,
+    directories: [...logDirs, directory],
+    notes,
+  }
+}
+
+function completeNodeId(settings: Settings): number {
+  if (settings.get('broker.id') === '-1') settings.delete('broker.id')
+  if (!settings.has('broker.id')) settings.setDefault('node.id', '1')
+  const nodeId = nodeIdOf(settings)
+  if (nodeId !== undefined) return nodeId
+  const key = settings.has('node.id') ? 'node.id' : 'broker.id'
+  throw new ConfigError(`${variableOf(key)}=${settings.get(key)}: must be a whole number of 0 or more`)
+}
+
+/** The folder that has data, or else the one on a volume. */
+function dataFolderOf(machine: Machine): string {
+  const isOnVolume = (folder: string): boolean =>
+    machine.mounts.some((mount) => `${folder}/`.startsWith(`${mount}/`))
+  const used = DATA_FOLDERS.find((folder) => machine.exists(`${machine.root}${folder}/meta.properties`))
+  return machine.root + (used ?? DATA_FOLDERS.find(isOnVolume) ?? DATA_FOLDERS[0]!)
+}
+
+/** Brokers that shared a ZooKeeper cannot find each other. This throws if the variables show that there are several. */
+function aloneWithoutZooKeeper(settings: Settings, topics: readonly NewTopic[]): string {
+  const advice = `For a cluster, give each broker a line such as ${VOTERS_EXAMPLE}`
+  const key = ['default.replication.factor', 'offsets.topic.replication.factor'].find(
+    (one) => Number(settings.get(one)) > 1,
+  )
+  if (key === undefined && topics.every(({ replicationFactor }) => replicationFactor === 1))
+    return `There is no ZooKeeper, so this broker is a cluster of its own. ${advice}`
+  throw new ConfigError(
+    `${variableOf(key ?? 'create.topics')} asks for several brokers, but brokers do not find each other by KAFKA_ZOOKEEPER_CONNECT. ${advice}`,
+  )
+}
+
+/** Removes the keys that are not for the broker. Returns one sentence about those without effect. */
+function takeIdle(settings: Settings, variables: Variables): string[] {
+  const keys = [...settings.keys()]
+  const idle = keys.filter((key) => IDLE.test(key))
+  for (const key of [...idle, ...keys.filter((one) => USED.test(one))]) settings.delete(key)
+  const names = [
+    ...idle.map(variableOf),
+    ...Object.keys(variables).filter((name) => IDLE_VARIABLES.test(name)),
+  ]
+  return names.length === 0 ? [] : [`These variables have no effect: ${names.join(', ')}.`]
+}

@@ -1,0 +1,57 @@
+# Three brokers, of which any one may fail. In a checkout: docker compose -f examples/compose-cluster.yaml up --wait
+# Clients on this machine connect to localhost:9092 to 9094, and other services of this file to kafka-1:29092 to kafka-3:29092.
+# docs/containers.md lists the variables.
+x-broker: &broker
+  build:
+    context: ..
+    dockerfile: container/Dockerfile
+  restart: unless-stopped
+
+x-settings:
+  &settings # Each of these nodes runs a member of etcd beside its broker. The members keep the cluster's metadata.
+  KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka-1:2379,2@kafka-2:2379,3@kafka-3:2379
+  KAFKA_DEFAULT_REPLICATION_FACTOR: 3
+  KAFKA_MIN_INSYNC_REPLICAS: 2
+  KAFKA_CREATE_TOPICS: hello:3:3
+
+services:
+  kafka-1:
+    <<: *broker
+    hostname: kafka-1
+    ports:
+      - 127.0.0.1:9092:9092
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: 1
+      KAFKA_ADVERTISED_PORT: 9092
+    volumes:
+      - data-1:/var/lib/kafka/data
+
+  kafka-2:
+    <<: *broker
+    hostname: kafka-2
+    ports:
+      - 127.0.0.1:9093:9092
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: 2
+      KAFKA_ADVERTISED_PORT: 9093
+    volumes:
+      - data-2:/var/lib/kafka/data
+
+  kafka-3:
+    <<: *broker
+    hostname: kafka-3
+    ports:
+      - 127.0.0.1:9094:9092
+    environment:
+      <<: *settings
+      KAFKA_NODE_ID: 3
+      KAFKA_ADVERTISED_PORT: 9094
+    volumes:
+      - data-3:/var/lib/kafka/data
+
+volumes:
+  data-1:
+  data-2:
+  data-3:

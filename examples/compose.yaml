@@ -1,0 +1,24 @@
+# One broker. In a checkout: docker compose -f examples/compose.yaml up --wait
+# Clients on this machine connect to localhost:9092, and other services of this file to kafka:29092.
+# docs/containers.md lists the variables.
+services:
+  kafka:
+    build:
+      context: ..
+      dockerfile: container/Dockerfile
+    hostname: kafka
+    ports:
+      # There are no passwords, so only this machine may connect.
+      - 127.0.0.1:9092:9092
+    environment:
+      KAFKA_CREATE_TOPICS: hello:3:1
+      KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: 0
+    volumes:
+      - data:/var/lib/kafka/data
+    healthcheck:
+      test: [CMD, node, /opt/kafka/container/health.ts]
+      interval: 10s
+      start_period: 1m
+
+volumes:
+  data:

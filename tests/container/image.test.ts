@@ -1,0 +1,14 @@
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+
+/** The package has these, and the image does not need them. */
+const LEFT_OUT = ['dist', 'examples', 'systemd']
+
+const read = (file: string): string => readFileSync(path.resolve(import.meta.dirname, '../..', file), 'utf8')
+
+test('.dockerignore lets in every folder that the package has', () => {
+  const { files } = JSON.parse(read('package.json')) as { files: string[] }
+  const folders = files.map((file) => file.split('/')[0]!).filter((folder) => !LEFT_OUT.includes(folder))
+  const allowed = read('.dockerignore').split('\n')
+  expect(folders.filter((folder) => !allowed.includes(`!${folder}`))).toEqual([])
+})
