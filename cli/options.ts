@@ -33,6 +33,9 @@ export interface Syntax<Table extends OptionTable = OptionTable> {
   readonly shortenedNames?: true
 }
 
+/** The range of most numbers in Kafka's protocol, for `Given.integer`. */
+export const INT32 = { min: -(2 ** 31), max: 2 ** 31 - 1 }
+
 const NEGATIVE_NUMBER = /^-\d/
 
 /** What a command line says. Options have the names of the table, also if the user typed another name. */
@@ -67,10 +70,15 @@ export class Given<Name extends string = string> {
     return text
   }
 
-  integer(name: Name): number | undefined {
+  integer(name: Name, { min = -Infinity, max = Infinity } = {}): number | undefined {
     const text = this.text(name)
     if (text !== undefined && !/^[+-]?\d+$/.test(text))
       throw new UsageError(`Cannot parse argument '${text}' of option ${name}`, 'It must be a whole number.')
+    if (Number(text) < min || Number(text) > max)
+      throw new UsageError(
+        `Cannot parse argument '${text}' of option ${name}`,
+        `It must be between ${min} and ${max}.`,
+      )
     return text === undefined ? undefined : Number(text)
   }
 

@@ -2,6 +2,7 @@
 import { KafkaError } from '../../broker/protocol/errors.ts'
 import { clientProperties, connect, wantsJson } from '../connect.ts'
 import { exceptionOf, messageOf, ToolError, UsageError } from '../failures.ts'
+import { INT32 } from '../options.ts'
 import { regexProblem } from '../patterns.ts'
 import { defineTool } from '../tool.ts'
 import { actionOf, OPTIONS } from './kafka-consumer-groups/options.ts'
@@ -46,7 +47,8 @@ export const tool = defineTool({
       code = 1
     }
     try {
-      const overrides = [['default.api.timeout.ms', String(given.integer('timeout') ?? 30_000)] as const]
+      const timeoutMs = given.integer('timeout', { ...INT32, min: 1 }) ?? 30_000
+      const overrides = [['default.api.timeout.ms', String(timeoutMs)] as const]
       const cluster = await connect(given, terminal, await clientProperties(given, terminal, { overrides }))
       await (
         await ACTIONS[action]()

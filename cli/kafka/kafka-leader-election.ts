@@ -4,7 +4,7 @@ import { partitionName } from '../../client/admin/leaders.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import { CONNECTION_OPTIONS, OUTPUT_OPTION, wantsJson } from '../connect.ts'
 import { exceptionOf, messageOf, UsageError } from '../failures.ts'
-import type { Given } from '../options.ts'
+import { type Given, INT32 } from '../options.ts'
 import { defineTool, type Terminal } from '../tool.ts'
 import {
   connectForElection,
@@ -73,7 +73,7 @@ function typeOf(given: Given): ElectionType {
 async function chosenPartitions(given: Given): Promise<TopicPartition[] | null> {
   if (SCOPES.filter((name) => given.has(name)).length !== 1)
     throw new UsageError(`One and only one of the following options is required: ${SCOPES.join(', ')}`)
-  const [topic, partition] = [given.text('topic'), given.integer('partition')]
+  const [topic, partition] = [given.text('topic'), given.integer('partition', INT32)]
   if (topic !== undefined) {
     if (partition === undefined) throw new UsageError('Missing required option(s): partition')
     return [{ topic, partition }]

@@ -5,7 +5,7 @@ import * as admin from '../../client/admin/transactions.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'
 import { connect, CONNECTION_OPTIONS, OUTPUT_OPTION, wantsJson } from '../connect.ts'
 import { messageOf, ToolError, UsageError } from '../failures.ts'
-import type { Given, OptionTable } from '../options.ts'
+import { type Given, INT32, type OptionTable } from '../options.ts'
 import { comparePartitions, inPartitionHashOrder, partitionsOf } from '../partitions.ts'
 import { KAFKA_VERSION } from '../run.ts'
 import { tabbedTable } from '../text/columns.ts'
@@ -138,7 +138,7 @@ function needed<T>(value: T | undefined, name: Name): T {
 function partitionOf(given: Options): TopicPartition {
   return {
     topic: needed(given.text('topic'), 'topic'),
-    partition: needed(given.integer('partition'), 'partition'),
+    partition: needed(given.integer('partition', INT32), 'partition'),
   }
 }
 
@@ -276,8 +276,8 @@ async function abort(given: Options, cluster: Cluster): Promise<void> {
   } else {
     producer = {
       producerId,
-      producerEpoch: needed(given.integer('producer-epoch'), 'producer-epoch'),
-      coordinatorEpoch: needed(given.integer('coordinator-epoch'), 'coordinator-epoch'),
+      producerEpoch: needed(given.integer('producer-epoch', { min: 0, max: 32_767 }), 'producer-epoch'),
+      coordinatorEpoch: needed(given.integer('coordinator-epoch', INT32), 'coordinator-epoch'),
     }
   }
   const what = `abort transaction of producer ${producer.producerId} on partition ${name}`

@@ -57,7 +57,7 @@ export async function execute(session: Session): Promise<void> {
     throw new Refusal(
       'Cannot execute because there is an existing partition assignment.  Use --additional to override this and create a new partition assignment in addition to the existing one. The --additional flag can also be used to change the throttle by resubmitting the current reassignment.',
     )
-  const running = new Set(cluster.brokers.map(({ nodeId }) => nodeId))
+  const running = new Set((await cluster.metadata([])).brokers.map(({ nodeId }) => nodeId))
   const unknown = plan.partitions.flatMap(({ replicas }) => replicas).find((id) => !running.has(id))
   if (unknown !== undefined) throw new ToolError(`Unknown broker id ${unknown}`)
 

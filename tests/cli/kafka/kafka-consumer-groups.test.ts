@@ -212,6 +212,7 @@ describe('kafka-transactions', () => {
 
   test.each([
     ['', 'Name one of these commands: list, '],
+    ['describe-producers --topic orders --partition 99999999999', 'option partition\nIt must be between'],
     ['list --topic orders', 'The command list does not take --topic.'],
     ['describe', 'Missing required argument --transactional-id'],
     [
