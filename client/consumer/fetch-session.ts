@@ -1,11 +1,18 @@
 /** The client's side of a fetch session with one broker (KIP-227). A request names only the partitions that have changed. */
 import type { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { epochAfter, FULL, NO_SESSION } from '../../broker/protocol/fetch-session-epochs.ts'
+import {
+  epochAfter,
+  FULL,
+  FULL_WITHOUT_SESSION,
+  NO_SESSION,
+} from '../../broker/protocol/fetch-session-epochs.ts'
 import type { RequestToSend } from '../../broker/protocol/schema.ts'
 import type { TopicPartition } from '../cluster.ts'
+import type { PartitionReader } from './partition-reader.ts'
 
 /** What a fetch asks about one partition. */
 export interface Wish extends TopicPartition {
+  readonly reader: PartitionReader
   readonly name: string
   readonly topicId: string
   readonly fetchOffset: number
@@ -19,6 +26,9 @@ type SessionFields = Pick<
   'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'
 >
 
+/** With fewer partitions a session saves little, and takes one of the broker's few slots. */
+const MIN_PARTITIONS = 16
+
 export class FetchSession {
   #id = NO_SESSION
   #epoch = FULL
@@ -26,17 +36,20 @@ export class FetchSession {
 
   /** Returns the part of the next request that says `wishes`. */
   request(wishes: readonly Wish[]): SessionFields {
-    const hasNewTopic = wishes.some(
-      ({ name, topicId }) => (this.#told.get(name)?.topicId ?? topicId) !== topicId,
-    )
-    if (hasNewTopic) this.restart()
+    // A broker says only once where a partition ends, so a new reader needs a new session.
+    const isReplaced = ({ name, topicId, reader }: Wish): boolean => {
+      const told = this.#told.get(name)
+      return told !== undefined && (told.topicId !== topicId || told.reader !== reader)
+    }
+    if (wishes.some(isReplaced)) this.restart()
     const before = this.#told
     this.#told = new Map(wishes.map((wish) => [wish.name, wish]))
     const changed = wishes.filter((wish) => !isSame(wish, before.get(wish.name)))
     const forgotten = [...before.values()].filter(({ name }) => !this.#told.has(name))
     return {
       sessionId: this.#id,
-      sessionEpoch: this.#epoch,
+      sessionEpoch:
+        this.#epoch === FULL && wishes.length < MIN_PARTITIONS ? FULL_WITHOUT_SESSION : this.#epoch,
       topics: inTopics(changed, (wish) => wish),
       forgottenTopicsData: inTopics(forgotten, ({ partition }) => partition),
     }

@@ -23,7 +23,6 @@ type Response = DecodedResponse<typeof Fetch>
 type Answer = Response['responses'][number]['partitions'][number]
 
 interface Asked extends Wish {
-  readonly reader: PartitionReader
   readonly version: number
 }
 
@@ -109,7 +108,8 @@ export class Fetcher {
   /** All records of a topic that was made again are new to the consumer, so it reads them from the beginning. */
   #checkTopicId(reader: PartitionReader, topicId: string): void {
     if (topicId === reader.topicId || topicId === ZERO_UUID) return
-    const isMadeAgain = reader.topicId !== ZERO_UUID
+    // Before the first answer, the former id may have come from old metadata.
+    const isMadeAgain = reader.topicId !== ZERO_UUID && reader.endOffset !== undefined
     reader.topicId = topicId
     if (!isMadeAgain) return
     this.#background.warn(`Topic ${reader.topic} was deleted and made again. Reading ${reader.name} anew.`)

@@ -5,7 +5,7 @@ import type { Background } from './background.ts'
 import { type Chunk, type ConsumedRecord, PartitionReader } from './partition-reader.ts'
 
 export class Readers {
-  /** True if a chunk was read to its end. Positions may then have moved without a record. `poll` clears it. */
+  /** True if a position has moved without a record. `poll` clears it. */
   hasMoved = false
   readonly #background: Background
   readonly #onChange: () => void
@@ -47,7 +47,7 @@ export class Readers {
   }
 
   remove(partitions: readonly TopicPartition[]): void {
-    for (const reader of partitions.map((partition) => this.get(partition))) {
+    for (const reader of partitions.flatMap((partition) => this.find(partition) ?? [])) {
       this.move(reader, 'committed')
       this.#waiting.delete(reader)
       this.#all.delete(reader.name)
@@ -113,9 +113,10 @@ export class Readers {
       const delivery = reader.chunks[0]?.delivery
       if (delivery === undefined || reader.isPaused) continue
       try {
+        const { position } = reader
         const record = reader.next()
         if (record !== undefined) return record
-        this.hasMoved = true
+        this.hasMoved ||= reader.position !== position
       } catch (error) {
         reader.rewind()
         this.fail(reader, error)

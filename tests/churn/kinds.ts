@@ -1,7 +1,9 @@
 /** The client libraries of the members, by the protocol of their group. */
+import { roundRobinAssignor } from '../../client/consumer/group/assignors.ts'
 import { confluentKafka } from '../setup/confluent-kafka.ts'
 import { platformaticReader, READERS, type StartReader } from '../support/group-readers.ts'
 import { confluentKafkaReader } from '../support/program-readers.ts'
+import { ourReader } from './our-reader.ts'
 
 export type GroupProtocol = 'classic' | 'consumer'
 
@@ -14,8 +16,11 @@ const LIBRDKAFKA = {
 export async function kindsOf(protocol: GroupProtocol): Promise<Record<string, StartReader>> {
   const javaScript: Record<string, StartReader> =
     protocol === 'classic'
-      ? { ...READERS }
-      : { '@platformatic/kafka': platformaticReader({ groupProtocol: 'consumer' }) }
+      ? { brokerkit: ourReader({ assignors: [roundRobinAssignor] }), ...READERS }
+      : {
+          brokerkit: ourReader({ groupProtocol: 'consumer' }),
+          '@platformatic/kafka': platformaticReader({ groupProtocol: 'consumer' }),
+        }
   const python = await confluentKafka.find()
   if (!python.available) return javaScript
   return { ...javaScript, librdkafka: confluentKafkaReader(python.value, LIBRDKAFKA[protocol]) }

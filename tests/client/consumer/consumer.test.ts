@@ -209,9 +209,40 @@ describe('a topic', () => {
     expect(await takeValues(consumer, 3)).toEqual(['c', 'd', 'e'])
   })
 
+  test('that was made again before the consumer began is read from the given place', async () => {
+    const topic = await scene.topic([])
+    await scene.cluster.metadata([topic])
+    await scene.wire.deleteTopic(topic)
+    await scene.create(topic, ['a', 'b'])
+    const consumer = scene.consumer()
+    consumer.assign([{ topic, partition: 0, offset: 1 }])
+    expect(await takeValues(consumer, 1)).toEqual(['b'])
+  })
+
   test('with a name that cannot exist is an error', async () => {
     await expect(reading('no name').poll()).rejects.toThrow('Invalid topics: [no name]')
   })
+})
+
+test('many partitions are read through a fetch session, while they come, go and move', async () => {
+  const topic = await scene.topic(...Array.from({ length: 20 }, () => []))
+  const [consumer, last] = [reading(topic, {}, 20), { topic, partition: 19 }]
+  const all = consumer.assignment()
+  for (const change of [
+    () => {},
+    () => consumer.pause([all[0]!]),
+    () => consumer.resume(),
+    () => consumer.assign(all.slice(1)),
+  ]) {
+    change()
+    await scene.wire.write(topic, 19, ['a'])
+    expect(await take(consumer, 1)).toMatchObject([last])
+  }
+  consumer.seek(last, 3)
+  expect(await take(consumer, 1)).toMatchObject([{ offset: 3 }])
+  consumer.assign([])
+  consumer.assign(all.map((partition) => ({ ...partition, offset: partition.partition === 19 ? 4 : 0 })))
+  await waitUntil(() => all.every((partition) => consumer.lag(partition) === 0), 'each partition has its lag')
 })
 
 describe('a waiting poll', () => {
