@@ -10,10 +10,14 @@ export async function nameMatcher(pattern: string): Promise<(name: string) => bo
     const simple = new RegExp(`^(?:${pattern})$`)
     return (name) => simple.test(name)
   }
+  const compiled = await compile(pattern)
+  return (name) => compiled.testExact(name)
+}
+
+async function compile(pattern: string): Promise<Record<'test' | 'testExact', (text: string) => boolean>> {
   const { RE2JS } = await import('re2js')
   try {
-    const compiled = RE2JS.compile(pattern)
-    return (name) => compiled.testExact(name)
+    return RE2JS.compile(pattern)
   } catch {
     const advice = /\(\?<?[=!]|\\\d/.test(pattern)
       ? ' Look-around and back references are not supported.'
@@ -42,4 +46,11 @@ export async function regexProblem(pattern: string): Promise<string | undefined>
     if (error instanceof RE2JSSyntaxException) return error.getDescription()
     throw error
   }
+}
+
+/** Returns a function that says whether the expression matches somewhere in a text. */
+export async function textFinder(pattern: string): Promise<(text: string) => boolean> {
+  if (!/[\\^$.|?*+()[\]{}]/.test(pattern)) return (text) => text.includes(pattern)
+  const compiled = await compile(pattern)
+  return (text) => compiled.test(text)
 }

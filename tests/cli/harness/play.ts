@@ -148,10 +148,12 @@ export class Play {
   }
 }
 
+/** Kafka's console consumer begins with a hint at KIP-848, which would hide the line that counts. */
+const NOISE = /^(SLF4J:|log4j:|The consumer rebalance protocol )/
 const LOG_LINE = /^\[[^\]]+\] (WARN|INFO|ERROR) /
 
 function gistOf(stderr: string): string {
-  const lines = stderr.split('\n').filter((line) => line.trim() !== '' && !/^(SLF4J|log4j):/.test(line))
+  const lines = stderr.split('\n').filter((line) => line.trim() !== '' && !NOISE.test(line))
   const start = lines.findIndex((line) => (LOG_LINE.exec(line)?.[1] ?? 'ERROR') === 'ERROR')
   const first = lines[start] ?? ''
   if (!LOG_LINE.test(first)) return first.replace('Exception in thread "main" ', '')

@@ -1,0 +1,145 @@
+/** Reads and prints records until the command line is satisfied. It reads only as fast as stdout takes them. */
+import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { partitionName } from '../../../client/admin/leaders.ts'
+import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
+import type { ConsumedRecord, Consumer } from '../../../client/consumer/consumer.ts'
+import { topicError } from '../../../client/consumer/topic-watch.ts'
+import { errorOf } from '../../../client/errors.ts'
+import { pollExceptionOf, print } from '../../consume.ts'
+import { exceptionOf } from '../../failures.ts'
+import { textFinder } from '../../patterns.ts'
+import type { Terminal } from '../../tool.ts'
+import type { Formatter } from './formatters.ts'
+import type { Plan } from './options.ts'
+import { Range } from './range.ts'
+
+/** A partition may be at its end from the start, and then no record ends the poll. */
+const END_CHECK_MS = 50
+
+export class Printer {
+  readonly consumer: Consumer
+  count = 0
+  /** The reader of stdout has gone. */
+  isUnread = false
+  /** Why a record has ended the run. */
+  failure: string | undefined
+  readonly #formatter: Formatter
+  readonly #plan: Plan
+  readonly #terminal: Terminal
+  readonly #stop: AbortSignal
+  #isWanted: ((record: ConsumedRecord) => boolean) | undefined
+
+  constructor(consumer: Consumer, formatter: Formatter, plan: Plan, terminal: Terminal) {
+    this.consumer = consumer
+    this.#formatter = formatter
+    this.#plan = plan
+    this.#terminal = terminal
+    this.#stop = terminal.streams.stopSignal()
+  }
+
+  /** Resolves with the exit code. Kafka's tool exits with 0 after an error of its consumer. */
+  async run(cluster: Cluster): Promise<number> {
+    const { grep, hasOwnOptions } = this.#plan
+    if (grep !== undefined) {
+      const finds = await textFinder(grep)
+      const has = (bytes: Buffer | null): boolean => bytes !== null && finds(bytes.toString())
+      this.#isWanted = ({ key, value, headers }) =>
+        has(value) || has(key) || headers.some((one) => has(one.value))
+    }
+    try {
+      const range = new Range(cluster, this.consumer, this.#stop)
+      await this.#start(cluster, range)
+      await this.#printAll(this.#plan.end && range)
+      return this.failure === undefined ? 0 : 1
+    } catch (error) {
+      if (this.#stop.aborted) return 0
+      this.#terminal.log(
+        'ERROR',
+        `Error processing message, terminating consumer process: ${pollExceptionOf(error)}`,
+      )
+      return hasOwnOptions ? 1 : 0
+    }
+  }
+
+  async #start(cluster: Cluster, range: Range): Promise<void> {
+    const { topics, joinsGroup, partition, start, tail, end } = this.#plan
+    if (joinsGroup)
+      return this.consumer.subscribe(topics, end && { onAssigned: (added) => range.endAt(added, end) })
+    const isPlain =
+      typeof topics === 'string' && partition !== undefined && end === undefined && tail === undefined
+    const partitions = isPlain ? [{ topic: topics, partition }] : await this.#partitions(cluster)
+    if (end !== undefined) await range.endAt(partitions, end)
+    if (tail !== undefined) this.consumer.assign(await range.tails(partitions, tail))
+    else
+      this.consumer.assign(partitions.map((one) => (start === undefined ? one : { ...one, offset: start })))
+  }
+
+  async #partitions(cluster: Cluster): Promise<TopicPartition[]> {
+    const { topics, partition } = this.#plan
+    const isOne = typeof topics === 'string'
+    const found = (await cluster.metadata(isOne ? [topics] : null, { signal: this.#stop })).topics.filter(
+      ({ name, isInternal }) =>
+        isOne || (!(isInternal && this.consumer.settings.excludeInternalTopics) && topics(name!)),
+    )
+    const partitions = found.flatMap((one) => {
+      const error = errorOf(one)
+      if (error !== undefined && !error.retriable) throw topicError(error, one.name!)
+      return one.partitions.map(({ partitionIndex }) => ({ topic: one.name!, partition: partitionIndex }))
+    })
+    const chosen = partitions.filter((one) => one.partition === (partition ?? one.partition))
+    if (chosen.length > 0) return chosen
+    const lack =
+      partitions.length === 0 ? 'does not exist' : `has only the partitions 0 to ${partitions.length - 1}`
+    throw new KafkaError(
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      isOne ? `Topic ${topics} ${lack}.` : 'No topic matches --include.',
+    )
+  }
+
+  async #printAll(range: Range | undefined): Promise<void> {
+    const { maxRecords, timeoutMs } = this.#plan
+    let deadlineMs = performance.now() + timeoutMs
+    while (
+      this.count < maxRecords &&
+      !(this.#stop.aborted || this.isUnread || this.failure || range?.pauseAtEnds())
+    ) {
+      const records = await this.consumer.poll({
+        signal: this.#stop,
+        timeoutMs: Math.min(deadlineMs - performance.now(), range ? END_CHECK_MS : Infinity),
+        maxRecords: Math.min(
+          this.consumer.settings.maxPollRecords,
+          this.#isWanted ? Infinity : maxRecords - this.count,
+        ),
+      })
+      if (records.length === 0 && performance.now() >= deadlineMs)
+        throw new KafkaError('REQUEST_TIMED_OUT', `No record has come for ${timeoutMs} ms.`)
+      if (records.length === 0) continue
+      await this.#print(range?.within(records) ?? records)
+      deadlineMs = performance.now() + timeoutMs
+    }
+  }
+
+  async #print(records: readonly ConsumedRecord[]): Promise<void> {
+    const out: Buffer[] = []
+    let done = 0
+    while (done < records.length && this.count < this.#plan.maxRecords && this.failure === undefined) {
+      const record = records[done++]!
+      if (this.#isWanted?.(record) ?? true) this.#format(record, out)
+    }
+    if (out.length > 0) this.isUnread = !(await print(this.#terminal, Buffer.concat(out)))
+    // The group must not commit what nobody has seen.
+    for (const record of records.slice(this.isUnread ? 0 : done).reverse())
+      this.consumer.seek(record, record.offset)
+  }
+
+  #format(record: ConsumedRecord, out: Buffer[]): void {
+    this.count += 1
+    try {
+      this.#formatter(record, out)
+    } catch (error) {
+      const problem = `The record at offset ${record.offset} of ${partitionName(record)} cannot be formatted: ${exceptionOf(error)}.`
+      if (this.#plan.skipsErrors) this.#terminal.log('ERROR', `${problem} Skipping it.`)
+      else this.failure = `${problem} To go on after such records, add --skip-message-on-error.`
+    }
+  }
+}
