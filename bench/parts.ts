@@ -3,6 +3,7 @@
  * they are named. The parts of cases.ts share one server of each kind, and run if no part is named.
  */
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
+import { CLIENT } from './client/part.ts'
 import { LOOP } from './loop.ts'
 import { FAILOVER } from './failover/part.ts'
 import { GROUPS } from './groups/part.ts'
@@ -50,4 +51,5 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   LOOP,
   SECURITY,
   TOOLS,
+  CLIENT,
 ]
