@@ -67,7 +67,7 @@ export async function clientProperties(
   ])
   const server = terminal.streams.env['BROKERKIT_SERVER_PROPERTIES']
   const beside = server ? await (await import('./own-broker.ts')).settingsBeside(server, settings) : []
-  return new ClientProperties([...settings, ...beside])
+  return new ClientProperties([...settings, ...beside]).resolve(terminal.streams.env)
 }
 
 /** `HOST:2181,…[/chroot]` stands for the brokers on the same hosts. */
@@ -87,7 +87,10 @@ export async function connect(
   properties?: ClientProperties,
   isForZooKeeper = given.has('zookeeper'),
 ): Promise<Cluster> {
-  const options = await clusterOptionsOf(properties ?? (await clientProperties(given, terminal)))
+  const options = await clusterOptionsOf(
+    properties ?? (await clientProperties(given, terminal)),
+    terminal.streams.env,
+  )
   if (options.bootstrap.length === 0)
     throw new UsageError(
       '--bootstrap-server must be specified',

@@ -17,6 +17,7 @@ import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/
 import type { ClientLogin } from '../broker/security/sasl/client.ts'
 import { type Address, addressText } from './address.ts'
 import { checked, ClosedError, TlsError } from './errors.ts'
+import { HINTS, loginFailure, tlsFailure } from './security-advice.ts'
 
 export interface ConnectionSettings {
   readonly clientId: string
@@ -55,7 +56,7 @@ interface InFlight {
 const MAX_RESPONSE_BYTES = 1024 * 1024 * 1024
 /** The share of a session's lifetime after which the next request logs in again (KIP-368). */
 const LOG_IN_AGAIN_AFTER = 0.75
-const SOFTWARE = { clientSoftwareName: 'brokerkit', clientSoftwareVersion: '1' }
+export const SOFTWARE = { clientSoftwareName: 'brokerkit', clientSoftwareVersion: '1' }
 /** Kafka knows this version from 2.4 on. Older brokers refuse it, and get version 0. */
 const API_VERSIONS_VERSION = 3
 const UNSUPPORTED_VERSION = errorCode('UNSUPPORTED_VERSION')
@@ -155,11 +156,11 @@ export class Connection {
     const { tls, login } = this.#settings
     const socket = await this.#connect()
     socket.on('data', (chunk: Buffer) => this.#receive(chunk))
-    this.#hint = tls === undefined ? ' If the broker expects TLS, set security.protocol.' : ''
+    this.#hint = tls === undefined ? HINTS.needsTls : HINTS.needsCertificate
     let versions = await this.#exchange(ApiVersions, API_VERSIONS_VERSION, SOFTWARE)
     if (versions.errorCode === UNSUPPORTED_VERSION) versions = await this.#exchange(ApiVersions, 0, {})
     checked(versions)
-    this.#hint = login === undefined ? ' If the broker expects a login, set security.protocol.' : ''
+    this.#hint = login === undefined ? HINTS.needsLogin[tls === undefined ? 'plain' : 'tls'] : ''
     await this.#logIn()
     return versions
   }
@@ -173,11 +174,7 @@ export class Connection {
       ? secure.connect({ host, port, ...(isIP(host) === 0 && { servername: host }), ...tls })
       : connect({ host, port })
     this.#socket = socket.setNoDelay().setKeepAlive(true, 60_000)
-    if (secure)
-      socket.on(
-        'connect',
-        () => (this.#hint = ' If the broker expects plain text, change security.protocol.'),
-      )
+    if (secure) socket.on('connect', () => (this.#hint = HINTS.needsPlainText))
     socket.on('error', (error: NodeJS.ErrnoException) => this.close(this.#socketError(socket, error)))
     socket.on('close', () => this.close(this.#lost(`closed the connection.${this.#hint}`)))
     return new Promise((resolve) => socket.once(secure ? 'secureConnect' : 'connect', () => resolve(socket)))
@@ -189,7 +186,11 @@ export class Connection {
     const { logIn } = await import('../broker/security/sasl/client.ts')
     const credentials = typeof login === 'function' ? await login() : login
     const startedMs = nowMs()
-    const lifetimeMs = await logIn((...request) => this.#exchange(...request), credentials)
+    const lifetimeMs = await logIn((...request) => this.#exchange(...request), credentials).catch(
+      (error: unknown) => {
+        throw loginFailure(error, addressText(this.address), credentials)
+      },
+    )
     if (lifetimeMs > 0) this.#logInAgainMs = startedMs + lifetimeMs * LOG_IN_AGAIN_AFTER
   }
 
@@ -277,9 +278,8 @@ export class Connection {
     if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
       return new KafkaError('NETWORK_EXCEPTION', `The host of ${address} has no address in DNS.`)
     if (code.startsWith('ERR_SSL_') || ('authorizationError' in socket && socket.authorizationError))
-      return new TlsError(
-        `The TLS handshake with ${address} failed: ${/SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message}`,
-      )
+      return tlsFailure(address, code, message)
+    if (code === 'ECONNRESET' || code === 'EPIPE') return this.#lost(`closed the connection.${this.#hint}`)
     return this.#lost(`cannot be reached: ${message || code}.${this.#hint}`)
   }
 

@@ -3,18 +3,31 @@
  * for is ignored.
  */
 import { ConfigError } from '../broker/config/config-error.ts'
+import type { Environment, Resolvable } from '../broker/config/config-providers.ts'
 import type { ClusterOptions } from './cluster.ts'
 
 export class ClientProperties {
-  readonly #values: ReadonlyMap<string, string>
+  readonly #values: Map<string, Resolvable>
 
   /** Of two entries with the same key, the later one counts. */
   constructor(entries: Iterable<readonly [string, string]>) {
-    this.#values = new Map(entries)
+    this.#values = new Map(Array.from(entries, ([key, value]) => [key, { value }]))
+  }
+
+  /**
+   * Replaces references such as `${env:PASSWORD}` and `${file:PATH:KEY}`, if `config.providers` is set (KIP-297). A
+   * reference that cannot be resolved throws a ConfigError when its key is read.
+   */
+  async resolve(environment: Environment): Promise<this> {
+    if (this.#values.has('config.providers'))
+      (await import('../broker/config/config-providers.ts')).resolveReferences(this.#values, environment)
+    return this
   }
 
   text(key: string): string | undefined {
-    return this.#values.get(key)?.trim()
+    const { value, problem } = this.#values.get(key) ?? {}
+    if (problem !== undefined) throw new ConfigError(`The value of ${key} cannot be resolved: ${problem}`)
+    return value?.trim()
   }
 
   /** The entries between commas. */
@@ -57,11 +70,13 @@ export function given<T extends object>(fields: T): { [Key in keyof T]?: Exclude
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as never
 }
 
-/** The settings that all kinds of clients have: addresses, timeouts, TLS and the login. */
-export async function clusterOptionsOf(properties: ClientProperties): Promise<ClusterOptions> {
+/** The settings that all kinds of clients have: addresses, timeouts, TLS and the login. KAFKA_OPTS may add to them. */
+export async function clusterOptionsOf(
+  properties: ClientProperties,
+  environment: Environment = process.env,
+): Promise<ClusterOptions> {
+  await properties.resolve(environment)
   const protocol = properties.choice('security.protocol', ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'])
-  const security =
-    (protocol ?? 'PLAINTEXT') === 'PLAINTEXT' ? undefined : await import('./security-properties.ts')
   return {
     bootstrap: properties.list('bootstrap.servers') ?? [],
     ...given({
@@ -70,8 +85,12 @@ export async function clusterOptionsOf(properties: ClientProperties): Promise<Cl
       requestTimeoutMs: properties.integer('request.timeout.ms', 1),
       callTimeoutMs: properties.integer('default.api.timeout.ms', 1),
       retryBackoffMs: properties.integer('retry.backoff.ms'),
-      tls: protocol?.endsWith('SSL') ? await security!.tlsOf(properties) : undefined,
-      login: protocol?.startsWith('SASL') ? security!.loginOf(properties) : undefined,
+      tls: protocol?.endsWith('SSL')
+        ? await (await import('./tls-properties.ts')).tlsOf(properties, environment)
+        : undefined,
+      login: protocol?.startsWith('SASL')
+        ? await (await import('./login-properties.ts')).loginOf(properties, environment)
+        : undefined,
     }),
   }
 }

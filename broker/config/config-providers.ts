@@ -6,11 +6,15 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { decodeText } from '../runtime/text-file.ts'
-import type { Given } from './config.ts'
 import { rowOfSetting } from './listener-keys.ts'
 import { parseProperties } from './properties-file.ts'
 
-type Environment = Readonly<Record<string, string | undefined>>
+export type Environment = Readonly<Record<string, string | undefined>>
+
+export interface Resolvable {
+  readonly value: string
+  readonly problem?: string
+}
 
 /** What a reference asks for. `param` returns a parameter of the provider. */
 interface Wanted {
@@ -33,7 +37,10 @@ const REFERENCE = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 const PROVIDERS = 'config.providers'
 
 /** Replaces references with their values, and removes the providers' own keys. A failure becomes the entry's `problem`. */
-export function resolveReferences(given: Map<string, Given>, environment: Environment): void {
+export function resolveReferences<Entry extends Resolvable>(
+  given: Map<string, Entry>,
+  environment: Environment,
+): void {
   const own = new Map([...given].filter(([key]) => key === PROVIDERS || key.startsWith(`${PROVIDERS}.`)))
   for (const key of own.keys()) given.delete(key)
   const names = (own.get(PROVIDERS)?.value ?? '').split(',').map((name) => name.trim())

@@ -23,7 +23,14 @@ export interface PasswordLogin {
   readonly isToken?: boolean
 }
 
-export type ClientLogin = PasswordLogin | { readonly mechanism: 'OAUTHBEARER'; readonly token: string }
+export interface BearerLogin {
+  readonly mechanism: 'OAUTHBEARER'
+  readonly token: string
+  /** Further values for the broker, such as the id of a cluster at a cloud provider (KIP-342). */
+  readonly extensions?: Readonly<Record<string, string>>
+}
+
+export type ClientLogin = PasswordLogin | BearerLogin
 
 /** Sends one message of a mechanism, and resolves with the server's reply. */
 export type Exchange = (message: string) => Promise<string>
@@ -45,9 +52,18 @@ export async function logIn(send: Send, login: ClientLogin): Promise<number> {
 }
 
 export async function runMechanism(login: ClientLogin, exchange: Exchange): Promise<void> {
-  if (login.mechanism === 'OAUTHBEARER') await exchange(`n,,\x01auth=Bearer ${login.token}\x01\x01`)
+  if (login.mechanism === 'OAUTHBEARER') await bearer(login, exchange)
   else if (login.mechanism === 'PLAIN') await exchange(`\0${login.user}\0${login.password}`)
   else await scram(login.mechanism, login, exchange)
+}
+
+async function bearer({ token, extensions }: BearerLogin, exchange: Exchange): Promise<void> {
+  const pairs = [['auth', `Bearer ${token}`], ...Object.entries(extensions ?? {})]
+  const refusal = await exchange(`n,,\x01${pairs.map((pair) => `${pair.join('=')}\x01`).join('')}\x01`)
+  if (refusal === '') return
+  // Apache Kafka sends its reason first, and fails the login once the client has confirmed that (RFC 7628, section 3.2.3).
+  await exchange('\x01')
+  throw new KafkaError('SASL_AUTHENTICATION_FAILED', refusal)
 }
 
 async function scram(mechanism: ScramMechanism, login: PasswordLogin, exchange: Exchange): Promise<void> {

@@ -42,13 +42,15 @@ export function jaasOptions(
   const text = config.ofListener(listener, mechanism).get('sasl.jaas.config')
   const modules =
     text === null
-      ? modulesInFile(FILE_OPTION.exec(kafkaOpts)?.[1], listener)
+      ? modulesInFile(kafkaOpts, [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer'])
       : parseJaas(text, `sasl.jaas.config of listener ${listener}`)
   const wanted = mechanism === 'PLAIN' ? 'PlainLoginModule' : 'ScramLoginModule'
   return modules.find(({ className }) => className.endsWith(wanted))?.options ?? new Map()
 }
 
-function modulesInFile(file: string | undefined, listener: string): LoginModule[] {
+/** The modules of the first of the sections `wanted` that the file has. Throws a ConfigError. */
+export function modulesInFile(kafkaOpts: string, wanted: readonly string[]): LoginModule[] {
+  const file = FILE_OPTION.exec(kafkaOpts)?.[1]
   if (file === undefined) return []
   let text: string
   try {
@@ -57,7 +59,7 @@ function modulesInFile(file: string | undefined, listener: string): LoginModule[
     throw new ConfigError(`KAFKA_OPTS: cannot read the JAAS file: ${(error as Error).message}`)
   }
   const sections = Map.groupBy(parseJaas(text, file), ({ section }) => section)
-  return sections.get(`${listener.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? []
+  return wanted.map((name) => sections.get(name)).find(Boolean) ?? []
 }
 
 /** `place` is for error messages. */

@@ -1,0 +1,123 @@
+/** Gets tokens from an identity provider with a client's id and secret (RFC 6749, section 4.4). */
+import type { IncomingMessage } from 'node:http'
+import type { ConnectionOptions } from 'node:tls'
+
+import { KafkaError, shortened } from '../../broker/protocol/errors.ts'
+import { http, https } from '../../broker/runtime/http.ts'
+
+export interface TokenEndpoint {
+  readonly url: URL
+  readonly clientId: string
+  readonly clientSecret: string
+  readonly scope?: string | undefined
+  readonly tls?: ConnectionOptions | undefined
+  /** The time for one request. */
+  readonly timeoutMs?: number | undefined
+}
+
+interface Grant {
+  readonly token: string
+  readonly lifetimeMs: number
+}
+
+/** Less than the time for connecting to a broker, so that a silent provider gets the blame. */
+const TIMEOUT_MS = 8000
+const MAX_RESPONSE_BYTES = 1024 * 1024
+/** A connection logs in again after three quarters of its session. By then there must be a new token. */
+const RENEW_AFTER = 0.7
+
+/**
+ * Returns a function that gives a fresh token. All its callers share one token and one request. It rejects with a retriable
+ * KafkaError while the provider cannot be reached, and with SASL_AUTHENTICATION_FAILED if the provider refuses.
+ */
+export function tokensFrom(endpoint: TokenEndpoint): () => Promise<string> {
+  let latest: Promise<string>
+  let renewAtMs = 0
+  const renew = async (): Promise<string> => {
+    const startedMs = Date.now()
+    let lifetimeMs = 0
+    renewAtMs = Infinity
+    try {
+      const grant = await askFor(endpoint)
+      lifetimeMs = grant.lifetimeMs
+      return grant.token
+    } finally {
+      renewAtMs = startedMs + lifetimeMs * RENEW_AFTER
+    }
+  }
+  return () => (Date.now() < renewAtMs ? latest : (latest = renew()))
+}
+
+async function askFor(endpoint: TokenEndpoint): Promise<Grant> {
+  // The rest of the URL may have secrets.
+  const provider = `The identity provider at ${endpoint.url.origin}${endpoint.url.pathname}`
+  const { status, body } = await post(endpoint).catch((error: NodeJS.ErrnoException) => {
+    if (/CERT|UNABLE_TO_/.test(error.code ?? ''))
+      throw new KafkaError(
+        'SASL_AUTHENTICATION_FAILED',
+        `${provider} is not trusted (${error.code}). Write ssl.truststore.location="FILE" into sasl.jaas.config.`,
+      )
+    const reason = error.name === 'AbortError' ? 'it did not answer in time' : error.message || error.code
+    throw new KafkaError('NETWORK_EXCEPTION', `${provider} cannot be reached: ${reason}.`)
+  })
+  const fields = objectIn(body)
+  const token = fields['access_token'] ?? fields['id_token']
+  if (status === 200 && typeof token === 'string') return { token, lifetimeMs: lifetimeOf(token, fields) }
+  if (status >= 500 || status === 429)
+    throw new KafkaError('NETWORK_EXCEPTION', `${provider} answered with HTTP status ${status}.`)
+  const reason = [`HTTP status ${status}`, fields['error'], fields['error_description']].filter(
+    (part) => typeof part === 'string',
+  )
+  throw new KafkaError(
+    'SASL_AUTHENTICATION_FAILED',
+    `${provider} gave no token: ${shortened(reason.join(', '))}. Check the URL, the client's id and secret, and the scope.`,
+  )
+}
+
+/** Follows no redirects, because they would take the secret elsewhere. */
+async function post({
+  url,
+  clientId,
+  clientSecret,
+  scope,
+  tls,
+  timeoutMs = TIMEOUT_MS,
+}: TokenEndpoint): Promise<{ status: number; body: Buffer }> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const options = {
+      ...tls,
+      method: 'POST',
+      auth: `${clientId}:${clientSecret}`,
+      headers: { accept: 'application/json', 'content-type': 'application/x-www-form-urlencoded' },
+      signal: AbortSignal.timeout(timeoutMs),
+      agent: false,
+    }
+    const form = new URLSearchParams({ grant_type: 'client_credentials', ...(scope && { scope }) })
+    const client = url.protocol === 'https:' ? https : http
+    client.request(url, options, resolve).on('error', reject).end(form.toString())
+  })
+  const chunks: Buffer[] = []
+  let sizeBytes = 0
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    sizeBytes += chunk.length
+    if (sizeBytes > MAX_RESPONSE_BYTES)
+      throw new Error(`its answer has more than ${MAX_RESPONSE_BYTES} bytes`)
+    chunks.push(chunk)
+  }
+  return { status: response.statusCode!, body: Buffer.concat(chunks) }
+}
+
+/** A token whose lifetime is not known is used only once. */
+function lifetimeOf(token: string, fields: Readonly<Record<string, unknown>>): number {
+  const { exp } = objectIn(Buffer.from(token.split('.')[1] ?? '', 'base64url'))
+  const lifetimeMs = typeof exp === 'number' ? exp * 1000 - Date.now() : Number(fields['expires_in']) * 1000
+  return lifetimeMs > 0 ? lifetimeMs : 0
+}
+
+function objectIn(json: Buffer): Record<string, unknown> {
+  try {
+    return { ...(JSON.parse(json.toString()) as object) }
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,73 @@
+/** What to change when TLS or a login fails. The advice names the settings of Kafka's Java clients. */
+import { KafkaError } from '../broker/protocol/errors.ts'
+import type { ClientLogin } from '../broker/security/sasl/client.ts'
+import { TlsError } from './errors.ts'
+
+/** A broker that expects something else just closes the connection. These are the likely reasons at each step. */
+export const HINTS = {
+  needsTls: ' If the broker expects TLS, set security.protocol=SSL or SASL_SSL.',
+  needsPlainText: ' If the broker expects plain text, set security.protocol=PLAINTEXT or SASL_PLAINTEXT.',
+  needsCertificate:
+    " If the broker expects a client's certificate, set ssl.keystore.location to one that it trusts.",
+  needsLogin: {
+    plain:
+      ' If the broker expects a login, set security.protocol=SASL_PLAINTEXT, sasl.mechanism and sasl.jaas.config.',
+    tls: ' If the broker expects a login, set security.protocol=SASL_SSL, sasl.mechanism and sasl.jaas.config.',
+  },
+} as const
+
+/** By the codes of Node's errors. The first row that fits counts. */
+const TLS_ADVICE: readonly (readonly [RegExp, string])[] = [
+  [
+    /ALERT_(CERTIFICATE_|BAD_CERTIFICATE|UNKNOWN_CA)/,
+    "Set ssl.keystore.location to a valid client's certificate that the broker trusts.",
+  ],
+  [
+    /ALERT_PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL/,
+    'Set ssl.enabled.protocols to a version that the broker has.',
+  ],
+  [
+    /ALERT_HANDSHAKE_FAILURE/,
+    "Check ssl.cipher.suites, and whether the broker expects a client's certificate in ssl.keystore.location.",
+  ],
+  [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/, HINTS.needsPlainText.trim()],
+  [
+    /ALTNAME/,
+    'Use a name that the certificate has. To turn this check off, set ssl.endpoint.identification.algorithm to nothing.',
+  ],
+  [
+    /CERT_HAS_EXPIRED|CERT_NOT_YET_VALID/,
+    "Renew the broker's certificate, or check the clock of this machine.",
+  ],
+  [
+    /SELF_SIGNED|UNABLE_TO_|CERT_SIGNATURE|UNTRUSTED/,
+    "Set ssl.truststore.location to the authority that has signed the broker's certificate.",
+  ],
+]
+
+export function tlsFailure(address: string, code: string, message: string): TlsError {
+  // Node's advice about its own options does not apply here.
+  const reason = /SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message.replace(/; if the root CA.*/s, '')
+  const advice = TLS_ADVICE.find(([codes]) => codes.test(code))?.[1] ?? ''
+  return new TlsError(`The TLS handshake with ${address} failed: ${reason.trim()}. ${advice}`.trim())
+}
+
+/** Adds advice to the broker's refusal of a login. Returns other errors as they are. */
+export function loginFailure(error: unknown, address: string, login: ClientLogin): unknown {
+  if (!(error instanceof KafkaError)) return error
+  const saying = (text: string): KafkaError => new KafkaError(error.error, text)
+  const reason = error.text.replace(/\.$/, '')
+  if (error.error === 'UNSUPPORTED_SASL_MECHANISM')
+    return saying(`${address} refuses ${login.mechanism}: ${reason}. Change sasl.mechanism.`)
+  if (error.error === 'ILLEGAL_SASL_STATE')
+    return saying(
+      `The broker at ${address} expects no login. Set security.protocol=PLAINTEXT or SSL, or use another port.`,
+    )
+  if (error.error !== 'SASL_AUTHENTICATION_FAILED') return error
+  if (login.mechanism === 'OAUTHBEARER')
+    return saying(`${reason}. Check that the token is meant for this cluster.`)
+  const what = login.isToken
+    ? 'that the token in sasl.jaas.config is still valid'
+    : 'the username and the password in sasl.jaas.config'
+  return saying(`${reason}. Check ${what}.`)
+}
