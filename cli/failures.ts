@@ -129,3 +129,10 @@ export function messageWithAdvice(error: unknown): string {
   const advice = error instanceof ToolError ? error.advice : undefined
   return advice === undefined ? messageOf(error) : `${messageOf(error)}\n${advice}`
 }
+
+/** The message of the exception that Kafka's tool catches when it waits for a call. It has the class of a broker's error. */
+export function callFailureOf(error: unknown): string {
+  const isFromCall =
+    error instanceof KafkaError || (error instanceof ToolError && error.javaClass.startsWith('java.nio'))
+  return isFromCall ? exceptionOf(error) : messageWithAdvice(error)
+}

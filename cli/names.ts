@@ -10,7 +10,6 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
   'connect-mirror-maker': NO_MIRRORING,
   'connect-plugin-path': NO_CONNECT,
   'connect-standalone': NO_CONNECT,
-  'kafka-client-metrics': 'its brokers collect no metrics from clients.',
   'kafka-console-share-consumer': NO_SHARE_GROUPS,
   'kafka-jmx': 'its brokers have no JVM. Set metrics.listener, and read their metrics over HTTP.',
   'kafka-metadata-shell':

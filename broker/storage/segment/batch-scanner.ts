@@ -8,8 +8,10 @@ const MAX_DISTANCE = 0x7fff_ffff
 /** Bytes per read. */
 export const CHUNK_BYTES = 64 * 1024
 
+type Source = Pick<OpenFile, 'path' | 'read'>
+
 export class BatchScanner {
-  readonly #file: OpenFile
+  readonly #file: Source
   readonly #end: number
   #chunk: Buffer = Buffer.alloc(0)
   #chunkStart = 0
@@ -23,7 +25,7 @@ export class BatchScanner {
    * Scans the bytes from `start` to `end`. A batch must begin at `start`. `firstOffset` is the lowest offset that the
    * batches may have.
    */
-  constructor(file: OpenFile, start: number, end: number, firstOffset: number) {
+  constructor(file: Source, start: number, end: number, firstOffset: number) {
     this.#file = file
     this.#next = start
     this.#end = end

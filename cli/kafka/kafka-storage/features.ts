@@ -5,7 +5,7 @@ import type { Given } from '../../options.ts'
 import type { Terminal } from '../../tool.ts'
 import { Refusal } from './refusal.ts'
 
-const METADATA = 'metadata.version'
+export const METADATA = 'metadata.version'
 /** The names of the levels of `metadata.version`, from FIRST_LEVEL on. The last one is not released yet. */
 const RELEASES = (
   '3.3-IV3 3.4-IV0 3.5-IV0 3.5-IV1 3.5-IV2 3.6-IV0 3.6-IV1 3.6-IV2 3.7-IV0 3.7-IV1 3.7-IV2 3.7-IV3 3.7-IV4 3.8-IV0 ' +
@@ -42,7 +42,7 @@ function releaseCalled(name: string, known: readonly string[]): string {
 }
 
 function releaseAt(level: number): string {
-  const release = RELEASES[level - FIRST_LEVEL]
+  const release = releaseOf(level)
   if (release === undefined) throw new Refusal(`Unknown ${METADATA} ${level}`)
   return release
 }
@@ -52,6 +52,17 @@ function defaultsOf(release: string): Map<string, number> {
   return new Map(
     Array.from(FEATURES, ([name, { highest, since }]) => [name, level < levelOf(since) ? 0 : highest]),
   )
+}
+
+/** Undefined for a level of `metadata.version` that Kafka 4.3 does not know. */
+export function releaseOf(level: number): string | undefined {
+  return RELEASES[level - FIRST_LEVEL]
+}
+
+/** The levels that a new cluster of this release has, with that of `metadata.version`. */
+export function levelsOf(name: string): Map<string, number> {
+  const release = releaseCalled(name, RELEASES)
+  return new Map([[METADATA, levelOf(release)], ...defaultsOf(release)])
 }
 
 function askedLevels(given: Given): [string, number][] {
