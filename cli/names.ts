@@ -17,7 +17,7 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
   'kafka-mirror-maker': NO_MIRRORING,
   'kafka-replica-verification':
     'Kafka has deprecated it. To find replicas that are behind, type: kafka-topics --describe --under-replicated-partitions',
-  'kafka-run-class': "it has no JVM and no Java classes. Use Apache Kafka's own script.",
+  'kafka-run-class': "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell.",
   'kafka-share-consumer-perf-test': NO_SHARE_GROUPS,
   'kafka-share-groups': NO_SHARE_GROUPS,
   'kafka-streams-application-reset': "it has no Kafka Streams. Use Apache Kafka's own script.",
@@ -26,6 +26,27 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
   'kafka-verifiable-share-consumer': NO_SHARE_GROUPS,
   trogdor: "it lacks Kafka's test framework. To make load, type: kafka-producer-perf-test",
   'zookeeper-security-migration': 'its brokers use no ZooKeeper.',
+}
+
+/** Old notes start these tools by `kafka-run-class`. The packages of the classes have changed, so only the last name counts. */
+const TOOLS_BY_CLASS: ReadonlyMap<string | undefined, string> = new Map([
+  ['AclCommand', 'kafka-acls'],
+  ['ConfigCommand', 'kafka-configs'],
+  ['ConsoleConsumer', 'kafka-console-consumer'],
+  ['ConsoleProducer', 'kafka-console-producer'],
+  ['ConsumerGroupCommand', 'kafka-consumer-groups'],
+  ['ConsumerPerformance', 'kafka-consumer-perf-test'],
+  ['DumpLogSegments', 'kafka-dump-log'],
+  ['EndToEndLatency', 'kafka-e2e-latency'],
+  ['GetOffsetShell', 'kafka-get-offsets'],
+  ['ProducerPerformance', 'kafka-producer-perf-test'],
+  ['TopicCommand', 'kafka-topics'],
+])
+
+/** Turns the arguments of `kafka-run-class` into a tool's name with its arguments. Undefined for any other class. */
+export function toolOfClass([javaClass = '', ...args]: readonly string[]): string[] | undefined {
+  const tool = TOOLS_BY_CLASS.get(javaClass.split('.').at(-1))
+  return tool === undefined ? undefined : [tool, ...args]
 }
 
 /** The files of kafka/ are the list of tools. */

@@ -14,7 +14,7 @@ import { tempFolder } from '../support/temp-folder.ts'
 import { TestClient } from '../support/test-client.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
-import { namespacesUnusable } from '../chaos/namespaces.ts'
+import { namespaces } from '../chaos/namespaces.ts'
 
 const newPath = tempFolder()
 
@@ -78,16 +78,6 @@ test('a broker without free file descriptors refuses connections, and serves the
   client.close()
   expect(await broker.stop()).toEqual({ code: 0, signal: null })
 }, 120_000)
-
-const namespaces = {
-  name: 'network namespaces',
-  async find() {
-    const missing = await namespacesUnusable()
-    return missing === undefined
-      ? { available: true as const, value: undefined }
-      : { available: false as const, missing }
-  },
-}
 
 /** Runs a broker in its own network. Starts it again after a failure, as systemd does. */
 function runAsUnit(host: string, options: BrokerOptions = {}): BrokerProcess {

@@ -9,7 +9,7 @@ import process from 'node:process'
 import { jest } from '@jest/globals'
 import { execa } from 'execa'
 
-import { namespacesUnusable } from '../../chaos/namespaces.ts'
+import { namespaces } from '../../chaos/namespaces.ts'
 import { kcat } from '../../setup/kcat.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { both, describeWith } from '../../support/requires.ts'
@@ -108,16 +108,6 @@ describe('--listen changes nothing and refuses', () => {
     }
   })
 })
-
-const namespaces = {
-  name: 'network namespaces',
-  async find() {
-    const missing = await namespacesUnusable()
-    return missing === undefined
-      ? { available: true as const, value: undefined }
-      : { available: false as const, missing }
-  },
-}
 
 /** A machine with Docker's bridge and one container. Each has its own network namespace. */
 const NETWORK = `set -e
