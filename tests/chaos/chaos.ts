@@ -15,6 +15,7 @@ import type { Begun, Fault, FaultContext } from './faults.ts'
 import { Copying } from './copying.ts'
 import { checkHistory, type Violation } from './history.ts'
 import { javaWriter } from './java-writer.ts'
+import { ownReader, ownWriter } from './own-client.ts'
 import { kafkajsReader, kcatReader, type Reader } from './readers.ts'
 import { Recorder } from './recorder.ts'
 import { recordsOf, untilIdentical, untilWhole } from './wholeness.ts'
@@ -129,6 +130,7 @@ export class Chaos {
     const { pauseMs } = this.#o
     const common = { bootstrap: cluster.bootstrap, topic: TOPIC, recorder, random, pauseMs }
     this.#readers.push(await kafkajsReader({ name: 'kafkajs-reader', ...common }))
+    this.#readers.push(ownReader({ name: 'own-reader', ...common }))
     if (kcat !== undefined) this.#readers.push(kcatReader({ name: 'kcat-reader', ...common }, kcat))
     // Each partition has two writers. If a record reached only one broker, the order of the writers' records then
     // reveals it.
@@ -137,6 +139,7 @@ export class Chaos {
       await platformaticWriter({ name: 'platformatic', partitions: [2, 3, 4, 5], ...common }),
     )
     const all = Array.from({ length: PARTITIONS }, (_unused, partition) => partition)
+    this.#writers.push(await ownWriter({ name: 'own', partitions: [0, 2, 4], ...common }))
     this.#writers.push(await carelessWriter({ name: CARELESS, partitions: all, ...common }))
     if (kcat !== undefined) {
       this.#writers.push(kcatWriter({ name: 'kcat', partitions: [4, 5, 0, 1], ...common }, kcat))
@@ -259,7 +262,7 @@ export class Chaos {
     await copying
       .untilCopied(logDir, HEAL_TIMEOUT_MS)
       .catch((error: unknown) => this.#troubles.push((error as Error).message))
-    await bounded(copying.stop(), 'the copier ends')
+    await bounded(copying.stop(), 'the copiers end')
     await this.#untilWhole()
     return copying.check(logDir)
   }

@@ -1,6 +1,7 @@
 /**
- * A consume–transform–produce application under faults: a topic with a writer, a program that copies the topic in
- * transactions, and a read_committed reader of the copies. The program is started again whenever it ends.
+ * Consume–transform–produce applications under faults: a topic with a writer, two copiers that copy the topic in
+ * transactions, and a read_committed reader of each copy. One copier uses our own client. The other is a program, which
+ * is started again whenever it ends.
  */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,6 +15,7 @@ import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
 import { checkCopies } from './copies.ts'
 import { checkHistory, type Placed, type Violation } from './history.ts'
+import { ownCopier, ownReader } from './own-client.ts'
 import { kafkajsReader, kcatReader, type Reader } from './readers.ts'
 import type { Recorder } from './recorder.ts'
 import { committedRecordsOf, recordsOf } from './wholeness.ts'
@@ -21,6 +23,7 @@ import { platformaticWriter, type Writer } from './writers.ts'
 
 const INPUT = 'chaos-input'
 const OUTPUT = 'chaos-copies'
+const OWN_OUTPUT = 'chaos-own-copies'
 const PARTITIONS = 2
 const WRITER = 'copied'
 const READER = 'committed-reader'
@@ -40,29 +43,39 @@ export interface CopyingOptions {
   readonly pauseMs: number
 }
 
+interface Copy {
+  readonly topic: string
+  readonly copier: { stop(): Promise<void> }
+  readonly reader: Reader
+}
+
 export class Copying {
   readonly #recorder: Recorder
   readonly #writer: Writer
-  readonly #reader: Reader
-  readonly #copier: Copier
+  readonly #copies: readonly Copy[]
 
   static async start(options: CopyingOptions): Promise<Copying> {
     const { bootstrap, kcat, recorder } = options
     const client = new WireClient(bootstrap)
-    for (const topic of [INPUT, OUTPUT]) await client.createTopic(topic, { partitions: PARTITIONS })
+    for (const topic of [INPUT, OUTPUT, OWN_OUTPUT])
+      await client.createTopic(topic, { partitions: PARTITIONS })
     await client.close()
     const from = { name: READER, bootstrap, topic: OUTPUT, recorder }
     const reader = kcat === undefined ? await kafkajsReader(from) : kcatReader(from, kcat)
     const partitions = Array.from({ length: PARTITIONS }, (_unused, partition) => partition)
     const writer = await platformaticWriter({ ...options, name: WRITER, topic: INPUT, partitions })
-    return new Copying(recorder, writer, reader, new Copier(options))
+    const own = {
+      topic: OWN_OUTPUT,
+      copier: ownCopier({ ...options, name: 'own-copier', input: INPUT, output: OWN_OUTPUT }),
+      reader: ownReader({ ...from, name: `own-${READER}`, topic: OWN_OUTPUT }),
+    }
+    return new Copying(recorder, writer, [{ topic: OUTPUT, copier: new Copier(options), reader }, own])
   }
 
-  private constructor(recorder: Recorder, writer: Writer, reader: Reader, copier: Copier) {
+  private constructor(recorder: Recorder, writer: Writer, copies: readonly Copy[]) {
     this.#recorder = recorder
     this.#writer = writer
-    this.#reader = reader
-    this.#copier = copier
+    this.#copies = copies
   }
 
   /** Resolves when the last record of the input is acknowledged or given up. */
@@ -70,34 +83,42 @@ export class Copying {
     await this.#writer.stop()
   }
 
-  /** Resolves when the output has as many committed records as the input has records, and the reader has read them. */
+  /** Resolves when each copy has as many committed records as the input has records, and its reader has read them. */
   async untilCopied(logDir: string, timeoutMs: number): Promise<void> {
-    const missing = (): boolean =>
+    const missing = ({ topic, reader }: Copy): boolean =>
       partitions().some((partition) => {
-        const committed = committedRecordsOf(logDir, OUTPUT, partition)
+        const committed = committedRecordsOf(logDir, topic, partition)
         const end = (committed.at(-1)?.[0] ?? -1) + 1
-        const isRead = (this.#reader.positions.get(`${OUTPUT}-${partition}`) ?? 0) >= end
+        const isRead = (reader.positions.get(`${topic}-${partition}`) ?? 0) >= end
         return committed.length < recordsOf(logDir, INPUT, partition).length || !isRead
       })
-    await waitUntil(() => !missing(), 'everything is copied in transactions and read', timeoutMs)
+    await waitUntil(
+      () => !this.#copies.some(missing),
+      'everything is copied in transactions and read',
+      timeoutMs,
+    )
   }
 
   async stop(): Promise<void> {
-    await this.#copier.stop()
-    await this.#reader.stop()
+    for (const { copier, reader } of this.#copies) {
+      await copier.stop()
+      await reader.stop()
+    }
   }
 
   check(logDir: string): Violation[] {
     const { operations } = this.#recorder
     const inputs = partitions().map((partition) => recordsOf(logDir, INPUT, partition))
     const logs = new Map(inputs.map((log, partition) => [`${INPUT}-${partition}`, log]))
-    const copied = inputs.flatMap((input, index) => {
-      const partition = `${OUTPUT}-${index}`
-      const given = operations.flatMap((operation): readonly Placed[] =>
-        operation.kind === 'polled' && operation.partition === partition ? operation.records : [],
-      )
-      return checkCopies({ partition, input, committed: committedRecordsOf(logDir, OUTPUT, index), given })
-    })
+    const copied = this.#copies.flatMap(({ topic }) =>
+      inputs.flatMap((input, index) => {
+        const partition = `${topic}-${index}`
+        const given = operations.flatMap((operation): readonly Placed[] =>
+          operation.kind === 'polled' && operation.partition === partition ? operation.records : [],
+        )
+        return checkCopies({ partition, input, committed: committedRecordsOf(logDir, topic, index), given })
+      }),
+    )
     return [...checkHistory({ operations, logs, withoutSequence: new Set(), readers: [] }), ...copied]
   }
 }

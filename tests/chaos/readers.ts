@@ -35,7 +35,7 @@ export function recordValue(text: string): string {
   return prefix === JAVA_PREFIX ? valueOf(JAVA_WRITER, Number(number)) : value
 }
 
-class Positions extends Map<string, number> {
+export class Positions extends Map<string, number> {
   readonly #options: ReaderOptions
 
   constructor(options: ReaderOptions) {

@@ -137,7 +137,7 @@ function padded(value: string, random: () => number): string {
 }
 
 /** Each partition has its own loop, so a partition without a leader does not delay the others. */
-class LibraryWriter implements Writer {
+export class LibraryWriter implements Writer {
   readonly names: string[] = []
   readonly #options: WriterOptions
   readonly #connect: Connect
