@@ -1,5 +1,5 @@
 /** What the tools that write records share. */
-import { Producer, producerOptionsOf } from '../client/producer/producer.ts'
+import { Producer, type ProducerOptions, producerOptionsOf } from '../client/producer/producer.ts'
 import type { ClientProperties } from '../client/properties.ts'
 import { connect, type Pairs } from './connect.ts'
 import { ToolError } from './failures.ts'
@@ -29,8 +29,12 @@ export async function openProducer(
   given: Given,
   terminal: Terminal,
   properties: ClientProperties,
+  options: ProducerOptions = {},
 ): Promise<Producer> {
-  const producer = new Producer(await connect(given, terminal, properties), producerOptionsOf(properties))
+  const producer = new Producer(await connect(given, terminal, properties), {
+    ...producerOptionsOf(properties),
+    ...options,
+  })
   terminal.atEnd(() => producer.close())
   return producer
 }

@@ -7,7 +7,7 @@ import type { Given, OptionTable } from '../options.ts'
 import { JAVA_DEFAULTS, openProducer, PRODUCER_CONFIG_OPTION, producerConfigOf } from '../produce.ts'
 import { defineTool, type Terminal } from '../tool.ts'
 import { LineFormat } from './kafka-console-producer/line-format.ts'
-import { LineWriter } from './kafka-console-producer/line-writer.ts'
+import { LineWriter, logFailure } from './kafka-console-producer/line-writer.ts'
 
 const OPTIONS = {
   ...CONNECTION_OPTIONS,
@@ -111,7 +111,11 @@ export const tool = defineTool({
         'Error while validating the bootstrap address',
         'Name a broker, for example: --bootstrap-server localhost:9092',
       )
-    const writer = new LineWriter(await openProducer(given, terminal, properties), format, terminal)
+    const producer = await openProducer(given, terminal, properties, {
+      onFailure: (error, { key, value }) =>
+        logFailure(terminal, error, format.topic, key?.length, value?.length),
+    })
+    const writer = new LineWriter(producer, format, terminal)
     await writer.writeInput(given.has('sync'))
     if (writer.failures === 0 || !given.has('fail-on-error')) return 0
     terminal.err(

@@ -20,7 +20,7 @@ const MAX_WAITING_RECORDS = 1_000_000
 export interface AccumulatorEvents {
   /** There is a new batch, or a record has begun to wait. */
   onWork(): void
-  /** `isSilent`: some of the records have no callback. */
+  /** `isSilent`: some of the records have no callback, and the producer has no `onFailure`. */
   onFailure(error: KafkaError, recordCount: number, isSilent: boolean): void
 }
 
@@ -66,7 +66,7 @@ export class Accumulator {
       const problem = `${MAX_WAITING_RECORDS} records wait for topic ${topic.name}. Await room() before you send more.`
       return this.#refuse(entry, new KafkaError('REQUEST_TIMED_OUT', problem))
     }
-    topic.waiting.push({ entry, sinceMs: performance.now() })
+    topic.waiting.push(entry)
     this.blocked.add(topic)
     this.#events.onWork()
   }
@@ -78,7 +78,7 @@ export class Accumulator {
     for (const topic of Array.from(this.blocked)) {
       const { waiting } = topic
       const usedBytes = this.pool.usedBytes
-      for (let first = waiting[0]; first !== undefined; first = waiting[0]) {
+      for (let first = waiting.first; first !== undefined; first = waiting.first) {
         const canPlace = this.#canPlace(topic, first.entry)
         // Even with maxBlockMs of 0, the first records of a topic wait for one answer.
         const wasAsked = topic.refreshedMs > 0 || topic.problem !== undefined || maxBlockMs > 0
@@ -101,7 +101,7 @@ export class Accumulator {
   /** The round of the oldest record that is not settled. */
   oldestRound(): number {
     let oldest = Infinity
-    for (const { waiting } of this.blocked) oldest = Math.min(oldest, waiting[0]?.entry.round ?? Infinity)
+    for (const { waiting } of this.blocked) oldest = Math.min(oldest, waiting.first?.entry.round ?? Infinity)
     for (const { batches } of this.active)
       oldest = Math.min(oldest, batches.find(({ isSettled }) => !isSettled)?.round ?? Infinity)
     return oldest
@@ -112,8 +112,12 @@ export class Accumulator {
     if (batch.isSettled) return
     if (!batch.isInFlight) queue.drop(batch)
     batch.isSettled = true
-    this.#events.onFailure(error, batch.recordCount, batch.hasSilentRecords)
+    const { onFailure } = this.#settings
+    this.#events.onFailure(error, batch.recordCount, onFailure === undefined && batch.hasSilentRecords())
     batch.fail(error)
+    if (onFailure === undefined) return
+    for (const entry of batch.entries(queue))
+      if (entry.callback === undefined) callBack(onFailure, error, entry)
   }
 
   failQueue(queue: PartitionQueue, error: KafkaError): void {
@@ -121,9 +125,9 @@ export class Accumulator {
   }
 
   failTopic(topic: Topic, error: KafkaError): void {
-    const waiting = topic.waiting.splice(0)
+    const waiting = Array.from({ length: topic.waiting.length }, () => topic.waiting.shift())
     for (const queue of topic.queues) this.failQueue(queue, error)
-    for (const { entry } of waiting) this.#refuse(entry, error)
+    for (const entry of waiting) this.#refuse(entry, error)
   }
 
   failAll(error: KafkaError): void {
@@ -152,9 +156,11 @@ export class Accumulator {
     this.#events.onWork()
   }
 
-  #refuse({ callback }: Entry, error: KafkaError): void {
-    this.#events.onFailure(error, 1, callback === undefined)
-    if (callback !== undefined) callBack(callback, error)
+  #refuse(entry: Entry, error: KafkaError): void {
+    const [{ callback }, { onFailure }] = [entry, this.#settings]
+    this.#events.onFailure(error, 1, callback === undefined && onFailure === undefined)
+    if (callback !== undefined) callBack(callback, error, undefined)
+    else if (onFailure !== undefined) callBack(onFailure, error, entry)
   }
 
   #tooLarge({ contentBytes }: Entry): KafkaError {

@@ -17,8 +17,13 @@ import { type Bytes, callBack, type DeliveryCallback, Entry, lengthOf } from './
 /** Smaller batches are compressed at once, which takes less than handing them to another thread. */
 const COMPRESS_IN_BACKGROUND_FROM_BYTES = 32 * 1024
 
+/** About the memory of a listener with its callback. For a small record, that is more than its bytes in the batch. */
+const LISTENER_BYTES = 160
+
+/** Consecutive records with the same timestamp and callback share one. */
 interface Listener {
-  readonly index: number
+  readonly from: number
+  until: number
   readonly timestamp: number
   readonly callback: DeliveryCallback
 }
@@ -55,11 +60,6 @@ export class Batch {
     this.add(first, Infinity)
   }
 
-  /** Whether some record has no callback, so that its failure must be reported in another way. */
-  get hasSilentRecords(): boolean {
-    return this.#listeners.length < this.recordCount
-  }
-
   /** The size in a request, once `prepare` has returned true. */
   get wireBytes(): number {
     return this.#compressed?.length ?? this.sizeBytes
@@ -91,7 +91,7 @@ export class Batch {
     this.sizeBytes = end
     this.recordCount = index + 1
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp
-    if (callback !== undefined) this.#listeners.push({ index, timestamp, callback })
+    if (callback !== undefined) this.#listen(index, timestamp, callback)
     return true
   }
 
@@ -119,13 +119,24 @@ export class Batch {
     return withHeader(this.#compressed ?? this.#buffer.subarray(0, this.sizeBytes), this, options)
   }
 
-  /** Returns two batches with the records, sequences and callbacks of this one, which must have two records or more. */
-  split(): Batch[] {
-    const plain = withHeader(this.#buffer.subarray(0, this.sizeBytes), this, {})
-    const callbacks = new Map(this.#listeners.map(({ index, callback }) => [index, callback]))
-    const entries = decodeRecords(new BatchView(plain)).map(
-      (record, index) => new Entry({ topic: '', ...record }, callbacks.get(index), this.round),
+  /** Whether some record has no callback, so that its failure must be reported in another way. */
+  hasSilentRecords(): boolean {
+    return this.#listeners.reduce((heard, { from, until }) => heard + until - from, 0) < this.recordCount
+  }
+
+  /** Decodes the records again, from a copy, because a socket may be reading the buffer. */
+  entries({ topic, partition }: TopicPartition): Entry[] {
+    const plain = withHeader(Buffer.from(this.#buffer.subarray(0, this.sizeBytes)), this, {})
+    const callbacks = Array.from<DeliveryCallback | undefined>({ length: this.recordCount })
+    for (const { from, until, callback } of this.#listeners) callbacks.fill(callback, from, until)
+    return decodeRecords(new BatchView(plain)).map(
+      (record, index) => new Entry({ topic, partition, ...record }, callbacks[index], this.round),
     )
+  }
+
+  /** Returns two batches with the records and callbacks of this one, which must have two records or more. */
+  split(partition: TopicPartition): Batch[] {
+    const entries = this.entries(partition)
     return [entries.splice(0, entries.length >> 1), entries].map(([first, ...others]) => {
       const half = new Batch(this.#pool, first!, this.sizeBytes >> 1, this.createdMs)
       for (const entry of others) half.add(entry, Infinity)
@@ -137,24 +148,36 @@ export class Batch {
   /** `baseOffset` and `appendTime` are -1 if the broker has not given them. */
   succeed({ topic, partition }: TopicPartition, baseOffset: number, appendTime: number): void {
     this.isSettled = true
-    for (const { index, timestamp, callback } of this.#listeners)
-      callBack(callback, undefined, {
-        topic,
-        partition,
-        offset: baseOffset < 0 ? -1 : baseOffset + index,
-        timestamp: appendTime < 0 ? timestamp : appendTime,
-      })
+    for (const { from, until, timestamp, callback } of this.#listeners)
+      for (let index = from; index < until; index++)
+        callBack(callback, undefined, {
+          topic,
+          partition,
+          offset: baseOffset < 0 ? -1 : baseOffset + index,
+          timestamp: appendTime < 0 ? timestamp : appendTime,
+        })
   }
 
   fail(error: KafkaError): void {
     this.isOpen = false
     this.isSettled = true
-    for (const { callback } of this.#listeners) callBack(callback, error)
+    for (const { from, until, callback } of this.#listeners)
+      for (let index = from; index < until; index++) callBack(callback, error, undefined)
   }
 
   /** `isDelivered`: the bytes have left, so the buffer can be used again. */
   release(isDelivered: boolean): void {
     this.#pool.give(this.#buffer, isDelivered)
+    this.#pool.usedBytes -= LISTENER_BYTES * this.#listeners.length
+  }
+
+  #listen(index: number, timestamp: number, callback: DeliveryCallback): void {
+    const last = this.#listeners.at(-1)
+    if (last?.callback === callback && last.timestamp === timestamp && last.until === index) last.until += 1
+    else {
+      this.#listeners.push({ from: index, until: index + 1, timestamp, callback })
+      this.#pool.usedBytes += LISTENER_BYTES
+    }
   }
 
   #grow(minBytes: number): void {

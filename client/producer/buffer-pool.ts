@@ -1,15 +1,18 @@
-/** The memory of a producer's batches. Buffers are used again, because fresh memory costs more than filling it. */
+/**
+ * The memory of a producer's batches. Buffers are used again, because fresh memory costs more than filling it. The spare
+ * buffers count towards the limit too, and make way for a buffer of another size.
+ */
 import { Buffer } from 'node:buffer'
 
 const MIN_BYTES = 512
 /** Up to this size, buffers come in powers of two. Larger ones have their exact size and are not kept. */
 const MAX_KEPT_BYTES = 1024 * 1024
-const MAX_SPARE_BYTES = 8 * 1024 * 1024
 
 export class BufferPool {
   readonly #limitBytes: number
   readonly #spares = new Map<number, Buffer[]>()
   #spareBytes = 0
+  /** The buffers that batches have, and what batches add for their callbacks. */
   usedBytes = 0
   /** All bytes that were ever taken. */
   takenBytes = 0
@@ -29,9 +32,9 @@ export class BufferPool {
     this.usedBytes += size
     this.takenBytes += size
     const spare = this.#spares.get(size)?.pop()
-    if (spare === undefined) return Buffer.allocUnsafeSlow(size)
-    this.#spareBytes -= size
-    return spare
+    if (spare !== undefined) this.#spareBytes -= size
+    else this.#dropSpares()
+    return spare ?? Buffer.allocUnsafeSlow(size)
   }
 
   /** `isUnused`: no socket and no compressor can still read the buffer. */
@@ -39,12 +42,13 @@ export class BufferPool {
     const size = buffer.length
     this.usedBytes -= size
     if (!isUnused || size > MAX_KEPT_BYTES) return
-    if (this.#spareBytes + size > Math.min(MAX_SPARE_BYTES, this.#limitBytes)) {
-      // The spares may have sizes that nobody asks for any more.
-      this.#spares.clear()
-      this.#spareBytes = 0
-    }
     if (this.#spares.get(size)?.push(buffer) === undefined) this.#spares.set(size, [buffer])
     this.#spareBytes += size
+  }
+
+  #dropSpares(): void {
+    for (const spares of this.#spares.values())
+      while (spares.length > 0 && this.usedBytes + this.#spareBytes > this.#limitBytes)
+        this.#spareBytes -= spares.pop()!.length
   }
 }

@@ -1,8 +1,10 @@
 /** The settings of a producer, their defaults, and their names in Java's properties. */
 import { ConfigError } from '../../broker/config/config-error.ts'
 import { type Codec, CODECS, COMPRESSION_LEVELS } from '../../broker/protocol/compression.ts'
+import type { KafkaError } from '../../broker/protocol/errors.ts'
 import { type ClientProperties, given } from '../properties.ts'
 import { type Partitioner, roundRobin } from './partitioner.ts'
+import type { ProducerRecord } from './record.ts'
 
 export interface ProducerOptions {
   /** Who must have a record before it counts as delivered: nobody, the leader, or all in-sync replicas (the default). */
@@ -39,6 +41,11 @@ export interface ProducerOptions {
   readonly partitioner?: Partitioner
   /** Spreads records with keys like records without keys. */
   readonly ignoreKeys?: boolean
+  /**
+   * Gets each record of `write` that fails and has no callback, for example to put it aside. Such a failure then rejects no
+   * call. This costs nothing while all goes well, because the record is read back from its batch.
+   */
+  readonly onFailure?: (error: KafkaError, record: ProducerRecord) => void
 }
 
 const DEFAULTS = {

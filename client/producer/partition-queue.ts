@@ -105,7 +105,7 @@ export class PartitionQueue implements TopicPartition {
   }
 
   split(batch: Batch): void {
-    const [first, second] = batch.split() as [Batch, Batch]
+    const [first, second] = batch.split(this) as [Batch, Batch]
     if (batch.sequence !== undefined) {
       first.sequence = batch.sequence
       second.sequence = addSequence(batch.sequence, first.recordCount)

@@ -38,15 +38,16 @@ function hashOf(bytes: Uint8Array, length: number): number {
 }
 
 /**
- * Draws the partition that gets the next records without keys (KIP-794). `backlogs` has the number of batches in the
- * queue of each partition, or undefined if the partition has no leader. A shorter queue has a better chance, so a slow
- * broker gets fewer records.
+ * Draws the partition that gets the next records without keys. Of two random candidates, the one with fewer batches in its
+ * queue wins. So a slow broker gets fewer records, as with KIP-794, at a cost that does not grow with the partitions.
  */
-export function drawPartition(backlogs: readonly (number | undefined)[], random = Math.random()): number {
-  const longest = backlogs.reduce<number>((max, backlog) => Math.max(max, backlog ?? -1), -1)
-  const weights = backlogs.map((backlog) => (longest < 0 ? 1 : longest + 1 - (backlog ?? longest + 1)))
-  let rest = random * weights.reduce((sum, weight) => sum + weight)
-  return weights.findIndex((weight) => (rest -= weight) < 0)
+export function drawPartition<Queue extends { readonly batches: readonly unknown[] }>(
+  candidates: readonly Queue[],
+  random = Math.random,
+): Queue {
+  const draw = (): Queue => candidates[Math.floor(random() * candidates.length)]!
+  const [one, other] = [draw(), draw()]
+  return other.batches.length < one.batches.length ? other : one
 }
 
 /** Gives each record of a topic the next partition, whatever its key. */

@@ -95,7 +95,7 @@ export class Producer {
 
   /**
    * Like `send`, without the cost of a promise. It always takes the record. If it returns false, await `room()` before you
-   * write more. Without a callback, a failure of the record rejects the next `room()`, `flush()` or `close()`.
+   * write more. Without a callback or the option `onFailure`, a failure of the record rejects the next `room()`, `flush()` or `close()`.
    */
   write(record: ProducerRecord, callback?: DeliveryCallback): boolean {
     if (this.#closing !== undefined) throw new ClosedError()

@@ -87,13 +87,9 @@ export function lengthOf(bytes: Bytes, part: string): number {
 }
 
 /** A callback that throws must not disturb the producer, so its error becomes an uncaught exception. */
-export function callBack(
-  callback: DeliveryCallback,
-  error: KafkaError | undefined,
-  delivery?: Delivery,
-): void {
+export function callBack<A, B>(callback: (first: A, second: B) => void, first: A, second: B): void {
   try {
-    callback(error, delivery)
+    callback(first, second)
   } catch (thrown) {
     queueMicrotask(() => {
       throw thrown
@@ -102,7 +98,8 @@ export function callBack(
 }
 
 function listOf(headers: NonNullable<ProducerRecord['headers']>): readonly Header[] {
-  if (Array.isArray(headers)) return headers as readonly Header[]
+  // A copy, so that the list keeps its measured size while the record waits.
+  if (Array.isArray(headers)) return (headers as readonly Header[]).map(({ key, value }) => ({ key, value }))
   return Object.entries(headers as Record<string, Bytes>).map(([key, value]) => ({ key, value }))
 }
 

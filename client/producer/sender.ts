@@ -109,7 +109,7 @@ export class Sender {
       for (const queue of active) this.#expire(queue, nowMs)
       this.#passAt(this.#accumulator.admitWaiting(nowMs))
       for (const topic of blocked)
-        if (topic.waiting[0] && !topic.knows(topic.waiting[0].entry)) this.#metadata.want(topic)
+        if (topic.waiting.first && !topic.knows(topic.waiting.first.entry)) this.#metadata.want(topic)
       for (const [link, queues] of Map.groupBy([...active], (queue) => this.#linkFor(queue, nowMs)))
         if (link !== undefined) this.#fill(link, queues, nowMs)
     }

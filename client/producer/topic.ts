@@ -4,14 +4,14 @@ import type { Settings } from './options.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { drawPartition, partitionOfKey } from './partitioner.ts'
 import type { Entry } from './record.ts'
+import { WaitingLine } from './waiting-line.ts'
 
 /** About the bytes that a record has in a batch besides its content. */
 const RECORD_OVERHEAD_BYTES = 6
 
 export class Topic {
   readonly name: string
-  /** Records that wait for metadata or for memory, oldest first. */
-  readonly waiting: { readonly entry: Entry; readonly sinceMs: number }[] = []
+  readonly waiting = new WaitingLine()
   /** The queues stay if the topic is deleted, because their sequences must go on. */
   readonly queues: PartitionQueue[] = []
   /** One for each partition. The list is empty while the topic is unknown. */
@@ -23,6 +23,8 @@ export class Topic {
   batchBytes: number
 
   readonly #settings: Settings
+  /** The queues for records without keys: those with a leader, or all if none has one. */
+  #candidates: readonly PartitionQueue[] = []
   #stickyPartition = 0
   #stickyBytesLeft = 0
 
@@ -37,6 +39,8 @@ export class Topic {
     this.refreshedMs = performance.now()
     while (this.queues.length < leaders.length)
       this.queues.push(new PartitionQueue(this.name, this.queues.length))
+    const led = this.queues.filter(({ partition }) => leaders[partition] !== undefined)
+    this.#candidates = led.length > 0 ? led : this.queues.slice(0, leaders.length)
     if (leaders[this.#stickyPartition] === undefined) this.#stickyBytesLeft = 0
   }
 
@@ -63,8 +67,7 @@ export class Topic {
     if (key !== null && !this.#settings.ignoreKeys) return partitionOfKey(key, this.leaders.length)
     const bytes = contentBytes + RECORD_OVERHEAD_BYTES
     if (bytes > this.#stickyBytesLeft) {
-      const backlogs = this.leaders.map((leader, index) => leader && this.queues[index]!.batches.length)
-      this.#stickyPartition = drawPartition(backlogs)
+      this.#stickyPartition = drawPartition(this.#candidates).partition
       this.#stickyBytesLeft = this.#settings.stickyBytes
     }
     this.#stickyBytesLeft -= bytes

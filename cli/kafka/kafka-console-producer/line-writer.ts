@@ -13,7 +13,7 @@ const SEPARATOR_BYTES = 64 * 1024
 
 export class LineWriter {
   lineNumber = 0
-  failures = 0
+  #longLines = 0
   readonly #producer: Producer
   readonly #format: LineFormat
   readonly #terminal: Terminal
@@ -22,6 +22,10 @@ export class LineWriter {
     this.#producer = producer
     this.#format = format
     this.#terminal = terminal
+  }
+
+  get failures(): number {
+    return this.#longLines + this.#producer.metrics.failedRecords
   }
 
   /** Reads until the input ends or the user presses Ctrl+C, and resolves when all records are settled. */
@@ -56,13 +60,11 @@ export class LineWriter {
   /** Returns false if the producer needs a pause. */
   #write(line: Buffer | LongLine): boolean {
     if ('longBytes' in line) {
-      this.#report(undefined, line.longBytes, this.#tooLong(line))
+      this.#longLines += 1
+      logFailure(this.#terminal, this.#tooLong(line), this.#format.topic, undefined, line.longBytes)
       return true
     }
-    const record = this.#format.recordOf(line, this.lineNumber)
-    // The callback holds only sizes, so that the input's memory is free as soon as the record is in its batch.
-    const [keyBytes, valueBytes] = [record.key?.length, record.value?.length]
-    return this.#producer.write(record, (error) => error && this.#report(keyBytes, valueBytes, error))
+    return this.#producer.write(this.#format.recordOf(line, this.lineNumber))
   }
 
   async #writeAndWait(line: Buffer | LongLine): Promise<void> {
@@ -80,15 +82,20 @@ export class LineWriter {
       `Line ${this.lineNumber} has ${longBytes} bytes, which is larger than ${limit}, which is the value of the max.request.size configuration.`,
     )
   }
+}
 
-  #report(keyBytes: number | undefined, valueBytes: number | undefined, error: KafkaError): void {
-    const size = (bytes: number | undefined): string => (bytes === undefined ? 'null' : `${bytes} bytes`)
-    this.failures += 1
-    this.#terminal.log(
-      'ERROR',
-      `Error when sending message to topic ${this.#format.topic} with key: ${size(keyBytes)}, value: ${size(valueBytes)} with error:\n${exceptionOf(error)}`,
-    )
-  }
+export function logFailure(
+  terminal: Terminal,
+  error: KafkaError,
+  topic: string,
+  keyBytes?: number,
+  valueBytes?: number,
+): void {
+  const size = (bytes: number | undefined): string => (bytes === undefined ? 'null' : `${bytes} bytes`)
+  terminal.log(
+    'ERROR',
+    `Error when sending message to topic ${topic} with key: ${size(keyBytes)}, value: ${size(valueBytes)} with error:\n${exceptionOf(error)}`,
+  )
 }
 
 function syncFailure(error: unknown): ToolError {

@@ -6,6 +6,7 @@ import { PartitionQueue } from '../../../client/producer/partition-queue.ts'
 import { drawPartition, murmur2, partitionOfKey } from '../../../client/producer/partitioner.ts'
 import { Entry } from '../../../client/producer/record.ts'
 import { ClientProperties } from '../../../client/properties.ts'
+import { randomFrom } from '../../support/seeded-random.ts'
 
 describe('the partitioner', () => {
   test.each([
@@ -24,12 +25,22 @@ describe('the partitioner', () => {
       expect(partitionOfKey(key, 1000)).toBe(partitionOfKey(Buffer.from(key), 1000))
   })
 
-  test('prefers short queues, and draws a partition without a leader only if all are so', () => {
-    const draws = (backlogs: (number | undefined)[]): number[] =>
-      [0, 0.25, 0.5, 0.75, 0.999].map((random) => drawPartition(backlogs, random))
-    expect(draws([undefined, 0, 2, undefined])).toEqual([1, 1, 1, 2, 2])
-    expect(draws([undefined, undefined])).toEqual([0, 0, 1, 1, 1])
+  test('gives a partition with a long queue fewer turns', () => {
+    const [queues, random] = [[{ batches: [1, 2] }, { batches: [] }, { batches: [] }], randomFrom(1)]
+    const turns = Array.from({ length: 900 }, () => queues.indexOf(drawPartition(queues, random)))
+    const hundreds = [0, 1, 2].map((index) => Math.round(turns.filter((turn) => turn === index).length / 100))
+    expect(hundreds).toEqual([1, 4, 4])
   })
+})
+
+test('the pool uses buffers again, and drops spare ones that would exceed its limit', () => {
+  const pool = new BufferPool(2048)
+  const first = pool.take(1000)
+  pool.give(first, true)
+  expect(pool.take(600)).toBe(first)
+  pool.give(first, true)
+  pool.give(pool.take(2048), false)
+  expect([pool.take(1000) === first, pool.usedBytes]).toEqual([false, 1024])
 })
 
 describe('the options', () => {

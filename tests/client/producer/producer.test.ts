@@ -2,7 +2,7 @@
 import { CODECS } from '../../../broker/protocol/compression.ts'
 import { createPartitions, deleteTopics, listTopics } from '../../../client/admin/topics.ts'
 import { partitionOfKey, roundRobin } from '../../../client/producer/partitioner.ts'
-import type { Producer, ProducerRecord } from '../../../client/producer/producer.ts'
+import type { DeliveryCallback, Producer, ProducerRecord } from '../../../client/producer/producer.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { randomFrom } from '../../support/seeded-random.ts'
 import { isSoak } from '../../support/soak.ts'
@@ -84,6 +84,18 @@ describe('a record', () => {
     expect(scene.meddler.batches.map(({ producerId, baseSequence }) => [producerId, baseSequence])).toEqual([
       [-1, -1],
     ])
+  })
+
+  test('calls its callback once, also if records share one and their batch is split', async () => {
+    const [topic, producer] = [await scene.topic(), scene.producer()]
+    const told: unknown[] = []
+    const callback: DeliveryCallback = (_error, delivery) =>
+      told.push([delivery?.offset, delivery?.timestamp])
+    scene.meddler.plan('Produce', { error: 'MESSAGE_TOO_LARGE' })
+    for (const [index, timestamp] of [7, 7, 7, 7, 7, 7, 8].entries())
+      producer.write({ topic, value: '', timestamp }, index === 4 ? undefined : callback)
+    await producer.flush()
+    expect(told).toEqual([0, 1, 2, 3, 5, 6].map((offset) => [offset, offset === 6 ? 8 : 7]))
   })
 
   test('that is malformed is refused with the reason', async () => {
@@ -238,6 +250,18 @@ describe('memory', () => {
     expect(await valuesOf(scene.admin, topic)).toEqual(values)
   })
 
+  test('takes many records that have waited for their topic about as cheaply as later ones', async () => {
+    const [topic, producer] = [await scene.topic(), scene.producer()]
+    const costOfBurst = async (): Promise<number> => {
+      const before = process.cpuUsage()
+      for (let count = 0; count < 100_000; count++) producer.write({ topic, value: null, timestamp: 1 })
+      await producer.flush()
+      return process.cpuUsage(before).user / 1000
+    }
+    const [waitedMs, laterMs] = [await costOfBurst(), await costOfBurst()]
+    expect(waitedMs).toBeLessThan(5 * laterMs + 1000)
+  })
+
   test('that stays full fails a record after maxBlockMs', async () => {
     const [topic, producer] = [
       await scene.topic(),
@@ -350,6 +374,23 @@ describe('failures', () => {
     await expect(producer.flush()).rejects.toThrow('NOT_ENOUGH_REPLICAS')
     await producer.flush()
     expect(scene.meddler.batches).toHaveLength(3)
+  })
+
+  test('bring their records to onFailure instead of flush', async () => {
+    const failed: unknown[] = []
+    const onFailure = ({ error }: { error: string }, { topic, key, value }: ProducerRecord): unknown =>
+      failed.push([error, topic, String(key), String(value)])
+    const [topic, producer] = [await scene.topic(), scene.producer({ onFailure, compression: 'gzip' })]
+    scene.meddler.plan('Produce', { error: 'INVALID_RECORD' })
+    producer.write({ topic, key: 'k', value: 'in a batch' })
+    producer.write({ topic, value: 'has a callback' }, () => {})
+    await producer.flush()
+    producer.write({ topic: 'a b', value: 'in none' })
+    await producer.flush()
+    expect(failed).toEqual([
+      ['INVALID_RECORD', topic, 'k', 'in a batch'],
+      ['INVALID_TOPIC_EXCEPTION', 'a b', 'null', 'in none'],
+    ])
   })
 
   test('to reach any broker are named', async () => {
