@@ -9,7 +9,6 @@ import type { ConnectionOptions as TlsOptions } from 'node:tls'
 
 import { ApiVersions } from '../broker/protocol/apis/api-versions.ts'
 import { errorCode, KafkaError } from '../broker/protocol/errors.ts'
-import { FrameReader } from '../broker/protocol/frame-reader.ts'
 import { finishFrame, startFrame } from '../broker/protocol/frame.ts'
 import { decodeResponseHeader, encodeRequestHeader } from '../broker/protocol/headers.ts'
 import { ByteReader } from '../broker/protocol/reader.ts'
@@ -17,6 +16,7 @@ import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/
 import type { ClientLogin } from '../broker/security/sasl/client.ts'
 import { type Address, addressText } from './address.ts'
 import { checked, ClosedError, TlsError } from './errors.ts'
+import { ResponseReader } from './response-reader.ts'
 import { HINTS, loginFailure, tlsFailure } from './security-advice.ts'
 
 export interface ConnectionSettings {
@@ -53,7 +53,6 @@ interface InFlight {
   readonly reject: (error: Error) => void
 }
 
-const MAX_RESPONSE_BYTES = 1024 * 1024 * 1024
 /** The share of a session's lifetime after which the next request logs in again (KIP-368). */
 const LOG_IN_AGAIN_AFTER = 0.75
 export const SOFTWARE = { clientSoftwareName: 'brokerkit', clientSoftwareVersion: '1' }
@@ -68,7 +67,7 @@ const nowMs = (): number => process.uptime() * 1000
 export class Connection {
   readonly address: Address
   readonly #settings: ConnectionSettings
-  readonly #frames = new FrameReader(MAX_RESPONSE_BYTES)
+  readonly #frames = new ResponseReader()
   readonly #inFlight: InFlight[] = []
   #socket: Socket | undefined
   /** Settles when requests may be sent. Callers continue in the order in which they began to wait. */
@@ -154,8 +153,7 @@ export class Connection {
 
   async #open(): Promise<BrokerVersions> {
     const { tls, login } = this.#settings
-    const socket = await this.#connect()
-    socket.on('data', (chunk: Buffer) => this.#receive(chunk))
+    await this.#connect()
     this.#hint = tls === undefined ? HINTS.needsTls : HINTS.needsCertificate
     let versions = await this.#exchange(ApiVersions, API_VERSIONS_VERSION, SOFTWARE)
     if (versions.errorCode === UNSUPPORTED_VERSION) versions = await this.#exchange(ApiVersions, 0, {})
@@ -165,19 +163,27 @@ export class Connection {
     return versions
   }
 
-  async #connect(): Promise<Socket> {
+  async #connect(): Promise<void> {
     const { tls } = this.#settings
     const { host, port } = this.address
     const secure = tls && (await import('node:tls'))
     if (this.#failure !== undefined) throw this.#failure
+    const onread = {
+      buffer: () => this.#frames.space(),
+      callback: (count: number) => {
+        this.#receive(count)
+        return true
+      },
+    }
+    const options = { host, port, onread }
     const socket = secure
-      ? secure.connect({ host, port, ...(isIP(host) === 0 && { servername: host }), ...tls })
-      : connect({ host, port })
+      ? secure.connect({ ...options, ...(isIP(host) === 0 && { servername: host }), ...tls })
+      : connect(options)
     this.#socket = socket.setNoDelay().setKeepAlive(true, 60_000)
     if (secure) socket.on('connect', () => (this.#hint = HINTS.needsPlainText))
     socket.on('error', (error: NodeJS.ErrnoException) => this.close(this.#socketError(socket, error)))
     socket.on('close', () => this.close(this.#lost(`closed the connection.${this.#hint}`)))
-    return new Promise((resolve) => socket.once(secure ? 'secureConnect' : 'connect', () => resolve(socket)))
+    return new Promise((resolve) => socket.once(secure ? 'secureConnect' : 'connect', resolve))
   }
 
   async #logIn(): Promise<void> {
@@ -239,9 +245,9 @@ export class Connection {
     return correlationId
   }
 
-  #receive(chunk: Buffer): void {
+  #receive(count: number): void {
     try {
-      for (const frame of this.#frames.push(chunk)) {
+      for (const frame of this.#frames.received(count)) {
         const due = this.#inFlight[0]
         const reader = new ByteReader(frame)
         if (due === undefined || decodeResponseHeader(due.api, due.version, reader) !== due.correlationId)
