@@ -14,9 +14,10 @@ import type { Task, Usage } from './worker.ts'
 
 const WORKER = path.join(import.meta.dirname, 'worker.ts')
 const NAMES = Object.keys(LIBRARIES) as LibraryName[]
+/** Consumers get more records, so that joining the group weighs little. */
 const SIZES = [
-  { size: '100 B', recordBytes: 100, records: 600_000 },
-  { size: '1 KB', recordBytes: 1000, records: 200_000 },
+  { size: '100 B', recordBytes: 100, produce: 400_000, consume: 1_200_000 },
+  { size: '1 KB', recordBytes: 1000, produce: 150_000, consume: 400_000 },
 ]
 const TRIALS = 3
 const QUICK_SCALE = 0.25
@@ -37,18 +38,14 @@ export const CLIENT: ClusterPart = {
     })
     const clients: Comparison[] = []
     try {
-      for (const { size, recordBytes, records } of SIZES) {
-        const job = {
-          address: broker.address,
-          topic: `read-${recordBytes}`,
-          recordBytes,
-          records: records * (options.quick ? QUICK_SCALE : 1),
+      for (const { size, recordBytes, ...counts } of SIZES)
+        for (const work of ['produce', 'consume'] as const) {
+          const [name, records] = [`${work}, ${size}`, counts[work] * (options.quick ? QUICK_SCALE : 1)]
+          const job = { address: broker.address, topic: `read-${recordBytes}`, recordBytes, records }
+          if (!name.includes(options.only)) continue
+          if (work === 'consume') await fill(job)
+          clients.push(await compareClients(name, work, job, options))
         }
-        const isWanted = (work: string): boolean => `${work}, ${size}`.includes(options.only)
-        await fill(job)
-        for (const work of ['produce', 'consume'] as const)
-          if (isWanted(work)) clients.push(await compareClients(`${work}, ${size}`, work, job, options))
-      }
     } finally {
       await broker.stop()
     }
