@@ -167,6 +167,18 @@ describe('the partition history checker', () => {
     expect(found()).toContain(violation)
   })
 
+  test.each([
+    ['a later tombstone of the key', 't-198', 0],
+    ['an earlier tombstone of the key', 't-54', 1],
+    ['a tombstone of another key', 't-201', 1],
+  ])('a key is gone, and the producer gave up %s', (_what, givenUp, violations) => {
+    history = new History('t', story, 'compacted')
+    history.acknowledged(['t-143'], 0, 1, false)
+    history.gaveUp([givenUp])
+    history.checkEnd(content([]))
+    expect(found()).toHaveLength(violations)
+  })
+
   test('accepts the loss of records that no disk held when all machines lost power', () => {
     history.acknowledged(['t-0', 't-1'], 0, 1, false)
     history.read(1, { value: 't-1', leaderEpoch: 0 })

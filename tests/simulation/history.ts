@@ -11,7 +11,7 @@
  *
  * Clients report all answers here. The producer's values are `<name>-<number>`.
  */
-import { isTombstone, keyOf } from './keyed-records.ts'
+import { isTombstone, keyOf, numberOf } from './keyed-records.ts'
 import type { Story } from './story.ts'
 
 /** How records may disappear: never, from the front of the log, or when a later record has their key. */
@@ -38,6 +38,8 @@ export class History {
   readonly #acknowledged = new Map<number, { readonly value: string; readonly brokerId: number }>()
   /** Offsets of records that were acknowledged after more than one attempt. */
   readonly #resent = new Set<number>()
+  /** Records that the producer gave up without an acknowledgement. They may have been written. */
+  readonly #givenUp: string[] = []
   /** The last answer to the consumer. */
   #answer = { from: '', highWatermark: 0, startOffset: 0 }
   #highWatermark = 0
@@ -101,6 +103,10 @@ export class History {
       this.#acknowledged.set(offset, { value, brokerId })
       if (wasResent) this.#resent.add(offset)
     }
+  }
+
+  gaveUp(values: readonly string[]): void {
+    this.#givenUp.push(...values)
   }
 
   read(offset: number, { value, leaderEpoch }: Seen): void {
@@ -179,15 +185,22 @@ export class History {
     const present = latestByKey(records)
     for (const [key, { offset, value }] of written) {
       const found = present.get(key)
-      if (found?.offset === offset || (found === undefined && isTombstone(value))) continue
+      if (found?.offset === offset || (found === undefined && this.#mayBeDeleted(value))) continue
       const instead = found === undefined ? 'nothing' : `${found.value} of offset ${found.offset}`
       const what = isTombstone(value) ? 'was deleted by' : 'is'
       this.#violation(`${key} ${what} ${value} at offset ${offset}, and there is ${instead}`)
     }
   }
 
+  /** Compaction may remove a tombstone that was written without an acknowledgement before any consumer reads it. */
+  #mayBeDeleted(value: string): boolean {
+    const deletes = (later: string): boolean =>
+      isTombstone(later) && keyOf(later) === keyOf(value) && numberOf(later) > numberOf(value)
+    return isTombstone(value) || this.#givenUp.some(deletes)
+  }
+
   #checkOrder(values: readonly string[]): void {
-    const numbers = values.map((value) => Number(value.slice(value.lastIndexOf('-') + 1)))
+    const numbers = values.map(numberOf)
     const wrong = numbers.findIndex((number, index) => index > 0 && number <= numbers[index - 1]!)
     if (wrong > 0) this.#violation(`${values[wrong]} follows ${values[wrong - 1]}: out of order or twice`)
   }

@@ -9,7 +9,7 @@ const TOMBSTONE_ONE_IN = 3
 /** The fractional parts of its multiples are spread evenly. */
 const GOLDEN_RATIO = 0.618_033_988_749
 
-const numberOf = (name: string): number => Number(name.slice(name.lastIndexOf('-') + 1))
+export const numberOf = (name: string): number => Number(name.slice(name.lastIndexOf('-') + 1))
 
 export function keyOf(name: string): string {
   const spread = (numberOf(name) * GOLDEN_RATIO) % 1

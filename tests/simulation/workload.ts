@@ -118,6 +118,7 @@ export class Workload {
         producer.sequence += count
       }
       const isKnown = await this.#deliver(target, batches, { isNew, losses: producer.losses })
+      history.gaveUp(batches.flatMap(({ values, isAcknowledged }) => (isAcknowledged ? [] : values)))
       if (!isKnown || history.losses > producer.losses) producer = await begin()
       await world.sleep(between(world.random, PAUSE_MS.least, PAUSE_MS.most))
     }
