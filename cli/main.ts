@@ -4,7 +4,9 @@ import { runTool } from './run.ts'
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const
 
 const words = process.argv.slice(2)
-const byClass = words[0]?.startsWith('kafka-run-class') ? (await import('./names.ts')).toolOfClass(words.slice(1)) : undefined
+const byClass = words[0]?.startsWith('kafka-run-class')
+  ? (await import('./names.ts')).toolOfClass(words.slice(1))
+  : undefined
 const [typed = '', ...args] = byClass ?? words
 const name = typed.replace(/\.(sh|bat)$/, '')
 let stop: AbortController | undefined

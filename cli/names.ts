@@ -17,7 +17,8 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
   'kafka-mirror-maker': NO_MIRRORING,
   'kafka-replica-verification':
     'Kafka has deprecated it. To find replicas that are behind, type: kafka-topics --describe --under-replicated-partitions',
-  'kafka-run-class': "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell.",
+  'kafka-run-class':
+    "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell.",
   'kafka-share-consumer-perf-test': NO_SHARE_GROUPS,
   'kafka-share-groups': NO_SHARE_GROUPS,
   'kafka-streams-application-reset': "it has no Kafka Streams. Use Apache Kafka's own script.",

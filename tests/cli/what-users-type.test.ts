@@ -24,14 +24,27 @@ exec sleep infinity`
 const newPath = tempFolder()
 
 await describeWith(namespaces, 'what users type', () => {
-  const env = { PATH: `${CHECKOUT}/bin:${process.env['PATH']}`, XDG_STATE_HOME: newPath('state'), LOG_DIR: newPath('output') }
+  const env = {
+    PATH: `${CHECKOUT}/bin:${process.env['PATH']}`,
+    XDG_STATE_HOME: newPath('state'),
+    LOG_DIR: newPath('output'),
+  }
   const hadLogDir = existsSync(LOG_DIR)
   const started: ResultPromise[] = []
 
   /** `./kafka-topics.sh` is typed in bin/, and all else in the checkout. */
   function start(line: string, input = '') {
     const folder = line.startsWith('./') ? `${CHECKOUT}/bin` : CHECKOUT
-    const words = ['--target', String(started[0]!.pid), '--net', '--mount', 'sh', '-c', `cd "$0"; exec ${line}`, folder]
+    const words = [
+      '--target',
+      String(started[0]!.pid),
+      '--net',
+      '--mount',
+      'sh',
+      '-c',
+      `cd "$0"; exec ${line}`,
+      folder,
+    ]
     const child = execa('nsenter', words, { env, input, reject: false })
     started.push(child as ResultPromise)
     return child
@@ -39,7 +52,10 @@ await describeWith(namespaces, 'what users type', () => {
 
   async function typed(line: string, input?: string): Promise<string> {
     const { stdout, stderr, exitCode } = await start(line, input)
-    expect({ line, exitCode, stderr }).toMatchObject({ exitCode: 0, stderr: expect.not.stringMatching(/ERROR|\n\s+at /) })
+    expect({ line, exitCode, stderr }).toMatchObject({
+      exitCode: 0,
+      stderr: expect.not.stringMatching(/ERROR|\n\s+at /),
+    })
     return stdout
   }
 
@@ -81,34 +97,76 @@ await describeWith(namespaces, 'what users type', () => {
   test('topics', async () => {
     const created = 'Created topic test.'
     const deleteTest = 'kafka-topics.sh --delete --topic "test" --bootstrap-server localhost:9092'
-    expect(await typed('bin/kafka-topics.sh --create --zookeeper localhost:2181 --replication-factor 1 --partitions 1 --topic test')).toBe(created)
+    expect(
+      await typed(
+        'bin/kafka-topics.sh --create --zookeeper localhost:2181 --replication-factor 1 --partitions 1 --topic test',
+      ),
+    ).toBe(created)
     await typed('kafka-topics.sh --create --bootstrap-server localhost:9092 --topic my-replicated-topic')
-    expect(await typed('bin/kafka-topics.sh --describe --zookeeper localhost:2181 --topic my-replicated-topic')).toMatch(
+    expect(
+      await typed('bin/kafka-topics.sh --describe --zookeeper localhost:2181 --topic my-replicated-topic'),
+    ).toMatch(
       /^Topic: my-replicated-topic\tTopicId: \S+\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: \n\tTopic: my-replicated-topic\tPartition: 0\tLeader: 0\tReplicas: 0\tIsr: 0$/,
     )
-    expect(await typed('./kafka-topics.sh --create --bootstrap-server kafka:9092 --topic hello.kafka')).toMatch(/^WARNING: .*\nCreated topic hello.kafka.$/)
-    await typed('./kafka-topics.sh --create --bootstrap-server kafka:9092 --partitions 4 --replication-factor 1 --config retention.ms=172800000 --topic hello.kafka.2')
-    expect(await typed(deleteTest)).toBe('')
-    expect(await typed('kafka-topics.sh --create -bootstrap-server localhost:9092 --replication-factor 1 --partitions 1 --topic "test"')).toBe(created)
-    expect(await typed('kafka-topics.sh --list --bootstrap-server localhost:9092')).toBe('hello.kafka\nhello.kafka.2\nmy-replicated-topic\ntest')
-    expect(await typed('kafka-topics.sh --zookeeper localhost:2181 --alter --topic "test" --config retention.ms=3600000')).toMatch(/\nUpdated config for topic test.$/)
-    expect(await typed('kafka-topics.sh --zookeeper localhost:2181 --alter --topic "test" -partitions 2')).toMatch(/\nAdding partitions succeeded!$/)
-    expect(await typed('kafka-topics.sh --describe --bootstrap-server localhost:9092 --topic "test"')).toContain(
-      'PartitionCount: 2\tReplicationFactor: 1\tConfigs: retention.ms=3600000\n',
+    expect(
+      await typed('./kafka-topics.sh --create --bootstrap-server kafka:9092 --topic hello.kafka'),
+    ).toMatch(/^WARNING: .*\nCreated topic hello.kafka.$/)
+    await typed(
+      './kafka-topics.sh --create --bootstrap-server kafka:9092 --partitions 4 --replication-factor 1 --config retention.ms=172800000 --topic hello.kafka.2',
     )
+    expect(await typed(deleteTest)).toBe('')
+    expect(
+      await typed(
+        'kafka-topics.sh --create -bootstrap-server localhost:9092 --replication-factor 1 --partitions 1 --topic "test"',
+      ),
+    ).toBe(created)
+    expect(await typed('kafka-topics.sh --list --bootstrap-server localhost:9092')).toBe(
+      'hello.kafka\nhello.kafka.2\nmy-replicated-topic\ntest',
+    )
+    expect(
+      await typed(
+        'kafka-topics.sh --zookeeper localhost:2181 --alter --topic "test" --config retention.ms=3600000',
+      ),
+    ).toMatch(/\nUpdated config for topic test.$/)
+    expect(
+      await typed('kafka-topics.sh --zookeeper localhost:2181 --alter --topic "test" -partitions 2'),
+    ).toMatch(/\nAdding partitions succeeded!$/)
+    expect(
+      await typed('kafka-topics.sh --describe --bootstrap-server localhost:9092 --topic "test"'),
+    ).toContain('PartitionCount: 2\tReplicationFactor: 1\tConfigs: retention.ms=3600000\n')
   })
 
   test('records and groups', async () => {
     await typed('kafka-console-producer.sh --broker-list localhost:9092 --topic "test"', 'first\nsecond\n')
     const both = ['first\nsecond', expect.stringContaining('Processed a total of 2 messages')]
-    expect(await consumed('kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic "test" --from-beginning', 'second')).toEqual(both)
-    for (const group of ['my-group', 'test-group'])
-      expect(await consumed(`kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic test --from-beginning --group ${group}`, 'second')).toEqual(both)
-    expect((await typed('kafka-consumer-groups.sh --bootstrap-server localhost:9092 --list')).split('\n')).toEqual(expect.arrayContaining(['my-group', 'test-group']))
-    expect(await typed('kafka-consumer-groups.sh --bootstrap-server localhost:9092 --group test-group --describe')).toMatch(/^test-group +test +[01] +2 +2 +0 /m)
-    expect(await typed('kafka-run-class.sh kafka.tools.GetOffsetShell --broker-list localhost:9092 --topic test --time -1')).toMatch(/^test:0:[02]\ntest:1:[02]$/)
     expect(
-      await typed('kafka-producer-perf-test.sh --num-records 1000 --throughput 100 --record-size 100 --print-metric --topic "test" --producer-props bootstrap.servers=localhost:9092'),
+      await consumed(
+        'kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic "test" --from-beginning',
+        'second',
+      ),
+    ).toEqual(both)
+    for (const group of ['my-group', 'test-group'])
+      expect(
+        await consumed(
+          `kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic test --from-beginning --group ${group}`,
+          'second',
+        ),
+      ).toEqual(both)
+    expect(
+      (await typed('kafka-consumer-groups.sh --bootstrap-server localhost:9092 --list')).split('\n'),
+    ).toEqual(expect.arrayContaining(['my-group', 'test-group']))
+    expect(
+      await typed('kafka-consumer-groups.sh --bootstrap-server localhost:9092 --group test-group --describe'),
+    ).toMatch(/^test-group +test +[01] +2 +2 +0 /m)
+    expect(
+      await typed(
+        'kafka-run-class.sh kafka.tools.GetOffsetShell --broker-list localhost:9092 --topic test --time -1',
+      ),
+    ).toMatch(/^test:0:[02]\ntest:1:[02]$/)
+    expect(
+      await typed(
+        'kafka-producer-perf-test.sh --num-records 1000 --throughput 100 --record-size 100 --print-metric --topic "test" --producer-props bootstrap.servers=localhost:9092',
+      ),
     ).toMatch(/^1000 records sent, [\d.]+ records\/sec .* 99\.9th\.$.*^Metric Name/ms)
   }, 180_000)
 

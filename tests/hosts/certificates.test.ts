@@ -4,6 +4,7 @@
  * other, in this order.
  */
 import { X509Certificate } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 
 import { execa } from 'execa'
@@ -11,6 +12,7 @@ import { execa } from 'execa'
 import { rotateCertificatesOfHosts, type RotationWish } from '../../provision/apply/rotate-hosts.ts'
 import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../../provision/commands/host-layout.ts'
 import { Authority } from '../../provision/certificates/authority.ts'
+import { set } from '../../provision/verbs/set.ts'
 import { access, addUser, connect, removeUser, resetPassword } from '../../provision/verbs/users.ts'
 import { kcat as kcatProgram } from '../setup/kcat.ts'
 import type { Login } from '../support/ledger.ts'
@@ -23,6 +25,19 @@ import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
 const newPath = tempFolder()
+/** A copy of a certificate, as the disk of a lost machine has it. */
+const OF_LOST_MACHINE = '/root/lost.pem'
+
+/** The hosts share this machine's kernel, so their processes are among these. */
+function commandLines(): string[] {
+  return readdirSync('/proc').flatMap((pid) => {
+    try {
+      return /^\d+$/.test(pid) ? readFileSync(`/proc/${pid}/cmdline`, 'utf8') : []
+    } catch {
+      return []
+    }
+  })
+}
 
 await describeWith(both(hostsWithEtcd, kcatProgram), 'three secure hosts', ([needed, kcat]) => {
   const used = useHosts(needed, { secure: true })
@@ -97,6 +112,29 @@ await describeWith(both(hostsWithEtcd, kcatProgram), 'three secure hosts', ([nee
     expect(await run(second, '-L')).toContain('SASL authentication error')
   })
 
+  test('a new password is in the arguments of no process', async () => {
+    const seen = new Set<string>()
+    const looks = setInterval(() => commandLines().forEach((line) => seen.add(line)), 20)
+    const added = await addUser
+      .perform(await used.trial.placeOfFile(), { client: 'kcat', read: ['orders'] }, ['watched'])
+      .finally(() => clearInterval(looks))
+    const { password } = added.json as Login
+    await removeUser.perform(await used.trial.placeOfFile(), {}, ['watched'])
+    expect(password).toMatch(/^.{16,}$/)
+    expect([...seen].filter((line) => line.includes('broker-admin'))).not.toEqual([])
+    expect([...seen].filter((line) => line.includes(password))).toEqual([])
+  })
+
+  test('set takes back a setting that has locked all clients out', async () => {
+    const admin = await connect.perform(used.trial.place(), { client: 'kcat' })
+    await used.client.setBrokerConfig(used.trial.bootstrap[0]!, '', 'max.connections', '0')
+    const isLockedOut = async (): Promise<boolean> =>
+      (await run(admin, '-L', '-m', '2')).includes('Failed to acquire metadata')
+    await waitUntil(isLockedOut, 'clients are locked out')
+    await set.perform(await used.trial.placeOfFile(), { unset: ['max.connections'] }, [])
+    expect(await run(admin, '-L', '-m', '30')).toContain('3 brokers')
+  })
+
   test('only root and the services can read keys, and the audit log has none', async () => {
     const files = Object.values(CERTIFICATE_FILES).join(' ')
     for (const line of (await used.trial.onHost(1, `stat -c '%U:%G %a' ${files}`)).split('\n'))
@@ -107,11 +145,11 @@ await describeWith(both(hostsWithEtcd, kcatProgram), 'three secure hosts', ([nee
     expect(leaf.validToDate.getTime() - leaf.validFromDate.getTime()).toBe(825 * 86_400_000)
   })
 
-  test('quorum members refuse clients without a certificate or without TLS', async () => {
-    const ask = (options: string, scheme: string, port: number): Promise<string> =>
-      used.trial.onHost(
-        1,
-        `cat > /tmp/ask.mjs <<'END'
+  /** Node 1 asks the quorum member of node 2. `options` is the file with a key and its certificate, or empty. */
+  const ask = (options: string, scheme: string, port: number): Promise<string> =>
+    used.trial.onHost(
+      1,
+      `cat > /tmp/ask.mjs <<'END'
 const { get } = await import(process.argv[3].startsWith('https') ? 'node:https' : 'node:http')
 const { readFileSync } = await import('node:fs')
 const options = process.argv[2] === '' ? {} : { cert: readFileSync(process.argv[2]), key: readFileSync(process.argv[2]) }
@@ -121,7 +159,9 @@ get(process.argv[3], { ...options, ca: readFileSync('${CERTIFICATE_FILES.trust}'
 }).on('error', () => console.log('refused'))
 END
 /home/kafka/kafka/current/bin/node /tmp/ask.mjs "${options}" ${scheme}://${used.trial.host(2).address}:${port}/health`,
-      )
+    )
+
+  test('quorum members refuse clients without a certificate or without TLS', async () => {
     expect(await ask(CERTIFICATE_FILES[BROKER_UNIT], 'https', 2379)).toBe('status 200')
     expect(await ask('', 'https', 2379)).toBe('refused')
     expect(await ask('', 'http', 2379)).not.toBe('status 200')
@@ -143,6 +183,8 @@ END
       await used.trial.onHost(1, `cat ${CERTIFICATE_FILES.trust}`),
       await used.trial.invocations(BROKER_UNIT),
     ]
+    await used.trial.onHost(1, `cp ${CERTIFICATE_FILES[BROKER_UNIT]} ${OF_LOST_MACHINE}`)
+    expect(await ask(OF_LOST_MACHINE, 'https', 2379)).toBe('status 200')
     expect(await underLoad(() => rotate({ newCa: true }))).toMatchObject({ end: 'waits for clients' })
     const { authority } = (await connect.perform(used.trial.place(), { client: 'kcat' })).json as Login
     const login = { ...(await used.trial.firstUser()), authority }
@@ -154,6 +196,7 @@ END
     const trusted = await used.trial.onHost(1, `cat ${CERTIFICATE_FILES.trust}`)
     expect(trusted.match(/BEGIN CERTIFICATE/g)).toHaveLength(1)
     expect(trusted).not.toBe(former)
+    expect(await ask(OF_LOST_MACHINE, 'https', 2379)).toBe('refused')
     const [issuer] = [new X509Certificate(trusted.slice(trusted.indexOf('-----')))]
     expect((await certificate(3, QUORUM_UNIT)).verify(issuer.publicKey)).toBe(true)
     expect(await used.trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })

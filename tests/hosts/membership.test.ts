@@ -38,6 +38,7 @@ await describeWith(hostsWithEtcd, 'replacing, adding and removing nodes', (neede
     const replaced = await replace()
     await used.ledger.stopWriting()
     expect(replaced.exitCode).toBe(0)
+    expect(replaced.text).toContain('rotate-certs --new-ca')
     expect((await used.trial.waitUntilHealthy()).problems).toEqual([])
     expect(used.ledger.failedSends).toBe(0)
     await used.client.waitForIsr(TOPIC, 3)

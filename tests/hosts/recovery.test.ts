@@ -105,7 +105,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     expect(
       await used.trial.onHost(
         2,
-        'stat -c "%U %a" /home/kafka/backups /home/kafka/backups/* /home/kafka/logs/metadata-snapshot | uniq',
+        'find /home/kafka/backups /home/kafka/logs/metadata-snapshot ! -type l -printf "%u %m\\n" | uniq',
       ),
     ).toBe('kafka 700\nkafka 600')
   })

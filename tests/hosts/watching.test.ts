@@ -40,6 +40,7 @@ import type { Finding } from '../../provision/watch/finding.ts'
 import type { SelfTest } from '../../provision/watch/self-test-verdict.ts'
 import { networkOf } from '../chaos/host-cluster.ts'
 import { cutOff } from '../chaos/packet-loss.ts'
+import { expectTargetsUntouched } from '../support/planted-links.ts'
 import { describeWith } from '../support/requires.ts'
 import { isSoak } from '../support/soak.ts'
 import { clientOf, hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
@@ -53,8 +54,6 @@ const newPath = tempFolder()
  * different clock.
  */
 const OF_MACHINE = new Set(['quorum-slow', 'clock-apart'])
-/** The target of planted links. No command of the kit may change it or print its content. */
-const PLANTED = '/etc/planted'
 /** A problem that `status` also reports after the repair. */
 const RESTARTED = /^systemd has restarted /
 const PROPERTIES = CONFIG_FILES[BROKER_UNIT]
@@ -96,14 +95,6 @@ await describeWith(hostsWithEtcd, 'operating three hosts', (needed) => {
 
   test('user kafka can plant links only in the folders logs, quorum and backups', async () => {
     for (const { id } of used.trial.hosts) {
-      await used.trial.onHost(id, `install -d -m 0700 ${PLANTED}; echo secret > ${PLANTED}/file`)
-      const link = (target: string, at: string): string => `ln -s ${target} /home/kafka/${at}`
-      const links = [
-        link(`${PLANTED}/file`, 'logs/meta.properties.new'),
-        link(PLANTED, 'quorum/planted'),
-        link(PLANTED, 'backups/planted'),
-      ]
-      await used.trial.onHost(id, `runuser -u kafka -- sh -ec '${links.join('; ')}'`)
       const elsewhere = 'find /home/kafka -user kafka -type d -prune -printf "%f\\n" | sort'
       expect(await used.trial.onHost(id, elsewhere)).toBe('backups\nlogs\nquorum')
     }
@@ -519,10 +510,6 @@ sed -i 's/^cluster.id=.*/cluster.id=${FOREIGN_CLUSTER_ID}/' meta.properties; sys
     }
     const again = await destroy.perform(used.trial.place(), { clusterName: 'trial', deleteData: true })
     expect(again.json).toMatchObject({ changed: 0 })
-    for (const { id } of used.trial.hosts) {
-      expect(
-        await used.trial.onHost(id, `stat -c '%U %a' ${PLANTED} ${PLANTED}/*; cat ${PLANTED}/file`),
-      ).toBe('root 700\nroot 644\nsecret')
-    }
+    await expectTargetsUntouched(used.trial)
   })
 })

@@ -8,6 +8,7 @@ import { etcd, type EtcdProgram } from '../setup/etcd.ts'
 import { hostsImage, type HostsImage } from '../setup/hosts-image.ts'
 import { keptCluster } from './kept-cluster.ts'
 import { Ledger, type Login } from './ledger.ts'
+import { expectTargetsUntouched, plantLinks } from './planted-links.ts'
 import { ProvisionedHosts, SECURE } from './provisioned-hosts.ts'
 import { both } from './requires.ts'
 import type { HostsOptions } from './systemd-hosts.ts'
@@ -40,7 +41,7 @@ export interface UsedHosts {
   readonly trial: ProvisionedHosts
   readonly client: WireClient
   readonly ledger: Ledger
-  /** Creates the ledger's topic, and opens the ledger. Only for bare hosts. */
+  /** Creates the ledger's topic, opens the ledger, and plants links (planted-links.ts). Only for bare hosts. */
   openLedger(): Promise<void>
 }
 
@@ -67,6 +68,7 @@ export function useHosts(
     await client.createTopic(TOPIC, use.topic)
     await client.waitForIsr(TOPIC, 3)
     ledger = await Ledger.open(trial.bootstrap, TOPIC, 0, login)
+    await plantLinks(trial)
   }
 
   beforeAll(async () => {
@@ -84,7 +86,11 @@ export function useHosts(
   afterAll(async () => {
     await ledger?.close()
     await client?.close()
-    await trial?.stop()
+    try {
+      if (ledger !== undefined) await expectTargetsUntouched(trial)
+    } finally {
+      await trial?.stop()
+    }
   }, TIMEOUT_MS)
 
   return {
