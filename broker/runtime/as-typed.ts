@@ -12,10 +12,12 @@ const PACKAGE = path.resolve(import.meta.dirname, '../..')
 export function asTyped(text: string, program = process.argv[1] ?? ''): string {
   if (!path.basename(program).startsWith('brokerkit')) return text
   // npm puts the commands of a project's packages where only npx finds them.
-  const command = program.includes(path.join('node_modules', '.bin')) ? 'npx brokerkit' : 'brokerkit'
+  const npx = program.includes(path.join('node_modules', '.bin')) ? 'npx ' : ''
+  const command = `${npx}brokerkit`
   return text
     .replaceAll(/npm run provision(?: --(?!\S))?/g, command)
     .replaceAll(/npm run broker(?: --(?!\S))?/g, `${command} broker`)
+    .replaceAll(/(?<![\w/.-])bin\/(?=kafka-)/g, npx)
     .replaceAll('npm run deploy', 'npm run deploy (in a checkout of brokerkit)')
     .replaceAll(/(?<![\w/.-])(?:docs\/[\w/-]+\.md|examples\/)/g, (name) => path.join(PACKAGE, name))
 }

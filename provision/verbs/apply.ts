@@ -62,12 +62,13 @@ function describeLocal(result: ProvisionLocalResult, elapsedMs: number): string 
   const did =
     result.changes.length === 0 ? '0 changed: everything runs as it should.' : `Done in ${seconds} s.`
   const again = `npm run provision -- ${result.folder === path.resolve(DEFAULT_FOLDER) ? '' : `--folder ${result.folder} `}`
-  const plain = [
-    [`  echo 'first record' | kcat -b ${first} -t hello -P`, 'write a record; this also creates the topic'],
-    [`  kcat -b ${first} -t hello -C -e`, 'read it'],
-  ]
+  const hello = `--bootstrap-server ${first} --topic hello`
+  const firstRecord = `Write a record, and read it:
+  echo 'first record' | bin/kafka-console-producer.sh ${hello}
+  bin/kafka-console-consumer.sh ${hello} --exit-at-end
+
+`
   const next = formatTable([
-    ...(result.secure ? [] : plain),
     [`  ${again}connect`, 'print the settings for a client'],
     ...(result.bootstrapForOthers.length > 0
       ? []
@@ -81,7 +82,7 @@ ${did} Clients connect to
 
   ${result.bootstrap.join(',')}
 ${describeOthers(result.bootstrapForOthers)}
-Try it:
+${result.secure ? '' : firstRecord}Try it:
 ${next}
 
 Settings, data and the brokers' output are in ${result.folder}${usersText(result, again)}`

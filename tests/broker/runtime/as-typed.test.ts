@@ -22,3 +22,11 @@ test('messages name a page by its path in the package', () => {
   const page = asTyped('see docs/runbooks/quorum.md, or https://a.example/docs/b.md', '/usr/bin/brokerkit')
   expect(page).toMatch(/^see \/.+\/docs\/runbooks\/quorum\.md, or https:\/\/a\.example\/docs\/b\.md$/)
 })
+
+test('an installed tool has no folder before its name', () => {
+  const text = 'bin/kafka-topics.sh, not /home/kafka/kafka/bin/kafka-topics.sh'
+  expect(asTyped(text, '/usr/bin/brokerkit')).toBe(
+    'kafka-topics.sh, not /home/kafka/kafka/bin/kafka-topics.sh',
+  )
+  expect(asTyped('bin/kafka-topics.sh', '/shop/node_modules/.bin/brokerkit')).toBe('npx kafka-topics.sh')
+})
