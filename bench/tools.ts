@@ -28,8 +28,8 @@ const CALLS = [
   { option: '--describe', atMostMs: 100 },
 ] as const
 const LOADS = [
-  { recordBytes: 100, records: 2_000_000 },
-  { recordBytes: 1000, records: 400_000 },
+  { recordBytes: 100, records: 1_500_000 },
+  { recordBytes: 1000, records: 300_000 },
 ] as const
 const QUICK_SCALE = 0.25
 const CLASSES = {
@@ -159,13 +159,14 @@ function resultsOf({ all }: ResultList, bareMs: number): PartResults {
     `≤ ${atMostMs}`,
     reached ? 'reached' : 'missed',
   ])
+  const limits = rows.length === 0 ? [] : [markdownTable([['measure', 'ours', 'goal', ''], ...rows])]
   const method =
     `All tools talk to one broker of ours with ${TOPICS} topics. Ours run from the tarball of \`npm run package\`, by their \`.sh\` names, with a\n` +
     `filled compile cache. Processor time is that of the tool, with all its threads. \`node -e 0\` alone takes ${bareMs.toFixed(0)} ms. The perf tests\n` +
     `have their default settings and ${PARTITIONS} partitions, and report their own rates.`
   return {
     summary: summaryOf([...all.map(isReached), ...own.map(({ reached }) => reached)]),
-    tables: [table(all), markdownTable([['measure', 'ours', 'goal', ''], ...rows]), method].join('\n\n'),
+    tables: [table(all), ...limits, method].join('\n\n'),
     values: { all, bareMs },
   }
 }

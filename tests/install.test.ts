@@ -1,7 +1,7 @@
 /**
  * Installs the package on a machine without a compiler. `npm run package` makes it, npm installs it into an empty
  * folder, and a cluster starts with nothing else. The installation is small and has its own Node. Other tests install
- * from a git URL, and use an older Node.
+ * from a git URL, and use an older Node. The soak run also installs globally, with a real Node 20 first on the path.
  */
 import {
   cpSync,
@@ -20,6 +20,7 @@ import { jest } from '@jest/globals'
 import { execa } from 'execa'
 
 import { freePorts } from './support/free-ports.ts'
+import { isSoak } from './support/soak.ts'
 import { tempFolder } from './support/temp-folder.ts'
 
 // npm takes most of the time to unpack Node. That takes minutes while a machine is busy with other tests.
@@ -44,6 +45,22 @@ const MAX_INSTALLED_MB = 300
 const OF_NETWORK = /^(https?_proxy|no_proxy|npm_config_registry|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR))$/i
 /** The program that npx runs. npx itself takes another second. */
 const COMMAND = 'node_modules/.bin/brokerkit'
+/** An application of a user, for the tests of `brokerkit/client`. The address of a broker is its argument. */
+const APPLICATION = `
+import { Cluster, Consumer, createTopics, type Delivery, Producer } from 'brokerkit/client'
+
+const cluster = new Cluster({ bootstrap: process.argv.slice(2) })
+await createTopics(cluster, [{ name: 'library', partitions: 1 }])
+const [producer, consumer] = [new Producer(cluster), new Consumer(cluster)]
+const { offset }: Delivery = await producer.send({ topic: 'library', value: 'from the library' })
+consumer.assign([{ topic: 'library', partition: 0, offset }])
+for await (const { value } of consumer) {
+  console.log(String(value))
+  break
+}
+await Promise.all([producer.close(), consumer.close()])
+cluster.close()
+`
 const newPath = tempFolder()
 
 let programs: string
@@ -51,6 +68,7 @@ let programs: string
 let checkout: string
 /** The folder of a user's project. */
 let project: string
+let tarball: string
 
 /** Creates a folder with only these programs, for use as the whole PATH. */
 function pathWith(names: readonly string[]): string {
@@ -82,12 +100,46 @@ async function run(cwd: string, program: string, ...args: readonly string[]): Pr
   })
 }
 
-async function install(what: string): Promise<void> {
+/** Starts the README's cluster with `brokerkit`, calls `use` with a broker's address, and stops the cluster. */
+async function withCluster(
+  brokerkit: readonly [string, ...string[]],
+  use: (address: string) => Promise<void>,
+): Promise<void> {
+  const port = await freePorts(3)
+  try {
+    const made = await run(project, ...brokerkit, '--port', String(port), '--json')
+    expect(made.stderr).toBe('')
+    expect(JSON.parse(made.stdout)).toMatchObject({
+      ok: true,
+      folder: path.join(project, '.brokerkit/local'),
+      brokers: [{ id: 1 }, { id: 2 }, { id: 3 }],
+    })
+    await use(`localhost:${port}`)
+  } finally {
+    expect((await run(project, ...brokerkit, 'stop')).stdout).toContain('The data is kept')
+  }
+}
+
+/** Sends a record through three tools in the folder `bin`, each by another kind of name. */
+async function useTools(bin: string, address: string): Promise<void> {
+  const script = `"$0/kafka-topics.sh" --create --partitions 1 "$@" &&
+echo 'first record' | "$0/kafka-console-producer" "$@" &&
+"$0/brokerkit" kafka-console-consumer --partition 0 --offset earliest --max-messages 1 --timeout-ms 120000 "$@"`
+  expect(
+    await run(project, 'sh', '-c', script, bin, '--bootstrap-server', address, '--topic', 'hello'),
+  ).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/^Created topic hello\.\n>*first record$/),
+  })
+}
+
+async function install(what: string, ...options: readonly string[]): Promise<void> {
   const { exitCode, stderr } = await run(
     project,
     'npm',
     'install',
     what,
+    ...options,
     '--ignore-scripts',
     '--no-audit',
     '--prefer-offline',
@@ -100,12 +152,31 @@ async function install(what: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  programs = pathWith(['node', 'npm', 'npx', 'sh', 'env', 'git', 'sed', 'basename', 'uname'])
+  programs = pathWith([
+    'node',
+    'npm',
+    'npx',
+    'sh',
+    'env',
+    'git',
+    'sed',
+    'basename',
+    'uname',
+    'readlink',
+    'dirname',
+  ])
   checkout = newPath('checkout')
   project = newPath('project')
   mkdirSync(project)
   const folders = new Set(MANIFEST.files.map((name) => name.split('/')[0]!).filter((name) => name !== 'dist'))
-  for (const name of [...folders, 'package.json', 'package-lock.json', '.npmrc', '.gitignore'])
+  for (const name of [
+    ...folders,
+    'package.json',
+    'package-lock.json',
+    'tsconfig.json',
+    '.npmrc',
+    '.gitignore',
+  ])
     cpSync(path.join(ROOT, name), path.join(checkout, name), { recursive: true })
   await execa('git', ['init', '--quiet'], { cwd: checkout })
   await execa('git', ['add', '.'], { cwd: checkout })
@@ -114,43 +185,68 @@ beforeAll(async () => {
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(checkout, 'node_modules'))
 })
 
-test('installs from a tarball without a compiler, in under 300 MB, and starts a cluster', async () => {
+test('installs from a tarball without a compiler, in under 300 MB, and runs a cluster, tools and the library', async () => {
   expect(await run(checkout, 'npm', 'run', '--silent', 'package')).toMatchObject({ exitCode: 0, stderr: '' })
-  const tarball = readdirSync(checkout).find((name) => name.endsWith('.tgz'))!
-  await install(path.join(checkout, tarball))
+  tarball = path.join(
+    checkout,
+    readdirSync(checkout).find((name) => name.endsWith('.tgz'))!,
+  )
+  await install(tarball)
   const { stdout } = await execa('du', ['--summarize', '--block-size=1M', path.join(project, 'node_modules')])
   expect(Number.parseInt(stdout, 10)).toBeLessThan(MAX_INSTALLED_MB)
   const shown = await execa(path.join(project, 'node_modules/.bin/node'), ['--version'])
   expect(shown.stdout).toBe(`v${MANIFEST.optionalDependencies[NODE_PACKAGE]}`)
 
   const packaged = readdirSync(path.join(project, 'node_modules/brokerkit'))
-  try {
-    const made = await run(project, 'npx', 'brokerkit', '--port', String(await freePorts(3)), '--json')
-    expect(made.stderr).toBe('')
-    expect(JSON.parse(made.stdout)).toMatchObject({
-      ok: true,
-      folder: path.join(project, '.brokerkit/local'),
-      brokers: [{ id: 1 }, { id: 2 }, { id: 3 }],
-    })
+  writeFileSync(path.join(project, 'application.mts'), APPLICATION)
+  await withCluster(['npx', 'brokerkit'], async (address) => {
     expect(await run(project, COMMAND, 'status')).toMatchObject({ exitCode: 0, stderr: '' })
-  } finally {
-    const { stdout: stopped } = await run(project, COMMAND, 'stop')
-    expect(stopped).toContain('The data is kept')
-  }
+    await useTools('node_modules/.bin', address)
+    expect(await run(project, 'node', 'application.mts', address)).toMatchObject({
+      exitCode: 0,
+      stdout: 'from the library',
+      stderr: '',
+    })
+  })
   expect(readdirSync(path.join(project, 'node_modules/brokerkit'))).toEqual(packaged)
+})
+
+test('TypeScript knows the types of the library, and files can still be named by their paths', async () => {
+  writeFileSync(
+    path.join(project, 'wrong.mts'),
+    `${APPLICATION}new Producer(cluster, { lingerMs: 'soon' })\n`,
+  )
+  const options = ['--noEmit', '--strict', '--module', 'nodenext', '--types', 'node']
+  const typeRoots = ['--typeRoots', path.join(ROOT, 'node_modules/@types')]
+  const { stdout } = await run(
+    project,
+    path.join(ROOT, 'node_modules/.bin/tsc'),
+    ...options,
+    ...typeRoots,
+    'wrong.mts',
+  )
+  expect(stdout).toMatch(/^wrong\.mts.*Type 'string' is not assignable to type 'number'\.$/)
+  const resolve = "require.resolve('brokerkit/broker/server.ts'); require('brokerkit/package.json').name"
+  expect(await run(project, 'node', '--print', resolve)).toMatchObject({ stdout: 'brokerkit' })
 })
 
 test('an older Node starts the Node that npm installed, or reports that it is missing', async () => {
   const older = path.join(project, 'older.cjs')
   writeFileSync(
     older,
-    "Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '20.1.0' } })",
+    "Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '20.1.0' } }); delete process.execve",
   )
   const help = (): Promise<Ended> => run(project, 'node', '--require', older, COMMAND, 'broker', '--help')
   expect(await help()).toMatchObject({
     exitCode: 0,
     stdout: expect.stringContaining('usage: npx brokerkit broker server.properties'),
     stderr: '',
+  })
+  expect(
+    await run(project, 'node', '--require', older, 'node_modules/.bin/kafka-topics', '--no-such'),
+  ).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('no-such is not a recognized option'),
   })
   const packaged = path.join(project, 'node_modules', NODE_PACKAGE)
   renameSync(packaged, `${packaged}.away`)
@@ -171,6 +267,21 @@ test('runs from a git URL without built files', async () => {
     exitCode: 0,
     stderr: '',
   })
+  const library = "typeof require('brokerkit/client').Producer"
+  expect(await run(project, 'node', '--print', library)).toMatchObject({ stdout: 'function', stderr: '' })
+  if (isSoak) {
+    await withCluster([COMMAND], (address) => useTools('node_modules/.bin', address))
+    await run(project, COMMAND, 'destroy', '--yes')
+  }
+})
+
+test('a package from a git URL never runs the cached text of another version', async () => {
+  const version = (): Promise<Ended> => run(project, 'node_modules/.bin/kafka-topics.sh', '--version')
+  expect(await version()).toMatchObject({ stdout: '4.3.1', stderr: '' })
+  expect(await version()).toMatchObject({ stdout: '4.3.1', stderr: '' })
+  const file = path.join(project, 'node_modules/brokerkit/cli/run.ts')
+  writeFileSync(file, readFileSync(file, 'utf8').replace('4.3.1', '9.9.9'))
+  expect(await version()).toMatchObject({ stdout: '9.9.9', stderr: '' })
 })
 
 test('a checkout runs without development packages', async () => {
@@ -181,3 +292,18 @@ test('a checkout runs without development packages', async () => {
   expect(stderr).toBe('')
   expect(stdout).toContain('no cluster on this machine')
 })
+
+if (isSoak) {
+  test('installs globally, and runs a cluster and tools with Node 20 first on the path', async () => {
+    project = newPath('elsewhere')
+    mkdirSync(project)
+    const [older, global] = [newPath('node-20'), newPath('global')]
+    await install(`${NODE_PACKAGE}@20`, '--global', '--prefix', older)
+    programs = `${older}/bin:${programs}`
+    expect((await run(project, 'node', '--version')).stdout).toMatch(/^v20\./)
+    await install(tarball, '--global', '--prefix', global)
+    await withCluster([path.join(global, 'bin/brokerkit')], (address) =>
+      useTools(path.join(global, 'bin'), address),
+    )
+  })
+}

@@ -40,6 +40,10 @@ await describeWith(hostsWithEtcd, 'three hosts, one of them away', (needed) => {
     expect(await asKafka('kafka-topics.sh --bootstrap-server localhost:9092 --describe')).toContain(
       `Topic: ${TOPIC}`,
     )
+    const there = '--bootstrap-server localhost:9092 --topic typed'
+    const script = `kafka-topics --create ${there} && echo hello | kafka-console-producer ${there}`
+    await asKafka(script)
+    expect(await asKafka(`kafka-console-consumer ${there} --from-beginning --max-messages 1`)).toBe('hello')
     // The user kafka can read what root has compiled.
     const loaded = await asKafka('NODE_DEBUG_NATIVE=COMPILE_CACHE kafka-topics --list 2>&1')
     expect(loaded).toMatch(/cli\/main\.ts was accepted/)

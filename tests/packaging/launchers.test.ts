@@ -1,11 +1,12 @@
 /** The scripts in bin/ and the command `brokerkit` start the tools of a checkout. */
-import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
 import { execa } from 'execa'
 
 import { ABSENT_TOOLS, toolNames } from '../../cli/names.ts'
+import { commands, launchers } from '../../packaging/launchers.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
@@ -16,6 +17,14 @@ const XDG_CACHE_HOME = newPath('cache')
 function run(program: string, args: readonly string[], env: Record<string, string> = {}) {
   return execa(program, args, { reject: false, stdin: 'ignore', env: { XDG_CACHE_HOME, ...env } })
 }
+
+test('the launchers and package.json are in step with the tools and the library (`npm run launchers` updates them)', () => {
+  const files = [...globSync('bin/**/*.*', { cwd: ROOT }), 'packaging/client.cjs']
+  const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8')
+  expect(Object.fromEntries(files.map((file) => [file, read(file)]))).toEqual(launchers())
+  expect(JSON.parse(read('package.json'))).toHaveProperty('bin', commands())
+  expect(toolNames().filter((name) => name in ABSENT_TOOLS)).toEqual([])
+})
 
 test('a script runs through a link, without Node on the path, whatever the variables for the JVM say', async () => {
   const folder = newPath('my tools')
