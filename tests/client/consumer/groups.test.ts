@@ -2,6 +2,7 @@ import { createPartitions } from '../../../client/admin/topics.ts'
 import type { ConsumerOptions } from '../../../client/consumer/consumer.ts'
 import { cooperativeStickyAssignor, roundRobinAssignor } from '../../../client/consumer/group/assignors.ts'
 import { CommitFailedError } from '../../../client/consumer/group/offsets.ts'
+import { Producer } from '../../../client/producer/producer.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { Scene, take, takeValues } from './scene.ts'
 
@@ -158,6 +159,23 @@ describe.each(Object.entries(KINDS))('%s members', (kind, ofKind) => {
     await scene.wire.deleteTopic(`${prefix}b`)
     await member.has(1)
     expect(member.values.sort()).toEqual(['a0', 'a1', 'again0', 'again1', 'again2', 'b', 'grown'])
+  })
+
+  test('commit in a transaction, and are fenced once they have left', async () => {
+    const [topic, group] = [await scene.topic(['a', 'b']), newGroup({ autoCommit: false })]
+    const consumer = scene.consumer(group)
+    const producer = new Producer(scene.cluster, { transactionalId: group.groupId })
+    consumer.subscribe(topic)
+    await take(consumer, 1)
+    await producer.transaction(() => producer.sendOffsets(consumer.positions(), consumer.groupMetadata()))
+    await take(consumer, 1)
+    const [positions, former] = [consumer.positions(), consumer.groupMetadata()]
+    await consumer.close()
+    await expect(producer.transaction(() => producer.sendOffsets(positions, former))).rejects.toThrow(
+      /MEMBER|GENERATION/,
+    )
+    await producer.close()
+    expect(await committed(group.groupId, topic)).toBe(1)
   })
 
   test('change their topics', async () => {
