@@ -16,8 +16,8 @@ const WORKER = path.join(import.meta.dirname, 'worker.ts')
 const NAMES = Object.keys(LIBRARIES) as LibraryName[]
 /** Consumers get more records, so that joining the group weighs little. */
 const SIZES = [
-  { size: '100 B', recordBytes: 100, produce: 400_000, consume: 1_200_000 },
-  { size: '1 KB', recordBytes: 1000, produce: 150_000, consume: 400_000 },
+  { size: '100 B', recordBytes: 100, produce: 300_000, consume: 1_000_000 },
+  { size: '1 KB', recordBytes: 1000, produce: 100_000, consume: 300_000 },
 ]
 const TRIALS = 3
 const QUICK_SCALE = 0.25
