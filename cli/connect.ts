@@ -36,6 +36,16 @@ export const OUTPUT_OPTION = {
   },
 } as const satisfies OptionTable
 
+/** On a host, this variable names the settings of its broker (own-broker.ts). */
+const SERVER_PROPERTIES = 'BROKERKIT_SERVER_PROPERTIES'
+const SOURCES_OF_BROKERS = [
+  'bootstrap-server',
+  'bootstrap-controller',
+  'zookeeper',
+  'cluster',
+  'command-config',
+]
+
 export type Pairs = Iterable<readonly [string, string]>
 
 export function wantsJson<Name extends string>(given: Given<Name | 'output'>): boolean {
@@ -65,9 +75,14 @@ export async function clientProperties(
     ...overrides,
     ...(bootstrap === undefined ? [] : [['bootstrap.servers', bootstrap] as const]),
   ])
-  const server = terminal.streams.env['BROKERKIT_SERVER_PROPERTIES']
+  const server = terminal.streams.env[SERVER_PROPERTIES]
   const beside = server ? await (await import('./own-broker.ts')).settingsBeside(server, settings) : []
   return new ClientProperties([...settings, ...beside]).resolve(terminal.streams.env)
+}
+
+/** Whether a call has a source for the addresses of brokers. Tools that word that error as Kafka's do ask this first. */
+export function namesBrokers(given: Given, { streams }: Terminal): boolean {
+  return SOURCES_OF_BROKERS.some((name) => given.has(name)) || Boolean(streams.env[SERVER_PROPERTIES])
 }
 
 /** `HOST:2181,…[/chroot]` stands for the brokers on the same hosts. */

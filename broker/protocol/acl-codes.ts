@@ -33,6 +33,24 @@ export const RESOURCE_CODES = {
 
 export type ResourceType = keyof typeof RESOURCE_CODES
 
+/** The operations that an ACL can allow on each type of resource. */
+export const OPERATIONS_OF: Readonly<Record<ResourceType, readonly Operation[]>> = {
+  Topic: ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describeConfigs', 'alterConfigs'],
+  Group: ['read', 'delete', 'describe', 'describeConfigs', 'alterConfigs'],
+  Cluster: [
+    'create',
+    'alter',
+    'describe',
+    'clusterAction',
+    'describeConfigs',
+    'alterConfigs',
+    'idempotentWrite',
+  ],
+  TransactionalId: ['write', 'describe', 'twoPhaseCommit'],
+  DelegationToken: ['describe'],
+  User: ['createTokens', 'describeTokens'],
+}
+
 export const ACL_OPERATION_CODES = { all: 2, ...OPERATION_CODES } as const
 export const PERMISSION_CODES = { deny: 2, allow: 3 } as const
 const PATTERN_CODES = { literal: 3, prefixed: 4 } as const

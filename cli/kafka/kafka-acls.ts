@@ -3,7 +3,7 @@ import { type Acl, type AclFilter, ANY_ACL, filterOf } from '../../broker/protoc
 import { KafkaError } from '../../broker/protocol/errors.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../client/admin/acls.ts'
 import type { Cluster } from '../../client/cluster.ts'
-import { wantsJson } from '../connect.ts'
+import { wantsJson, namesBrokers } from '../connect.ts'
 import { connectToBrokersOrControllers } from '../controllers.ts'
 import { callFailureOf, exceptionOf, ToolError, UsageError } from '../failures.ts'
 import { Given } from '../options.ts'
@@ -38,10 +38,11 @@ export const tool = defineTool({
   },
   options: OPTIONS,
   async run(given, terminal) {
-    const action = checkedAction(given)
+    const connection = connectionOptionsOf(given)
+    const action = checkedAction(given, namesBrokers(connection, terminal))
     if (action === 'add') checkAddition(given)
     const selections = action === 'list' ? [] : selectionsOf(given)
-    const cluster = await connectToBrokersOrControllers(connectionOptionsOf(given), terminal)
+    const cluster = await connectToBrokersOrControllers(connection, terminal)
     const run = { cluster, given, terminal, isOld: given.has('authorizer-properties') }
     if (action === 'add') await add(run, selections)
     if (action === 'remove') await remove(run, selections)

@@ -1,7 +1,14 @@
 /** kafka-broker-api-versions: the APIs and versions that each broker serves. Health checks of containers often run it. */
 import type { Broker } from '../../client/cluster.ts'
 import type { BrokerVersions } from '../../client/connection.ts'
-import { clientProperties, connect, CONNECTION_OPTIONS, OUTPUT_OPTION, wantsJson } from '../connect.ts'
+import {
+  clientProperties,
+  connect,
+  CONNECTION_OPTIONS,
+  OUTPUT_OPTION,
+  wantsJson,
+  namesBrokers,
+} from '../connect.ts'
 import { callFailureOf, messageOf } from '../failures.ts'
 import { defineTool } from '../tool.ts'
 import { KNOWN_APIS } from './kafka-broker-api-versions/known-apis.ts'
@@ -19,7 +26,7 @@ export const tool = defineTool({
   examples: { '--bootstrap-server localhost:9092': 'Ask all brokers of a cluster' },
   options: { ...CONNECTION_OPTIONS, ...OUTPUT_OPTION },
   async run(given, terminal) {
-    if (!given.has('cluster') && !given.has('command-config')) given.required('bootstrap-server')
+    if (!namesBrokers(given, terminal)) given.required('bootstrap-server')
     const defaults = [['default.api.timeout.ms', `${TIMEOUT_MS}`] as const]
     const cluster = await connect(given, terminal, await clientProperties(given, terminal, { defaults }))
     const { brokers } = await cluster.metadata([])

@@ -1,10 +1,10 @@
 /** kafka-configs: the settings of topics, brokers and groups, the quotas of clients, and the passwords of users. */
 import { KafkaError } from '../../broker/protocol/errors.ts'
 import { actionOf } from '../actions.ts'
-import { wantsJson } from '../connect.ts'
+import { wantsJson, namesBrokers } from '../connect.ts'
 import { connectToBrokersOrControllers } from '../controllers.ts'
 import { exceptionOf, messageWithAdvice, ToolError, UsageError } from '../failures.ts'
-import { defineTool } from '../tool.ts'
+import { defineTool, type Terminal } from '../tool.ts'
 import { entitiesOf, resourceTypeOf } from './kafka-configs/entities.ts'
 import { type ConfigOptions, OPTIONS } from './kafka-configs/options.ts'
 
@@ -24,7 +24,7 @@ export const tool = defineTool({
   },
   options: OPTIONS,
   async run(given, terminal) {
-    const action = checkedAction(given)
+    const action = checkedAction(given, terminal)
     const [entities, isOld, asJson] = [entitiesOf(given), given.has('zookeeper'), wantsJson(given)]
     const changes =
       action === 'alter' ? await (await import('./kafka-configs/changes.ts')).changesOf(given) : undefined
@@ -55,7 +55,7 @@ export const tool = defineTool({
   },
 })
 
-function checkedAction(given: ConfigOptions): 'describe' | 'alter' {
+function checkedAction(given: ConfigOptions, terminal: Terminal): 'describe' | 'alter' {
   const action = actionOf(
     given,
     ['describe', 'alter'],
@@ -63,8 +63,7 @@ function checkedAction(given: ConfigOptions): 'describe' | 'alter' {
   )
   given.exclude('describe', ['add-config', 'delete-config'])
   given.exclude('zookeeper', ['bootstrap-server', 'bootstrap-controller'])
-  const ways = ['bootstrap-server', 'bootstrap-controller', 'zookeeper', 'cluster', 'command-config'] as const
-  if (!ways.some((way) => given.has(way)))
+  if (!namesBrokers(given, terminal))
     throw new UsageError('Either --bootstrap-server or --bootstrap-controller must be specified.')
   if (given.has('all') && given.has('zookeeper'))
     throw new UsageError('--bootstrap-server must be specified for --all')

@@ -8,7 +8,7 @@ import {
 } from '../../client/admin/tokens.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { actionOf } from '../actions.ts'
-import { connect, CONNECTION_OPTIONS, OUTPUT_OPTION, wantsJson } from '../connect.ts'
+import { connect, CONNECTION_OPTIONS, OUTPUT_OPTION, wantsJson, namesBrokers } from '../connect.ts'
 import { callFailureOf, ToolError } from '../failures.ts'
 import type { Given, OptionTable } from '../options.ts'
 import { principalsOf } from '../principals.ts'
@@ -62,7 +62,7 @@ export const tool = defineTool({
   },
   options: OPTIONS,
   async run(given, terminal) {
-    const action = checkedAction(given)
+    const action = checkedAction(given, terminal)
     const cluster = await connect(given, terminal)
     if (action === 'describe') await describe(cluster, given, terminal)
     else if (action === 'create') await create(cluster, given, terminal)
@@ -71,14 +71,14 @@ export const tool = defineTool({
   report: (error, terminal) => terminal.err(callFailureOf(error)),
 })
 
-function checkedAction(given: Options): keyof typeof PERIODS | 'describe' {
+function checkedAction(given: Options, terminal: Terminal): keyof typeof PERIODS | 'describe' {
   const action = actionOf(
     given,
     ['create', 'renew', 'expire', 'describe'],
     'Command must include exactly one action: --create, --renew, --expire or --describe',
   )
-  if (!given.has('cluster'))
-    for (const name of ['bootstrap-server', 'command-config'] as const) given.required(name)
+  if (!namesBrokers(given, terminal)) given.required('bootstrap-server')
+  if (given.has('bootstrap-server') && !given.has('cluster')) given.required('command-config')
   if (action === 'renew' || action === 'expire') {
     given.required('hmac')
     given.exclude(action, action === 'renew' ? ['renewer-principal', 'owner-principal'] : ['owner-principal'])

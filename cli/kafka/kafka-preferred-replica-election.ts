@@ -1,6 +1,6 @@
 /** kafka-preferred-replica-election: the tool that kafka-leader-election replaced, with the output of Kafka 2.8. */
 import { partitionName } from '../../client/admin/leaders.ts'
-import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from '../connect.ts'
+import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION, namesBrokers } from '../connect.ts'
 import { exceptionOf, UsageError } from '../failures.ts'
 import { defineTool } from '../tool.ts'
 import {
@@ -19,7 +19,7 @@ export const tool = defineTool({
   options: { ...CONNECTION_OPTIONS, ...ZOOKEEPER_OPTION, ...ELECTION_OPTIONS },
   async run(given, terminal) {
     terminal.out('This tool is deprecated. Please use kafka-leader-election tool. Tracking issue: KAFKA-8405')
-    if (given.has('zookeeper') === (given.has('bootstrap-server') || given.has('cluster')))
+    if (!namesBrokers(given, terminal) || (given.has('zookeeper') && given.has('bootstrap-server')))
       throw new UsageError("Exactly one of '[bootstrap-server]' or '[zookeeper]' must be provided")
     const file = given.text('path-to-json-file')
     const partitions = file === undefined ? null : await readPartitions(file)

@@ -1,8 +1,12 @@
 import { writeFileSync } from 'node:fs'
+import path from 'node:path'
 
 import { settingsBeside } from '../../cli/own-broker.ts'
 import { brokerAddresses } from '../../provision/plan/plan.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { startBroker } from '../support/start-broker.ts'
 import { tempFolder } from '../support/temp-folder.ts'
+import { runOurs } from './harness/in-process.ts'
 
 const newPath = tempFolder()
 const NODES = [1, 2, 3].map((id) => ({ id, address: `10.0.1.1${id}` }))
@@ -40,4 +44,46 @@ test('a client with a login of its own keeps it', async () => {
 
 test.each(['10.0.2.11:9092', 'localhost:19092'])("%s never gets the broker's certificate", async (other) => {
   expect(await onFirstNode(true, { 'bootstrap.servers': other })).toEqual({})
+})
+
+test('beside a broker, no tool asks for an address', async () => {
+  const port = await freePorts(1)
+  const broker = await startBroker({ port, overrides: { 'group.initial.rebalance.delay.ms': '0' } })
+  const env = { BROKERKIT_SERVER_PROPERTIES: path.join(broker.folder, 'server.properties') }
+  const lines = [
+    'kafka-topics --create --topic t',
+    'kafka-acls --list',
+    'kafka-broker-api-versions',
+    'kafka-client-metrics --list',
+    'kafka-cluster cluster-id',
+    'kafka-configs --describe --topic t',
+    'kafka-console-producer --topic t',
+    'kafka-console-consumer --topic t --exit-at-end',
+    'kafka-consumer-groups --list',
+    'kafka-consumer-perf-test --topic t --num-records 1',
+    'kafka-delegation-tokens --describe',
+    'kafka-e2e-latency --topic t --num-records 1 --producer-acks 1 --record-size 1',
+    'kafka-features describe',
+    'kafka-get-offsets',
+    'kafka-groups --list',
+    'kafka-leader-election --election-type preferred --all-topic-partitions',
+    'kafka-log-dirs --describe',
+    'kafka-metadata-quorum describe --status',
+    'kafka-preferred-replica-election',
+    'kafka-producer-perf-test --topic t --num-records 1 --throughput -1 --record-size 1',
+    'kafka-reassign-partitions --list',
+    'kafka-transactions list',
+    'kafka-verifiable-producer --topic t --max-messages 1',
+    'kafka-verifiable-consumer --topic t --group-id g --max-messages 1',
+  ]
+  const asking: string[] = []
+  try {
+    for (const line of lines) {
+      const { stderr } = await runOurs(line, { env, stdin: 'a record\n' })
+      if (/bootstrap|--help/.test(stderr)) asking.push(`${line}: ${stderr}`)
+    }
+  } finally {
+    await broker.stop()
+  }
+  expect(asking).toEqual([])
 })

@@ -2,7 +2,13 @@
  * How handlers ask for a client's rights. A handler asks before it looks whether a resource exists, so that a refusal
  * reveals nothing. An allowed request allocates nothing here.
  */
-import { CLUSTER_NAME, type Operation, OPERATION_CODES, type ResourceType } from '../../protocol/acl-codes.ts'
+import {
+  OPERATIONS_OF,
+  CLUSTER_NAME,
+  type Operation,
+  OPERATION_CODES,
+  type ResourceType,
+} from '../../protocol/acl-codes.ts'
 import { type ErrorName, KafkaError, shortened } from '../../protocol/errors.ts'
 import { FULL_ACCESS } from '../../security/access.ts'
 import type { RequestContext } from '../context.ts'
@@ -61,27 +67,13 @@ export async function describable<Item>(
   return permitted
 }
 
-const OPERATIONS_OF = {
-  Topic: ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describeConfigs', 'alterConfigs'],
-  Group: ['read', 'delete', 'describe', 'describeConfigs', 'alterConfigs'],
-  Cluster: [
-    'create',
-    'alter',
-    'describe',
-    'clusterAction',
-    'describeConfigs',
-    'alterConfigs',
-    'idempotentWrite',
-  ],
-} as const
-
 /** The authorized operations in a response whose request did not ask for them. */
 export const NOT_ASKED = -(2 ** 31)
 
 /** What the client may do with a resource. Each operation sets the bit of its code (KIP-430). */
 export function authorizedOperations(
   { access }: Client,
-  type: keyof typeof OPERATIONS_OF,
+  type: 'Topic' | 'Group' | 'Cluster',
   name: string,
 ): number {
   let bits = 0

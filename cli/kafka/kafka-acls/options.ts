@@ -56,17 +56,14 @@ export const OPTIONS = {
 export type AclOptions = Given<keyof typeof OPTIONS>
 
 /** Throws a UsageError for options that do not go together. */
-export function checkedAction(given: AclOptions): 'add' | 'remove' | 'list' {
+export function checkedAction(given: AclOptions, hasBrokers: boolean): 'add' | 'remove' | 'list' {
   const refuseIf = (isWrong: boolean, message: string): void => {
     if (isWrong) throw new UsageError(message)
   }
   const ways = ['bootstrap-server', 'bootstrap-controller', 'authorizer-properties'] as const
   const waysGiven = ways.filter((way) => given.has(way))
   refuseIf(waysGiven.length > 1, `Only one of --${waysGiven.join(' or --')} must be specified`)
-  refuseIf(
-    waysGiven.length === 0 && !given.has('cluster-name') && !given.has('command-config'),
-    'One of --bootstrap-server or --bootstrap-controller must be specified',
-  )
+  refuseIf(!hasBrokers, 'One of --bootstrap-server or --bootstrap-controller must be specified')
   const action = actionOf(
     given,
     ['add', 'remove', 'list'],

@@ -1,5 +1,6 @@
 /** Turns the command line of kafka-acls into resources and their entries. */
 import {
+  OPERATIONS_OF,
   type Acl,
   ACL_OPERATION_CODES,
   CLUSTER_NAME,
@@ -30,23 +31,6 @@ const RESOURCE_OPTIONS = [
   ['delegation-token', 'DelegationToken'],
   ['user-principal', 'User'],
 ] as const
-
-const POSSIBLE: Readonly<Record<ResourceType, Operations>> = {
-  Topic: ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describeConfigs', 'alterConfigs'],
-  Group: ['read', 'delete', 'describe', 'describeConfigs', 'alterConfigs'],
-  Cluster: [
-    'create',
-    'alter',
-    'describe',
-    'clusterAction',
-    'describeConfigs',
-    'alterConfigs',
-    'idempotentWrite',
-  ],
-  TransactionalId: ['write', 'describe', 'twoPhaseCommit'],
-  DelegationToken: ['describe'],
-  User: ['createTokens', 'describeTokens'],
-}
 
 type Role = { readonly [Type in ResourceType]?: Operations }
 const ROLES: readonly (readonly ['producer' | 'idempotent' | 'consumer', Role])[] = [
@@ -100,7 +84,7 @@ export function selectionsOf(given: AclOptions): Selection[] {
 
 function operationsOf(given: AclOptions, type: ResourceType): Operations {
   if (!given.has('operation')) return ['all']
-  const possible = [...POSSIBLE[type], 'all'] as const
+  const possible = [...OPERATIONS_OF[type], 'all'] as const
   return given.all('operation').map((typed) => {
     const isTyped = (word: string): boolean =>
       word.toLowerCase() === typed.trim().replaceAll('_', '').toLowerCase()

@@ -7,6 +7,7 @@ import {
   OUTPUT_OPTION,
   type Pairs,
   ZOOKEEPER_OPTION,
+  namesBrokers,
 } from '../../connect.ts'
 import {
   CONSUMER_CONFIG_OPTION,
@@ -122,9 +123,11 @@ const RANGE_OPTIONS = ['tail', 'from-time', 'to-time'] as const
 export async function planOf(given: Given<Name>, terminal: Terminal): Promise<Plan> {
   const topics = await topicsOf(given)
   checkCombinations(given)
+  if (!namesBrokers(given, terminal)) given.required('bootstrap-server')
   const hasOwnOptions = given.inOrder.some(([name]) => name !== 'cluster' && (OPTIONS[name] as Option).own)
+  // Kafka prints this on stdout since 4.2, where older scripts take it for a record.
   for (const [former, present] of RENAMED.filter(([name]) => given.has(name)))
-    terminal[hasOwnOptions ? 'err' : 'out'](
+    terminal.err(
       `Option --${former} is deprecated and will be removed in a future version. Use --${present} instead.`,
     )
   const [fromMs, toMs] = (['from-time', 'to-time'] as const).map((name) => parseTime(name, given.text(name)))
@@ -157,7 +160,6 @@ function checkCombinations(given: Given<Name>): void {
     throw new UsageError('Options from-beginning and offset cannot be specified together.')
   for (const name of ['tail', 'from-time'] as const)
     given.exclude(name, ['from-beginning', 'offset', 'from-time'])
-  if (!given.has('zookeeper') && !given.has('cluster')) given.required('bootstrap-server')
   for (const [former, present] of RENAMED)
     if (given.has(former) && given.has(present))
       throw new UsageError(`Options --${former} and --${present} cannot be specified together.`)

@@ -129,6 +129,9 @@ async function fill({ cluster }: Scene): Promise<void> {
   await transactional.close()
 }
 
+const DEPRECATION =
+  'Our tool says on stderr that an option is deprecated, so that the line is not among the records.'
+
 export const script: Script = {
   settings: { 'transaction.state.log.num.partitions': '1' },
   files: {
@@ -149,7 +152,7 @@ export const script: Script = {
       line: `${all('words', 4)} ${printing('timestamp', 'partition', 'offset', 'delivery', 'epoch', 'headers', 'key')}`,
     },
     {
-      line: `${all('words', 3)} --property print.key=TRUE --property key.separator=" = " --property line.separator=; --property null.literal=- --property print.headers=true --property headers.separator=+`,
+      line: `${all('words', 3)} --formatter-property print.key=TRUE --formatter-property key.separator=" = " --formatter-property line.separator=; --formatter-property null.literal=- --formatter-property print.headers=true --formatter-property headers.separator=+`,
     },
     {
       line: `${all('words', 3)} --formatter-config $DIR/formatter.properties --formatter-property print.value=false ${printing('offset')}`,
@@ -174,7 +177,11 @@ export const script: Script = {
     { line: `${CONSOLE} --topic words --partition 0 --timeout-ms 300` },
     { line: `${all('words', 1)} --group g1` },
     { line: `${all('words', 2)} --group g1 --command-property group.protocol=consumer` },
-    { line: `${CONSOLE} --topic words --max-messages 2 --consumer.config $DIR/consumer.properties` },
+    { line: `${CONSOLE} --topic words --max-messages 2 --command-config $DIR/consumer.properties` },
+    {
+      line: `${all('words', 1)} --property print.key=true`,
+      differs: { stdout: DEPRECATION, stderr: DEPRECATION },
+    },
     { line: `${CONSOLE} --topic "no name" --from-beginning` },
     { line: `${CONSOLE} --from-beginning` },
     { line: `${CONSOLE} --topic words --partition 0 --offset first` },
