@@ -179,8 +179,7 @@ export class SimulatedQuorum {
    * repair that case.
    */
   backUp(): () => void {
-    const right = (entry: Entry): string => this.#damaged.get(entry.key) ?? entry.value
-    const tree = new Map([...this.#tree].map(([key, entry]) => [key, { ...entry, value: right(entry) }]))
+    const tree = new Map([...this.#tree].map(([key, entry]) => [key, this.#undamaged(entry)]))
     const { revision } = this
     const topicsIn = (entries: ReadonlyMap<string, Entry>): string =>
       [...entries.values()]
@@ -244,11 +243,13 @@ export class SimulatedQuorum {
   /** The tree for checks from outside the brokers, with the right values of damaged keys. */
   wholeTree(): TreeUpdate {
     const { changes, ...tree } = this.servedTree()
-    const right = changes.map(({ key, entry }) => ({
-      key,
-      entry: { ...entry, value: this.#damaged.get(key) ?? entry.value },
-    }))
-    return { ...tree, changes: right }
+    return { ...tree, changes: changes.map(({ key, entry }) => ({ key, entry: this.#undamaged(entry) })) }
+  }
+
+  /** The entry as it was before any damage. The revision of a state says since when its replicas are in sync. */
+  #undamaged<E extends Entry>(entry: E): E {
+    const value = this.#damaged.get(entry.key)
+    return value === undefined ? entry : { ...entry, value, modRevision: this.#writtenAt.get(entry.key)! }
   }
 
   /** The whole tree as a metadata image. */
