@@ -19,6 +19,8 @@ export { partitionOfKey, type Partitioner, roundRobin } from './producer/partiti
 
 export { Consumer, consumerOptionsOf } from './consumer/consumer.ts'
 export type * from './consumer/consumer.ts'
+export { CommitFailedError } from './consumer/group/offsets.ts'
+export { NoPositionError } from './consumer/start-offsets.ts'
 export {
   type Assignor,
   cooperativeStickyAssignor,

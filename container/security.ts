@@ -66,7 +66,7 @@ function takeApacheStores(settings: Settings, machine: Machine): void {
   }
 }
 
-/** Bitnami's image finds its files by fixed names, and asks clients for certificates unless it is told not to. */
+/** Bitnami's image finds its files by fixed names, and asks clients for certificates unless a variable turns that off. */
 function takeBitnamiStores(settings: Settings, { listeners }: Listeners, machine: Machine): void {
   const [type = 'JKS', password] = [
     settings.take('tls.type')?.toUpperCase(),

@@ -175,7 +175,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     return start !== undefined || endOffset === undefined ? undefined : Math.max(0, endOffset - position)
   }
 
-  /** Polls return no records of these partitions (default: all). A partition that is assigned anew is not paused. */
+  /** Polls return no records of these partitions (default: all). A partition that a later rebalance assigns is not paused. */
   pause(partitions: readonly TopicPartition[] = this.assignment()): void {
     this.#readers.setPaused(partitions, true)
   }
@@ -256,7 +256,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
 
   /**
    * Commits these offsets, or the positions. It waits through rebalances and changes of the coordinator. It throws a
-   * CommitFailedError if the member does not have one of the partitions any more.
+   * CommitFailedError if the member has lost one of the partitions.
    */
   async commit(offsets: readonly PartitionOffset[] = this.positions()): Promise<void> {
     const groupId = this.#needGroup('commit', { whileClosing: true })

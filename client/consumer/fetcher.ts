@@ -112,7 +112,9 @@ export class Fetcher {
     const isMadeAgain = reader.topicId !== ZERO_UUID && reader.endOffset !== undefined
     reader.topicId = topicId
     if (!isMadeAgain) return
-    this.#background.warn(`Topic ${reader.topic} was deleted and made again. Reading ${reader.name} anew.`)
+    this.#background.warn(
+      `Topic ${reader.topic} was deleted and made again. Reading ${reader.name} from its beginning.`,
+    )
     reader.endOffset = undefined
     reader.moveTo(this.#background.settings.autoOffsetReset === 'none' ? 'reset' : 'earliest')
   }

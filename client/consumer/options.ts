@@ -1,5 +1,6 @@
 /** The options of a consumer, their defaults, and their names in Java's clients. */
 import { ConfigError } from '../../broker/config/config-error.ts'
+import { durationMs } from '../duration.ts'
 import { type ClientProperties, given } from '../properties.ts'
 import {
   type Assignor,
@@ -149,15 +150,12 @@ function assignorCalled(text: string): Assignor {
   )
 }
 
-const BY_DURATION = /^by_duration:P(?=.*\d)(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i
-
 function resetOf(text: string | undefined): ConsumerOptions['autoOffsetReset'] {
   if (text === undefined || text === 'earliest' || text === 'latest' || text === 'none') return text
-  const duration = BY_DURATION.exec(text)
-  if (duration === null)
+  const agoMs = durationMs(/^by_duration:(.*)/i.exec(text)?.[1] ?? '')
+  if (agoMs === undefined || agoMs < 0)
     throw new ConfigError(
       `Invalid value ${text} for configuration auto.offset.reset: It must be earliest, latest, none, or a duration such as by_duration:PT1H.`,
     )
-  const [, days = 0, hours = 0, minutes = 0, seconds = 0] = duration
-  return { agoMs: Math.round((((+days * 24 + +hours) * 60 + +minutes) * 60 + +seconds) * 1000) }
+  return { agoMs }
 }

@@ -53,7 +53,7 @@ export class PartitionReader implements TopicPartition {
   /** The offset of the next record to hand out, and the leader epoch of the record before it. */
   position = -1
   epoch = -1
-  /** The same for the next fetch. */
+  /** The offset of the next fetch, and the leader epoch of the record before it. */
   fetchOffset = -1
   fetchEpoch = -1
   /** The end of what this consumer may read, by the latest fetch. */

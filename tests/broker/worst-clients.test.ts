@@ -105,7 +105,9 @@ test('the most expensive subscription regex that is accepted does not block the 
     assignments: [],
     configs: [],
   }))
-  await client.sendToAny(CreateTopics, 7, { topics })
+  // On a busy machine, all of them together take longer than a request may.
+  for (let first = 0; first < TOPICS; first += 50)
+    await client.sendToAny(CreateTopics, 7, { topics: topics.slice(first, first + 50) })
   const beat = (subscribedTopicRegex: string) => async (): Promise<string> => {
     const groupId = `group-${subscribedTopicRegex.length}`
     await client.sendToAny(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [groupId] })
@@ -128,7 +130,7 @@ test('the most expensive subscription regex that is accepted does not block the 
   const costly = '(.{0,150})'.repeat(6)
   expect(await beat(costly)()).toBe('NONE')
   expect(await longestTurnMs(beat(costly))).toBeLessThan(LONGEST_TURN_MS)
-})
+}, 180_000)
 
 describe('a request with a long list', () => {
   const indexes = Array.from({ length: 80_000 }, (_, index) => index)

@@ -1,13 +1,8 @@
 /** Reads the values of `--to-datetime` and `--by-duration`. Errors begin with Kafka's sentence, and go on with an example. */
+import { durationMs } from '../../../client/duration.ts'
 import { ToolError } from '../../failures.ts'
 
 const DATE_TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3})(?:Z|([+-]\d\d)(?::?(\d\d))?)?$/
-const NUMBER = String.raw`([+-]?\d+)`
-const DURATION = new RegExp(
-  String.raw`^([+-]?)P(?!$)(?:${NUMBER}D)?(?:T(?!$)(?:${NUMBER}H)?(?:${NUMBER}M)?(?:([+-]?\d+(?:[.,]\d{0,9})?)S)?)?$`,
-  'i',
-)
-const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000]
 
 /** Returns milliseconds since 1970. A time without a zone is in UTC. */
 export function parseDateTime(text: string): number {
@@ -27,16 +22,12 @@ export function parseDateTime(text: string): number {
 
 /** Returns the milliseconds of an ISO 8601 duration with days, hours, minutes and seconds. */
 export function parseDuration(text: string): number {
-  const [, sign, ...amounts] = DURATION.exec(text) ?? []
-  if (sign === undefined)
+  const ms = durationMs(text)
+  if (ms === undefined)
     throw new ToolError(
       'Text cannot be parsed to a Duration',
       'java.time.format.DateTimeParseException',
       'Write the duration like this: PT15M for 15 minutes, P1DT12H for a day and a half.',
     )
-  const ms = UNITS_MS.reduce(
-    (sum, unit, index) => sum + unit * Number(amounts[index]?.replace(',', '.') ?? 0),
-    0,
-  )
-  return Math.round(sign === '-' ? -ms : ms)
+  return ms
 }

@@ -13,7 +13,7 @@ import type { Terminal } from '../../tool.ts'
 
 interface Findings {
   readonly directories: string[]
-  /** Of the first formatted directory. */
+  /** The value in the first formatted directory. */
   metadata: MetaProperties | undefined
   readonly problems: string[]
 }

@@ -136,7 +136,7 @@ function moveOne(hands: Hand[]): boolean {
   for (const giver of hands.toReversed())
     for (const taker of hands) {
       if (giver.partitions.length - taker.partitions.length < 2) break
-      // The last partitions of a hand are those that it did not own before.
+      // The last partitions of a hand are the ones that its member did not own before.
       const index = giver.partitions.findLastIndex(({ topic }) => taker.topics.has(topic))
       if (index < 0) continue
       taker.partitions.push(...giver.partitions.splice(index, 1))

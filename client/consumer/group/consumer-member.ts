@@ -1,6 +1,6 @@
 /**
  * A member of a group with the consumer protocol (KIP-848). Its heartbeats bring the partitions that it should have, and
- * report those that it has. Each heartbeat has all fields, so a lost response needs no special care.
+ * report the partitions that it has. Each heartbeat has all fields, so a lost response needs no special care.
  */
 import { ConsumerGroupHeartbeat } from '../../../broker/protocol/apis/consumer-group-heartbeat.ts'
 import type { KafkaError } from '../../../broker/protocol/errors.ts'

@@ -188,7 +188,7 @@ describe.each(Object.entries(KINDS))('%s members', (kind, ofKind) => {
   })
 })
 
-test('a member without an assignor in common with its group is told so', async () => {
+test('a member without an assignor in common with its group gets an error that says so', async () => {
   const [topic, groupId] = [await scene.topic([]), scene.name()]
   await scene.member(topic, { groupId }).has(1)
   expect(String(await scene.member(topic, { groupId, assignors: [roundRobinAssignor] }).ended)).toContain(
