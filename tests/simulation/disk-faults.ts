@@ -95,9 +95,10 @@ function damage(ground: Ground): Begun | undefined {
   const { index, leader, isr } = pick(world.random, partitions)
   const damaged = brokers.find(({ id }) => id === leader)
   const other = brokers.find(({ id }) => id !== leader && isr.includes(id))
-  const file = damaged?.disk.damageBelow(LOG_DIRECTORIES.map((directory) => `${directory}/${name}-${index}`))
-  if (isr.length < brokers.length || other === undefined || file === undefined) return undefined
-  damaged!.isHarmed = true
+  if (isr.length < brokers.length || damaged === undefined || other === undefined) return undefined
+  const file = damaged.disk.damageBelow(LOG_DIRECTORIES.map((directory) => `${directory}/${name}-${index}`))
+  if (file === undefined) return undefined
+  damaged.isHarmed = true
   const { what, ...begun } = loseDisk(ground, other, LOG_DIRECTORIES)
   return { ...begun, what: `a byte of ${file} of broker ${leader} is wrong, and ${what}` }
 }
