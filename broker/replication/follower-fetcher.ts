@@ -10,6 +10,7 @@ import type { Peer } from '../network/peer.ts'
 import { Fetch } from '../protocol/apis/fetch.ts'
 import { ListOffsets } from '../protocol/apis/list-offsets.ts'
 import { type ErrorName, errorName, KafkaError } from '../protocol/errors.ts'
+import { splitBatches } from '../protocol/record-batch.ts'
 import type { DecodedResponse, RequestToSend } from '../protocol/schema.ts'
 import type { BrokerClock } from '../runtime/broker-clock.ts'
 import type { Logger } from '../runtime/logger.ts'
@@ -44,6 +45,8 @@ const GATHER_MS = 10
  */
 const SHORT_POLL_MS = 50
 const SHORT_POLLS_FOR_MS = 1000
+/** How long the leader has to repair a batch with an impossible leader epoch. It is time for more than one attempt. */
+const EPOCH_REPAIR_MS = 30_000
 
 /** What a follower needs from its connection. */
 export type LeaderConnection = Pick<Peer, 'request' | 'close'>
@@ -93,6 +96,8 @@ class Followed implements Fetchable {
   cannotAppend = false
   /** Whether this follower had all acknowledged records at the leader's last answer. */
   isInSync = false
+  /** Since when the leader has been sending batches with impossible leader epochs. */
+  oddEpochSinceMs: number | undefined
 
   constructor(partition: Partition) {
     this.partition = partition
@@ -379,6 +384,7 @@ export class FollowerFetcher {
         if (answer.records !== null && answer.records.length > 0) {
           const { throttle } = this.#options
           if (throttle.isLimited && this.#isThrottled(entry)) throttle.record(answer.records.length)
+          if (!entry.isInSync) this.#checkEpochs(entry, answer.records)
           if (answer.removedUpTo > 0) await partition.log.lacksRemoved(answer.removedUpTo)
           await partition.appendFromLeader(answer.records, leaderEpoch)
           entry.hasAppended = true
@@ -402,6 +408,24 @@ export class FollowerFetcher {
       )
       entry.failing = true
     }
+  }
+
+  /**
+   * Throws CORRUPT_MESSAGE if a batch has a leader epoch that no leader has had, so that the leader repairs it. No
+   * checksum covers the epoch. If the batch stays as it is, it is copied after all: an intact log may have later
+   * epochs than a quorum that was restored.
+   */
+  #checkEpochs(entry: Followed, records: Buffer): void {
+    const odd = splitBatches(records).find(
+      ({ leaderEpoch }) => leaderEpoch < -1 || leaderEpoch > entry.leaderEpoch,
+    )
+    const nowMs = this.#options.clock.monotonicMs()
+    entry.oddEpochSinceMs = odd && (entry.oddEpochSinceMs ?? nowMs)
+    if (odd === undefined || nowMs - entry.oddEpochSinceMs! >= EPOCH_REPAIR_MS) return
+    throw new KafkaError(
+      'CORRUPT_MESSAGE',
+      `the leader of epoch ${entry.leaderEpoch} sent a batch at offset ${odd.baseOffset} with leader epoch ${odd.leaderEpoch}`,
+    )
   }
 
   #tellMissedRemovals({ topic, index, log }: Partition, { removedUpTo }: FetchedPartition): void {

@@ -29,15 +29,24 @@ export function findDamage(log: PartitionLog, offset: number, maxBytes: number):
   while (scanner.position - start < maxBytes) {
     const { position } = scanner
     const batch = scanner.nextIntact()
-    const isElsewhere = batch !== undefined && (batch.lastOffset < next || batch.lastOffset >= endOffset)
-    const problem = isElsewhere
-      ? `the batch at byte ${position} has offsets from before or after`
-      : scanner.problem
+    const wrong = batch && headerMismatch(log, batch, { from: next, to: endOffset })
+    const problem = wrong === undefined ? scanner.problem : `the batch at byte ${position} has ${wrong}`
     if (problem !== undefined) return { offset: next, file: segment.path, problem }
     if (batch === undefined) return undefined
     next = batch.lastOffset + 1
   }
   return undefined
+}
+
+/** Checks the offsets and the leader epoch of a batch, because its checksum does not cover them. */
+function headerMismatch(
+  log: PartitionLog,
+  { baseOffset, lastOffset, leaderEpoch }: BatchView,
+  { from, to }: { readonly from: number; readonly to: number },
+): string | undefined {
+  if (lastOffset < from || lastOffset >= to) return 'offsets from before or after'
+  const epoch = log.epochAt(baseOffset)
+  return epoch === -1 || epoch === leaderEpoch ? undefined : `leader epoch ${leaderEpoch} instead of ${epoch}`
 }
 
 /**

@@ -234,6 +234,26 @@ test('reports damaged records to the leader until it gets intact ones', async ()
   expect(partitionsIn(await next(Fetch))).toMatchObject([{ fetchOffset: 3, wasDamaged: false }])
 })
 
+test.each([250, -16_777_211])(
+  'reports the leader epoch %d as damaged, but only for half a minute',
+  async (leaderEpoch) => {
+    const records = batchOf(3, { leaderEpoch })
+    fetcher.follow(scene.partition)
+    for (const [wasDamaged, pauseMs] of [
+      [false, 200],
+      [true, 30_000],
+      [true, 0],
+    ] as const) {
+      const asked = await next(Fetch)
+      expect(partitionsIn(asked)).toMatchObject([{ fetchOffset: 0, wasDamaged }])
+      asked.answer(fetched({ records, highWatermark: 3 }))
+      await settle()
+      scene.clock.advance(pauseMs)
+    }
+    expect(partitionsIn(await next(Fetch))).toMatchObject([{ fetchOffset: 3, wasDamaged: false }])
+  },
+)
+
 test('reports records as damaged if the leader refuses the offsets that it sent in the same epoch', async () => {
   fetcher.follow(scene.partition)
   ;(await next(Fetch)).answer(fetched({ records: batchOf(3, { leaderEpoch: 5 }), highWatermark: 1 }))

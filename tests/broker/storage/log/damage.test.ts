@@ -6,6 +6,7 @@ import { CrashingFiles } from '../../../support/crashing-files.ts'
 import { clientBatch, openLogs, storageConfig, TOPIC_ID, valuesOf } from '../../../support/log-scene.ts'
 
 const LENGTH_AT = 8
+const EPOCH_AT = 12
 const MAX_BYTES = 1_000_000
 
 let files: CrashingFiles
@@ -61,6 +62,7 @@ test.each<[string, () => void]>([
   ['a length that is too small', () => overwrite(position + LENGTH_AT, length(20))],
   ['a length that is too large', () => overwrite(position + LENGTH_AT, length(100_000))],
   ['a length below zero', () => overwrite(position + LENGTH_AT, length(-12))],
+  ['a leader epoch', () => overwrite(position + EPOCH_AT + 3, Buffer.from([0xfc]))],
   ['all bytes of two batches', () => overwrite(position, Buffer.alloc(whole[1]!.sizeBytes + 30))],
 ])('finds damage to %s, and repairs it with the batches of another replica', async (_what, damage) => {
   damage()
