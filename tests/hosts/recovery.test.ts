@@ -142,7 +142,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     await expect(recoverQuorum.perform(used.trial.place(), {})).rejects.toThrow(
       /ledger +\S+ +1 +3 +1500 +known[\s\S]*Nothing was changed[\s\S]*--yes/,
     )
-    expect(await onAll('ls /home/kafka/quorum')).toEqual(['member', 'member', 'member'])
+    expect(await onAll('ls -I planted /home/kafka/quorum')).toEqual(['member', 'member', 'member'])
   })
 
   test('recover-quorum, killed three times, restores topic settings and elects an up-to-date leader', async () => {

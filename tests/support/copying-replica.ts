@@ -6,6 +6,7 @@ import type { RequestContext } from '../../broker/handlers/context.ts'
 import { FetchSessions } from '../../broker/handlers/support/fetch-sessions.ts'
 import { fetch } from '../../broker/handlers/fetch.ts'
 import { listOffsets } from '../../broker/handlers/list-offsets.ts'
+import { RequestBudget } from '../../broker/handlers/support/request-budget.ts'
 import type { BrokerRegistration } from '../../broker/metadata/image.ts'
 import { ByteReader } from '../../broker/protocol/reader.ts'
 import { encodeBatch } from '../../broker/protocol/record-codec.ts'
@@ -63,6 +64,7 @@ export class CopyingReplica {
     this.partition = partition
     this.context = {
       apiVersion: 17,
+      budget: new RequestBudget(true),
       identity: ANONYMOUS,
       access: FULL_ACCESS,
       brokerId: this.id,

@@ -1,4 +1,3 @@
-import { formatProperties } from '../../../broker/config/properties-file.ts'
 import { lookAtRuntimeSettings } from '../../../provision/steps/runtime-settings.ts'
 import type { PlannedHost } from '../../../provision/steps/services.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
@@ -6,13 +5,13 @@ import { ScriptedHost } from '../../support/scripted-host.ts'
 const machine = new ScriptedHost([[/broker-admin/, '{"ok":true}']])
 
 const hosts = [1, 2].map((id): PlannedHost => {
-  const serverProperties = formatProperties([
+  const settings = new Map([
     ['node.id', String(id)],
     ['log.retention.hours', '72'],
     ['ssl.key.password', 'planned'],
   ])
   const inventory = { id, name: `b-${id}`, address: `10.0.1.1${id}` }
-  return { host: machine, inventory, plan: { serverProperties } } as unknown as PlannedHost
+  return { host: machine, inventory, plan: { settings } } as unknown as PlannedHost
 })
 
 function look(
