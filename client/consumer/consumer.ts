@@ -217,7 +217,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
         const nowMs = performance.now()
         if (!(nowMs < deadlineMs)) return []
         signal?.addEventListener('abort', pollBell.ring)
-        await pollBell.wait(Math.min(deadlineMs, this.#autoCommitMs) - nowMs)
+        await pollBell.wait(Math.min(deadlineMs - nowMs, Math.max(TURN_MS, this.#autoCommitMs - nowMs)))
         signal?.removeEventListener('abort', pollBell.ring)
       }
     } finally {
@@ -335,8 +335,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   #scheduleAutoCommit(): void {
-    if (this.settings.autoCommit)
-      this.#autoCommitMs = performance.now() + Math.max(TURN_MS, this.settings.autoCommitIntervalMs)
+    if (this.settings.autoCommit) this.#autoCommitMs = performance.now() + this.settings.autoCommitIntervalMs
   }
 
   async #autoCommit(): Promise<void> {
