@@ -33,13 +33,6 @@ export interface TimeOfDay {
   readonly nowMs: number
   /** Equal to `nowMs`, or earlier while the clock is in doubt. */
   readonly surelyMs: number
-  /**
-   * The time if only the first jump in doubt is counted. Ages of times that were written during the doubt are
-   * measured with it, so that later jumps do not add to them.
-   */
-  readonly onceJumpedMs: number
-  /** Time since the first jump in doubt. No time that was written during the doubt is older. Infinity without a doubt. */
-  readonly jumpedForMs: number
 }
 
 /** What a broker stores about its clock until its next start. */
@@ -105,11 +98,7 @@ export class BrokerClock implements Clock {
     this.#compare()
     const surelyMs = this.#lastMs - Math.max(0, this.#aheadMs)
     const nowMs = this.#lastMs + Math.max(0, -this.#aheadMs)
-    const aheadBeforeMs = this.#aheadMs - this.#doubtedMs
-    const firstMs = aheadBeforeMs > TOLERATED_MS ? aheadBeforeMs : (this.#jumps[0]?.aheadMs ?? 0)
-    const onceJumpedMs = this.#aheadMs < 0 ? nowMs : Math.min(nowMs, surelyMs + firstMs)
-    const leftMs = (this.#jumps[0]?.untilMs ?? Number.NEGATIVE_INFINITY) - this.#lastMonotonicMs
-    return { nowMs, surelyMs, onceJumpedMs, jumpedForMs: DOUBTED_FOR_MS - leftMs }
+    return { nowMs, surelyMs }
   }
 
   /**

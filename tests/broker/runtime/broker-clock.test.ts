@@ -57,12 +57,7 @@ describe('one broker', () => {
   test('uses the time of its machine', () => {
     machine.clock.advance(100 * DAY_MS)
     const nowMs = machine.clock.now()
-    expect(machine.broker.timeOfDay()).toEqual({
-      nowMs,
-      surelyMs: nowMs,
-      onceJumpedMs: nowMs,
-      jumpedForMs: Infinity,
-    })
+    expect(machine.broker.timeOfDay()).toEqual({ nowMs, surelyMs: nowMs })
     expect(machine.broker.now()).toBe(nowMs)
     expect(machine.broker).toMatchObject({ aheadMs: 0, doubtedForMs: undefined })
   })
@@ -75,17 +70,6 @@ describe('one broker', () => {
     expect(machine.aheadMs).toBe(8 * DAY_MS)
     expect(machine.broker.doubtedForMs).toBe(DOUBTED_FOR_MS - DAY_MS)
     expect(machine.broker.now()).toBe(machine.clock.now())
-  })
-
-  test('reports the time after the first of several jumps', () => {
-    const rightMs = machine.clock.now()
-    machine.clock.jump(8 * DAY_MS)
-    expect(machine.broker.timeOfDay().onceJumpedMs).toBe(rightMs + 8 * DAY_MS)
-    machine.clock.jump(14 * DAY_MS)
-    const time = { nowMs: rightMs + 22 * DAY_MS, surelyMs: rightMs, onceJumpedMs: rightMs + 8 * DAY_MS }
-    expect(machine.broker.timeOfDay()).toEqual({ ...time, jumpedForMs: 0 })
-    machine.clock.advance(HOUR_MS)
-    expect(machine.broker.timeOfDay().jumpedForMs).toBe(HOUR_MS)
   })
 
   test('accepts a jump ahead after three days', () => {
@@ -118,12 +102,7 @@ describe('one broker', () => {
   test('follows a jump back and small corrections at once', () => {
     machine.clock.jump(-8 * DAY_MS)
     const nowMs = machine.clock.now()
-    expect(machine.broker.timeOfDay()).toEqual({
-      nowMs,
-      surelyMs: nowMs,
-      onceJumpedMs: nowMs,
-      jumpedForMs: Infinity,
-    })
+    expect(machine.broker.timeOfDay()).toEqual({ nowMs, surelyMs: nowMs })
     machine.clock.jump(60 * SECOND_MS)
     expect(machine.aheadMs).toBe(0)
   })
