@@ -22,10 +22,11 @@ import { Producer } from '../../../client/producer/producer.ts'
 export const FIRST_TIME_MS = Date.parse('2020-01-01T00:00:00Z')
 const SESSION_MS = 1_800_000
 
-/** For brokers: no member times out, and no record of 2020 is deleted. */
+/** For brokers: no member times out, no assignment is put off, and no record of 2020 is deleted. */
 export const STILL = {
   'group.consumer.session.timeout.ms': String(SESSION_MS),
   'group.consumer.max.session.timeout.ms': String(SESSION_MS),
+  'group.consumer.assignment.interval.ms': '0',
   'log.retention.ms': '-1',
 }
 
