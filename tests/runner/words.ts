@@ -11,7 +11,7 @@ export interface Words {
   readonly options: readonly string[]
 }
 
-/** More than twice the usual duration, because some machines are slow. */
+/** Well above the usual duration, because some machines are slow. */
 const DEFAULT_MINUTES = 75
 
 export function readWords(words: readonly string[]): Words {
