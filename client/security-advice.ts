@@ -16,7 +16,7 @@ export const HINTS = {
   },
 } as const
 
-/** By the codes of Node's errors. The first row that fits counts. */
+/** The advice for each code of Node's errors. The first row that fits counts. */
 const TLS_ADVICE: readonly (readonly [RegExp, string])[] = [
   [
     /ALERT_(CERTIFICATE_|BAD_CERTIFICATE|UNKNOWN_CA)/,

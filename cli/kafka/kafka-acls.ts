@@ -57,7 +57,7 @@ export const tool = defineTool({
   },
 })
 
-/** The same command line under the names that the other tools have for their connection. */
+/** Renames the options for the connection to the names that the other tools use. */
 function connectionOptionsOf(given: AclOptions): Given {
   const renamed = new Given()
   for (const [name, value] of given.inOrder)

@@ -37,7 +37,10 @@ const OPTIONS = {
     value: 'MS',
     help: "With --renew: the time from now to the expiry; -1 for the brokers' default.",
   },
-  'expiry-time-period': { value: 'MS', help: 'With --expire: the time from now to the expiry; -1 for now.' },
+  'expiry-time-period': {
+    value: 'MS',
+    help: 'With --expire: the time until the token expires; -1 ends it at once.',
+  },
   hmac: { value: 'BASE64', help: 'With --renew and --expire: the secret of the token.' },
   ...OUTPUT_OPTION,
 } as const satisfies OptionTable

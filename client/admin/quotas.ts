@@ -16,7 +16,7 @@ export type QuotaFilter = { readonly [Type in QuotaEntityType]?: string | null |
 
 export interface Quota {
   readonly entity: QuotaEntity
-  /** By keys such as `producer_byte_rate`. */
+  /** The limits, with keys such as `producer_byte_rate`. */
   readonly values: Readonly<Record<string, number>>
 }
 

@@ -19,7 +19,7 @@ const MARK = 'bootstrap.json'
 
 export interface FirstUser {
   readonly name: string
-  /** By SCRAM mechanism, encoded as in the metadata. */
+  /** The credential of each SCRAM mechanism, encoded as in the metadata. */
   readonly credentials: Readonly<Record<string, string>>
 }
 

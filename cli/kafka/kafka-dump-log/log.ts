@@ -25,7 +25,7 @@ export interface LogOptions {
 const CORRUPT = 'org.apache.kafka.common.errors.CorruptRecordException'
 /** The size of the smallest record in any of Kafka's formats, and where its magic ends. */
 const [MIN_RECORD_BYTES, MAGIC_END] = [14, 17]
-/** By their numbers. Only the logs of Kafka's controllers have the types after COMMIT. */
+/** The index of a type is its number. Only the logs of Kafka's controllers have the types after COMMIT. */
 const CONTROL_TYPES = [
   'ABORT',
   'COMMIT',

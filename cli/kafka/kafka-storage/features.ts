@@ -77,7 +77,7 @@ function askedLevels(given: Given): [string, number][] {
   })
 }
 
-/** Checks `--release-version` and `--feature`. The levels are those that Kafka's `format` lists, in its order. */
+/** Checks `--release-version` and `--feature`. It returns the levels as Kafka's `format` lists them. */
 export function featuresToFormat(given: Given): { release: string; levels: [string, number][] } {
   const asked = new Map(askedLevels(given))
   const [named, level] = [given.text('release-version'), asked.get(METADATA)]
