@@ -10,7 +10,7 @@
 import { KafkaError } from '../protocol/errors.ts'
 import type { BrokerRegistration } from './image.ts'
 
-export type PlaceableBroker = Pick<BrokerRegistration, 'id' | 'rack'>
+export type PlaceableBroker = Pick<BrokerRegistration, 'id' | 'rack' | 'node'>
 
 /** Where the first round begins: at a random broker, or after the existing partitions of a topic. */
 export type RoundStart = (() => number) | { readonly existing: readonly (readonly number[])[] }

@@ -35,6 +35,8 @@ export interface BrokerRegistration {
   readonly epoch: number
   readonly endpoints: readonly Endpoint[]
   readonly rack: string | null
+  /** The id of the broker's node. Only present if the node runs several brokers. */
+  readonly node?: number
   /** True once the broker has asked to hand over its leaderships (controlled shutdown). */
   readonly shuttingDown: boolean
   /** Present while the broker has no disk space for clients' records. Other replicas then lead where they can. */

@@ -14,6 +14,12 @@ export const IDENTITY_KEYS = {
     default: -1,
     doc: 'Older name of node.id. If both settings are given, their values must be equal.',
   },
+  'broker.processes': {
+    type: 'string',
+    default: '1',
+    pattern: { matches: /^(auto|[1-9]|1[0-6])$/i, form: 'auto, or a number from 1 to 16' },
+    doc: 'How many brokers this node runs, each in a process of its own. One broker uses little more than one core. auto is half of the cores, and at most 4. The first broker has node.id and the configured ports. Each further broker adds 1000 to the id and to each port, and has a folder broker.<id> in each log directory. No two replicas of a partition are placed on one node.',
+  },
   'broker.rack': {
     type: 'string',
     default: null,
