@@ -1,8 +1,9 @@
 /**
  * Decides which replicas move when a node is added or removed. These are pure functions of the metadata. Each partition changes
  * at most one replica, and only if it has to. Replicas stay spread over racks as for new topics
- * (broker/metadata/assignment.ts).
+ * (broker/metadata/assignment.ts). The choice is made between nodes first, and then between the brokers of the chosen node.
  */
+import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { PlaceableBroker } from '../../broker/metadata/assignment.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { targetOf } from '../../broker/metadata/reassignment.ts'
@@ -17,22 +18,98 @@ export interface Move {
 }
 
 /** A partition whose new replicas are still being chosen. */
-interface Place extends Omit<Move, 'to'> {
+export interface Place extends Omit<Move, 'to'> {
   to: readonly number[]
 }
 
-type Topics = Pick<MetadataImage, 'topics'>
+export type Topics = Pick<MetadataImage, 'topics'>
 
 /**
- * Gives a node its share of the replicas. It takes them from the brokers with the most, until no broker has two more than this
- * node. The node also becomes the preferred leader of its share of the partitions. `brokers` has all brokers, including this
- * node. Returns nothing if the node already has its share.
+ * Gives a node its share of the replicas. It takes them from the nodes with the most, until no node has two more than this
+ * node. The node also becomes the preferred leader of its share of the partitions. `brokers` has all brokers, including those
+ * of this node. Returns nothing if the node already has its share.
  */
 export function movesOnto(node: number, image: Topics, brokers: readonly PlaceableBroker[]): Move[] {
+  return betweenNodes(node, image, brokers, takeShare)
+}
+
+/**
+ * Moves all replicas of a node to the nodes of `brokers`, spread evenly. A partition that already has a replica on each of them
+ * keeps its replica on the node.
+ */
+export function movesOff(node: number, image: Topics, brokers: readonly PlaceableBroker[]): Move[] {
+  return betweenNodes(node, image, brokers, giveAway)
+}
+
+/** Chooses the nodes of the partitions. `places` has node ids where a Move has broker ids. */
+type NodeChoice = (node: number, places: readonly Place[], nodes: readonly PlaceableBroker[]) => void
+
+function betweenNodes(
+  node: number,
+  image: Topics,
+  brokers: readonly PlaceableBroker[],
+  choose: NodeChoice,
+): Move[] {
+  const byNode = Map.groupBy(brokers, (broker) => broker.node ?? broker.id)
+  const nodes = [...byNode].map(([id, [first]]) => ({ id, rack: first!.rack }))
+  const ids = [...byNode.keys(), node]
   const places = placesOf(image)
+  const onNodes = places.map((place): Place => {
+    const from = place.from.map((broker) => nodeOfBroker(broker, ids))
+    return { ...place, from, to: from }
+  })
+  choose(node, onNodes, nodes)
+  leadEvenly(onNodes)
+
+  const arriving: Arriving[] = []
+  for (const [index, { from, to }] of onNodes.entries()) {
+    if (from === to) continue
+    const place = places[index]!
+    place.to = to.map((id, at) => {
+      if (from.includes(id)) return place.from[from.indexOf(id)]!
+      arriving.push({ place, at, brokers: byNode.get(id)!.map((broker) => broker.id) })
+      return UNDECIDED
+    })
+  }
+  chooseBrokers(arriving, places)
+  return places.filter(({ from, to }) => from !== to)
+}
+
+/** A new replica, with its position among the partition's replicas and the brokers of its node. */
+interface Arriving {
+  readonly place: Place
+  readonly at: number
+  readonly brokers: readonly number[]
+}
+
+const UNDECIDED = -1
+
+/** Each replica goes to the broker with the fewest of its topic, and then of all topics. Preferred leaders choose first. */
+function chooseBrokers(arriving: readonly Arriving[], places: readonly Place[]): void {
+  const byTopic = Map.groupBy(places, ({ topic }) => topic)
+  for (const isLeader of [true, false]) {
+    const countsOf = (those: readonly Place[]): Counts =>
+      new Counts(those.flatMap(({ to }) => (isLeader ? to.slice(0, 1) : to)))
+    const ofAll = countsOf(places)
+    const inTurn = arriving.filter(({ at }) => (at === 0) === isLeader)
+    for (const [topic, replicas] of Map.groupBy(inTurn, ({ place }) => place.topic)) {
+      const ofTopic = countsOf(byTopic.get(topic)!)
+      for (const { place, at, brokers } of replicas) {
+        const broker = leastOf(
+          brokers.toSorted((a, b) => ofAll.of(a) - ofAll.of(b)),
+          ofTopic,
+        )!
+        place.to = place.to.with(at, broker)
+        for (const counts of [ofAll, ofTopic]) counts.move(UNDECIDED, broker)
+      }
+    }
+  }
+}
+
+function takeShare(node: number, places: readonly Place[], nodes: readonly PlaceableBroker[]): void {
   const load = new Counts(places.flatMap(({ from }) => from))
-  const racks = racksOf(brokers)
-  const others = brokers.map(({ id }) => id).filter((id) => id !== node)
+  const racks = racksOf(nodes)
+  const others = nodes.map(({ id }) => id).filter((id) => id !== node)
   const givenBy = new Map(
     others.map((id) => [id, places.filter(({ from }) => from.includes(id) && canTake(from, id)).values()]),
   )
@@ -48,25 +125,19 @@ export function movesOnto(node: number, image: Topics, brokers: readonly Placeab
         return true
       })
   }
-  return evenlyLed(places)
 
   function canTake(replicas: readonly number[], id: number): boolean {
     return !replicas.includes(node) && apart(replaced(replicas, id, node), racks) >= apart(replicas, racks)
   }
 }
 
-/**
- * Moves all replicas of a node to `brokers`, spread evenly. A partition that already has a replica on each of them keeps its
- * replica on the node.
- */
-export function movesOff(node: number, image: Topics, brokers: readonly PlaceableBroker[]): Move[] {
-  const places = placesOf(image)
+function giveAway(node: number, places: readonly Place[], nodes: readonly PlaceableBroker[]): void {
   const load = new Counts(places.flatMap(({ from }) => from))
-  const racks = racksOf(brokers)
+  const racks = racksOf(nodes)
   const leaving = places
     .filter(({ from }) => from.includes(node))
     .map((place) => ({ place, at: place.from.indexOf(node) }))
-  // A broker may have got too many replicas because the others could not take them. Repeat until nothing improves.
+  // A node may have got too many replicas because the others could not take them. Repeat until nothing improves.
   for (let changed = true; changed;) {
     changed = false
     for (const { place, at } of leaving) {
@@ -78,11 +149,10 @@ export function movesOff(node: number, image: Topics, brokers: readonly Placeabl
       changed = true
     }
   }
-  return evenlyLed(places)
 
-  /** Returns the brokers that can take the replica and keep the partition spread over the most racks. */
+  /** Returns the nodes that can take the replica and keep the partition spread over the most racks. */
   function receivers(replicas: readonly number[], holder: number): number[] {
-    const free = brokers.map(({ id }) => id).filter((id) => !replicas.includes(id))
+    const free = nodes.map(({ id }) => id).filter((id) => !replicas.includes(id))
     const racksWith = (id: number): number => apart(replaced(replicas, holder, id), racks)
     const most = Math.max(...free.map(racksWith), holder === node ? 0 : apart(replicas, racks))
     return free.filter((id) => racksWith(id) === most)
@@ -92,7 +162,7 @@ export function movesOff(node: number, image: Topics, brokers: readonly Placeabl
 /**
  * Sorts the partitions by their relative position in their topic, so that the first half of the list has half of each topic.
  */
-function placesOf({ topics }: Topics): Place[] {
+export function placesOf({ topics }: Topics): Place[] {
   return [...topics.values()]
     .flatMap(({ name: topic, partitions }) =>
       partitions.map((partition) => {
@@ -105,8 +175,8 @@ function placesOf({ topics }: Topics): Place[] {
     .map(({ place }) => place)
 }
 
-/** Returns the partitions that change. In each, a broker that is preferred leader of fewer partitions comes first. */
-function evenlyLed(places: readonly Place[]): Move[] {
+/** In each partition that changes, a node that is preferred leader of fewer partitions comes first. */
+function leadEvenly(places: readonly Place[]): void {
   const moved = places.filter(({ from, to }) => from !== to)
   const leads = new Counts(places.flatMap(({ to }) => to.slice(0, 1)))
   for (let changed = true; changed;) {
@@ -120,10 +190,9 @@ function evenlyLed(places: readonly Place[]): Move[] {
       changed = true
     }
   }
-  return moved
 }
 
-/** The number of replicas, or of partitions to lead, of each node. */
+/** The number of replicas, or of partitions to lead, of each node or broker. */
 class Counts {
   readonly #counts = new Map<number, number>()
 

@@ -1,8 +1,10 @@
 /** The assignment of replicas to nodes, for random topics and numbers of nodes. */
 import * as fc from 'fast-check'
 
+import { brokerIdsOf } from '../../../broker/config/node-brokers.ts'
 import { assignReplicas, type PlaceableBroker } from '../../../broker/metadata/assignment.ts'
 import { movesOff, movesOnto, type Move } from '../../../provision/membership/assignment.ts'
+import { movesWithinNodes } from '../../../provision/membership/within-nodes.ts'
 import { topicsOf, type Assignments } from '../../support/topics-of.ts'
 
 const RACKS = ['a', 'b', 'c']
@@ -162,4 +164,117 @@ test('a partition that is already moving counts with its target replicas', () =>
 test('a replica stays where it is if every other node already has one', () => {
   const left = [1, 2].map((id) => ({ id, rack: null }))
   expect(movesOff(3, topicsOf({ orders: [[1, 2, 3]] }), left)).toEqual([])
+})
+
+describe('with several brokers on each node', () => {
+  const SEEDED = { seed: 21, numRuns: 100 }
+  const processes = fc.integer({ min: 1, max: 4 })
+  const nodeOf = (broker: number): number => broker % 1000
+  const onNodes = (moves: readonly Move[]): Move[] =>
+    moves.map((move) => ({ ...move, from: move.from.map(nodeOf), to: move.to.map(nodeOf) }))
+  const brokersOn = (nodes: readonly PlaceableBroker[], count: number): PlaceableBroker[] =>
+    nodes.flatMap(({ id: node, rack }) => brokerIdsOf(node, count).map((id) => ({ id, rack, node })))
+  const movesTo = (count: number, nodes: readonly PlaceableBroker[], before: Assignments): Move[] =>
+    movesWithinNodes(
+      topicsOf(before),
+      nodes.map(({ id }) => ({ id, brokers: brokerIdsOf(id, count) })),
+    )
+  const spreadOver = (count: number, nodes: readonly PlaceableBroker[], before: Assignments): Assignments =>
+    after(before, movesTo(count, nodes, before))
+  const copies = (moves: readonly Move[]): number[] =>
+    moves.flatMap(({ from, to }) => to.filter((id) => !from.includes(id)))
+  const leadersOf = (partitions: readonly (readonly number[])[]): number[] => partitions.map(([id]) => id!)
+
+  test('replicas and leaders end up even within each node, for each topic and in sum, wherever they were', () => {
+    const anywhere = fc.infiniteStream(fc.integer({ min: 0, max: 4 }))
+    fc.assert(
+      fc.property(clusters(1), processes, anywhere, (cluster, count, indexes) => {
+        const nodes = cluster.brokers
+        const before = Object.fromEntries(
+          Object.entries(assignmentsOn(nodes, cluster)).map(([topic, partitions]) => [
+            topic,
+            partitions.map((replicas) => replicas.map((id) => id + 1000 * Number(indexes.next().value))),
+          ]),
+        )
+        const moves = movesTo(count, nodes, before)
+        for (const { from, to } of onNodes(moves)) expect(to).toEqual(from)
+        const then = after(before, moves)
+        const wanted = brokersOn(nodes, count).map(({ id }) => id)
+        expect(wanted).toEqual(expect.arrayContaining(all(then).flat()))
+        const spreads = nodes.flatMap((node) =>
+          [...Object.values(then), all(then)].flatMap((partitions) =>
+            [partitions.flat(), leadersOf(partitions)].map((ids) =>
+              spread(counts(ids, brokersOn([node], count))),
+            ),
+          ),
+        )
+        expect(Math.max(...spreads)).toBeLessThanOrEqual(1)
+        expect(movesTo(count, nodes, then)).toEqual([])
+      }),
+      SEEDED,
+    )
+  })
+
+  test('from one broker and back to one, only the replicas of the extra brokers are copied', () => {
+    fc.assert(
+      fc.property(clusters(1), processes, (cluster, count) => {
+        const nodes = cluster.brokers
+        const before = assignmentsOn(nodes, cluster)
+        const raising = movesTo(count, nodes, before)
+        const shares = counts(all(before).flat(), nodes).map((has) => has - Math.ceil(has / count))
+        const beyond = counts(copies(raising).map(nodeOf), nodes).map((copied, at) => copied - shares[at]!)
+        // To even out the leaders, the first broker may be left with the smaller half of an odd number.
+        expect(Math.max(...beyond)).toBeLessThanOrEqual(1)
+        expect(spreadOver(1, nodes, after(before, raising))).toEqual(before)
+      }),
+      SEEDED,
+    )
+  })
+
+  test('between other numbers, few replicas are copied beyond the share of the brokers that come or go', () => {
+    let [copied, needed] = [0, 0]
+    for (const [cluster, from, to] of fc.sample(fc.tuple(clusters(1), processes, processes), SEEDED)) {
+      const nodes = cluster.brokers
+      const before = spreadOver(from, nodes, assignmentsOn(nodes, cluster))
+      const moves = movesTo(to, nodes, before)
+      const fullest = all(from > to ? before : after(before, moves)).flat()
+      copied += copies(moves).length
+      needed += fullest.filter((id) => id > 1000 * Math.min(from, to)).length
+    }
+    expect(copied / needed).toBeLessThan(1.05)
+  })
+
+  test('a new node gets the same partitions as with one broker, spread over its brokers', () => {
+    fc.assert(
+      fc.property(clusters(2), processes, (cluster, count) => {
+        const [nodes, node] = [cluster.brokers, cluster.brokers.at(-1)!]
+        const plain = assignmentsOn(nodes.slice(0, -1), cluster)
+        const before = spreadOver(count, nodes, plain)
+        const moves = movesOnto(node.id, topicsOf(before), brokersOn(nodes, count))
+        expect(onNodes(moves)).toEqual(movesOnto(node.id, topicsOf(plain), nodes))
+        for (const move of moves) expectValid(move)
+        const then = after(before, moves)
+        const its = brokersOn([node], count)
+        expect(spread(counts(leadersOf(all(then)), its))).toBeLessThanOrEqual(1)
+        for (const topic of Object.values(then))
+          expect(spread(counts(topic.flat(), its))).toBeLessThanOrEqual(1)
+      }),
+      SEEDED,
+    )
+  })
+
+  test('all brokers of a removed node are emptied, and no node gets a partition twice', () => {
+    fc.assert(
+      fc.property(clusters(4), processes, (cluster, count) => {
+        const [nodes, left] = [cluster.brokers, cluster.brokers.slice(1)]
+        const plain = assignmentsOn(nodes, cluster)
+        const before = spreadOver(count, nodes, plain)
+        const moves = movesOff(1, topicsOf(before), brokersOn(left, count))
+        expect(onNodes(moves)).toEqual(movesOff(1, topicsOf(plain), left))
+        for (const move of [...moves, ...onNodes(moves)]) expectValid(move)
+        expect(all(after(before, moves)).flat().map(nodeOf)).not.toContain(1)
+      }),
+      SEEDED,
+    )
+  })
 })
