@@ -38,7 +38,8 @@ ssh:
 # All that follows is optional; the values are the defaults.
 broker:
   settings: {} # lines for every broker's server.properties, as: log.retention.hours: 72
-  memoryMiB: 5120
+  processes: auto # brokers on each node; auto: one for two cores, at most 4. To change it later: set-brokers
+  memoryMiB: 5120 # for all brokers of a node
 
 quorum:
   memoryMiB: 1024

@@ -9,7 +9,7 @@
  *   alter                           changes many settings; stdin: SettingsToAlter
  *   reassign                        assigns other replicas; stdin: {"topic": {"0": [4, 2, 3]}}
  *   users                           changes rights, a password or a topic; stdin: AdminRequest
- *   disk-use                        prints the DiskUse of each of these brokers
+ *   disk-use                        prints the DiskUse of each of these brokers; with their ids on stdin, [1, 2], of their nodes
  *
  * Prints {"ok":true} and exits with 0, or prints {"ok":false,"error":…} and exits with 1. A wrong command line exits
  * with 2.
@@ -19,11 +19,15 @@ import { text } from 'node:stream/consumers'
 
 import { Command } from 'commander'
 
+import { portOfBroker } from '../broker/config/node-brokers.ts'
 import { AlterPartitionReassignments } from '../broker/protocol/apis/alter-partition-reassignments.ts'
 import { DescribeLogDirs } from '../broker/protocol/apis/describe-log-dirs.ts'
 import { ElectLeaders } from '../broker/protocol/apis/elect-leaders.ts'
 import { IncrementalAlterConfigs } from '../broker/protocol/apis/incremental-alter-configs.ts'
+import { Metadata } from '../broker/protocol/apis/metadata.ts'
 import { errorName } from '../broker/protocol/errors.ts'
+import { addressText, parseAddress } from '../client/address.ts'
+import { brokersByNode } from './broker-nodes.ts'
 import { requestOfAny } from './broker-request.ts'
 import { routeTo, type Route } from './broker-route.ts'
 import { carryOutRequest, type AdminRequest } from './users.ts'
@@ -37,7 +41,7 @@ export interface SettingsToAlter {
   readonly topics: Readonly<Record<string, Settings>>
 }
 
-/** The use of one broker's disks. */
+/** The use of the disks of one broker, or of all brokers of a node. */
 export interface DiskUse {
   /** null if the broker cannot tell. */
   readonly freeBytes: number | null
@@ -125,7 +129,11 @@ program
   .action((_options, command: Command) =>
     report(async () => {
       const { bootstrap, tls } = await routeOf(command)
-      return { brokers: await Promise.all(bootstrap.map((one) => diskUse({ bootstrap: [one], tls }))) }
+      const ids = JSON.parse((process.stdin.isTTY ? '' : await text(process.stdin)) || '[]') as number[]
+      const used = bootstrap.map(async (address, index) =>
+        diskUse(await routesOnNode({ bootstrap: [address], tls }, ids[index])),
+      )
+      return { brokers: await Promise.all(used) }
     }),
   )
 
@@ -203,17 +211,36 @@ async function reassign(route: Route, replicas: Replicas): Promise<void> {
   }
 }
 
-async function diskUse(route: Route): Promise<DiskUse> {
-  const { results } = await requestOfAny(route, DescribeLogDirs, { topics: null }, TIMEOUT_MS)
+/** `first` leads to the first broker of `node`. Returns it, and the routes to the extra brokers that are registered. */
+async function routesOnNode(first: Route, node: number | undefined): Promise<Route[]> {
+  if (node === undefined) return [first]
+  const request = { topics: [], allowAutoTopicCreation: false }
+  const { brokers } = await requestOfAny(first, Metadata, request, TIMEOUT_MS)
+  const { host, port } = parseAddress(first.bootstrap[0]!)
+  const ids = brokersByNode(brokers).find(([id]) => id === node) ?? [node]
+  return ids.map((id) => ({
+    ...first,
+    bootstrap: [addressText({ host, port: portOfBroker(port, node, id) })],
+  }))
+}
+
+/** The brokers of a node share their disks, so only the first answer counts for the space. */
+async function diskUse(routes: readonly Route[]): Promise<DiskUse> {
+  const answers = await Promise.all(
+    routes.map((route) => requestOfAny(route, DescribeLogDirs, { topics: null }, TIMEOUT_MS)),
+  )
   const topics = Map.groupBy(
-    results.flatMap((directory) => directory.topics),
+    answers.flatMap(({ results }) => results).flatMap((directory) => directory.topics),
     ({ name }) => name,
   )
   const sizes = [...topics].map(([name, parts]): [string, Record<string, number>] => {
-    const partitions = parts.flatMap((part) => part.partitions)
+    // A replica that moves within the node is there twice. The larger size comes last, and counts.
+    const partitions = parts
+      .flatMap((part) => part.partitions)
+      .toSorted((a, b) => a.partitionSize - b.partitionSize)
     return [name, Object.fromEntries(partitions.map((one) => [one.partitionIndex, one.partitionSize]))]
   })
-  const online = results.filter(({ errorCode }) => errorCode === 0)
+  const online = answers[0]!.results.filter(({ errorCode }) => errorCode === 0)
   const free = online.map(({ usableBytes }) => usableBytes)
   const freeBytes = free.some((bytes) => bytes < 0) ? null : free.reduce((sum, bytes) => sum + bytes, 0)
   const totalBytes = online.reduce((sum, directory) => sum + directory.totalBytes, 0)

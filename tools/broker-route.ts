@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import process from 'node:process'
 
+import { isBrokerOf } from '../broker/config/node-brokers.ts'
 import { parseProperties } from '../broker/config/properties-file.ts'
 import { decodeText } from '../broker/runtime/text-file.ts'
 import { parseAddress } from '../client/address.ts'
@@ -43,9 +44,14 @@ export async function routeTo(
   if (propertiesFile === undefined) return { bootstrap }
   const properties = parseProperties(decodeText(await readFile(propertiesFile)))
   const setting = (key: string): string => properties.get(key) ?? ''
-  const port = /(?:^|,)BROKERS:\/\/[^,]*(:\d+)/.exec(setting('listeners'))?.[1]
+  const port = /(?:^|,)BROKERS:\/\/[^,]*:(\d+)/.exec(setting('listeners'))?.[1]
   if (port === undefined) return { bootstrap }
-  const secure = bootstrap.map((address) => address.replace(/:\d+$/, port))
+  const firstPort = Number(/^[^,]*:(\d+)/.exec(setting('listeners'))?.[1])
+  // All ports of an extra broker differ from the configured ones by the same amount.
+  const shiftOf = (given: number): number => (isBrokerOf(firstPort, given) ? given - firstPort : 0)
+  const secure = bootstrap.map((address) =>
+    address.replace(/\d+$/, (given) => String(Number(port) + shiftOf(Number(given)))),
+  )
   // While a cluster is being secured, some brokers lack the listener. Only plain text then reaches all of them.
   if (setting('security.optional.listeners') !== '') {
     const lacks = bootstrap.map(

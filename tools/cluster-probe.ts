@@ -1,8 +1,8 @@
 /**
  * Checks that a cluster accepts and returns records, with one record through every broker. Works with any Kafka.
  *
- * The probe creates a topic with one partition for each broker to lead, and with up to three replicas. It writes a
- * record to each partition with acks=all, and reads it back from the same broker. Then it deletes the topic. Each run
+ * The probe creates a topic with one partition for each broker to lead, and with up to three replicas on different
+ * nodes. It writes a record to each partition with acks=all, and reads it back from the same broker. Then it deletes the topic. Each run
  * has its own topic, because the leaders of a permanent topic would be wherever the last failure moved them.
  */
 import { randomUUID } from 'node:crypto'
@@ -17,6 +17,7 @@ import { createTopics, deleteTopics } from '../client/admin/topics.ts'
 import { type Broker, Cluster, type ClusterMetadata, type TopicMetadata } from '../client/cluster.ts'
 import { checked } from '../client/errors.ts'
 import { DeadlineError, withDeadline } from './deadline.ts'
+import { brokersByNode } from './broker-nodes.ts'
 import type { Route } from './broker-route.ts'
 
 /** The topics' names begin with this. A probe that is killed leaves its topic behind, which may be deleted. */
@@ -111,8 +112,9 @@ class Probe {
   }
 
   async run(signal: AbortSignal): Promise<ProbeResult> {
-    const brokerIds = await this.#waitForBrokers(signal)
-    await this.#createTopic(brokerIds, signal)
+    const nodes = await this.#waitForBrokers(signal)
+    const brokerIds = nodes.flat().toSorted((a, b) => a - b)
+    await this.#createTopic(brokerIds, nodes, signal)
     const { clusterId, brokers, topics } = await this.#waitForLeaders(brokerIds, signal)
     const topic = topics[0]!
     const passed: BrokerProbe[] = []
@@ -136,31 +138,36 @@ class Probe {
   }
 
   /**
-   * Returns the ids of the brokers, in order. Asks for no topics, because the answer then lists only the brokers that
+   * Returns the ids of the brokers, node by node. Asks for no topics, because the answer then lists only the brokers that
    * are present, and none that has just left.
    */
-  async #waitForBrokers(signal: AbortSignal): Promise<number[]> {
+  async #waitForBrokers(signal: AbortSignal): Promise<number[][]> {
     const expected = this.#options.expectedBrokers ?? 1
     this.doing = `asking ${this.#options.bootstrap.join(',')} for the brokers of the cluster`
     for (;;) {
       const { brokers } = await this.#metadata([], signal)
       const present = brokers.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b)
-      if (present.length >= expected) return present
+      if (present.length >= expected) return brokersByNode(brokers)
       this.doing = `waiting for ${expected} brokers; registered: ${present.join(', ') || 'none'}`
       await sleep(POLL_MS, undefined, { signal })
     }
   }
 
-  /** The i-th broker leads partition i. The brokers after it are the followers. */
-  async #createTopic(brokerIds: readonly number[], signal: AbortSignal): Promise<void> {
+  /** The i-th broker leads partition i. Its followers are on the next nodes. */
+  async #createTopic(
+    brokerIds: readonly number[],
+    nodes: readonly (readonly number[])[],
+    signal: AbortSignal,
+  ): Promise<void> {
     this.doing = `creating topic ${this.#topic} on brokers ${brokerIds.join(', ')}`
-    const replicas = Math.min(MAX_REPLICATION_FACTOR, brokerIds.length)
-    const assignment = brokerIds.map((_id, partition) =>
-      Array.from(
-        { length: replicas },
-        (_unused, index) => brokerIds[(partition + index) % brokerIds.length]!,
-      ),
-    )
+    const replicas = Math.min(MAX_REPLICATION_FACTOR, nodes.length)
+    const assignment = brokerIds.map((leader) => {
+      const own = nodes.findIndex((ids) => ids.includes(leader))
+      return Array.from({ length: replicas }, (_unused, step) => {
+        const ids = nodes[(own + step) % nodes.length]!
+        return ids[nodes[own]!.indexOf(leader) % ids.length]!
+      })
+    })
     this.#topicIsThere = true
     for (;;) {
       const { error } = (await createTopics(this.#cluster, [{ name: this.#topic, assignment }]))[0]!

@@ -8,7 +8,7 @@ import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { usedBy } from '../steps/kept-host.ts'
 import { namedRelease, type ChosenRelease } from '../steps/named-release.ts'
-import { planNode } from '../plan/plan.ts'
+import { planNode, type ClusterSettings } from '../plan/plan.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { releaseMeant } from './release-meant.ts'
@@ -27,6 +27,7 @@ import type { Shortcoming } from '../steps/preflight.ts'
 import type { ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitTemplates } from '../plan/unit-templates.ts'
+import { wantedProcesses, type WantedProcesses } from './wanted-processes.ts'
 import { wantedSecurity } from './wanted-security.ts'
 import { BROKERS_PORT } from '../commands/host-layout.ts'
 import type { SecuritySettings } from '../plan/security.ts'
@@ -62,14 +63,14 @@ export async function plannedHosts(
   const { progress } = options
   const security = await wantedSecurity(nodes, file, verb === 'secure')
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
-  const architectures = await progress.step('preflight', (result) =>
+  const { architectures, processes } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
   )
   const chosen = await progress.step('release', (result) =>
     choose(architectures, file, options, verb === 'upgrade', result),
   )
   const authority = await authorityOf(target, nodes, systemClock.now())
-  const settings = clusterSettings(target, file, authority.trust, security)
+  const settings = clusterSettings(target, file, authority.trust, { security, processes })
   const planned = new Map<Node, ReleasedHost>()
   for (const [{ release, plan }, those] of chosen) {
     const plans = await plan(those, settings)
@@ -78,6 +79,19 @@ export async function plannedHosts(
   }
   const hosts = nodes.map((node) => planned.get(node)!)
   return withUsableEtcd(hosts, ({ release }) => release, target.inventory.nodes, progress)
+}
+
+/** For verbs that compare only server.properties. The trusted authorities are in a file of their own. */
+export async function settingsWithoutTrust(
+  nodes: readonly Node[],
+  target: HostsTarget,
+): Promise<ClusterSettings> {
+  const file = settingsOf(target)
+  const [security, { processes }] = await Promise.all([
+    wantedSecurity(nodes, file),
+    wantedProcesses(nodes, file),
+  ])
+  return clusterSettings(target, file, '', { security, processes })
 }
 
 async function certificatesForListeners(
@@ -100,7 +114,14 @@ async function preflight(
   security: SecuritySettings | undefined,
   progress: Progress,
   result: (text: string) => void,
-): Promise<ReadonlyMap<Node, Architecture>> {
+): Promise<WantedProcesses & { readonly architectures: ReadonlyMap<Node, Architecture> }> {
+  const names = nodes.flatMap(({ inventory: { id, hostName, address } }) =>
+    hostName === undefined ? [] : [{ id, hostName, address }],
+  )
+  const surveyed = await Promise.all(
+    nodes.map(async (node) => [node, await survey(node, { names })] as const),
+  )
+  const brokers = await wantedProcesses(nodes, file, new Map(surveyed))
   const wanted = {
     memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
     brokerPorts: [
@@ -108,11 +129,9 @@ async function preflight(
       ...(security ? [BROKERS_PORT] : []),
     ],
     settings: file.broker.settings,
-    names: nodes.flatMap(({ inventory: { id, hostName, address } }) =>
-      hostName === undefined ? [] : [{ id, hostName, address }],
-    ),
+    processes: brokers.processes,
+    names,
   }
-  const surveyed = await Promise.all(nodes.map(async (node) => [node, await survey(node, wanted)] as const))
   const found = surveyed.flatMap(([{ host }, facts]) =>
     findings(facts, wanted).map((finding) => ({ ...finding, text: `${host.name} ${finding.text}` })),
   )
@@ -130,7 +149,10 @@ async function preflight(
   if (refused.length > 0) throw new ProvisionError(refusal(refused))
   const accepted = [...new Set(found.map(({ kind }) => kind))]
   result(accepted.length === 0 ? 'all fit' : `accepted by cluster.yaml: ${accepted.join(', ')}`)
-  return new Map(surveyed.map(([node, facts]) => [node, architectureOf(facts)]))
+  return {
+    ...brokers,
+    architectures: new Map(surveyed.map(([node, facts]) => [node, architectureOf(facts)])),
+  }
 }
 
 function refusal(found: readonly Shortcoming[]): string {

@@ -1,8 +1,9 @@
 /**
- * Restarts brokers one at a time, the controller last. Before each restart, it checks that all partitions stay
- * available. After it, it waits until the broker leads and follows its partitions again. So if a broker does not come
- * back, the others still serve.
+ * Restarts nodes one at a time, the controller's last. All brokers of a node restart together. Before each restart, it
+ * checks that all partitions stay available. After it, it waits until the brokers lead and follow their partitions
+ * again. So if a node does not come back, the others still serve.
  */
+import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Clock } from '../../broker/runtime/clock.ts'
 import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
@@ -10,7 +11,7 @@ import { disruptionLines, disruptionsWithout, type Disruption } from '../cluster
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import { tellNowAndThen, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { missingLines, missingOf, standingOf, type Standing } from '../cluster/standing.ts'
+import { ledByNode, missingLines, missingOnNode } from '../cluster/standing.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
 import { awaitServices, nodesOf, restart, type PlannedHost, type ServiceStart } from '../steps/services.ts'
 
@@ -35,11 +36,13 @@ export function controllerLast<T extends Pick<PlannedHost, 'inventory'>>(
   hosts: readonly T[],
   image: Pick<MetadataImage, 'controller'> | undefined,
 ): T[] {
-  const isController = ({ inventory }: T): boolean => inventory.id === image?.controller?.brokerId
+  const ids = hosts.map(({ inventory }) => inventory.id)
+  const node = nodeOfBroker(image?.controller?.brokerId ?? -1, ids)
+  const isController = ({ inventory }: T): boolean => inventory.id === node
   return [...hosts.filter((host) => !isController(host)), ...hosts.filter(isController)]
 }
 
-/** What stopping this broker would make unavailable now. */
+/** What stopping the brokers of this host would make unavailable now. */
 export function disruptionsOf(host: PlannedHost, image: MetadataImage): Disruption[] {
   const planned = host.plan.settings.get('min.insync.replicas')
   return disruptionsWithout(host.inventory.id, image, Number(planned ?? 1))
@@ -103,8 +106,8 @@ export function refusal(
 }
 
 /**
- * Restarts a broker that can stop safely, and waits until it leads and follows again what it did in `image`. Adds the restart
- * to `deeds` before it waits.
+ * Restarts the brokers of a host that can stop safely, and waits until they lead and follow again what they did in `image`.
+ * Adds the restart to `deeds` before it waits.
  */
 export async function restartBroker(
   hosts: readonly PlannedHost[],
@@ -116,28 +119,34 @@ export async function restartBroker(
   const node = host.inventory.id
   await restart(host, BROKER_UNIT)
   deeds.push({ node, unit: BROKER_UNIT, what: 'restarted' })
-  await awaitReturn(hosts, host, standingOf(node, image), options)
+  await awaitReturn(hosts, host, image, options)
 }
 
 async function awaitReturn(
   hosts: readonly PlannedHost[],
   host: PlannedHost,
-  before: Standing,
+  before: MetadataImage,
   { progress, clock }: RollOptions,
 ): Promise<void> {
-  const { id } = host.inventory
+  const node = nodesOf([host])[0]!
   const deadline = clock.monotonicMs() + RETURN_TIMEOUT_MS
   const tell = tellNowAndThen(progress, clock)
   const left = (): number => Math.max(0, deadline - clock.monotonicMs())
   const follows = ({ image }: ClusterView): readonly string[] => {
     if (image === undefined) return tell(['the quorum does not answer'])
-    return tell(missingLines(id, { ...missingOf(before, image), notLed: [] }))
+    return tell(
+      missingOnNode(node, before, image).flatMap(([id, missing]) =>
+        missingLines(id, { ...missing, notLed: [] }),
+      ),
+    )
   }
   await awaitServices(hosts, BROKER_UNIT, follows, clock, [host], left())
-  const leads = ({ image }: ClusterView): readonly string[] =>
-    image === undefined ? ['the quorum does not answer'] : tell(missingLines(id, missingOf(before, image)))
+  const leads = ({ image }: ClusterView): readonly string[] => {
+    if (image === undefined) return ['the quorum does not answer']
+    return tell(missingOnNode(node, before, image).flatMap(([id, missing]) => missingLines(id, missing)))
+  }
   const elect = async (): Promise<void> => {
-    await electPreferred(host, hosts, before.leads)
+    await electPreferred(host, hosts, ledByNode(node, before))
     await awaitServices(hosts, BROKER_UNIT, leads, clock, [host], Math.min(ELECTION_POLL_MS, left()))
   }
   while (leads(await viewCluster(hosts[0]!, nodesOf(hosts))).length > 0) {

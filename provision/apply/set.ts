@@ -19,7 +19,7 @@ import { brokerProblems, quorumProblems, type ClusterView } from '../cluster/clu
 import { quote } from '../commands/shell.ts'
 import { isRunning, type UnitState } from '../commands/units.ts'
 import type { Difference, Pending } from '../plan/difference.ts'
-import { clusterSettings, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
@@ -31,7 +31,7 @@ import { differingKeys, keysThatWantARestart } from '../plan/settings-in-effect.
 import { lookAtRuntimeSettings } from '../steps/runtime-settings.ts'
 import {
   lastWords,
-  nodesOf,
+  runningNodes,
   type ServiceStart,
   type PlannedHost,
   type ServiceChange,
@@ -47,7 +47,7 @@ import {
   type Away,
   type ChangingOptions,
 } from './with-hosts.ts'
-import { wantedSecurity } from './wanted-security.ts'
+import { settingsWithoutTrust } from './planned-hosts.ts'
 
 export interface SetResult {
   readonly settings: readonly SettingSet[]
@@ -211,13 +211,7 @@ export async function lookForSettings(
   changes: readonly SettingChange[],
 ): Promise<{ hosts: readonly PlannedHost[]; look: ClusterLook }> {
   const keys = new Set(changes.map(({ key }) => key))
-  // The trusted authorities are in their own file, not in the settings, so none are needed here.
-  const settings = clusterSettings(
-    target,
-    target.clusterFile,
-    '',
-    await wantedSecurity(nodes, target.clusterFile),
-  )
+  const settings = await settingsWithoutTrust(nodes, target)
   const isKept = target.clusterFile.release !== undefined
   const found = await Promise.all(
     nodes.map(async (node) =>
@@ -311,7 +305,7 @@ async function imageOfWhole(
   hosts: readonly PlannedHost[],
   well: readonly PlannedHost[],
 ): Promise<MetadataImage> {
-  const nodes = nodesOf(well)
+  const nodes = await runningNodes(well)
   const problems =
     view === undefined
       ? ['nothing has been provisioned yet']

@@ -11,12 +11,12 @@ import { carryOut, lookAtAll, type Done } from './apply.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { describeDifference, type Difference } from '../plan/difference.ts'
-import { clusterSettings, settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { ClusterLook, PlannedChange } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
 import { CONFIG_FILES } from '../commands/host-layout.ts'
-import { plannedHosts } from './planned-hosts.ts'
+import { plannedHosts, settingsWithoutTrust } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { whileNamed } from './release-meant.ts'
 import type { RollOptions } from './roll.ts'
@@ -25,7 +25,6 @@ import type { ServiceStart, ReleasedHost } from '../steps/services.ts'
 import { textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
-import { wantedSecurity } from './wanted-security.ts'
 
 export interface UpgradeResult {
   /** The releases that the nodes use now, one for each architecture. */
@@ -62,8 +61,7 @@ export interface Keeping {
 
 /** Returns a line for each node whose settings are not what its present release writes for this cluster.yaml. */
 async function editsOf(nodes: readonly Node[], target: HostsTarget): Promise<readonly string[]> {
-  const file = settingsOf(target)
-  const settings = clusterSettings(target, file, '', await wantedSecurity(nodes, file))
+  const settings = await settingsWithoutTrust(nodes, target)
   const found = await Promise.all(
     nodes.map(async (node) => {
       const planned = await propertiesByRelease(node, settings)

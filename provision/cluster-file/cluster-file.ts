@@ -50,6 +50,9 @@ export interface ClusterFile {
   readonly broker: {
     /** Lines for the server.properties of every node. */
     readonly settings: Readonly<Record<string, string>>
+    /** How many brokers each node runs. apply/wanted-processes.ts turns `auto` into a number. */
+    readonly processes: number | 'auto'
+    /** For all brokers of a node together. */
     readonly memoryMiB: number
   }
   readonly quorum: {
@@ -231,6 +234,7 @@ async function textOf(file: string): Promise<string> {
 export type Checked = Omit<ClusterFile, 'path' | 'broker' | 'aws'> & {
   readonly broker: {
     readonly settings: Readonly<Record<string, string | number | boolean>>
+    readonly processes: number | string
     readonly memoryMiB: number
   }
   readonly aws?: Omit<AwsSettings, 'publicKeyFile'> & { readonly publicKeyFile?: string }
@@ -262,6 +266,7 @@ function withPaths(checked: Checked, file: string): ClusterFile {
     ...(aws && { aws: { ...aws, publicKeyFile: absolute(publicKeyFile) } }),
     broker: {
       ...broker,
+      processes: broker.processes === 'auto' ? 'auto' : Number(broker.processes),
       settings: Object.fromEntries(
         Object.entries(broker.settings).map(([key, value]) => [key, String(value)]),
       ),

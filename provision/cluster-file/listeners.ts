@@ -29,7 +29,7 @@ export interface ListenerPlace {
 
 /** Names that brokers use themselves or will use. */
 const RESERVED_NAMES = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL', 'CLIENTS', 'BROKERS', 'CONTROLLER']
-const RESERVED_PORTS = new Map([
+export const RESERVED_PORTS: ReadonlyMap<number, string> = new Map([
   [22, 'sshd'],
   [2379, 'the quorum'],
   [2380, 'the quorum'],
@@ -52,12 +52,22 @@ export function listenersOf(
   })
 }
 
+/** Like listenersOf(), for a node's entry. On AWS its address is not known yet, but differs from all others. */
+export function advertisedBy(node: ClusterNode, listeners: ClusterFile['listeners']): NodeListener[] {
+  return listenersOf(listeners, { ...node, address: node.address ?? `node-${node.id}` }, node.listeners)
+}
+
+/** The port of metrics.listener. 0 if the settings name none. */
+export function metricsPortOf(settings: Checked['broker']['settings']): number {
+  return Number(/:(\d+)$/.exec(String(settings['metrics.listener']))?.[1] ?? 0)
+}
+
 type Report = (path: ValuePath, message: string) => void
 
 /** Checks the rules that a schema cannot express. */
 export function checkListeners({ listeners, nodes, broker }: Checked, report: Report): void {
   const names = Object.keys(listeners)
-  const metricsPort = Number(/:(\d+)$/.exec(String(broker.settings['metrics.listener']))?.[1])
+  const metricsPort = metricsPortOf(broker.settings)
   for (const [index, name] of names.entries()) {
     const { port } = listeners[name]!
     const twin = names.slice(0, index).find((other) => listeners[other]!.port === port)
@@ -74,9 +84,7 @@ export function checkListeners({ listeners, nodes, broker }: Checked, report: Re
       if (names.includes(name)) checkPlace(place, [...path, name], report)
       else report([...path, name], `give it a port first, at the top: listeners: { ${name}: { port: 9094 } }`)
     }
-    // On AWS the address is not known yet, but differs from all others.
-    const own = { ...node, address: node.address ?? `node-${node.id}` }
-    for (const { name, advertised } of listenersOf(listeners, own, node.listeners)) {
+    for (const { name, advertised } of advertisedBy(node, listeners)) {
       const key = `${name} ${advertised}`
       const twin = told.get(key)
       // Otherwise clients would confuse the two brokers.

@@ -12,6 +12,7 @@ import { USER } from '../commands/host-layout.ts'
 import { cidrProblem, isAnywhere } from './cidr.ts'
 import type { Checked } from './cluster-file.ts'
 import { checkListeners } from './listeners.ts'
+import { processesProblem } from './processes.ts'
 import { checkSecurity, securityProblem } from './security.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'
 
@@ -28,6 +29,7 @@ export function ruleMistakes(file: Checked, source: YamlSource): Mistake[] {
   checkEtcd(file, report)
   checkSettings(file, report)
   checkListeners(file, report)
+  checkProcesses(file, report)
   checkSecurity(file, report)
   return mistakes
 }
@@ -170,6 +172,12 @@ function checkEtcd({ quorum: { etcd } }: Checked, report: Report): void {
   }
 }
 
+function checkProcesses(file: Checked, report: Report): void {
+  const { processes } = file.broker
+  const problem = processes === 'auto' ? undefined : processesProblem(Number(processes), file)
+  if (problem !== undefined) report(['broker', 'processes'], problem)
+}
+
 /** Settings that differ between nodes, so that only provisioning can set them. */
 const SETTINGS_OF_A_NODE = [
   'node.id',
@@ -201,6 +209,12 @@ function checkSettings({ broker, listeners }: Checked, report: Report): void {
 /** Returns why cluster.yaml cannot have this setting, as the end of a sentence about the key. Undefined if it can. */
 export function settingProblem(key: string, value: string): string | undefined {
   if (SETTINGS_OF_A_NODE.includes(key)) return "follows from each node's own entry and cannot be set here"
+  if (key === 'broker.processes') {
+    return (
+      'cannot be set here, because replicas must move with it. For a running cluster: npm run provision -- set-brokers N. ' +
+      'For a new one, write in cluster.yaml: broker: { processes: N }'
+    )
+  }
   if (SETTINGS_OF_LISTENERS.includes(key)) {
     return 'follows from the nodes; for one more listener say, at the top of cluster.yaml, listeners: { EXTERNAL: { port: 9094 } }'
   }

@@ -2,6 +2,7 @@
  * Sends requests to the cluster's brokers with the release's tool on a host, because this machine may not reach the
  * brokers.
  */
+import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
 import { tool } from '../commands/on-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
@@ -17,8 +18,12 @@ const WRONG_WORDS = 2
  * brokers. A single broker must be asked itself, because others cannot change its own settings.
  */
 export async function unsetSetting(nodes: readonly Node[], broker: string, key: string): Promise<void> {
-  const asked = nodes.filter(({ inventory }) => broker === '' || String(inventory.id) === broker)
-  await ask(asked[0]!, asked, ['unset', '--key', key, ...(broker === '' ? [] : ['--broker', broker])])
+  if (broker === '') return void (await ask(nodes[0]!, nodes, ['unset', '--key', key]))
+  const ids = nodes.map(({ inventory }) => inventory.id)
+  const id = nodeOfBroker(Number(broker), ids)
+  const node = nodes[ids.indexOf(id)]!
+  const address = hostAndPort(node.inventory.address, portOfBroker(9092, id, Number(broker)))
+  await askAt(node, [address], ['unset', '--key', key, '--broker', broker])
 }
 
 /** Changes a setting of all brokers while they run. The value goes through stdin, because it may be a secret. */
@@ -54,20 +59,30 @@ export async function reassign(
   await ask(nodes[0]!, nodes, ['reassign'], JSON.stringify(replicas))
 }
 
-/** Returns the disk use by node. */
+/** Returns the disk use by node: the replicas of all its brokers, and the free space that they share. */
 export async function diskUse(nodes: readonly Node[]): Promise<ReadonlyMap<number, DiskUse>> {
-  const { brokers } = await ask<{ brokers: readonly DiskUse[] }>(nodes[0]!, nodes, ['disk-use'])
+  const ids = JSON.stringify(nodes.map(({ inventory }) => inventory.id))
+  const { brokers } = await ask<{ brokers: readonly DiskUse[] }>(nodes[0]!, nodes, ['disk-use'], ids)
   return new Map(nodes.map(({ inventory }, index) => [inventory.id, brokers[index]!]))
 }
 
 /** Runs a command of tools/broker-admin.ts on a host, and returns its answer. */
-export async function ask<Found extends object>(
-  { host }: Node,
+export function ask<Found extends object>(
+  asking: Node,
   nodes: readonly Node[],
   words: readonly string[],
   stdin = '',
 ): Promise<Found> {
   const bootstrap = nodes.map(({ inventory }) => hostAndPort(inventory.address, 9092))
+  return askAt(asking, bootstrap, words, stdin)
+}
+
+async function askAt<Found extends object>(
+  { host }: Node,
+  bootstrap: readonly string[],
+  words: readonly string[],
+  stdin = '',
+): Promise<Found> {
   const output = await host.attempt(tool(HOME, USER, 'broker-admin', bootstrap, ...words), { stdin })
   const answer = parseAnswer(output.stdout)
   if (answer?.ok === true) return answer as Answer & Found

@@ -11,6 +11,7 @@ import type { KnownMember, MemberStatus, QuorumView } from '../on-host/quorum-vi
 import { quorumUrl } from '../plan/plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import type { Node } from '../hosts/node.ts'
+import { brokersOfNode, type NodeWithBrokers } from './brokers-of-node.ts'
 
 export interface ClusterView {
   readonly members: readonly MemberView[]
@@ -121,7 +122,7 @@ export function quorumProblems(view: ClusterView): string[] {
 }
 
 /** Describes brokers of these nodes that are not registered, and replicas there that are not in sync. */
-export function brokerProblems(view: ClusterView, nodes: readonly PlannedNode[]): string[] {
+export function brokerProblems(view: ClusterView, nodes: readonly NodeWithBrokers[]): string[] {
   return [
     ...absentBrokers(view, nodes),
     ...(view.image === undefined ? [] : replicaProblems(view.image, nodes)),
@@ -129,19 +130,21 @@ export function brokerProblems(view: ClusterView, nodes: readonly PlannedNode[])
 }
 
 /** Describes only the brokers that are not registered. */
-export function absentBrokers({ image }: ClusterView, nodes: readonly PlannedNode[]): string[] {
+export function absentBrokers({ image }: ClusterView, nodes: readonly NodeWithBrokers[]): string[] {
   if (image === undefined) return ['the quorum does not answer']
   return nodes
-    .filter(({ id }) => !image.brokers.has(id))
-    .map(({ id }) => `broker ${id} is not registered in the quorum`)
+    .flatMap((node) => brokersOfNode(node, image))
+    .filter((id) => !image.brokers.has(id))
+    .map((id) => `broker ${id} is not registered in the quorum`)
 }
 
 /**
  * Returns one line for each topic that has replicas out of sync on these nodes, or has no leader though one of these
  * nodes could lead.
  */
-function replicaProblems(image: MetadataImage, nodes: readonly PlannedNode[]): string[] {
-  const isThere = (id: number): boolean => nodes.some((node) => node.id === id)
+function replicaProblems(image: MetadataImage, nodes: readonly NodeWithBrokers[]): string[] {
+  const brokers = new Set(nodes.flatMap((node) => brokersOfNode(node, image)))
+  const isThere = (id: number): boolean => brokers.has(id)
   return [...image.topics.values()].flatMap(({ name, partitions }) => {
     const behind = partitions.filter(({ isr, replicas, leader }) =>
       leader < 0

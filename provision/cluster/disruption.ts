@@ -1,8 +1,9 @@
 /**
- * Finds what stopping a broker would cost: partitions without a leader, and partitions with too few in-sync replicas
- * for acks=all. It needs only the image. Rolling restarts and `stop --node` check this before they stop a broker.
+ * Finds what stopping the brokers of a node would cost: partitions without a leader, and partitions with too few in-sync replicas
+ * for acks=all. It needs only the image. Rolling restarts and `stop --node` check this before they stop a node.
  */
 import type { MetadataImage, PartitionImage, TopicImage } from '../../broker/metadata/image.ts'
+import { registeredNode } from './brokers-of-node.ts'
 
 export interface Disruption {
   readonly topic: string
@@ -45,12 +46,15 @@ function disruption(
   node: number,
   { replicas, isr, leader }: PartitionImage,
   needed: number,
-  { brokers }: Pick<MetadataImage, 'brokers'>,
+  image: Pick<MetadataImage, 'brokers'>,
 ): Pick<Disruption, 'why' | 'text'> | undefined {
+  const nodeOf = (broker: number): number => registeredNode(broker, image)
+  const isThere = (broker: number): boolean => nodeOf(broker) === node
   // A replica that is out of sync serves no clients, and a partition without a leader is already offline.
-  if (!isr.includes(node) || leader < 0) return undefined
-  if (replicas.length === 1) return { why: 'only copy', text: `its only copy is on node ${node}` }
-  const left = isr.filter((id) => id !== node && brokers.has(id))
+  if (!isr.some(isThere) || leader < 0) return undefined
+  if (replicas.every(isThere)) return { why: 'only copy', text: `its only copy is on node ${node}` }
+  // A replica that moves between two brokers of a node is there twice, but counts once.
+  const left = [...new Set(isr.filter((id) => !isThere(id) && image.brokers.has(id)).map(nodeOf))]
   if (left.length === 0) return { why: 'offline', text: 'it would go offline: no other replica is in sync' }
   if (left.length >= needed) return undefined
   return {

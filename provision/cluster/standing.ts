@@ -1,8 +1,9 @@
-/** Records what a broker leads and follows before a restart, and finds what is still missing afterwards. */
+/** Records what brokers lead and follow before a restart, and finds what is still missing afterwards. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { brokersOfNode, registeredNode, type NodeWithBrokers } from './brokers-of-node.ts'
 
 export interface Standing {
-  readonly node: number
+  readonly broker: number
   /** Partitions, by topic, that the broker led as their preferred leader. It must lead them again after the restart. */
   readonly leads: ReadonlyMap<string, readonly number[]>
   /** Partitions, by topic, for which the broker was an in-sync replica. */
@@ -13,7 +14,7 @@ export interface Standing {
  * `leads` leaves out partitions that the broker led although another replica is preferred, because that replica should
  * lead them afterwards.
  */
-export function standingOf(node: number, { topics }: Pick<MetadataImage, 'topics'>): Standing {
+export function standingOf(broker: number, { topics }: Pick<MetadataImage, 'topics'>): Standing {
   const those = (
     has: (partition: { leader: number; replicas: readonly number[]; isr: readonly number[] }) => boolean,
   ) =>
@@ -24,21 +25,22 @@ export function standingOf(node: number, { topics }: Pick<MetadataImage, 'topics
       }),
     )
   return {
-    node,
-    leads: those(({ leader, replicas }) => leader === node && replicas[0] === node),
-    inSync: those(({ isr }) => isr.includes(node)),
+    broker,
+    leads: those(({ leader, replicas }) => leader === broker && replicas[0] === broker),
+    inSync: those(({ isr }) => isr.includes(broker)),
   }
 }
 
-/** Partitions, by topic, whose preferred leader is one of these nodes and in sync, but does not lead them. */
+/** Partitions, by topic, whose preferred leader is on one of these nodes and in sync, but does not lead them. */
 export function preferredBy(
   nodes: readonly { readonly id: number }[],
-  { topics }: Pick<MetadataImage, 'topics'>,
+  image: Pick<MetadataImage, 'topics' | 'brokers'>,
 ): ReadonlyMap<string, readonly number[]> {
-  const found = [...topics.values()].map(({ name, partitions }): [string, number[]] => {
+  const isThere = (broker: number): boolean => nodes.some(({ id }) => id === registeredNode(broker, image))
+  const found = [...image.topics.values()].map(({ name, partitions }): [string, number[]] => {
     const theirs = partitions.filter(
       ({ leader, replicas, isr }) =>
-        leader !== replicas[0] && isr.includes(replicas[0]!) && nodes.some(({ id }) => id === replicas[0]),
+        leader !== replicas[0] && isr.includes(replicas[0]!) && isThere(replicas[0]!),
     )
     return [name, theirs.map(({ index }) => index)]
   })
@@ -60,7 +62,7 @@ export interface Missing {
 }
 
 export function missingOf(
-  { node, leads, inSync }: Standing,
+  { broker, leads, inSync }: Standing,
   { topics, brokers }: Pick<MetadataImage, 'topics' | 'brokers'>,
 ): Missing {
   const those = (
@@ -76,21 +78,43 @@ export function missingOf(
         .map((index) => `${topic}-${index}`),
     )
   return {
-    registered: brokers.get(node)?.shuttingDown === false,
-    behind: those(inSync, ({ replicas, isr }) => replicas.includes(node) && !isr.includes(node)),
-    notLed: brokers.get(node)?.shortOfSpace
+    registered: brokers.get(broker)?.shuttingDown === false,
+    behind: those(inSync, ({ replicas, isr }) => replicas.includes(broker) && !isr.includes(broker)),
+    notLed: brokers.get(broker)?.shortOfSpace
       ? []
-      : those(leads, ({ replicas, leader }) => replicas[0] === node && leader !== node),
+      : those(leads, ({ replicas, leader }) => replicas[0] === broker && leader !== broker),
   }
 }
 
+/** What each broker of a restarted node still lacks, by broker. `before` is the image before the restart. */
+export function missingOnNode(
+  node: NodeWithBrokers,
+  before: Pick<MetadataImage, 'topics'>,
+  now: Pick<MetadataImage, 'topics' | 'brokers'>,
+): [number, Missing][] {
+  return brokersOfNode(node, now).map((broker) => [broker, missingOf(standingOf(broker, before), now)])
+}
+
+/** The partitions, by topic, that the brokers of a node lead as their preferred leaders. */
+export function ledByNode(
+  node: NodeWithBrokers,
+  image: Pick<MetadataImage, 'topics' | 'brokers'>,
+): ReadonlyMap<string, readonly number[]> {
+  const led = new Map<string, number[]>()
+  for (const broker of brokersOfNode(node, image)) {
+    for (const [topic, indexes] of standingOf(broker, image).leads)
+      led.set(topic, [...(led.get(topic) ?? []), ...indexes])
+  }
+  return led
+}
+
 /** Descriptions for people. Empty if nothing is missing. */
-export function missingLines(node: number, { registered, behind, notLed }: Missing): string[] {
+export function missingLines(broker: number, { registered, behind, notLed }: Missing): string[] {
   const list = (names: readonly string[]): string =>
     `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} more` : ''}`
   return [
-    ...(registered ? [] : [`broker ${node} is not registered in the quorum`]),
-    ...(behind.length === 0 ? [] : [`broker ${node} is not in sync yet: ${list(behind)}`]),
-    ...(notLed.length === 0 ? [] : [`broker ${node} does not lead again: ${list(notLed)}`]),
+    ...(registered ? [] : [`broker ${broker} is not registered in the quorum`]),
+    ...(behind.length === 0 ? [] : [`broker ${broker} is not in sync yet: ${list(behind)}`]),
+    ...(notLed.length === 0 ? [] : [`broker ${broker} does not lead again: ${list(notLed)}`]),
   ]
 }

@@ -15,6 +15,8 @@ export interface Facts {
   readonly freeDiskMiB: number
   /** True if a broker already has records in the data folder. */
   readonly hasServed: boolean
+  /** The folders of extra brokers in the data folder that have partitions: "broker.1002". */
+  readonly brokerFolders: readonly string[]
   /** "2.35". Undefined if the host has another C library. */
   readonly glibc: string | undefined
   /** The version of systemd. Undefined if the host runs another init. */
@@ -57,6 +59,11 @@ echo "memoryKiB $(sed -n 's/^MemTotal: *\\([0-9]*\\) kB$/\\1/p' /proc/meminfo)"
 folder=$1; while [ ! -d "$folder" ]; do folder=$(dirname "$folder"); done
 echo "diskKiB $(df -Pk "$folder" | sed 1d | tr -s ' ' | cut -d' ' -f2,4)"
 if [ -e "$1/meta.properties" ]; then echo "served yes"; fi
+for folder in "$1"/broker.*; do
+  for partition in "$folder"/*-[0-9]*/; do
+    if [ -d "$partition" ] && [ -e "$folder/meta.properties" ]; then echo "brokerFolder \${folder##*/}"; break; fi
+  done
+done
 echo "glibc $(getconf GNU_LIBC_VERSION 2>/dev/null || true)"
 if [ -d /run/systemd/system ]; then echo "systemd $(systemctl --version | sed -n '1s/^systemd \\([0-9]*\\).*/\\1/p')"; fi
 ss -Hltnp | while read -r _ _ _ local _ users; do
@@ -98,6 +105,7 @@ export function parseFacts(stdout: string): Facts {
     diskMiB: diskMiB ?? 0,
     freeDiskMiB: freeDiskMiB ?? 0,
     hasServed: value('served') === 'yes',
+    brokerFolders: lines.filter(([name]) => name === 'brokerFolder').map(([, folder]) => folder),
     glibc: glibc?.[1],
     systemd: value('systemd') === '' ? undefined : Number(value('systemd')),
     listeners: lines.filter(([name]) => name === 'listener').map(([, rest]) => parseListener(rest)),

@@ -40,12 +40,13 @@ export function clusterSettings(
   { inventory }: HostsTarget,
   file: ClusterFile,
   trust: string,
-  security: ClusterSettings['security'],
+  { security, processes }: Pick<ClusterSettings, 'security'> & { readonly processes: number },
 ): ClusterSettings {
   return {
     cluster: inventory.cluster,
     nodes: inventory.nodes,
     brokerSettings: file.broker.settings,
+    processes,
     trust,
     security,
     memory: { brokerMiB: file.broker.memoryMiB, quorumMiB: file.quorum.memoryMiB },

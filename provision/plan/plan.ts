@@ -42,11 +42,15 @@ import {
 } from './security.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
+export const PROCESSES = 'broker.processes'
+
 export interface ClusterSettings {
   readonly cluster: string
   readonly nodes: readonly PlannedNode[]
   /** Settings for every broker's server.properties. They override the defaults of a provisioned cluster. */
   readonly brokerSettings: Readonly<Record<string, string>>
+  /** How many brokers each node runs. Default: 1. */
+  readonly processes?: number
   readonly memory: Memory
   /** PEM certificates of the authorities that quorum members and brokers trust. */
   readonly trust: string
@@ -54,7 +58,7 @@ export interface ClusterSettings {
   readonly security?: SecuritySettings | undefined
 }
 
-/** The memory limit of each service on a node. */
+/** The memory limit of each service on a node. The brokers of a node share theirs. */
 export interface Memory {
   readonly brokerMiB: number
   readonly quorumMiB: number
@@ -109,7 +113,7 @@ export function planNode(
         .map((place) => `-${place}`)
         .join(' '),
       digest: digests[BROKER_UNIT],
-      ...memoryFields(brokerMiB),
+      ...memoryFields(brokerMiB, settings.processes),
     }),
   }
   return planFromTexts(node, { serverProperties, quorumConfig, units }, settings.trust)
@@ -117,6 +121,12 @@ export function planNode(
 
 export function plannedMode({ serverProperties }: Pick<NodePlan, 'serverProperties'>): SecurityMode {
   return securityModeOf(parseProperties(serverProperties))
+}
+
+/** How many brokers a node with these settings runs. The kit always writes a number, so anything else counts as 1. */
+export function processesOf(settings: ReadonlyMap<string, string>): number {
+  const text = settings.get(PROCESSES)?.trim() ?? ''
+  return /^[1-9]\d?$/.test(text) ? Number(text) : 1
 }
 
 /** The text of a node's server.properties. */
@@ -163,10 +173,12 @@ function filesOf(unit: Unit, config: string, text: string): ReadonlyMap<string, 
  * override.
  */
 export function brokerProperties(node: PlannedNode, settings: ClusterSettings): Map<string, string> {
+  const { processes = 1 } = settings
   const count = settings.nodes.length
   const replicas = String(Math.min(3, count))
   const place = new Map([
     ['node.id', String(node.id)],
+    ...(processes === 1 ? [] : [[PROCESSES, String(processes)] as const]),
     ...brokerAddresses(node, settings.nodes, settings.security !== undefined),
     ['quorum.ssl.client.enable', 'true'],
     ['quorum.ssl.truststore.location', CERTIFICATE_FILES.trust],
@@ -294,12 +306,15 @@ export function quorumSettings(node: PlannedNode, settings: ClusterSettings): Re
 }
 
 /**
- * The heap gets 40 % of a service's memory. The rest is for buffers, code and page cache. From 90 % on, the kernel
- * reclaims pages. At 100 % it kills the service, if reclaiming did not help.
+ * The heaps of a service's processes share 40 % of its memory. The rest is for buffers, code and page cache. From 90 %
+ * on, the kernel reclaims pages. At 100 % it kills the service, if reclaiming did not help.
  */
-function memoryFields(memoryMiB: number): Record<'heapMiB' | 'memoryHighMiB' | 'memoryMaxMiB', number> {
+function memoryFields(
+  memoryMiB: number,
+  processes = 1,
+): Record<'heapMiB' | 'memoryHighMiB' | 'memoryMaxMiB', number> {
   return {
-    heapMiB: Math.floor(memoryMiB * 0.4),
+    heapMiB: Math.floor((memoryMiB * 0.4) / processes),
     memoryHighMiB: Math.floor(memoryMiB * 0.9),
     memoryMaxMiB: memoryMiB,
   }

@@ -2,6 +2,8 @@
  * Checks whether a host can run a broker. Changes nothing. A finding stops provisioning, unless its kind can be
  * accepted and cluster.yaml lists it under `accept`.
  */
+import { metricsPortOf } from '../cluster-file/listeners.ts'
+import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
 import { askFacts, askTime, parseFacts, type Facts } from '../commands/facts.ts'
 import type { AcceptedFinding } from '../cluster-file/cluster-file.ts'
@@ -37,6 +39,8 @@ export interface Wanted {
   readonly names: readonly WantedName[]
   /** The ports of further listeners, besides 9092. */
   readonly brokerPorts?: readonly number[]
+  /** How many brokers the host will run. Default: 1. */
+  readonly processes?: number
 }
 
 export interface WantedName {
@@ -106,7 +110,7 @@ export function findings(facts: Facts, wanted: Wanted): Shortcoming[] {
       `has ${facts.systemd === undefined ? 'another init' : `systemd ${facts.systemd}`}; systemd ${SYSTEMD} is needed`,
     )
   }
-  return [...found, ...portFindings(facts, wanted.brokerPorts ?? []), ...nameFindings(facts, wanted.names)]
+  return [...found, ...portFindings(facts, wanted), ...nameFindings(facts, wanted.names)]
 }
 
 /** Reports a node that listens on a public address. That matters while clients need no login. */
@@ -161,14 +165,22 @@ export function architectureOf(facts: Facts): Architecture {
   return facts.architecture
 }
 
-function portFindings(facts: Facts, brokerPorts: readonly number[]): Shortcoming[] {
-  const all = { ...PORTS, [BROKER_UNIT]: [...PORTS[BROKER_UNIT], ...brokerPorts] }
+function portFindings(
+  facts: Facts,
+  { brokerPorts = [], processes = 1, settings = {} }: Wanted,
+): Shortcoming[] {
+  const first = [...PORTS[BROKER_UNIT], ...brokerPorts]
+  const extra = [...first, metricsPortOf(settings)].flatMap((port) =>
+    port === 0 ? [] : portsOfBrokers(port, processes).slice(1),
+  )
+  const all = { ...PORTS, [BROKER_UNIT]: [...first, ...extra] }
   const ours = Object.entries(all).flatMap(([unit, ports]) => ports.map((port) => ({ unit, port })))
   return ours.flatMap(({ unit, port }) => {
     const holder = facts.listeners.find((listener) => listener.port === port && listener.unit !== unit)
     if (holder === undefined) return []
     const process = `${holder.process}${holder.pid === undefined ? '' : ` (pid ${holder.pid})`}`
-    const role = unit === BROKER_UNIT ? 'the broker' : unit === QUORUM_UNIT ? 'the quorum' : unit
+    const broker = extra.includes(port) ? `one of its ${processes} brokers (broker.processes)` : 'the broker'
+    const role = unit === QUORUM_UNIT ? 'the quorum' : broker
     return [{ kind: 'ports' as const, text: `has port ${port} taken by ${process}; ${role} needs it` }]
   })
 }

@@ -6,7 +6,7 @@ import { tool } from '../commands/on-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import type { PlannedHost } from './services.ts'
+import { runningNodes, type PlannedHost } from './services.ts'
 
 const TIMEOUT_SECONDS = 60
 
@@ -18,7 +18,8 @@ export interface ProbeResult {
 export async function probeBrokers(hosts: readonly PlannedHost[]): Promise<ProbeResult> {
   const bootstrap = hosts.map(({ plan }) => hostAndPort(plan.node.address, 9092))
   const { host } = hosts[0]!
-  const words = ['--brokers', String(hosts.length), '--timeout', String(TIMEOUT_SECONDS), '--json']
+  const brokers = (await runningNodes(hosts)).reduce((sum, { processes = 1 }) => sum + processes, 0)
+  const words = ['--brokers', String(brokers), '--timeout', String(TIMEOUT_SECONDS), '--json']
   const output = await host.attempt(tool(HOME, USER, 'probe', bootstrap, ...words), {
     timeoutMs: (TIMEOUT_SECONDS + 30) * 1_000,
   })

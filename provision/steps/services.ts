@@ -2,9 +2,11 @@
  * Finds the services of a node that must be started or restarted, and why. Also waits until the services of all nodes
  * are healthy. The order of starts and restarts is in apply/.
  */
+import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { Clock } from '../../broker/runtime/clock.ts'
 import type { Authority } from '../certificates/authority.ts'
+import type { NodeWithBrokers } from '../cluster/brokers-of-node.ts'
 import {
   absentBrokers,
   brokerProblems,
@@ -26,7 +28,7 @@ import {
   QUORUM_UNIT,
   type Unit,
 } from '../commands/host-layout.ts'
-import type { NodePlan } from '../plan/plan.ts'
+import { processesOf, type NodePlan } from '../plan/plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { tellNowAndThen, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -171,8 +173,9 @@ export function refuseLostMembers(
   const lost = looks.find(({ hasMember }) => !hasMember)
   if (lost === undefined) return
   const { id } = lost.host.inventory
+  const ids = looks.map(({ host }) => host.inventory.id)
   const isKnown = [...view.image.topics.values()].some(({ partitions }) =>
-    partitions.some(({ replicas }) => replicas.includes(id)),
+    partitions.some(({ replicas }) => replicas.some((broker) => nodeOfBroker(broker, ids) === id)),
   )
   if (!isKnown) {
     throw new ProvisionError(
@@ -227,7 +230,7 @@ export async function awaitBrokers(
   hosts: readonly PlannedHost[],
   { clock, progress }: { readonly clock: Clock; readonly progress: Progress },
 ): Promise<ClusterView> {
-  const nodes = nodesOf(hosts)
+  const nodes = await runningNodes(hosts)
   await awaitServices(hosts, BROKER_UNIT, (view) => absentBrokers(view, nodes), clock)
   const tell = tellNowAndThen(progress, clock)
   const behind = (view: ClusterView): readonly string[] => tell(brokerProblems(view, nodes))
@@ -270,8 +273,22 @@ function hasGivenUp(unit: Unit, state: UnitState): boolean {
   return state.active === 'failed' || failsAgain || (state.isRefused && !commands.isRunning(state))
 }
 
-export function nodesOf(hosts: readonly Pick<PlannedHost, 'plan'>[]): PlannedNode[] {
-  return hosts.map(({ plan }) => plan.node)
+/** The nodes, each with its planned number of brokers. */
+export function nodesOf(
+  hosts: readonly Pick<PlannedHost, 'plan'>[],
+): (PlannedNode & Required<NodeWithBrokers>)[] {
+  return hosts.map(({ plan }) => ({ ...plan.node, processes: processesOf(plan.settings) }))
+}
+
+/** Like nodesOf(), but a node that was started with fewer brokers than planned has that number until it restarts. */
+export function runningNodes(hosts: readonly PlannedHost[]): Promise<NodeWithBrokers[]> {
+  return Promise.all(
+    nodesOf(hosts).map(async ({ id, processes }, index) => {
+      const started =
+        processes === 1 ? undefined : startedSettings(await unitState(hosts[index]!, BROKER_UNIT))
+      return { id, processes: started === undefined ? processes : Math.min(processes, processesOf(started)) }
+    }),
+  )
 }
 
 /** The last messages of these units, to show why one has failed. */

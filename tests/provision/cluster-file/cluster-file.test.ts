@@ -45,7 +45,7 @@ describe('a valid cluster.yaml', () => {
       nodes: [1, 2, 3].map((id) => ({ id, address: `10.0.0.${id}` })),
       listeners: {},
       ssh: { knownHosts: path.join(os.homedir(), '.ssh/known_hosts') },
-      broker: { settings: {}, memoryMiB: 5120 },
+      broker: { settings: {}, processes: 'auto', memoryMiB: 5120 },
       quorum: { memoryMiB: 1024 },
       kafkaUser: {},
       accept: [],

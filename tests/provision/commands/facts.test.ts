@@ -34,6 +34,7 @@ test("a host's facts are parsed from what it prints", () => {
     diskMiB: 200_000,
     freeDiskMiB: 100_000,
     hasServed: false,
+    brokerFolders: [],
     glibc: '2.35',
     systemd: 249,
     listeners: [

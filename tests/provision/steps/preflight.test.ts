@@ -18,6 +18,7 @@ function host(parts: Partial<Surveyed> = {}): Surveyed {
     diskMiB: 200_000,
     freeDiskMiB: 100_000,
     hasServed: false,
+    brokerFolders: [],
     glibc: '2.35',
     systemd: 249,
     listeners: [],

@@ -1,0 +1,71 @@
+/**
+ * Decides how many brokers a run plans for each node (`broker.processes`). A number in cluster.yaml counts as it is. With `auto`,
+ * a new cluster gets a number from the cores of its hosts, and an existing cluster keeps its number. So neither an upgrade of
+ * brokerkit nor a larger machine adds brokers by itself.
+ */
+import path from 'node:path'
+
+import { BROKER_STEP, brokerOfFolder, isBrokerOf } from '../../broker/config/node-brokers.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { automaticFor, processesProblem, type Limits } from '../cluster-file/processes.ts'
+import { propertiesOn } from '../cluster/security-mode.ts'
+import type { Facts } from '../commands/facts.ts'
+import type { Node } from '../hosts/node.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { processesOf } from '../plan/plan.ts'
+
+/** The facts of each host, as preflight has found them. */
+export type Surveys = ReadonlyMap<Node, Pick<Facts, 'cores' | 'hasServed' | 'brokerFolders'>>
+
+export interface WantedProcesses {
+  readonly processes: number
+  /** True if `auto` has chosen the number for a new cluster. A lower number would then do as well. */
+  readonly isChosen: boolean
+}
+
+/** Without `surveys`, hosts that have no settings get one broker. Throws ProvisionError if the nodes cannot run the number. */
+export async function wantedProcesses(
+  nodes: readonly Node[],
+  file: ClusterFile,
+  surveys: Surveys = new Map(),
+): Promise<WantedProcesses> {
+  const wish = file.broker.processes
+  const processes = wish === 'auto' ? ((await processesOn(nodes)) ?? processesOfRecords(surveys)) : wish
+  if (processes === undefined) return { processes: automaticOn(surveys, file), isChosen: true }
+  const problem = processesProblem(processes, limitsOf(nodes, file))
+  if (problem === undefined) return { processes, isChosen: false }
+  throw new ProvisionError(
+    `${path.basename(file.path)} does not fit the brokers that the hosts run: ${problem}. Nothing was changed. To change the number ` +
+      'of brokers, first undo your edit. Then run: npm run provision -- set-brokers N',
+  )
+}
+
+/** The number that `auto` would give a new cluster on these hosts. */
+export function automaticOn(surveys: Surveys, file: ClusterFile): number {
+  const cores = [...surveys.values()].map((facts) => facts.cores)
+  return cores.length === 0 ? 1 : automaticFor(Math.min(...cores), limitsOf([...surveys.keys()], file))
+}
+
+/** The highest number in the hosts' settings, so that no node loses a broker. Undefined if no host has settings. */
+export async function processesOn(nodes: readonly Node[]): Promise<number | undefined> {
+  const numbers = (await propertiesOn(nodes)).map(processesOf)
+  return numbers.length === 0 ? undefined : Math.max(...numbers)
+}
+
+/** Hosts without settings may have kept their records through `destroy` or a reinstallation. Undefined if none has. */
+function processesOfRecords(surveys: Surveys): number | undefined {
+  if (![...surveys.values()].some(({ hasServed }) => hasServed)) return undefined
+  const numbers = [...surveys].flatMap(([{ inventory }, { brokerFolders }]) =>
+    brokerFolders
+      .flatMap((name) => brokerOfFolder(name) ?? [])
+      .filter((broker) => isBrokerOf(inventory.id, broker))
+      .map((broker) => (broker - inventory.id) / BROKER_STEP + 1),
+  )
+  return Math.max(1, ...numbers)
+}
+
+/** An inventory file may have nodes that cluster.yaml lacks. */
+function limitsOf(nodes: readonly Node[], file: ClusterFile): Limits {
+  const others = nodes.filter(({ inventory }) => !file.nodes.some(({ id }) => id === inventory.id))
+  return { ...file, nodes: [...file.nodes, ...others.map(({ inventory: { id } }) => ({ id }))] }
+}

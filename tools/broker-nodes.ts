@@ -1,0 +1,23 @@
+/** Finds in a Metadata response which brokers share a node (`broker.processes`). Kafka's protocol has no field for that. */
+import { isBrokerOf, portOfBroker } from '../broker/config/node-brokers.ts'
+import type { Broker } from '../client/cluster.ts'
+
+type Listed = Pick<Broker, 'nodeId' | 'host' | 'port'>
+
+/**
+ * Returns the ids of the brokers, node by node and in order. The brokers of a node have one host, and their ports differ like
+ * their ids.
+ */
+export function brokersByNode(brokers: readonly Listed[]): number[][] {
+  const sorted = brokers.toSorted((a, b) => a.nodeId - b.nodeId)
+  const nodes = Map.groupBy(sorted, (broker) => sorted.find((first) => isOnNodeOf(first, broker)))
+  return [...nodes.values()].map((those) => those.map(({ nodeId }) => nodeId))
+}
+
+function isOnNodeOf(first: Listed, { nodeId, host, port }: Listed): boolean {
+  return (
+    isBrokerOf(first.nodeId, nodeId) &&
+    host === first.host &&
+    port === portOfBroker(first.port, first.nodeId, nodeId)
+  )
+}
