@@ -1,14 +1,25 @@
 /**
  * Makes this process one broker, until SIGTERM or SIGINT. main.ts, kafka-server-start and the container all start here.
+ * If the node has several brokers, this one starts the others, which also come here (extra-brokers.ts).
  *
  * The log goes to stdout as JSON lines (LOG_LEVEL=debug for more). If the start fails, one line on stderr says why,
  * and the process exits with 1. After a stop it exits with 0, within STOP_TIMEOUT_MS. If systemd started the process,
  * the broker reports its state to systemd (runtime/service-manager.ts).
  */
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 import { type Config, loadConfig } from './config/config.ts'
+import { type BrokerSettings, configOf } from './config/node-config.ts'
+import {
+  divideNode,
+  EXTRA_BROKER,
+  EXTRA_SILENCE_MS,
+  type ExtraBroker,
+  type ExtraReport,
+  ExtraStartError,
+} from './extra-brokers.ts'
 import { asTyped } from './runtime/as-typed.ts'
 import { systemClock } from './runtime/clock.ts'
 import { createLogger, LOG_LEVELS, type Logger, type LogLevel } from './runtime/logger.ts'
@@ -23,7 +34,8 @@ import type { BrokerServer } from './server.ts'
 const STOP_TIMEOUT_MS = 9_500
 const USAGE = asTyped(`usage: npm run broker -- server.properties [--override key=value]...
 
-Runs one broker until SIGTERM or Ctrl+C. docs/configuration.md lists the keys of server.properties.
+Runs one broker until SIGTERM or Ctrl+C, or as many as broker.processes says.
+docs/configuration.md lists the keys of server.properties.
 
   --override key=value   use this value instead of the one in the file; can be repeated
   --help                 show this help
@@ -97,6 +109,7 @@ async function failStart(
 
 /** Whether a system call failed. Such failures can pass: a disk gets space, an address appears, a port becomes free. */
 function isFromSystem(error: unknown): boolean {
+  if (error instanceof ExtraStartError) return error.isFromSystem
   return error instanceof Error && ('syscall' in error || isFromSystem(error.cause))
 }
 
@@ -118,6 +131,7 @@ export interface Launch {
 interface Running {
   readonly companion: Companion | undefined
   readonly server: BrokerServer
+  readonly extras: readonly ExtraBroker[]
   /** Undefined unless systemd started the process and waits for its reports. */
   readonly manager: ServiceManager | undefined
   readonly logger: Logger
@@ -136,14 +150,20 @@ async function serviceManager(logger: Logger): Promise<ServiceManager | undefine
   })
 }
 
+/** The brokers of a node share no partition, so all can hand over at once. */
+async function stopBrokers({ server, extras }: Running): Promise<void> {
+  await Promise.all([server, ...extras].map((broker) => broker.stop()))
+}
+
 /** Closes the broker and exits. Exits after STOP_TIMEOUT_MS even if closing takes longer. */
-async function stopAndExit({ server, manager, logger, companion }: Running, code: number): Promise<never> {
+async function stopAndExit(running: Running, code: number): Promise<never> {
+  const { manager, logger, companion } = running
   setTimeout(() => {
     logger.error({ timeoutMs: STOP_TIMEOUT_MS }, 'stopped without a clean mark: closing took too long')
     process.exit(code)
   }, STOP_TIMEOUT_MS)
   manager?.stopping()
-  await server.stop()
+  await stopBrokers(running)
   logger.info({}, 'broker stopped')
   await companion?.stop()
   process.exit(code)
@@ -169,6 +189,7 @@ function storeOf(config: Config, logger: Logger): MetadataStore {
 }
 
 export async function runCommandLine(args: readonly string[]): Promise<void> {
+  if (args[0] === EXTRA_BROKER && process.connected) return runExtraBroker()
   let asked: Asked | undefined
   try {
     asked = readCommandLine(args)
@@ -183,12 +204,54 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
   await runBroker({ loadSettings, logger: createLogger(logLevel) })
 }
 
-/** Resolves when the broker serves, or with undefined if a signal ends its start. Exits the process if the start fails. */
+/** Resolves when all brokers of the node serve, or with undefined if a signal ends the start. Exits the process if the start fails. */
 export async function runBroker({
   loadSettings,
   logger,
   companion,
 }: Launch): Promise<BrokerServer | undefined> {
+  prepareProcess(logger)
+  let manager: ServiceManager | undefined
+  try {
+    manager = await serviceManager(logger)
+    manager?.starting()
+    const config = loadSettings()
+    for (const warning of config.warnings) logger.warn({ warning }, 'setting ignored')
+    const { first, extras } = divideNode(config, { clock: systemClock, logger })
+    process.once('exit', () => {
+      for (const extra of extras) extra.kill()
+    })
+    return await serve(first, logger, { extras, manager, logger, companion })
+  } catch (error) {
+    return failStart({ manager, logger }, error)
+  }
+}
+
+/** Makes this process an extra broker. The first broker, which has started it, stands in for systemd. */
+async function runExtraBroker(): Promise<void> {
+  // The first broker has died. Its next start needs this broker's ports and folders.
+  process.once('disconnect', () => process.exit(1))
+  const [settings] = (await once(process, 'message')) as [BrokerSettings]
+  const config = configOf(settings)
+  const plainLogger = createLogger(askedLogLevel())
+  const logger = plainLogger.child({ brokerId: config.brokerId })
+  logger.info({ pid: process.pid, node: config.node.id }, 'extra broker starting')
+  prepareProcess(logger)
+  const send = (report: ExtraReport, sent = (): void => {}): void => void process.send!(report, sent)
+  const manager = new ServiceManager({
+    notify: send,
+    silenceMs: EXTRA_SILENCE_MS,
+    clock: systemClock,
+    logger,
+  })
+  manager.starting()
+  await serve(config, plainLogger, { extras: [], manager, logger, companion: undefined }).catch(
+    (error: unknown) =>
+      send({ cannotStart: messageOf(error), isFromSystem: isFromSystem(error) }, () => process.exit(1)),
+  )
+}
+
+function prepareProcess(logger: Logger): void {
   // V8 takes the memory of requests and responses for a growing heap, and marks the whole heap far too often
   // (docs/design/event-loop.md).
   setFlagsFromString('--external-memory-accounted-in-global-limit')
@@ -199,33 +262,49 @@ export async function runBroker({
     report(logger, error, 'broker failed')
     process.exit(1)
   })
-  let running: Running
-  let manager: ServiceManager | undefined
-  try {
-    manager = await serviceManager(logger)
-    manager?.starting()
-    const config = loadSettings()
-    for (const warning of config.warnings) logger.warn({ warning }, 'setting ignored')
-    const onFailure = (error: Error): void => {
-      report(logger, error, 'broker failed')
-      void stopAndExit(running, 1)
-    }
-    const store = storeOf(config, logger)
-    // This import loads most of the program, and takes most of the start-up time. The store's thread starts in the
-    // meantime.
-    const { BrokerServer } = await import('./server.ts')
-    const clock = systemClock
-    const server = new BrokerServer({ config, store, clock, logger, random: Math.random, onFailure })
-    running = { server, manager, logger, companion }
-    void companion?.failure.then(onFailure)
-  } catch (error) {
-    return failStart({ manager, logger }, error)
+}
+
+/**
+ * Starts the broker, and then the extra brokers. They wait because their folders may be new: only the first broker
+ * can tell whether the quorum is the right one. Resolves with undefined if a signal ends the start. The server adds
+ * its id to `serverLogger`.
+ */
+async function serve(
+  config: Config,
+  serverLogger: Logger,
+  around: Omit<Running, 'server'>,
+): Promise<BrokerServer | undefined> {
+  const { logger, manager, extras, companion } = around
+  const onFailure = (error: Error): void => {
+    report(logger, error, 'broker failed')
+    void stopAndExit(running, 1)
   }
-  const stopping = stopOnSignal(running)
-  await running.server.start().catch(async (error: unknown) => {
-    // A signal during the start is a normal stop, not a failure.
-    if (!stopping()) await failStart(running, error)
+  const store = storeOf(config, logger)
+  // This import loads most of the program, and takes most of the start-up time. The store's thread starts in the
+  // meantime.
+  const { BrokerServer } = await import('./server.ts')
+  const server = new BrokerServer({
+    config,
+    store,
+    clock: systemClock,
+    logger: serverLogger,
+    random: Math.random,
+    onFailure,
   })
-  running.manager?.serving()
-  return stopping() ? undefined : running.server
+  const running: Running = { ...around, server }
+  void companion?.failure.then(onFailure)
+  const stopping = stopOnSignal(running)
+  try {
+    await server.start()
+    await Promise.all(extras.map((extra) => extra.start()))
+  } catch (error) {
+    // A signal during the start is a normal stop, not a failure.
+    if (stopping()) return undefined
+    await stopBrokers(running)
+    throw error
+  }
+  if (stopping()) return undefined
+  if (extras.length > 0) logger.info({ brokers: config.node.brokers }, 'all brokers of the node started')
+  manager?.serving()
+  return server
 }

@@ -33,6 +33,7 @@ import { followDynamicSettings } from './metadata/follow-settings.ts'
 import { keepMetadata } from './metadata/kept-metadata.ts'
 import type { BrokerRegistration, Endpoint, MetadataImage, TopicImage } from './metadata/image.ts'
 import { countToHandOver, soleReplicas } from './metadata/led-partitions.ts'
+import { nodeOf, placeOf } from './metadata/nodes.ts'
 import { reportSilence } from './metadata/quorum-silence.ts'
 import type { Registration } from './metadata/registration.ts'
 import type { MetadataStore } from './metadata/store.ts'
@@ -185,7 +186,10 @@ export class BrokerServer {
     const { metadata, clusterId } = await this.#openMetadata()
     this.#metadata = metadata
     await checkBrokerRights({ config, metadata, certificate: this.#tls?.certificate, logger: this.#logger })
-    const clock = new BrokerClock(this.#options.clock, recallClock(this.#options))
+    const clock = new BrokerClock(this.#options.clock, recallClock(this.#options), {
+      own: config.node.id,
+      of: (id) => nodeOf(id, metadata.image.brokers),
+    })
     const logs = await this.#openLogs(metadata, clusterId, clock)
     await removeFormatMarks(config.logDirs, this.#options.surroundings?.files)
     this.#watchClock(clock, logs)
@@ -444,7 +448,7 @@ export class BrokerServer {
     const identity = {
       id: config.brokerId,
       endpoints: withFormerEndpoint(this.#endpoints, config),
-      rack: config.get('broker.rack'),
+      ...placeOf(config),
       ...replicas.unavailableReplicas(),
       completeSince: logs.completeSince(),
       ...(ends !== undefined && { logEnds: ends }),

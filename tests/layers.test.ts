@@ -59,7 +59,9 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/handlers',
   ],
   'broker/main.ts': ['broker/run.ts'],
+  'broker/extra-brokers.ts': ['broker/config', 'broker/runtime', 'broker/storage/**'],
   'broker/run.ts': [
+    'broker/extra-brokers.ts',
     'broker/config',
     'broker/runtime',
     'broker/metadata',

@@ -38,6 +38,12 @@ export interface GivenValue {
   readonly value: ConfigValue
 }
 
+/** A node, and the ids of all brokers that it runs. */
+export interface NodeOfBroker {
+  readonly id: number
+  readonly brokers: readonly number[]
+}
+
 const NOTHING: Values = new Map()
 
 export class Config {
@@ -60,12 +66,20 @@ export class Config {
   readonly warnings: readonly string[]
   /** The entries of server.properties whose keys this broker does not have. */
   readonly others: ReadonlyMap<string, string>
+  /** The node on which this broker runs. It has only this broker until node-config.ts divides it. */
+  readonly node: NodeOfBroker
 
-  constructor(values: Values, others: ReadonlyMap<string, string>, warnings: readonly string[]) {
+  constructor(
+    values: Values,
+    others: ReadonlyMap<string, string>,
+    warnings: readonly string[],
+    node?: NodeOfBroker,
+  ) {
     this.others = others
     this.#given = { dynamicBroker: NOTHING, dynamicCluster: NOTHING, static: values }
     this.#values = inUse(values)
     this.warnings = warnings
+    this.node = node ?? { id: this.brokerId, brokers: [this.brokerId] }
     const resolved = resolveListeners({
       listeners: this.get('listeners'),
       advertised: this.get('advertised.listeners'),
@@ -132,6 +146,11 @@ export class Config {
   /** The names of all settings that were given. */
   get givenNames(): string[] {
     return [...this.#values.keys()]
+  }
+
+  /** The values of server.properties and of the overrides. */
+  get staticValues(): Values {
+    return this.#given.static
   }
 
   /** Whether the key was given. Otherwise it has its default. */

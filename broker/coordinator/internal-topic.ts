@@ -8,6 +8,7 @@
  */
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { BrokerRegistration, MetadataImage, TopicImage } from '../metadata/image.ts'
+import { countNodes } from '../metadata/nodes.ts'
 import { StoreUnavailableError } from '../metadata/store.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -152,9 +153,10 @@ export class InternalTopic {
   }
 
   #tooFewBrokers(live: number): KafkaError {
-    const { spec, logger, replicationFactorKey } = this.#options
+    const { spec, metadata, logger, replicationFactorKey } = this.#options
+    const what = metadata.image.brokers.values().some(({ node }) => node !== undefined) ? 'nodes' : 'brokers'
     const detail =
-      `${spec.name} needs ${spec.replicationFactor} live brokers (${replicationFactorKey}=${spec.replicationFactor}) ` +
+      `${spec.name} needs ${spec.replicationFactor} live ${what} (${replicationFactorKey}=${spec.replicationFactor}) ` +
       `and there are ${live}: start the others, or lower ${replicationFactorKey} if the cluster has no more`
     if (this.#warnedAtBrokers !== live) {
       this.#warnedAtBrokers = live
@@ -172,7 +174,8 @@ export class InternalTopic {
   }
 }
 
-/** Counts the brokers that can get replicas: they are alive and not shutting down. */
+/** Counts the brokers that can get replicas of one partition: alive, not shutting down, and one for each node. */
 function liveBrokers({ brokers }: MetadataImage): number {
-  return [...brokers.values()].filter(({ shuttingDown }) => !shuttingDown).length
+  const live = [...brokers.values()].flatMap(({ id, shuttingDown }) => (shuttingDown ? [] : [id]))
+  return countNodes(live, brokers)
 }

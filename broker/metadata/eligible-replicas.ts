@@ -25,7 +25,8 @@ export function holdersOf({ isr, isrRevision, eligible = NONE_ELIGIBLE }: Partit
 export interface EligibleOptions {
   /** The replicas that the partition has with the next state. */
   readonly replicas: readonly number[]
-  readonly minInSyncReplicas: () => number
+  /** Whether acks=all is accepted with these in-sync replicas. */
+  readonly areEnough: (isr: readonly number[]) => boolean
   /** A broker came back from a power cut. The other brokers may have lost power too, and only seem to be in sync. */
   readonly afterPowerCut: boolean
 }
@@ -34,10 +35,10 @@ export interface EligibleOptions {
 export function eligibleAfter(
   before: PartitionImage,
   next: PartitionState,
-  { replicas, minInSyncReplicas, afterPowerCut }: EligibleOptions,
+  { replicas, areEnough, afterPowerCut }: EligibleOptions,
 ): EligibleReplicas {
   const left = [...holdersOf(before)].filter(([id]) => !next.isr.includes(id) && replicas.includes(id))
   if (left.length === 0) return NONE_ELIGIBLE
-  const mayGoOn = next.leader !== -1 && next.isr.length >= minInSyncReplicas()
+  const mayGoOn = next.leader !== -1 && areEnough(next.isr)
   return mayGoOn && !afterPowerCut ? NONE_ELIGIBLE : new Map(left)
 }

@@ -397,13 +397,14 @@ function brokerImage(
   if (held?.value === undefined) return undefined
   const { value, entry, unreadable = entry } = held
   const { endpoints, rack, shuttingDown, shortOfSpace, offlineReplicas, missingReplicas } = value
-  const { completeSince, logEnds } = value
+  const { node, completeSince, logEnds } = value
   const { createRevision: epoch } = entry
   return {
     id,
     epoch,
     endpoints,
     rack,
+    ...(node !== undefined && { node }),
     shuttingDown,
     ...(shortOfSpace !== undefined && { shortOfSpace }),
     offlineReplicas,

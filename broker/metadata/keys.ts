@@ -2,7 +2,7 @@
  * The tree's keys, and the JSON in their values. Both are like Kafka's znodes, so `/brokers/ids/1`, `/controller` and
  * the others mean what Kafka's users expect.
  *
- * Fields that znodes do not have: `shutting_down`, `short_of_space`, `offline_replicas`, `missing_replicas`,
+ * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `offline_replicas`, `missing_replicas`,
  * `complete_since` and `log_ends` of a broker; `isr_revision` and `eligible` of a partition's state.
  */
 import type { AclResource } from '../protocol/acl-codes.ts'
@@ -104,7 +104,14 @@ function groupConfigOf(name: string): KeyMeaning | undefined {
 
 export interface BrokerValue extends Pick<
   BrokerRegistration,
-  'endpoints' | 'rack' | 'shuttingDown' | 'shortOfSpace' | 'offlineReplicas' | 'missingReplicas' | 'logEnds'
+  | 'endpoints'
+  | 'rack'
+  | 'node'
+  | 'shuttingDown'
+  | 'shortOfSpace'
+  | 'offlineReplicas'
+  | 'missingReplicas'
+  | 'logEnds'
 > {
   /** undefined: since this registration. */
   readonly completeSince: number | undefined
@@ -114,7 +121,7 @@ export interface BrokerValue extends Pick<
 /** `host` and `port` are those of the first endpoint, for old tools. */
 export function encodeBroker(broker: BrokerValue): string {
   const { endpoints, rack, shuttingDown, shortOfSpace, offlineReplicas, missingReplicas } = broker
-  const { completeSince, logEnds, timestampMs } = broker
+  const { node, completeSince, logEnds, timestampMs } = broker
   return JSON.stringify({
     listener_security_protocol_map: Object.fromEntries(
       endpoints.map((e) => [e.listener, e.securityProtocol]),
@@ -127,6 +134,7 @@ export function encodeBroker(broker: BrokerValue): string {
     port: endpoints[0]?.port ?? -1,
     version: 5,
     timestamp: String(timestampMs),
+    ...(node === undefined ? {} : { node }),
     ...(shuttingDown ? { shutting_down: true } : {}),
     ...(shortOfSpace === undefined ? {} : { short_of_space: true }),
     ...(offlineReplicas.size > 0 ? { offline_replicas: encodeReplicas(offlineReplicas) } : {}),
@@ -142,6 +150,7 @@ export function decodeBroker(text: string): BrokerValue {
   return {
     endpoints: array(value['endpoints'], 'endpoints').map((uri) => decodeEndpoint(String(uri), protocols)),
     rack: typeof value['rack'] === 'string' ? value['rack'] : null,
+    ...(typeof value['node'] === 'number' && { node: value['node'] }),
     shuttingDown: value['shutting_down'] === true,
     ...(value['short_of_space'] === true && { shortOfSpace: true }),
     offlineReplicas: decodeReplicas(value, 'offline_replicas'),

@@ -19,6 +19,7 @@ import {
 } from './controller-decisions.ts'
 import type { MetadataImage, PartitionAssignment, PartitionImage, TopicImage } from './image.ts'
 import { encodeTopic, partitionStateKey, type PartitionState, topicKey } from './keys.ts'
+import { whyNotApart } from './nodes.ts'
 import { cannotChange } from './readable-values.ts'
 
 /**
@@ -99,6 +100,8 @@ function checkTarget(target: readonly number[], origin: readonly number[], { bro
   }
   const list = `[${target.join(', ')}]`
   if (new Set(target).size !== target.length) throw invalid(`the replicas ${list} name a broker twice`)
+  const together = whyNotApart(target, brokers)
+  if (together !== undefined) throw invalid(`the replicas ${list}: ${together}`)
   const unknown = target.find((id) => !brokers.has(id) && !origin.includes(id))
   if (unknown === undefined) return
   const alive = [...brokers.keys()].toSorted((a, b) => a - b).join(', ')

@@ -24,6 +24,7 @@ export interface BrokerIdentity {
   readonly id: number
   readonly endpoints: readonly Endpoint[]
   readonly rack: string | null
+  readonly node?: number
   /** As known at the first registration. */
   readonly offlineReplicas?: ReplicaSet
   readonly missingReplicas?: ReplicaSet

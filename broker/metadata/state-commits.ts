@@ -10,6 +10,7 @@ import type { Decision } from './controller-decisions.ts'
 import { eligibleAfter } from './eligible-replicas.ts'
 import type { MetadataImage, TopicImage } from './image.ts'
 import { brokerKey, encodePartitionState, type PartitionState, partitionStateKey } from './keys.ts'
+import { countNodes } from './nodes.ts'
 import { topicChanges } from './reassignment.ts'
 import { MAX_OPERATIONS, type Change, type Condition } from './store.ts'
 
@@ -113,7 +114,8 @@ function withEligible(
   const { replicas, addingReplicas } = assignment
   const eligible = eligibleAfter(expected, next, {
     replicas,
-    minInSyncReplicas: () =>
+    areEnough: (isr) =>
+      countNodes(isr, image.brokers) >=
       Math.min(minInSyncReplicas(image.topics.get(name)!), replicas.length - addingReplicas.length),
     // A leader that writes the state is alive, and has every record that is acknowledged from now on.
     afterPowerCut: !isOfLeader && image.brokers.values().some(({ logEnds }) => logEnds !== undefined),

@@ -21,7 +21,7 @@ export interface Acknowledged {
 
 export interface AcknowledgementsOptions {
   readonly brokerId: number
-  readonly metadata: { isCutOff(): boolean }
+  readonly metadata: { isCutOff(): boolean; countNodes(brokerIds: readonly number[]): number }
   readonly clock: Clock
 }
 
@@ -46,8 +46,11 @@ export class Acknowledgements {
     return Math.min(topicConfig.get('min.insync.replicas'), replicas.length - addingReplicas.length)
   }
 
+  /** While a replica moves to another broker of its node, the two copies count as one. */
   get #isrSize(): number {
-    return this.#partition.state?.isr.length ?? 0
+    const { state } = this.#partition
+    if (state === undefined) return 0
+    return state.addingReplicas.length === 0 ? state.isr.length : this.#options.metadata.countNodes(state.isr)
   }
 
   /** Whether fewer replicas are in sync than acks=all needs. */

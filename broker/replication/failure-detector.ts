@@ -1,6 +1,6 @@
 /**
  * Notices when other brokers die, and removes their registrations before their sessions end. If this broker hears from no
- * other one, it may be cut off itself.
+ * other node, it may be cut off itself.
  */
 import type { Duplex } from 'node:stream'
 
@@ -16,6 +16,7 @@ import { encodeRequestHeader } from '../protocol/headers.ts'
 
 interface FailureDetectorOptions {
   readonly brokerId: number
+  readonly nodeId: number
   /** The address at which this broker reaches another. */
   readonly endpointOf: (broker: BrokerRegistration) => Endpoint | undefined
   readonly sessionTimeoutMs: number
@@ -56,7 +57,7 @@ export class FailureDetector {
   }
 
   /**
-   * Whether this broker has heard neither from the quorum nor from any other broker for so long that others
+   * Whether this broker has heard neither from the quorum nor from any other node for so long that others
    * may have removed it and lead in its place.
    */
   get areOutOfReach(): boolean {
@@ -93,6 +94,8 @@ const DOUBT_MS = 1000
 
 interface PeerWatchOptions {
   readonly brokerId: number
+  /** The node of this broker. Default: a node of its own. */
+  readonly nodeId?: number
   /** The address at which this broker reaches another. */
   readonly endpointOf: (broker: BrokerRegistration) => Endpoint | undefined
   readonly gone: (broker: BrokerRegistration) => void
@@ -155,11 +158,16 @@ export class PeerWatch {
     }
   }
 
-  /** Whether there are other brokers, and none of their hosts has sent anything for some time. */
+  /** Whether there are other nodes, and none of them has sent anything for some time. */
   get hearsNobody(): boolean {
-    if (this.#watched.size === 0) return false
-    for (const watched of this.#watched.values()) if (!isUnheard(watched)) return false
-    return true
+    const { brokerId, nodeId = brokerId } = this.#options
+    let hasOthers = false
+    for (const watched of this.#watched.values()) {
+      if (watched.registration.node === nodeId) continue
+      if (!isUnheard(watched)) return false
+      hasOthers = true
+    }
+    return hasOthers
   }
 
   /** Brokers that died a moment ago, or seem to have: by broker id, the milliseconds until the doubt ends. */

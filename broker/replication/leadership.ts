@@ -19,6 +19,8 @@ export interface PartitionMetadata extends BrokerLiveness {
   hasReplica(brokerId: number, topicId: string, index: number): boolean
   /** Whether this broker hears neither from the quorum nor from any other broker, so that others may lead by now. */
   isCutOff(): boolean
+  /** On how many nodes these brokers run. */
+  countNodes(brokerIds: readonly number[]): number
   /**
    * Writes `isr` to the quorum if the partition's state is still `expected`. Resolves to false if it is not.
    * Rejects if the outcome is unknown.
@@ -288,7 +290,7 @@ export class Leadership {
     for (const id of isr) this.#maximalIsr.add(id)
     try {
       // The leader's log will be the only copy that counts. Records that other replicas had must survive a power cut.
-      if (isr.length === 1 && log.recoveryPoint < log.logEndOffset) await log.flush()
+      if (metadata.countNodes(isr) === 1 && log.recoveryPoint < log.logEndOffset) await log.flush()
       if (this.#isOver) return
       const committed = await metadata.changeIsr(log.topic, state, isr)
       if (committed) logger.info(fields, 'changed the in-sync replicas')

@@ -22,6 +22,7 @@ import { isSameAssignment } from '../metadata/reassignment.ts'
 import { peerEndpointOf } from '../metadata/endpoints.ts'
 import type { Network } from '../network/network.ts'
 import type { Peer } from '../network/peer.ts'
+import { countNodes } from '../metadata/nodes.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { BrokerClock } from '../runtime/broker-clock.ts'
 import { Turns } from '../runtime/event-loop.ts'
@@ -113,6 +114,7 @@ export class ReplicaManager {
     this.#failureDetector = new FailureDetector({
       ...(options.network && { network: options.network }),
       brokerId,
+      nodeId: config.node.id,
       endpointOf: (broker) => peerEndpointOf(broker, config),
       sessionTimeoutMs: config.get('quorum.session.timeout.ms'),
       metadata,
@@ -596,6 +598,7 @@ const QUORUM_SILENT_MS = 3000
 function partitionMetadata(metadata: ClusterMetadata, isCutOff: () => boolean): PartitionMetadata {
   return {
     isCutOff,
+    countNodes: (ids) => countNodes(ids, metadata.image.brokers),
     epoch: (id) => metadata.image.brokers.get(id)?.epoch,
     hasReplica: (id, topicId, index) => hasReplica(metadata.image.brokers.get(id), topicId, index),
     shuttingDown: (id) => metadata.image.brokers.get(id)?.shuttingDown ?? false,

@@ -6,7 +6,8 @@
  *   the earlier one decides what is old enough to be deleted (`timeOfDay`),
  *   the later one is written down, for example into records, whose age others will measure (`now`).
  *
- * - Brokers tell each other their time in every fetch between replicas. The majority counts.
+ * - Brokers tell each other their time in every fetch between replicas. The majority counts. The brokers of a node
+ *   read one clock, so a node has one vote.
  * - A jump ahead does not count for DOUBTED_FOR_MS, unless other brokers confirm it. It is noticed by comparison with
  *   the monotonic clock, or with the time at which the broker last ran. A machine that was suspended or off looks the
  *   same as one whose clock was set wrong.
@@ -44,6 +45,14 @@ export interface ClockMemory {
   readonly isNew?: true
 }
 
+/** The node of this broker, and of the others. */
+export interface Nodes {
+  readonly own: number
+  of(brokerId: number): number
+}
+
+const EACH_ALONE: Nodes = { own: -1, of: (brokerId) => brokerId }
+
 interface Jump {
   aheadMs: number
   /** In monotonic time. */
@@ -52,19 +61,21 @@ interface Jump {
 
 export class BrokerClock implements Clock {
   readonly #clock: Clock
+  readonly #nodes: Nodes
   /** The machine's time when it was last read. */
   #lastMs: number
   #lastMonotonicMs: number
   #jumps: Jump[]
-  /** The times that other brokers sent, with the monotonic time of their arrival. */
+  /** The times that other nodes sent, with the monotonic time of their arrival. */
   readonly #others = new Map<number, { readonly timeMs: number; readonly heardMs: number }>()
   #aheadMs = 0
   /** True until the broker hears from another broker. */
   #isNew: boolean
 
-  constructor(clock: Clock, memory?: ClockMemory) {
+  constructor(clock: Clock, memory?: ClockMemory, nodes = EACH_ALONE) {
     const monotonicMs = clock.monotonicMs()
     this.#clock = clock
+    this.#nodes = nodes
     this.#isNew = memory === undefined || memory.isNew === true
     this.#lastMs = memory?.timeMs ?? clock.now()
     this.#lastMonotonicMs = monotonicMs
@@ -132,8 +143,10 @@ export class BrokerClock implements Clock {
       if (wasNew && timeMs !== UNTOLD && aheadMs > TOLERATED_MS) this.#jumped(aheadMs)
       return
     }
+    const node = this.#nodes.of(brokerId)
+    if (node === this.#nodes.own) return
     const isFar = Math.abs(this.#ask() - timeMs) > TOLERATED_MS
-    this.#others.set(brokerId, { timeMs, heardMs: this.#lastMonotonicMs })
+    this.#others.set(node, { timeMs, heardMs: this.#lastMonotonicMs })
     if (isFar || this.#aheadMs !== 0) this.#compare()
   }
 

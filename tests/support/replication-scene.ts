@@ -46,6 +46,11 @@ export class TestQuorum implements PartitionMetadata {
   readonly proposals: Proposal[] = []
   isAway = false
 
+  /** Brokers 1 and 1001 share a node. */
+  countNodes(ids: readonly number[]): number {
+    return new Set(ids.map((id) => id % 1000)).size
+  }
+
   isCutOff(): boolean {
     return this.isAway
   }

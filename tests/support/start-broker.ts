@@ -129,17 +129,17 @@ export class BrokerProcess {
     return path.join(this.folder, 'logs')
   }
 
-  /** Resolves when the broker serves. Rejects with its output when it exits or takes too long. */
+  /** Resolves when all brokers of the node serve. Rejects with its output when it exits or takes too long. */
   async started(): Promise<this> {
     const lines = createInterface({ input: this.#child.stdout! })
+    const isAlone = (this.#options.overrides?.['broker.processes'] ?? '1') === '1'
+    const lastWord = isAlone ? 'broker started' : 'all brokers of the node started'
     const serving = new Promise<void>((resolve) => {
       lines.on('line', (line) => {
         const entry = parseLine(line)
         this.logs.push(entry)
-        if (entry.msg === 'broker started') {
-          this.#port = portOf(entry)
-          resolve()
-        }
+        if (entry.msg === 'broker started' && this.#port === 0) this.#port = portOf(entry)
+        if (entry.msg === lastWord) resolve()
       })
     })
     const timeout = AbortSignal.timeout(START_TIMEOUT_MS)

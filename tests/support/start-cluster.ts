@@ -17,6 +17,8 @@ export interface ClusterOptions {
   /** The value of quorum.connect. Default: metadata in a file that all brokers share. */
   readonly quorum?: string
   readonly overrides?: Readonly<Record<string, string>>
+  /** The port of broker 1. The other brokers get the next ports. Default: any free ports. */
+  readonly firstPort?: number
   /** The options of node for every broker. */
   readonly nodeOptions?: readonly string[]
   /** The place of each broker, in the order of their ids. Default: the loopback. */
@@ -68,7 +70,8 @@ export class TestCluster {
   async start(id: number, overrides: Readonly<Record<string, string>> = {}): Promise<BrokerProcess> {
     const folder = path.join(this.folder, `broker-${id}`)
     mkdirSync(folder, { recursive: true })
-    const port = this.#brokers.get(id)?.port
+    const { firstPort } = this.#options
+    const port = firstPort === undefined ? this.#brokers.get(id)?.port : firstPort + id - 1
     const place = this.#options.places?.[id - 1]
     const release = this.#options.releaseOf?.(id)
     const options: BrokerOptions = {
@@ -134,7 +137,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
   const starts = Array.from({ length: options.brokers ?? 3 }, (_, index) => cluster.start(index + 1))
   const failure = (await Promise.allSettled(starts)).find(({ status }) => status === 'rejected')
   if (failure?.status !== 'rejected') {
-    await Promise.all(cluster.bootstrap.map((address) => waitUntilSeesAll(address, starts.length)))
+    const brokers = starts.length * Number(options.overrides?.['broker.processes'] ?? 1)
+    await Promise.all(cluster.bootstrap.map((address) => waitUntilSeesAll(address, brokers)))
     return cluster
   }
   await cluster.stop()

@@ -1,4 +1,5 @@
 /** Checks replicas that the client has chosen. */
+import { type BrokersOnNodes, whyNotApart } from '../../metadata/nodes.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 
 interface PartitionAssignment {
@@ -8,11 +9,11 @@ interface PartitionAssignment {
 
 /**
  * Returns the replicas of each partition. Throws INVALID_REPLICA_ASSIGNMENT unless the partitions are numbered 0, 1,
- * 2, …, all have equally many replicas, and each replica of a partition is on a different live broker.
+ * 2, …, all have equally many replicas, and each replica of a partition is on a live broker of a different node.
  */
 export function manualAssignment(
   assignments: readonly PartitionAssignment[],
-  brokers: ReadonlyMap<number, unknown>,
+  brokers: BrokersOnNodes,
 ): number[][] {
   const sorted = assignments.toSorted((a, b) => a.partitionIndex - b.partitionIndex)
   const replicationFactor = sorted[0]!.brokerIds.length
@@ -25,12 +26,12 @@ export function manualAssignment(
   })
 }
 
-/** Throws INVALID_REPLICA_ASSIGNMENT unless `brokerIds` has `replicationFactor` different live brokers. */
+/** Throws INVALID_REPLICA_ASSIGNMENT unless `brokerIds` has `replicationFactor` live brokers on different nodes. */
 export function checkReplicas(
   partition: number,
   brokerIds: readonly number[],
   replicationFactor: number,
-  brokers: ReadonlyMap<number, unknown>,
+  brokers: BrokersOnNodes,
 ): void {
   if (brokerIds.length === 0) throw invalid(`partition ${partition} has no replica`)
   if (brokerIds.length !== replicationFactor) {
@@ -43,6 +44,8 @@ export function checkReplicas(
   }
   const unknown = brokerIds.find((id) => !brokers.has(id))
   if (unknown !== undefined) throw invalid(`partition ${partition}: there is no live broker ${unknown}`)
+  const together = whyNotApart(brokerIds, brokers)
+  if (together !== undefined) throw invalid(`partition ${partition}: ${together}`)
 }
 
 function invalid(detail: string): KafkaError {

@@ -18,7 +18,7 @@ import type { DirectoryHealth } from '../directory-health.ts'
 import { type DiskSpace, formatBytes, type MeasureSpace } from '../disk-space.ts'
 
 const MiB = 1024 * 1024
-/** Bytes per millisecond, for 1 GiB/s. */
+/** Bytes per millisecond and broker, for 1 GiB/s. */
 const FASTEST_WRITE = 1024 ** 3 / 1000
 const SOONEST_MS = 100
 const LATEST_MS = 10_000
@@ -47,6 +47,8 @@ export interface DiskReserveOptions {
   readonly directories: readonly DirectoryHealth[]
   /** Returns the current reserve for a file system of this size. */
   readonly reserveBytes: (totalBytes: number) => number
+  /** How many brokers write to these file systems. Default: 1. */
+  readonly brokers?: number
   readonly measure: MeasureSpace
   readonly clock: Clock
   readonly logger: Logger
@@ -145,7 +147,7 @@ export class DiskReserve {
       if (usableBytes >= Math.max(reserveBytes / 10, MIN_SPACE_TO_GO_ON)) health.spaceFound()
     }
     if (isBelow || online.some(({ isFull }) => isFull)) return RECHECK_MS
-    const untilReserveMs = (usableBytes - reserveBytes) / FASTEST_WRITE
+    const untilReserveMs = (usableBytes - reserveBytes) / (FASTEST_WRITE * (this.#options.brokers ?? 1))
     return Math.min(Math.max(untilReserveMs, SOONEST_MS), LATEST_MS)
   }
 

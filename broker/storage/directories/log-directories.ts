@@ -24,6 +24,8 @@ export interface TakeOverOptions {
   readonly dirs: readonly string[]
   readonly clusterId: string
   readonly nodeId: number
+  /** The node on which the broker runs. */
+  readonly onNode: number
   readonly files: Files
   readonly lock?: ((directory: string) => DirectoryLock) | undefined
   readonly knowsTopic?: ((topicId: string) => boolean) | undefined
@@ -135,13 +137,14 @@ function leaveUnused({ health, missing }: Unmounted, locked: Locked[]): void {
 }
 
 async function completeMetaProperties(locked: readonly Locked[], o: TakeOverOptions): Promise<void> {
-  const { clusterId, nodeId, files, knowsTopic, logger } = o
+  const { clusterId, nodeId, onNode, files, knowsTopic, logger } = o
   const directories = locked.map(({ health }) => health.path)
   const countPartitions = knowsTopic && (() => countPartitionsIn(files, directories, knowsTopic))
   for (const { directory, properties } of checkMetaProperties({
     directories,
     clusterId,
     nodeId,
+    onNode,
     countPartitions,
     files,
   })) {

@@ -3,6 +3,7 @@
  *
  *   .kafka_cleanshutdown   {"version":0,"brokerEpoch":N}: all was flushed and closed; gone while a broker runs
  */
+import { brokerOfFolder } from '../../config/node-brokers.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { PieceQueue } from '../../runtime/event-loop.ts'
 import { SerialQueue } from '../../runtime/queue.ts'
@@ -113,6 +114,7 @@ export class LogDirectory {
     const found: TopicPartition[] = []
     for (const { name, isDirectory } of this.#files.list(this.path)) {
       if (!isDirectory || name === QUORUM_FOLDER || parseFutureDirectory(name) !== undefined) continue
+      if (brokerOfFolder(name) !== undefined) continue
       const partition = FOREIGN.has(name) ? undefined : parsePartitionDirectory(name)
       const directory = `${this.path}/${name}`
       const disuse = disuseOf(name)

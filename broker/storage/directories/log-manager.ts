@@ -128,6 +128,7 @@ export class LogManager {
       dirs,
       clusterId,
       nodeId,
+      onNode: this.#options.config.node.id,
       files: this.#files,
       lock,
       knowsTopic,
@@ -207,6 +208,7 @@ export class LogManager {
     this.#reserve = new DiskReserve({
       directories: this.#directories.map(({ health }) => health),
       reserveBytes: (totalBytes) => reserveBytes(config, totalBytes),
+      brokers: config.node.brokers.length,
       measure: this.#measure,
       clock,
       logger: this.#logger,

@@ -96,6 +96,8 @@ export interface MetaCheck {
   readonly clusterId: string
   /** The node id in this broker's configuration. */
   readonly nodeId: number
+  /** The node on which the broker runs. Default: `nodeId`. */
+  readonly onNode?: number
   /** Counts the partitions in the directories, and those whose topics are in the cluster metadata. */
   readonly countPartitions?: (() => PartitionCount) | undefined
   readonly files?: Files
@@ -186,7 +188,7 @@ function clusterMismatch(check: MetaCheck, found: readonly Found[], foreign: Fou
     [
       `${path} has cluster.id=${foreign.properties?.clusterId}, but the quorum that this broker reached has cluster.id=${check.clusterId}.`,
       likelyWrong(check, found, foreign),
-      `To compare the quorum, the peers and this node, and repair with a backup: npm run provision -- recover-meta --node ${check.nodeId}`,
+      `To compare the quorum, the peers and this node, and repair with a backup: npm run provision -- recover-meta --node ${check.onNode ?? check.nodeId}`,
     ].join(' '),
   )
 }
@@ -224,6 +226,6 @@ function nodeMismatch(check: MetaCheck, directory: string, nodeId: number): Meta
   return new MetaPropertiesError(
     `${metaPropertiesPath(directory)} belongs to node ${nodeId}, but this broker is configured as node.id=${check.nodeId}. ` +
       'Likely wrong: node.id in server.properties, or log.dirs, which points at the directory of another node; ' +
-      `records stay with the node that replicated them. Set node.id=${nodeId}, or compare with the quorum: npm run provision -- recover-meta --node ${check.nodeId}`,
+      `records stay with the node that replicated them. Set node.id=${nodeId}, or compare with the quorum: npm run provision -- recover-meta --node ${check.onNode ?? check.nodeId}`,
   )
 }

@@ -33,7 +33,7 @@ export async function generate(session: Session): Promise<void> {
   const current = await partitionsOfTopics(cluster, topics)
   const brokers = cluster.brokers
     .filter(({ nodeId }) => ids.includes(nodeId))
-    .map(({ nodeId, rack }) => ({ nodeId, rack: given.has('disable-rack-aware') ? null : rack }))
+    .map((broker) => (given.has('disable-rack-aware') ? { ...broker, rack: null } : broker))
   for (const id of ids.filter((one) => !brokers.some(({ nodeId }) => nodeId === one)))
     warn(`Broker ${id} does not run, so the proposal does not use it.`)
   if (new Set(brokers.map(({ rack }) => rack === null)).size > 1)

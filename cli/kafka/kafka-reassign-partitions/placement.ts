@@ -1,36 +1,53 @@
 /** Proposes brokers for the replicas of partitions. The same input gives the same proposal. */
+import { isBrokerOf } from '../../../broker/config/node-brokers.ts'
 import { KafkaError } from '../../../broker/protocol/errors.ts'
 import type { PlacedPartition } from '../../partitions.ts'
 
 export interface Candidate {
   readonly nodeId: number
   readonly rack: string | null
+  readonly host: string
+  readonly port: number
 }
 
 /**
  * Brokers take turns as leaders, also from one topic to the next. The followers come from racks that the partition does
  * not use yet. They shift after each round, so that the partitions of a failed broker go to all the others.
+ * No two replicas are on one node.
  */
 export function place(
   partitions: readonly PlacedPartition[],
   brokers: readonly Candidate[],
 ): PlacedPartition[] {
   const ring = alternatingRacks(brokers)
+  const nodes = ring.filter((broker) => ring.find((other) => shareNode(broker, other)) === broker).length
   return partitions.map(({ topic, partition, replicas: { length } }, turn) => {
-    if (length > ring.length)
+    if (length > nodes) {
+      const only =
+        nodes === ring.length
+          ? `only ${nodes} broker(s) are registered`
+          : `the brokers run on only ${nodes} node(s)`
       throw new KafkaError(
         'INVALID_REPLICATION_FACTOR',
-        `The target replication factor of ${length} cannot be reached because only ${ring.length} broker(s) are registered.`,
+        `The target replication factor of ${length} cannot be reached because ${only}.`,
       )
+    }
     const [leader, ...others] = rotated(ring, turn)
-    const waiting = rotated(others, Math.floor(turn / ring.length))
+    let waiting = rotated(others, Math.floor(turn / ring.length))
     const chosen = [leader!]
     while (chosen.length < length) {
+      waiting = waiting.filter((broker) => !shareNode(broker, chosen.at(-1)!))
       const uses = waiting.map(({ rack }) => chosen.filter((broker) => broker.rack === rack).length)
       chosen.push(...waiting.splice(uses.indexOf(Math.min(...uses)), 1))
     }
     return { topic, partition, replicas: chosen.map(({ nodeId }) => nodeId) }
   })
+}
+
+/** Clients do not learn a broker's node. But the brokers of a node have one host, and their ports differ as their ids do. */
+function shareNode(a: Candidate, b: Candidate): boolean {
+  const haveIdsOfOneNode = isBrokerOf(a.nodeId, b.nodeId) || isBrokerOf(b.nodeId, a.nodeId)
+  return haveIdsOfOneNode && a.host === b.host && a.port - b.port === a.nodeId - b.nodeId
 }
 
 /** The first broker of each rack, then the second of each rack, and so on. */

@@ -1,4 +1,5 @@
 import * as fc from 'fast-check'
+import { brokerIdsOf } from '../../../broker/config/node-brokers.ts'
 import { assignReplicas } from '../../../broker/metadata/assignment.ts'
 
 const brokers = (racks: readonly (string | null)[]) => racks.map((rack, i) => ({ id: i + 1, rack }))
@@ -108,4 +109,59 @@ test('refuses an invalid replication factor or partition count', () => {
   expect(() => assignReplicas(two, 1, 3, () => 0)).toThrow('INVALID_REPLICATION_FACTOR: replication factor 3')
   expect(() => assignReplicas(two, 1, 0, () => 0)).toThrow('INVALID_REPLICATION_FACTOR')
   expect(() => assignReplicas(two, 0, 1, () => 0)).toThrow('INVALID_PARTITIONS')
+})
+
+describe('nodes with several brokers', () => {
+  const brokersOn = (racks: readonly (string | null)[], processes: readonly number[]) =>
+    racks.flatMap((rack, index) =>
+      brokerIdsOf(index + 1, processes[index % processes.length]!).map((id) => ({
+        id,
+        rack,
+        node: index + 1,
+      })),
+    )
+  const processes = fc.integer({ min: 1, max: 6 })
+
+  test('never get two replicas of a partition, also if they share a rack or differ in size', () => {
+    const sizes = fc.array(processes, { minLength: 1, maxLength: 3 })
+    fc.assert(
+      fc.property(anyRacks, sizes, partitions, random, (racks, size, count, seed) => {
+        const factor = Math.min(3, racks.length)
+        for (const replicas of assignReplicas(brokersOn(racks, size), count, factor, () => seed))
+          expect(new Set(replicas.map((id) => id % 1000)).size).toBe(factor)
+      }),
+    )
+  })
+
+  test('let every broker lead as many partitions as any other', () => {
+    const nodes = fc.integer({ min: 1, max: 6 })
+    fc.assert(
+      fc.property(nodes, processes, partitions, random, (size, each, count, seed) => {
+        const all = brokersOn(Array<null>(size).fill(null), [each])
+        const leaders = leadersOf(assignReplicas(all, count, 1, () => seed))
+        const led = all.map(({ id }) => leaders.filter((leader) => leader === id).length)
+        expect(spread(led)).toBeLessThanOrEqual(1)
+      }),
+    )
+  })
+
+  test('spread the 50 partitions of an internal topic, each broker beside two others', () => {
+    const assignment = assignReplicas(brokersOn([null, null, null], [4]), 50, 3, () => 0.5)
+    expect(countBy(assignment.flat())).toHaveLength(12)
+    expect(spread(countBy(assignment.flat()))).toBe(1)
+    expect(new Set(assignment.map((replicas) => replicas.toSorted((a, b) => a - b).join())).size).toBe(4)
+  })
+
+  test('go on in turn when a topic grows', () => {
+    const all = brokersOn([null, null, null], [4])
+    const existing = assignReplicas(all, 5, 3, () => 0.7)
+    const grown = [...existing, ...assignReplicas(all, 7, 3, { existing })]
+    expect(new Set(leadersOf(grown)).size).toBe(12)
+  })
+
+  test('limit the replication factor', () => {
+    expect(() => assignReplicas(brokersOn([null, null], [4]), 1, 3, () => 0)).toThrow(
+      'replication factor 3: between 1 and the 2 nodes that are alive',
+    )
+  })
 })

@@ -16,7 +16,7 @@ const state = (isr: readonly number[], eligible: readonly [number, number][] = [
 
 const options = (min: number, afterPowerCut = false): EligibleOptions => ({
   replicas: [1, 2, 3],
-  minInSyncReplicas: () => min,
+  areEnough: (isr) => isr.length >= min,
   afterPowerCut,
 })
 

@@ -216,6 +216,24 @@ describe('a broker that', () => {
     expect(gone).toEqual([])
   })
 
+  test('does not answer leaves this broker cut off, although a broker of its own node answers', async () => {
+    answers = false
+    const sibling = createServer((socket) =>
+      socket.on('error', () => {}).on('data', () => socket.write('an answer')),
+    )
+    await new Promise<void>((resolve) => sibling.listen(0, '127.0.0.1', resolve))
+    const extra = { ...brokers((sibling.address() as AddressInfo).port).get(2)!, id: 1001, node: 1 }
+    watch.update(new Map([[1001, extra]]))
+    expect(watch.hearsNobody).toBe(false)
+    watch.update(new Map([...brokers(await listen()), [1001, extra]]))
+    await waitUntil(() => {
+      time.advance(TICK_MS)
+      return silent.length > 0
+    }, 'the other node is silent')
+    expect(watch.hearsNobody).toBe(true)
+    sibling.close()
+  })
+
   test('answers again on a new connection is no longer reported as silent', async () => {
     answers = false
     await watched()

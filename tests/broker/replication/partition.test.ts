@@ -377,6 +377,14 @@ describe('a leader during a reassignment', () => {
 
   const grows = { replicas: [1, 2, 3], addingReplicas: [2, 3], isr: [1] }
 
+  test('counts two in-sync replicas on one node as one', async () => {
+    const moving = { replicas: [1001, 2, 3, 1], addingReplicas: [1001], removingReplicas: [1] }
+    await scene.decide({ ...moving, isr: [1001, 1] })
+    expect(scene.partition.isUnderMinIsr).toBe(true)
+    await scene.decide({ ...moving, isr: [2, 1] })
+    expect(scene.partition.isUnderMinIsr).toBe(false)
+  })
+
   test('sends an added replica its records, and lets it join the in-sync replicas', async () => {
     const { partition, quorum } = scene
     await partition.append(batchOf(5), all)

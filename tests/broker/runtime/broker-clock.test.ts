@@ -248,3 +248,32 @@ describe('three brokers', () => {
     expect(machines[0]!.aheadMs).toBe(0)
   })
 })
+
+describe('a node with several brokers', () => {
+  const nodes = { own: 1, of: (id: number) => id % 1000 }
+  const clockOf = (clock: ManualClock): BrokerClock => new BrokerClock(clock, undefined, nodes)
+
+  test('does not confirm its own jump', () => {
+    const clock = new ManualClock()
+    const broker = clockOf(clock)
+    clock.jump(8 * DAY_MS)
+    // This broker has started after the jump.
+    broker.hear(1001, clock.now())
+    expect(broker.aheadMs).toBe(8 * DAY_MS)
+  })
+
+  test('passes its doubt on to a new broker', () => {
+    const clock = new ManualClock()
+    const broker = clockOf(clock)
+    broker.hear(1001, -(clock.now() - 8 * DAY_MS))
+    expect(broker.aheadMs).toBe(8 * DAY_MS)
+  })
+
+  test('has one vote', () => {
+    const clock = new ManualClock()
+    const broker = clockOf(clock)
+    for (const id of [2, 1002, 2002, 3002]) broker.hear(id, clock.now() + 8 * DAY_MS)
+    broker.hear(3, clock.now())
+    expect(broker.aheadMs).toBe(0)
+  })
+})

@@ -10,7 +10,7 @@ function placed(count: number, factor: number, racks: readonly (string | null)[]
   }))
   return place(
     partitions,
-    racks.map((rack, nodeId) => ({ nodeId, rack })),
+    racks.map((rack, nodeId) => ({ nodeId, rack, host: 'localhost', port: 9092 + nodeId })),
   ).map((one) => one.replicas)
 }
 
@@ -46,4 +46,15 @@ test('the partitions that one broker leads have their followers on all the other
 
 test('too few brokers are refused', () => {
   expect(() => placed(1, 3, [null, null])).toThrow('replication factor of 3 cannot be reached')
+})
+
+test('no two replicas are on one node, also if the nodes share a rack', () => {
+  const brokers = [1, 2, 3, 1001, 1002, 1003].map((nodeId) => {
+    return { nodeId, rack: 'a', host: `host${nodeId % 1000}`, port: nodeId < 1000 ? 9092 : 10_092 }
+  })
+  const partitions = (replicas: number[]) =>
+    Array.from({ length: 24 }, (_, partition) => ({ topic: 't', partition, replicas }))
+  for (const { replicas } of place(partitions([0, 0, 0]), brokers))
+    expect(new Set(replicas.map((id) => id % 1000)).size).toBe(3)
+  expect(() => place(partitions([0, 0, 0, 0]), brokers)).toThrow('the brokers run on only 3 node(s)')
 })

@@ -1,0 +1,28 @@
+/** Finds the extra brokers of a node that have partitions, whatever `broker.processes` says now. */
+import { brokerOfFolder, isBrokerOf } from '../../config/node-brokers.ts'
+import { disuseOf, parsePartitionDirectory } from '../file-names.ts'
+import { nodeFiles } from '../files.ts'
+
+export function extraBrokersWithPartitions(node: number, directories: readonly string[]): number[] {
+  const ids = directories.flatMap((directory) =>
+    foldersIn(directory).flatMap((name) => {
+      const id = brokerOfFolder(name)
+      if (id === undefined || id === node || !isBrokerOf(node, id)) return []
+      return foldersIn(`${directory}/${name}`).some(isPartition) ? [id] : []
+    }),
+  )
+  return [...new Set(ids)]
+}
+
+function isPartition(name: string): boolean {
+  return disuseOf(name) === undefined && parsePartitionDirectory(name) !== undefined
+}
+
+/** A directory that cannot be read has no folders. The broker reports it when it opens its logs. */
+function foldersIn(directory: string): string[] {
+  try {
+    return nodeFiles.list(directory).flatMap(({ name, isDirectory }) => (isDirectory ? [name] : []))
+  } catch {
+    return []
+  }
+}
