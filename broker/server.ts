@@ -19,6 +19,8 @@ import type { InternalTopicSpec } from './coordinator/internal-topic.ts'
 import { TransactionVerification } from './coordinator/transactions/verification.ts'
 import { watchParts } from './broker-metrics.ts'
 import { createDispatch, overlaps } from './dispatch.ts'
+import type { RandomBytes } from './encryption/data-key.ts'
+import { Encryption } from './encryption/encryption.ts'
 import type { BrokerParts } from './handlers/context.ts'
 import { DepartedBrokers } from './metadata/departed-brokers.ts'
 import { FetchSessions } from './handlers/support/fetch-sessions.ts'
@@ -88,6 +90,8 @@ export interface Surroundings {
   readonly bootId: string
   /** Returns a new id, used in the member ids of groups. */
   readonly newUuid: () => string
+  /** For data keys and nonces. */
+  readonly randomBytes?: RandomBytes
 }
 
 export interface BrokerServerOptions {
@@ -190,11 +194,15 @@ export class BrokerServer {
       own: config.node.id,
       of: (id) => nodeOf(id, metadata.image.brokers),
     })
-    const logs = await this.#openLogs(metadata, clusterId, clock)
+    const { surroundings } = this.#options
+    const encryption = new Encryption({ ...surroundings, config, metadata, clock, logger: this.#logger })
+    this.#closers.push('topic keys', () => encryption.close())
+    const logs = await this.#openLogs(metadata, clusterId, clock, encryption)
+    encryption.start(() => logs.logs())
     await removeFormatMarks(config.logDirs, this.#options.surroundings?.files)
     this.#watchClock(clock, logs)
     this.#closers.push('copy of the metadata', keepMetadata({ ...this.#options, metadata, logs }))
-    const parts = this.#buildParts(metadata, clusterId, logs, clock)
+    const parts = { ...this.#buildParts(metadata, clusterId, logs, clock), encryption }
     await parts.security.start()
     await this.#serveMetrics(parts, logs)
     await this.#openListeners(parts)
@@ -271,7 +279,12 @@ export class BrokerServer {
     }
   }
 
-  async #openLogs(metadata: ClusterMetadata, clusterId: string, clock: BrokerClock): Promise<LogManager> {
+  async #openLogs(
+    metadata: ClusterMetadata,
+    clusterId: string,
+    clock: BrokerClock,
+    { sealingOf }: Encryption,
+  ): Promise<LogManager> {
     const { config, random, surroundings } = this.#options
     this.#checkNotStopped()
     const logs = await LogManager.open({
@@ -282,6 +295,7 @@ export class BrokerServer {
       clock,
       random,
       logger: this.#logger,
+      sealingOf,
       overridesOf: (topic) => metadata.image.topics.get(topic)?.configs ?? new Map(),
       knowsTopic: (topicId) => metadata.image.topicNames.has(topicId),
       soleReplicas: () => soleReplicas(metadata.image, config.brokerId),
@@ -312,7 +326,7 @@ export class BrokerServer {
     clusterId: string,
     logs: LogManager,
     clock: BrokerClock,
-  ): BrokerParts {
+  ): Omit<BrokerParts, 'encryption'> {
     const { config, random, surroundings } = this.#options
     const { brokerId } = config
     const logger = this.#logger

@@ -24,6 +24,13 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/storage',
     'broker/metadata',
   ],
+  'broker/encryption': [
+    'broker/protocol',
+    'broker/runtime',
+    'broker/config',
+    'broker/storage/**',
+    'broker/metadata',
+  ],
   'broker/replication': [
     'broker/protocol',
     'broker/runtime',
@@ -50,6 +57,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/replication',
     'broker/coordinator',
     'broker/security',
+    'broker/encryption',
   ],
   'broker/dispatch.ts': [
     'broker/protocol',
@@ -124,6 +132,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'broker/storage/**',
       'broker/metadata',
       'broker/security',
+      'broker/encryption',
       'client',
       'tools',
     ],

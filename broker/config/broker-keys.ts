@@ -5,6 +5,7 @@
 import type { KeyRow, ValueOf } from './key-row.ts'
 import { CLIENT_KEYS } from './keys/broker-clients.ts'
 import { CONSUMER_GROUP_KEYS } from './keys/broker-consumer-groups.ts'
+import { ENCRYPTION_KEYS } from './keys/broker-encryption.ts'
 import { IDENTITY_KEYS } from './keys/broker-identity.ts'
 import { BROKER_KEYS_WITHOUT_EFFECT } from './keys/broker-without-effect.ts'
 import { LOG_KEYS } from './keys/broker-logs.ts'
@@ -24,6 +25,7 @@ export const BROKER_KEY_AREAS = {
   Logins: LOGIN_KEYS,
   'Rights and delegation tokens': RIGHTS_KEYS,
   'Security between brokers, and the move to TLS': CLUSTER_SECURITY_KEYS,
+  'Topic keys': ENCRYPTION_KEYS,
   Topics: TOPIC_DEFAULT_KEYS,
   'Logs on disk': LOG_KEYS,
   'Retention and compaction': RETENTION_KEYS,
@@ -41,6 +43,7 @@ export const BROKER_KEYS = {
   ...LOGIN_KEYS,
   ...RIGHTS_KEYS,
   ...CLUSTER_SECURITY_KEYS,
+  ...ENCRYPTION_KEYS,
   ...TOPIC_DEFAULT_KEYS,
   ...LOG_KEYS,
   ...RETENTION_KEYS,

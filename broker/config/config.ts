@@ -3,6 +3,7 @@
  * broker-keys.ts give the types, so `config.get('log.segment.bytes')` is a number.
  */
 import { hostname } from 'node:os'
+import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { BROKER_KEYS, type BrokerKey, type BrokerValue } from './broker-keys.ts'
 import { ConfigError } from './config-error.ts'
@@ -68,13 +69,17 @@ export class Config {
   readonly others: ReadonlyMap<string, string>
   /** The node on which this broker runs. It has only this broker until node-config.ts divides it. */
   readonly node: NodeOfBroker
+  /** The folder of server.properties. */
+  readonly folder: string
 
   constructor(
     values: Values,
     others: ReadonlyMap<string, string>,
     warnings: readonly string[],
+    folder: string,
     node?: NodeOfBroker,
   ) {
+    this.folder = folder
     this.others = others
     this.#given = { dynamicBroker: NOTHING, dynamicCluster: NOTHING, static: values }
     this.#values = inUse(values)
@@ -254,7 +259,16 @@ export function loadConfig(
   const { values, others, warnings, securityProblems } = parseAll([...lastByKey.values()])
   takeOlderName(values, file)
   checkRequired(values, file)
-  const config = inFile(file, () => new Config(values, others, [...older, ...warnings, ...securityProblems]))
+  const config = inFile(
+    file,
+    () =>
+      new Config(
+        values,
+        others,
+        [...older, ...warnings, ...securityProblems],
+        path.resolve(path.dirname(file)),
+      ),
+  )
   // A broker without security does not need these settings, so it starts with a warning.
   const needsSecurity =
     config.hasSecureListener || Boolean(lastByKey.get('authorizer.class.name')?.value.trim())

@@ -10,6 +10,7 @@ const MAX_PORT = 65_535
 export interface BrokerSettings {
   readonly values: ReadonlyMap<string, ConfigValue>
   readonly others: ReadonlyMap<string, string>
+  readonly folder: string
   readonly node: NodeOfBroker
 }
 
@@ -26,12 +27,13 @@ export function settingsOfBrokers(config: Config, ids: readonly number[]): Broke
   return ids.map((id) => ({
     values: new Map([...config.staticValues, ...(id === node.id ? [] : ownValues(config, id))]),
     others: config.others,
+    folder: config.folder,
     node,
   }))
 }
 
-export function configOf({ values, others, node }: BrokerSettings): Config {
-  return new Config(values, others, [], node)
+export function configOf({ values, others, folder, node }: BrokerSettings): Config {
+  return new Config(values, others, [], folder, node)
 }
 
 function ownValues(config: Config, id: number): [string, ConfigValue][] {

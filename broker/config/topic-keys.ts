@@ -71,6 +71,16 @@ export const TOPIC_KEYS = {
     broker: [{ key: 'log.cleaner.delete.retention.ms' }],
     doc: 'How long a compacted topic keeps the tombstone of a deleted key, in milliseconds.',
   },
+  'encryption.key': {
+    type: 'string',
+    default: '',
+    pattern: {
+      matches: /^(|\w[\w-]{0,99}|vault:\w[\w.-]{0,199}|aws-kms:[\w:/-]{1,2048})$/,
+      form: 'NAME (letters, digits, _ and -), vault:NAME or aws-kms:KEY',
+    },
+    broker: [],
+    doc: 'Master key under which brokers encrypt new records: NAME for a file in encryption.keys.dir, vault:NAME or aws-kms:KEY. An empty value means no encryption.',
+  },
   'file.delete.delay.ms': {
     type: 'long',
     default: 60_000,

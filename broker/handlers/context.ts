@@ -8,6 +8,7 @@ import type { BrokerChannels } from '../coordinator/broker-channels.ts'
 import type { GroupCoordinator } from '../coordinator/group-coordinator.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
 import type { TransactionVerification } from '../coordinator/transactions/verification.ts'
+import type { Encryption } from '../encryption/encryption.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { ConnectionInfo } from '../protocol/connection-info.ts'
 import type { KafkaError } from '../protocol/errors.ts'
@@ -48,6 +49,7 @@ export interface BrokerParts {
   readonly quotas: Quotas
   readonly throttles: ReplicationThrottles
   readonly security: Security
+  readonly encryption: Encryption
 }
 
 export interface RequestContext extends BrokerParts, ConnectionInfo {

@@ -79,6 +79,7 @@ async function createTopic(
     if (!hasOnCluster(context, 'create')) demand(context, 'create', 'Topic', name)
     const configs = checkTopic(topic, context)
     const assignment = assignmentOf(topic, context)
+    if (configs.has('encryption.key')) await context.encryption.check(name, configs)
     // As in Apache Kafka, the response has a random topic id, which shows that the topic could be created.
     if (validateOnly) return created(name, newUuid(), assignment, configs, context)
     const strict = context.apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR

@@ -1,5 +1,6 @@
 /**
- * Fetch: returns record batches exactly as they are in the log. Consumers read up to the high watermark, or up to the
+ * Fetch: returns record batches as they are in the log, but opens sealed ones for consumers.
+ * Consumers read up to the high watermark, or up to the
  * last stable offset with read_committed. Followers read up to the end.
  *
  *   begin    which partitions: those of the request, or of its session (fetch-sessions.ts)
@@ -24,6 +25,7 @@ import {
   countThrottled,
   type FetchOutcome,
   type FetchReader,
+  keysUnderWay,
   type PartitionRead,
   type PartitionRefusal,
   readAhead,
@@ -88,6 +90,10 @@ async function lookAt(
   let targets = round.due()
   // Partitions that changed while other work ran are due too.
   if (await readAhead(targets, reader, context)) targets = round.due()
+  const outcomes = await readAll(targets, reader, context, sizeOnly)
+  const keys = keysUnderWay(outcomes)
+  if (keys === undefined) return { targets, outcomes }
+  await keys
   return { targets, outcomes: await readAll(targets, reader, context, sizeOnly) }
 }
 

@@ -17,6 +17,7 @@ import { type ErrorName, KafkaError } from '../protocol/errors.ts'
 import { lazyMap } from '../protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { Partition } from '../replication/partition.ts'
+import { withDataKey } from '../storage/log/sealing.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
 import { answerTopics, byPartition } from './support/long-lists.ts'
@@ -70,7 +71,7 @@ export const listOffsets: Handler<typeof ListOffsets> = async (request, context)
     await byPartition(request.topics),
     (name, [partitionIndex, partitions]) =>
       answerPartition<PartitionResponse>(
-        () => listOne(name, partitions, reader, context),
+        () => withDataKey(() => listOne(name, partitions, reader, context)),
         (error) => ({ partitionIndex, errorCode: error.code }),
         context.logger,
         { topic: name, partition: partitionIndex },

@@ -244,6 +244,7 @@ export class ImageFold {
         return
       case 'acls':
       case 'token':
+      case 'dataKey':
       case 'decoySecret':
       case 'producerIdBlock':
     }
@@ -411,6 +412,7 @@ function brokerImage(
     missingReplicas,
     completeSince: completeSince ?? epoch,
     ...(logEnds !== undefined && { logEnds }),
+    ...(value.hasTopicKeys && { hasTopicKeys: true }),
     revision: unreadable.modRevision,
   }
 }

@@ -56,6 +56,8 @@ export interface BrokerRegistration {
    * vouch for its logs.
    */
   readonly logEnds?: LogEnds
+  /** Absent if the broker's release does not know `encryption.key`. */
+  readonly hasTopicKeys?: true
   /** Revision at which the key was last written. */
   readonly revision: number
 }
@@ -142,6 +144,8 @@ export interface SecurityDelta {
   readonly acls?: ReadonlySet<string>
   readonly users?: ReadonlySet<string>
   readonly tokens?: ReadonlySet<string>
+  /** Keys of the tree that have wrapped data keys. The image does not show their values: `entry` does. */
+  readonly dataKeys?: ReadonlySet<string>
 }
 
 export interface MetadataImage extends SecurityImage {

@@ -3,7 +3,7 @@
  * the others mean what Kafka's users expect.
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `offline_replicas`, `missing_replicas`,
- * `complete_since` and `log_ends` of a broker; `isr_revision` and `eligible` of a partition's state.
+ * `complete_since`, `log_ends` and `topic_keys` of a broker; `isr_revision` and `eligible` of a partition's state.
  */
 import type { AclResource } from '../protocol/acl-codes.ts'
 import { type QuotaEntity, quotaEntityOf } from './client-quotas.ts'
@@ -32,6 +32,9 @@ export const brokerKey = (id: number): string => `/brokers/ids/${id}`
 export const topicKey = (topic: string): string => `/brokers/topics/${topic}`
 export const partitionStateKey = (topic: string, index: number): string =>
   `/brokers/topics/${topic}/partitions/${index}/state`
+/** A wrapped data key. It lies below its topic, so that every release deletes it with the topic. */
+export const dataKeyKey = (topic: string, topicId: string, id: string): string =>
+  `/brokers/topics/${topic}/keys/${topicId}/${id}`
 export const topicConfigKey = (topic: string): string => `/config/topics/${topic}`
 /** The key of dynamic settings: of one broker, or of all brokers if `broker` is "". */
 export const brokerConfigKey = (broker: string): string => `/config/brokers/${broker || '<default>'}`
@@ -48,6 +51,7 @@ export type KeyMeaning =
   | { readonly kind: 'groupConfig'; readonly group: string }
   | { readonly kind: 'quota'; readonly entity: QuotaEntity }
   | { readonly kind: 'acls'; readonly resource: AclResource }
+  | { readonly kind: 'dataKey'; readonly topicId: string; readonly id: string }
   | { readonly kind: 'token'; readonly id: string }
   | { readonly kind: 'controller' | 'controllerEpoch' | 'clusterId' | 'decoySecret' | 'producerIdBlock' }
 
@@ -61,6 +65,8 @@ const singleKeys: Readonly<Record<string, KeyMeaning>> = {
 
 /** Most keys are partition states, so `meaningOf` tries this pattern first. */
 const STATE_KEY = /^\/brokers\/topics\/([^/]+)\/partitions\/(0|[1-9]\d{0,9})\/state$/
+
+const DATA_KEY = /^\/brokers\/topics\/[^/]+\/keys\/([^/]+)\/([\da-f]{16})$/
 
 export function meaningOf(key: string): KeyMeaning | undefined {
   const state = STATE_KEY.exec(key)
@@ -85,6 +91,8 @@ export function meaningOf(key: string): KeyMeaning | undefined {
 }
 
 function otherMeaningOf(key: string): KeyMeaning | undefined {
+  const dataKey = DATA_KEY.exec(key)
+  if (dataKey !== null) return { kind: 'dataKey', topicId: dataKey[1]!, id: dataKey[2]! }
   const resource = aclResourceOf(key)
   if (resource !== undefined) return { kind: 'acls', resource }
   const id = tokenIdOf(key)
@@ -112,6 +120,7 @@ export interface BrokerValue extends Pick<
   | 'offlineReplicas'
   | 'missingReplicas'
   | 'logEnds'
+  | 'hasTopicKeys'
 > {
   /** undefined: since this registration. */
   readonly completeSince: number | undefined
@@ -141,6 +150,7 @@ export function encodeBroker(broker: BrokerValue): string {
     ...(missingReplicas.size > 0 ? { missing_replicas: encodeReplicas(missingReplicas) } : {}),
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
+    ...(broker.hasTopicKeys && { topic_keys: true }),
   })
 }
 
@@ -157,6 +167,7 @@ export function decodeBroker(text: string): BrokerValue {
     missingReplicas: decodeReplicas(value, 'missing_replicas'),
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
+    ...(value['topic_keys'] === true && { hasTopicKeys: true }),
     timestampMs: Number(value['timestamp']),
   }
 }

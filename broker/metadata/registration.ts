@@ -298,6 +298,7 @@ export class Registration {
       missingReplicas: this.#missingReplicas,
       completeSince: this.#completeSince,
       logEnds: this.#logEnds,
+      hasTopicKeys: true,
       timestampMs: clock.now(),
     })
   }

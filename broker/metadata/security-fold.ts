@@ -34,21 +34,24 @@ export class SecurityChanges {
   readonly acls = new Set<string>()
   readonly users = new Set<string>()
   readonly tokens = new Set<string>()
+  readonly dataKeys = new Set<string>()
 
   /** Notes that the key has another value, or is gone. */
   add(key: string, meaning: KeyMeaning): void {
     if (meaning.kind === 'acls') this.acls.add(key)
     else if (meaning.kind === 'token') this.tokens.add(meaning.id)
+    else if (meaning.kind === 'dataKey') this.dataKeys.add(key)
     const user = meaning.kind === 'quota' ? userOf(key) : undefined
     if (user !== undefined) this.users.add(user)
   }
 
   get delta(): SecurityDelta {
-    const { acls, users, tokens } = this
+    const { acls, users, tokens, dataKeys } = this
     return {
       ...(acls.size > 0 && { acls }),
       ...(users.size > 0 && { users }),
       ...(tokens.size > 0 && { tokens }),
+      ...(dataKeys.size > 0 && { dataKeys }),
     }
   }
 

@@ -149,7 +149,7 @@ export class BatchRepairs {
   ): Promise<BatchView[]> {
     const peer = this.#options.connect(broker)
     try {
-      const asked = { partition: index, fetchOffset: offset, partitionMaxBytes: MAX_BYTES }
+      const asked = { partition: index, fetchOffset: offset, partitionMaxBytes: MAX_BYTES, wantsSealed: true }
       const topics = [{ topicId, partitions: [asked] }]
       const request = { maxWaitMs: 0, minBytes: 0, maxBytes: MAX_BYTES, sessionEpoch: -1, topics }
       const { responses } = await peer.request(Fetch, FETCH_VERSION, request, TIMEOUT_MS)

@@ -1,8 +1,17 @@
 /** Reads the log of a partition for consumers and followers. */
 import { KafkaError } from '../protocol/errors.ts'
 import type { EpochEnd } from '../storage/log/leader-epochs.ts'
-import { endOfBatches, haveNoRecords, NO_RECORDS, type StoredRecords } from '../storage/log/log-reader.ts'
+import {
+  endOfBatches,
+  haveNoRecords,
+  type LeftRecords,
+  NO_RECORDS,
+  type ReadOptions,
+  type ReadResult,
+  type StoredRecords,
+} from '../storage/log/log-reader.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
+import { openBatches } from '../storage/log/sealing.ts'
 import type { AbortedTransaction } from '../storage/segment/transaction-index.ts'
 import type { FetchingReplica } from './leadership.ts'
 
@@ -25,6 +34,8 @@ export interface PartitionFetch {
   readonly cannotAppend?: boolean
   /** The consumer wants committed records only. It reads up to the last stable offset. */
   readonly readCommitted?: boolean
+  /** The consumer is a broker that repairs its log. Like a follower, it gets sealed batches as they are. */
+  readonly wantsSealed?: boolean
 }
 
 export interface FetchedRecords {
@@ -157,6 +168,9 @@ function removedAfter({ removedUpTo }: PartitionLog, offset: number): number | u
 /** How many reads without records are skipped for one request. More would delay other clients. */
 const MAX_READS_WITHOUT_RECORDS = 100
 
+/** Most bytes of a partition that are opened for one response. That takes a few milliseconds. */
+const MAX_OPENED_BYTES = 4 * 1024 * 1024
+
 function readRecords(
   log: PartitionLog,
   request: PartitionFetch,
@@ -168,8 +182,24 @@ function readRecords(
   }
   const options = { upTo, minOneBatch, lend }
   if (replica !== undefined) return log.read(offset, maxBytes, options)
-  let read = log.readOrLeave(offset, maxBytes, options)
-  // Skip batches that compaction has emptied. Some clients (kafkajs) do not continue after an answer without records.
+  if (!log.sealing.isUsed || request.wantsSealed === true) {
+    return pastEmptied(log, log.readOrLeave(offset, maxBytes, options), request, options)
+  }
+  const limits = { offset, maxBytes: Math.min(maxBytes, MAX_OPENED_BYTES) }
+  const unlent = { upTo, minOneBatch }
+  const stored = pastEmptied(log, log.read(offset, limits.maxBytes, unlent), limits, unlent)
+  const records = openBatches(log.sealing, stored.records, lend)
+  return { records, sizeBytes: records.length }
+}
+
+/** Skips batches that compaction has emptied. Some clients (kafkajs) do not continue after an answer without records. */
+function pastEmptied<Read extends ReadResult | LeftRecords>(
+  log: PartitionLog,
+  first: Read,
+  { offset, maxBytes }: Pick<PartitionFetch, 'offset' | 'maxBytes'>,
+  options: ReadOptions,
+): Read | ReadResult {
+  let read: Read | ReadResult = first
   for (let left = MAX_READS_WITHOUT_RECORDS; left > 0; left--) {
     if (!Buffer.isBuffer(read.records) || !haveNoRecords(read.records)) break
     const next = log.read(endOfBatches(read.records, offset), maxBytes, options)

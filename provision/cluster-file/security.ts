@@ -153,6 +153,8 @@ export function securityProblem(key: string, value: string): string | undefined 
     return 'follows from security, at the top of cluster.yaml; npm run provision -- secure changes that'
   if (key === 'super.users' && value.split(/[;,]/).some((user) => user.trim() === 'User:ANONYMOUS'))
     return `must not have User:ANONYMOUS. ${NOT_ANONYMOUS}`
+  if (key === 'encryption.vault.auth.token')
+    return 'is a secret, which does not belong in cluster.yaml. Let Vault Agent write it into a file on each host, and set encryption.vault.token.file'
   if (SECRET_SETTING.test(key))
     return 'is a secret, which does not belong in cluster.yaml. For passwords: npm run provision -- add-user. For your own certificate: tls: { certificate: FILE, key: FILE }'
   return undefined

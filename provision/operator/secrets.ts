@@ -3,7 +3,7 @@ import { unifiedDiff } from './unified-diff.ts'
 
 export const MASK = '********'
 
-const SECRET_KEY = /password|passphrase|secret|jaas|credential|private[._-]?key|keystore\.key/i
+const SECRET_KEY = /password|passphrase|secret|jaas|credential|private[._-]?key|keystore\.key|auth\.token/i
 /** `key=value`, `key: value`, `some.key value` and JSON's `"key": "value",`, also in a comment or after the sign of a diff line. */
 const SETTING = /^([-+]?[\s#]*["']?)([\w.-]+)(["']?\s*[=:]\s*|(?<=\.\w+)\s+)(.*)$/s
 

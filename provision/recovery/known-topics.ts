@@ -5,6 +5,8 @@ import type { KeyValue, MetadataSnapshot } from '../../broker/metadata/snapshot.
 export interface Known {
   readonly topics: ReadonlyMap<string, keys.TopicValue>
   readonly topicConfigs: ReadonlyMap<string, string>
+  /** Wrapped data keys, by topic id. Brokers add later ones from the copies beside their logs. */
+  readonly dataKeys: ReadonlyMap<string, readonly KeyValue[]>
   /** Keyed by topic, then by partition index. */
   readonly states: ReadonlyMap<string, ReadonlyMap<number, keys.PartitionState>>
   readonly controllerEpoch: number
@@ -18,6 +20,7 @@ export function knownFrom(snapshot: MetadataSnapshot | undefined): Known {
   const topics = new Map<string, keys.TopicValue>()
   const topicConfigs = new Map<string, string>()
   const states = new Map<string, Map<number, keys.PartitionState>>()
+  const dataKeys = new Map<string, KeyValue[]>()
   const others: KeyValue[] = []
   let [controllerEpoch, lastProducerId] = [0, -1]
   for (const [key, value] of snapshot?.entries ?? []) {
@@ -36,6 +39,9 @@ export function knownFrom(snapshot: MetadataSnapshot | undefined): Known {
       }
       case 'config':
         topicConfigs.set(meaning.topic, value)
+        break
+      case 'dataKey':
+        dataKeys.set(meaning.topicId, [...(dataKeys.get(meaning.topicId) ?? []), [key, value]])
         break
       case 'controllerEpoch':
         controllerEpoch = readable(value, keys.decodeControllerEpoch) ?? 0
@@ -57,7 +63,7 @@ export function knownFrom(snapshot: MetadataSnapshot | undefined): Known {
       case undefined:
     }
   }
-  return { topics, topicConfigs, states, controllerEpoch, lastProducerId, others }
+  return { topics, topicConfigs, dataKeys, states, controllerEpoch, lastProducerId, others }
 }
 
 export function readable<T>(text: string, decode: (text: string) => T): T | undefined {

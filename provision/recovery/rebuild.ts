@@ -286,6 +286,7 @@ function topicEntries(
   return [
     [keys.topicKey(name), keys.encodeTopic({ id, assignment, reassignments })],
     ...(configs === undefined ? [] : [[keys.topicConfigKey(name), configs] as const]),
+    ...(known.dataKeys.get(id) ?? []),
     ...partitions.map(({ index, leaderEpoch, isr }): KeyValue => [
       keys.partitionStateKey(name, index),
       keys.encodePartitionState({ leader: NO_LEADER, leaderEpoch, isr }, controllerEpoch),

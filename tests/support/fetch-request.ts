@@ -19,6 +19,7 @@ export function askedPartition(partition: number, more: Partial<AskedPartition> 
     highWatermark: 2 ** 63,
     wasDamaged: false,
     cannotAppend: false,
+    wantsSealed: false,
     ...more,
   }
 }

@@ -10,6 +10,7 @@ import type { BrokerChannels } from '../../broker/coordinator/broker-channels.ts
 import type { GroupCoordinator } from '../../broker/coordinator/group-coordinator.ts'
 import type { TransactionCoordinator } from '../../broker/coordinator/transaction-coordinator.ts'
 import type { TransactionVerification } from '../../broker/coordinator/transactions/verification.ts'
+import type { Encryption } from '../../broker/encryption/encryption.ts'
 import type { RequestContext } from '../../broker/handlers/context.ts'
 import type { DepartedBrokers } from '../../broker/metadata/departed-brokers.ts'
 import { FetchSessions } from '../../broker/handlers/support/fetch-sessions.ts'
@@ -162,6 +163,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
         security,
         // The handlers under test do not use these.
         session: {} as Session,
+        encryption: {} as Encryption,
         departed: {} as DepartedBrokers,
         groups: {} as GroupCoordinator,
         transactions: {} as TransactionCoordinator,

@@ -51,9 +51,10 @@ export interface ConfigEntry {
   readonly documentation: string | null
 }
 
-/** All settings of a topic, sorted by name. */
+/** All settings of a topic, sorted by name. Apache Kafka has no `encryption.key`, so only topics that set it list it. */
 export function topicEntries(config: Config, topic: TopicConfig): ConfigEntry[] {
   return Object.keys(TOPIC_KEYS)
+    .filter((name) => name !== 'encryption.key' || topic.overrides.has(name))
     .map((name) => topicEntry(config, topic, name as TopicKey))
     .toSorted(byName)
 }

@@ -92,6 +92,10 @@ async function alterResource(
       ignored = resource.check(changed(current, settings), settings)
       return settings
     }
+    if (resourceType === RESOURCE.topic && change.keys.includes('encryption.key')) {
+      resource.guards()
+      await context.encryption.check(resourceName, next(settingsAt(context.metadata, resource.key)))
+    }
     if (validateOnly) {
       next(settingsAt(context.metadata, resource.key))
       resource.guards()

@@ -12,6 +12,7 @@ import type { FetchingReplica } from '../../replication/leadership.ts'
 import { type FetchedRecords, readNothing } from '../../replication/partition-read.ts'
 import type { Partition } from '../../replication/partition.ts'
 import { isThrottledReplica } from '../../replication/replication-throttle.ts'
+import { arrivalOf, DataKeyError } from '../../storage/log/sealing.ts'
 import type { RequestContext } from '../context.ts'
 import { toKafkaError } from './each-partition.ts'
 import type { FetchTarget } from './fetch-targets.ts'
@@ -174,6 +175,7 @@ function readOne(
       replica: reader.replica,
       logStartOffset: asked.logStartOffset,
       cannotAppend: asked.cannotAppend,
+      wantsSealed: asked.wantsSealed,
       readCommitted: reader.readCommitted,
       maxBytes: isHeldBack ? 0 : limits.maxBytes,
       minOneBatch: limits.minOneBatch && !isHeldBack,
@@ -194,7 +196,17 @@ function readOne(
 }
 
 function isDamage(error: unknown): boolean {
-  return error instanceof KafkaError && error.error === 'CORRUPT_MESSAGE'
+  return error instanceof KafkaError && error.error === 'CORRUPT_MESSAGE' && !(error instanceof DataKeyError)
+}
+
+/** Returns a wait for the data keys that these reads lacked, if they are being fetched. */
+export function keysUnderWay(outcomes: readonly FetchOutcome[]): Promise<unknown> | undefined {
+  let arrivals: Promise<void>[] | undefined
+  for (const outcome of outcomes) {
+    const arrival = 'error' in outcome ? arrivalOf(outcome.error) : undefined
+    if (arrival !== undefined) (arrivals ??= []).push(arrival)
+  }
+  return arrivals && Promise.all(arrivals)
 }
 
 /**

@@ -46,6 +46,8 @@ export const Fetch = defineApi({
         wasDamaged: t.boolean.versions('12+').default(false).tagged(1000),
         /** From a follower: its disk does not accept the records that it was sent last. */
         cannotAppend: t.boolean.versions('12+').default(false).tagged(1001),
+        /** From a broker that repairs its log: sealed batches must not be opened. */
+        wantsSealed: t.boolean.versions('12+').default(false).tagged(1002),
       }),
     }),
     forgottenTopicsData: t

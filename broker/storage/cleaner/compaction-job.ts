@@ -2,9 +2,11 @@
  * State of one running compaction: its segments and its counters. While the compaction rests, other work may
  * truncate or remove the segments. So they are checked after every rest.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
+import { BATCH_HEADER_BYTES, BatchView } from '../../protocol/record-batch.ts'
+import { isSealed } from '../../protocol/sealed-batch.ts'
 import type { TimeOfDay } from '../../runtime/broker-clock.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { withDataKey } from '../log/sealing.ts'
 import type { Segment } from '../segment/segment.ts'
 import { CompactionAbortedError, UncleanableLogError } from './compaction-errors.ts'
 import type { DirtyRange } from './dirty-range.ts'
@@ -32,6 +34,8 @@ export class CompactionJob {
   /** Size in bytes of each segment when the job started. */
   readonly #sizes: ReadonlyMap<Segment, number>
   readonly #isMoving: () => boolean
+  /** Set while `walk` visits a batch that is sealed in the log. */
+  #visited: { readonly sealed: BatchView; readonly opened: BatchView } | undefined
   bytesRead = 0
   bytesWritten = 0
   recordsRead = 0
@@ -59,10 +63,11 @@ export class CompactionJob {
 
   /**
    * Calls `visit` with each batch of the segment from `position` on, until `visit` returns false. Resolves to whether
-   * it reached the end of the segment. Each batch is complete and has a valid checksum. It does not change until
-   * `visit` has settled. Rests between batches.
+   * it reached the end of the segment. Each batch is complete, has a valid checksum, and is not sealed. It does not
+   * change until `visit` has settled. Rests between batches.
    *
-   * Rejects with UncleanableLogError at a damaged batch, and with CompactionAbortedError if the segment changed.
+   * Rejects with UncleanableLogError at a damaged batch, with CompactionAbortedError if the segment changed, and
+   * with DataKeyError.
    */
   async walk(
     segment: Segment,
@@ -72,7 +77,7 @@ export class CompactionJob {
     const scanner = segment.scan(position)
     for (let batch = scanner.nextIntact(); batch !== undefined; batch = scanner.nextIntact()) {
       const { sizeBytes } = batch
-      const visited = visit(batch)
+      const visited = isSealed(batch) ? this.#visitSealed(batch, visit) : visit(batch)
       if (typeof visited !== 'boolean') {
         if (!(await visited)) return false
         this.mustStillHave([segment])
@@ -84,6 +89,27 @@ export class CompactionJob {
     }
     if (scanner.problem !== undefined) throw new UncleanableLogError(`${segment.path}: ${scanner.problem}`)
     return true
+  }
+
+  async #visitSealed(
+    sealed: BatchView,
+    visit: (batch: BatchView) => boolean | Promise<boolean>,
+  ): Promise<boolean> {
+    const opened = await withDataKey(() => this.log.sealing.open(sealed))
+    this.#visited = { sealed, opened }
+    try {
+      return await visit(opened)
+    } finally {
+      this.#visited = undefined
+    }
+  }
+
+  /** Returns what remains of the visited batch, as the log must store it. Records that were sealed stay sealed. */
+  toStore(remaining: Buffer): Buffer {
+    if (this.#visited === undefined || remaining.length === BATCH_HEADER_BYTES) return remaining
+    const { sealed, opened } = this.#visited
+    if (remaining.equals(opened.bytes)) return sealed.bytes
+    return this.log.sealing.sealAgain(new BatchView(remaining), sealed).bytes
   }
 
   /**

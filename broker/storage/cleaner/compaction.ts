@@ -175,7 +175,7 @@ class CleaningPass {
     this.#job.recordsKept += recordsKept
     this.#removedUpTo = Math.max(this.#removedUpTo, removedUpTo)
     if (bytes === undefined) return true
-    writer.add(bytes)
+    writer.add(this.#job.toStore(bytes))
     this.#job.slices.spend(bytes.length)
     return true
   }

@@ -8,7 +8,8 @@
  *
  * A log that cannot be compacted, for example because it is damaged, is skipped until the next start or until a
  * `log.cleaner.*` setting changes. Skipped logs get no retention either. The other logs are still compacted. A log
- * that was truncated or moved during its compaction is not skipped: a later round may choose it again.
+ * that was truncated or moved during its compaction is not skipped: a later round may choose it again. A log whose
+ * data key is missing is not compacted for a minute.
  */
 import type { Config } from '../../config/config.ts'
 import { KafkaError } from '../../protocol/errors.ts'
@@ -17,12 +18,15 @@ import type { Logger } from '../../runtime/logger.ts'
 import { QueueClosedError } from '../../runtime/queue.ts'
 import { SegmentsChangedError } from '../log/log-bounds.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { DataKeyError } from '../log/sealing.ts'
 import { applyRetention } from './retention.ts'
 import { compact } from './compaction.ts'
 import { CompactionAbortedError } from './compaction-errors.ts'
 import { CompactionJob } from './compaction-job.ts'
 import { type DirtyRange, dirtyRangeOf } from './dirty-range.ts'
 import { WorkSlices } from './work-slices.ts'
+
+const WITHOUT_KEY_PAUSE_MS = 60_000
 
 export interface LogCleanerOptions {
   readonly logs: () => Iterable<PartitionLog>
@@ -60,6 +64,8 @@ export class LogCleaner {
   readonly #logger: Logger
   readonly #stop = new AbortController()
   readonly #setAside = new Set<PartitionLog>()
+  /** Logs that lacked a data key, with the time of their next compaction. */
+  readonly #pausedUntilMs = new WeakMap<PartitionLog, number>()
   readonly #unsubscribe: () => void
   #maxDirtyRatio = 0
   #running: Promise<void> = Promise.resolve()
@@ -123,6 +129,7 @@ export class LogCleaner {
     const time = this.#options.clock.timeOfDay()
     const candidates = logs
       .filter((log) => log.isUsable && !this.#isMoving(log))
+      .filter((log) => (this.#pausedUntilMs.get(log) ?? -Infinity) <= this.#options.clock.monotonicMs())
       .flatMap((log) => this.#candidateOf(log, time) ?? [])
       .sort((a, b) => b.range.dirtyRatio - a.range.dirtyRatio)
     this.#maxDirtyRatio = candidates[0]?.range.dirtyRatio ?? 0
@@ -225,6 +232,12 @@ export class LogCleaner {
     const reason = error instanceof Error ? error.message : String(error)
     if (isBrokenOff(error) || !log.isUsable || this.#stop.signal.aborted) {
       this.#logger.info({ ...place, reason }, 'compaction broken off')
+    } else if (error instanceof DataKeyError) {
+      this.#pausedUntilMs.set(log, this.#options.clock.monotonicMs() + WITHOUT_KEY_PAUSE_MS)
+      this.#logger.warn(
+        { ...place, reason },
+        'the log cannot be compacted without its key; the broker tries again later',
+      )
     } else if (isNoSpace(error)) {
       this.#logger.warn(
         { ...place, reason },

@@ -27,6 +27,7 @@ import type { LogDirectory } from './log-directory.ts'
 import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { RecentBatches } from '../log/recent-batches.ts'
+import type { SealingOf } from '../log/sealing.ts'
 
 /** Logs of a directory that are opened in parallel. After a crash, their writes then reach the disk together. */
 const OPENED_AT_ONCE = 16
@@ -48,6 +49,8 @@ export interface LogManagerOptions {
   readonly measure?: MeasureSpace
   /** Returns a topic's own settings from the cluster metadata. None by default. */
   readonly overridesOf?: (topic: string) => ReadonlyMap<string, string>
+  /** By default no batch is sealed or opened. */
+  readonly sealingOf?: SealingOf
   /** The id of the machine's current boot. By default the system supplies it. */
   readonly bootId?: string | undefined
   /**
@@ -290,6 +293,7 @@ export class LogManager {
       files: this.#files,
       health: directory.health,
       recent: this.#recent,
+      sealingOf: this.#options.sealingOf,
       clock: this.#options.clock,
       logger: this.#logger.child(at),
       random: this.#options.random ?? Math.random,

@@ -52,6 +52,8 @@ export interface ToAppend {
   readonly origin: AppendOrigin
   readonly config: TopicConfig
   readonly nowMs: number
+  /** The batch waits for this, and later batches wait with it. It must not reject. */
+  readonly after?: Promise<void> | undefined
 }
 
 export class AppendPreparation {
@@ -64,7 +66,7 @@ export class AppendPreparation {
    * `append`.
    */
   run<T>(batch: ToAppend, append: (batch: BatchView) => T): T | Promise<T> {
-    const before = this.#underWay
+    const before = batch.after === undefined ? this.#underWay : Promise.all([this.#underWay, batch.after])
     if (before !== undefined)
       return this.#later(
         before.then(() => prepareBatch(batch)),

@@ -12,6 +12,7 @@ import {
   BatchView,
   splitBatches,
 } from '../../protocol/record-batch.ts'
+import { SEALED } from '../../protocol/sealed-batch.ts'
 
 const MAGIC = 2
 /** Fewest bytes after the length field, in any message format. */
@@ -121,6 +122,8 @@ function corrupt(what: string): KafkaError {
 
 function headerProblem(batch: BatchView): string | undefined {
   if (batch.isControl) return 'clients may not write control batches'
+  if ((batch.attributes & SEALED) !== 0)
+    return 'clients may not set bit 14 of the attributes, which marks sealed batches'
   if (batch.baseOffset !== 0) return `the base offset is ${batch.baseOffset}; clients send 0`
   if (batch.recordCount <= 0) return `the batch has ${batch.recordCount} records`
   if (batch.recordCount !== batch.lastOffsetDelta + 1) {

@@ -10,6 +10,7 @@
 import type { TopicConfig } from '../../config/topic-config.ts'
 import { KafkaError } from '../../protocol/errors.ts'
 import { type BatchView, stampBatch } from '../../protocol/record-batch.ts'
+import { isSealed } from '../../protocol/sealed-batch.ts'
 import { AppendPreparation } from './append-preparation.ts'
 import { checkReplicated } from './append-rules.ts'
 import { type EpochEnd, LeaderEpochs } from './leader-epochs.ts'
@@ -34,13 +35,14 @@ import { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerAppend, ProducerState, ActiveProducer } from './producer-state.ts'
 import { beginLog, loadProducers, recoverSegments } from './recovery.ts'
 import { RemovalCheckpoint } from './removal-checkpoint.ts'
+import { DATA_KEYS_FILE, NO_SEALING, type Sealing, type SealingOf } from './sealing.ts'
 import { type SegmentLimits, segmentLimits, type Segment } from '../segment/segment.ts'
 import { findByTimestamp, findMaxTimestamp, type FoundRecord } from './timestamp-search.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
-import type { Files } from '../files.ts'
+import { type Files, replaceFile } from '../files.ts'
 import type { RecentBatches } from './recent-batches.ts'
 import { SerialQueue } from '../../runtime/queue.ts'
 import { type Beginning, NO_BEGINNING, type VerificationGuard } from './verification-guards.ts'
@@ -60,6 +62,7 @@ export interface PartitionLogOptions {
   readonly health: DirectoryHealth
   /** Shared by all logs of the broker. */
   readonly recent: RecentBatches
+  readonly sealingOf?: SealingOf | undefined
   readonly clock: Clock
   readonly logger: Logger
   /** Returns a number from 0 to 1. */
@@ -114,6 +117,7 @@ export class PartitionLog {
   readonly producers: LogProducers
   /** The replicas that fetch this log from this broker, its leader. */
   readonly copies: LogCopies
+  readonly sealing: Sealing
   readonly #options: PartitionLogOptions
   readonly #epochs: LeaderEpochs
   readonly #snapshots: ProducerSnapshots
@@ -157,6 +161,8 @@ export class PartitionLog {
     this.#snapshots = new ProducerSnapshots(files, directory, logger)
     this.#removals = new RemovalCheckpoint(options)
     this.copies = new LogCopies(clock)
+    this.sealing =
+      options.sealingOf?.(this, files.readFile(`${directory}/${DATA_KEYS_FILE}`)?.toString()) ?? NO_SEALING
     const parts = { epochs: this.#epochs, snapshots: this.#snapshots }
     const { indexIntervalBytes } = this.#limits
     const found = recoverSegments({ ...options, ...parts, indexIntervalBytes })
@@ -278,7 +284,8 @@ export class PartitionLog {
   ): Promise<AppendInfo> {
     this.#guard.mustBeUsable()
     const { origin = 'client' } = append
-    const toAppend = { records, origin, config: this.#topicConfig, nowMs: this.#options.clock.now() }
+    const after = origin === 'coordinator' ? undefined : this.sealing.prepare()
+    const toAppend = { records, origin, config: this.#topicConfig, nowMs: this.#options.clock.now(), after }
     const begun = this.#preparation.run(toAppend, (batch) => this.#beginAppend(batch, leaderEpoch, append))
     const { info, written } = begun instanceof Promise ? await begun : begun
     await written
@@ -305,8 +312,9 @@ export class PartitionLog {
     if (usesAppendTime) batch.stampAppendTime(this.#options.clock.now())
     const baseOffset = this.#writer.nextOffset
     stampBatch(batch.buffer, batch.position, baseOffset, leaderEpoch)
-    const written = this.#writer.stage([batch])
-    this.#options.recent.keep(this, batch)
+    const stored = append.origin === 'coordinator' ? batch : this.sealing.seal(batch)
+    const written = this.#writer.stage([stored])
+    this.#options.recent.keep(this, stored)
     if (append.endsTurn === true) this.#writer.write()
     return { info: appendInfo(batch, { baseOffset, lastOffset: batch.lastOffset, logStartOffset }), written }
   }
@@ -326,10 +334,22 @@ export class PartitionLog {
     const batches = checkReplicated(records, isEmpty ? 0 : nextOffset)
     const [first] = batches
     if (first === undefined) return
+    if (batches.some(isSealed)) await this.sealing.keepKeysOf(batches.filter(isSealed))
     if (first.baseOffset < nextOffset) await this.truncateFullyAndStartAt(first.baseOffset)
     this.#options.recent.forget(this)
     await this.#writer.stage(batches)
     await this.#flusher.flushIfDue(this.#topicConfig)
+  }
+
+  async writeDataKeys(text: string): Promise<void> {
+    const { files, health } = this.#options
+    const path = `${this.directory}/${DATA_KEYS_FILE}`
+    this.#guard.mustBeUsable()
+    await this.#guard.exclusive(() =>
+      replaceFile(files, path, text, { mode: 0o600 }).catch((error: unknown) => {
+        throw health.failedWrite(path, error)
+      }),
+    )
   }
 
   // Reading
@@ -398,14 +418,14 @@ export class PartitionLog {
   offsetForTimestamp(timestampMs: number, upTo: number): FoundRecord | undefined {
     this.#guard.mustBeUsable()
     const range = { startOffset: this.logStartOffset, endOffset: Math.min(upTo, this.logEndOffset) }
-    return this.#guard.run(() => findByTimestamp(this.#segments.all, timestampMs, range))
+    return this.#guard.run(() => findByTimestamp(this, timestampMs, range))
   }
 
   /** Returns the first record with the largest timestamp, or undefined if the log is empty. */
   maxTimestampOffset(): FoundRecord | undefined {
     this.#guard.mustBeUsable()
     const range = { startOffset: this.logStartOffset, endOffset: this.logEndOffset }
-    return this.#guard.run(() => findMaxTimestamp(this.#segments.all, range))
+    return this.#guard.run(() => findMaxTimestamp(this, range))
   }
 
   // Producers and transactions

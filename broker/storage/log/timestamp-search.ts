@@ -5,7 +5,9 @@
 import { KafkaError } from '../../protocol/errors.ts'
 import { type BatchView, BATCH_HEADER_BYTES } from '../../protocol/record-batch.ts'
 import { recordsOf } from '../../protocol/record-cursor.ts'
+import { isSealed } from '../../protocol/sealed-batch.ts'
 import type { Segment } from '../segment/segment.ts'
+import type { Sealing } from './sealing.ts'
 
 /** Most bytes that one search decompresses. That takes about 10 ms. */
 const MAX_SEARCHED_BYTES = 8 * 1024 * 1024
@@ -16,6 +18,11 @@ export interface FoundRecord {
   readonly leaderEpoch: number
 }
 
+interface SearchedLog {
+  segments(): readonly Segment[]
+  readonly sealing: Sealing
+}
+
 /** Offsets from `startOffset` (inclusive) to `endOffset` (exclusive). */
 export interface OffsetRange {
   readonly startOffset: number
@@ -24,29 +31,35 @@ export interface OffsetRange {
 
 /**
  * Returns the first record in the range with this timestamp or a later one. If the records of a batch cannot be read
- * or decompress to more than MAX_SEARCHED_BYTES, returns the first offset of the batch.
+ * or decompress to more than MAX_SEARCHED_BYTES, returns the first offset of the batch. Throws DataKeyError.
  */
 export function findByTimestamp(
-  segments: readonly Segment[],
+  log: SearchedLog,
   timestamp: number,
   range: OffsetRange,
 ): FoundRecord | undefined {
-  for (const segment of segments) {
+  for (const segment of log.segments()) {
     if (segment.maxTimestamp < timestamp || segment.endOffset <= range.startOffset) continue
-    const found = findInSegment(segment, timestamp, range)
+    const found = findInSegment(segment, log.sealing, timestamp, range)
     if (found !== undefined) return found
   }
   return undefined
 }
 
-function findInSegment(segment: Segment, timestamp: number, range: OffsetRange): FoundRecord | undefined {
+function findInSegment(
+  segment: Segment,
+  sealing: Sealing,
+  timestamp: number,
+  range: OffsetRange,
+): FoundRecord | undefined {
   const scanner = segment.scan(segment.positionForTimestamp(timestamp))
   for (;;) {
     const position = scanner.position
     const header = scanner.nextHeader()
     if (header === undefined || header.baseOffset >= range.endOffset) return undefined
     if (header.maxTimestamp < timestamp || header.lastOffset < range.startOffset) continue
-    const found = firstAtOrAfter(scanner.batchAt(position, header.sizeBytes), timestamp, range)
+    const batch = scanner.batchAt(position, header.sizeBytes)
+    const found = firstAtOrAfter(isSealed(batch) ? sealing.open(batch) : batch, timestamp, range)
     if (found !== undefined) return found
   }
 }
@@ -82,7 +95,7 @@ function findInRecords(batch: BatchView, timestamp: number, range: OffsetRange):
 }
 
 /** Returns the first record with the largest timestamp, or undefined if the log is empty. */
-export function findMaxTimestamp(segments: readonly Segment[], range: OffsetRange): FoundRecord | undefined {
-  const largest = segments.reduce((max, segment) => Math.max(max, segment.maxTimestamp), -1)
-  return largest < 0 ? undefined : findByTimestamp(segments, largest, range)
+export function findMaxTimestamp(log: SearchedLog, range: OffsetRange): FoundRecord | undefined {
+  const largest = log.segments().reduce((max, segment) => Math.max(max, segment.maxTimestamp), -1)
+  return largest < 0 ? undefined : findByTimestamp(log, largest, range)
 }

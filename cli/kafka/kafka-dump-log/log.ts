@@ -8,6 +8,7 @@ import {
   BatchView,
 } from '../../../broker/protocol/record-batch.ts'
 import { type RecordCursor, recordsOf } from '../../../broker/protocol/record-cursor.ts'
+import { isSealed, SealedBatch } from '../../../broker/protocol/sealed-batch.ts'
 import { BatchScanner } from '../../../broker/storage/segment/batch-scanner.ts'
 import { messageOf, ToolError } from '../../failures.ts'
 import type { Decoder } from './decoders.ts'
@@ -47,6 +48,15 @@ export async function dumpLog(file: InputFile, printer: Printer, options: LogOpt
     printBatch(printer, batch, position)
     if (printer.isFull) await printer.flush()
     if (!options.withRecords) continue
+    if (isSealed(batch)) {
+      printer.line(
+        'sealed',
+        { count: batch.recordCount },
+        '| The records are sealed (encryption.key). Read them with a consumer.',
+      )
+      lastOffset = batch.lastOffset
+      continue
+    }
     try {
       for (const record = recordsOf(batch); record.next();) {
         const offset = batch.baseOffset + record.offsetDelta
@@ -87,6 +97,7 @@ function checkIsTorn(file: InputFile, scanner: BatchScanner, bytesLeft: number):
 }
 
 function printBatch(printer: Printer, batch: BatchView, position: number): void {
+  const sealed = isSealed(batch) ? SealedBatch.of(batch) : undefined
   const fields = {
     baseOffset: batch.baseOffset,
     lastOffset: batch.lastOffset,
@@ -103,9 +114,10 @@ function printBatch(printer: Printer, batch: BatchView, position: number): void 
     [batch.timestampType]: batch.maxTimestamp,
     size: batch.sizeBytes,
     magic: batch.magic,
-    compresscodec: batch.codec ?? 'unknown',
+    compresscodec: (sealed === undefined ? batch.codec : sealed.recordCodec) ?? 'unknown',
     crc: batch.crc,
     isvalid: batch.isIntact(),
+    ...(sealed && { sealedWithKey: sealed.keyId }),
   }
   printer.line('batch', fields, textOf({ ...fields, deleteHorizonMs: optionalText(fields.deleteHorizonMs) }))
 }

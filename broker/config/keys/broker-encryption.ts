@@ -1,0 +1,70 @@
+/** Keys for topics with `encryption.key`: where the master keys are, and how often data keys change. */
+import type { KeyRow } from '../key-row.ts'
+
+const ENDPOINT = {
+  matches: /^(https:\/\/[^\s/@]+|http:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?)(\/\S*)?$/i,
+  form: 'a URL with https://, or with http:// for this machine',
+}
+
+export const ENCRYPTION_KEYS = {
+  'encryption.keys.dir': {
+    type: 'string',
+    default: null,
+    doc: 'Folder with the master keys. A topic with encryption.key=NAME uses the file NAME.key. The default is the folder master-keys beside server.properties.',
+  },
+  'encryption.data.key.lifetime.ms': {
+    type: 'long',
+    default: 86_400_000,
+    min: 1,
+    doc: 'Age at which the data key of a topic is replaced for new records, in milliseconds.',
+  },
+  'encryption.check.interval.ms': {
+    type: 'long',
+    default: 60_000,
+    min: 1,
+    doc: 'Interval at which the controller looks for rotated master keys, in milliseconds. A data key that replaces another also waits this long before its first use.',
+  },
+  'encryption.vault.url': {
+    type: 'string',
+    default: null,
+    pattern: ENDPOINT,
+    doc: 'Address of Vault, for topics with encryption.key=vault:NAME. The default is the environment variable VAULT_ADDR.',
+  },
+  'encryption.vault.mount': {
+    type: 'string',
+    default: 'transit',
+    pattern: { matches: /^[\w-]+(\/[\w-]+)*$/, form: 'a path such as transit' },
+    doc: "Path of Vault's Transit engine. It may begin with a namespace.",
+  },
+  'encryption.vault.auth.token': {
+    type: 'password',
+    default: null,
+    doc: 'Token for Vault. The default is the environment variable VAULT_TOKEN.',
+  },
+  'encryption.vault.token.file': {
+    type: 'string',
+    default: null,
+    doc: 'File with the token for Vault, such as the sink of Vault Agent. The broker reads it for each call, instead of encryption.vault.auth.token.',
+  },
+  'encryption.vault.truststore.location': {
+    type: 'string',
+    default: null,
+    doc: "PEM file with the authorities that may issue Vault's certificate. The default is the public authorities.",
+  },
+  'encryption.aws.region': {
+    type: 'string',
+    default: null,
+    doc: "Region of AWS KMS, for topics with encryption.key=aws-kms:KEY. The default is the region in the key's ARN, or else the environment variable AWS_REGION.",
+  },
+  'encryption.aws.url': {
+    type: 'string',
+    default: null,
+    pattern: ENDPOINT,
+    doc: 'Address of AWS KMS, such as a VPC endpoint. The default is https://kms.REGION.amazonaws.com.',
+  },
+  'encryption.aws.login.file': {
+    type: 'string',
+    default: null,
+    doc: 'File with the profile [default], in the form of ~/.aws/credentials. The broker reads it for each call. Without it, the environment variables AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN count.',
+  },
+} as const satisfies Readonly<Record<string, KeyRow>>

@@ -1,0 +1,114 @@
+/**
+ * A master key in AWS KMS. The user needs kms:Encrypt and kms:Decrypt. Credentials come from a file or from the
+ * environment, never from the instance's metadata.
+ *
+ * KMS keeps the versions of one key by itself. So the version here is the key's ARN, which changes when an alias is
+ * moved to another key.
+ */
+import { createHash, createHmac } from 'node:crypto'
+import { parseProperties } from '../config/properties-file.ts'
+import { string } from '../metadata/json-values.ts'
+import { type Call, post, type Reply, type ServiceOptions, textOf, urlOf } from './key-service.ts'
+import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.ts'
+
+/** A key that is disabled, or waits for its deletion, can come back. */
+const LOST = new Set(['NotFoundException', 'InvalidCiphertextException', 'IncorrectKeyException'])
+
+export interface AwsLogin {
+  readonly keyId: string
+  readonly secret: string
+  readonly sessionToken?: string | undefined
+}
+
+export class AwsKms implements MasterKey {
+  /** A key id, an alias, or the ARN of either. */
+  readonly #key: string
+  readonly #options: ServiceOptions
+
+  constructor(key: string, options: ServiceOptions) {
+    this.#key = key
+    this.#options = options
+  }
+
+  async wrap(secret: Buffer, topicId: string): Promise<Wrapping> {
+    const reply = await this.#call('Encrypt', topicId, {
+      KeyId: this.#key,
+      Plaintext: secret.toString('base64'),
+    })
+    return {
+      masterVersion: string(reply['KeyId'], 'KeyId in the reply of KMS'),
+      ciphertext: string(reply['CiphertextBlob'], 'CiphertextBlob in the reply of KMS'),
+    }
+  }
+
+  async unwrap({ masterVersion, ciphertext }: Wrapping, topicId: string): Promise<Buffer> {
+    const reply = await this.#call('Decrypt', topicId, { KeyId: masterVersion, CiphertextBlob: ciphertext })
+    return Buffer.from(string(reply['Plaintext'], 'Plaintext in the reply of KMS'), 'base64')
+  }
+
+  async #call(action: string, topicId: string, asked: Record<string, string>): Promise<Reply['body']> {
+    const { config, clock } = this.#options
+    const region = this.#region()
+    const unsigned = {
+      url: urlOf(config.get('encryption.aws.url') ?? `https://kms.${region}.amazonaws.com`, '/'),
+      headers: { 'content-type': 'application/x-amz-json-1.1', 'x-amz-target': `TrentService.${action}` },
+      body: JSON.stringify({ ...asked, EncryptionContext: { topicId } }),
+    }
+    const call = signed(unsigned, this.#login(), { region, service: 'kms', nowMs: clock.now() })
+    const { status, body } = await post(call, this.#options)
+    if (status === 200) return body
+    // The message of the reply may quote the request with its session token, so only the type is shown.
+    const type = typeof body['__type'] === 'string' ? body['__type'].split('#').at(-1)! : `status ${status}`
+    const message = `AWS KMS answers ${action} for ${asked['KeyId']} with ${type}`
+    throw LOST.has(type) ? new MasterKeyLostError(message) : new Error(message)
+  }
+
+  #region(): string {
+    const { config, environment } = this.#options
+    const ofArn = /^arn:[\w-]+:kms:([^:]+):/.exec(this.#key)?.[1]
+    const region = config.get('encryption.aws.region') ?? ofArn ?? environment['AWS_REGION'] ?? ''
+    // The region becomes part of a host's name.
+    if (/^[a-z]{2,4}(-[a-z]+)+-\d+$/.test(region)) return region
+    throw new Error(
+      'set encryption.aws.region in server.properties of every broker, to a region such as eu-west-1',
+    )
+  }
+
+  #login(): AwsLogin {
+    const text = textOf('encryption.aws.login.file', this.#options)
+    const profile = parseProperties(/^\s*\[default\]([^[]*)/m.exec(text ?? '')?.[1] ?? '')
+    const valueOf = (name: string): string | undefined =>
+      text === undefined ? this.#options.environment[name.toUpperCase()] : profile.get(name)?.trim()
+    const [keyId, secret] = [valueOf('aws_access_key_id'), valueOf('aws_secret_access_key')]
+    if (keyId && secret) return { keyId, secret, sessionToken: valueOf('aws_session_token') }
+    throw new Error(
+      'there are no credentials for AWS. Set encryption.aws.login.file to a file whose profile [default] has ' +
+        'aws_access_key_id and aws_secret_access_key',
+    )
+  }
+}
+
+/** Adds the headers of AWS Signature Version 4 to a call without a query. The names of headers must be in lower case. */
+export function signed(
+  call: Call,
+  { keyId, secret, sessionToken }: AwsLogin,
+  { region, service, nowMs }: { region: string; service: string; nowMs: number },
+): Call {
+  const time = new Date(nowMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+  const headers: Record<string, string> = { ...call.headers, host: call.url.host, 'x-amz-date': time }
+  if (sessionToken) headers['x-amz-security-token'] = sessionToken
+  const names = Object.keys(headers).toSorted()
+  const lines = names.map((name) => `${name}:${headers[name]}`)
+  const request = ['POST', call.url.pathname, '', ...lines, '', names.join(';'), sha256(call.body)].join('\n')
+  const scope = [time.slice(0, 8), region, service, 'aws4_request']
+  const text = ['AWS4-HMAC-SHA256', time, scope.join('/'), sha256(request)].join('\n')
+  const signature = [...scope, text]
+    .reduce((key, part) => createHmac('sha256', key).update(part).digest(), Buffer.from(`AWS4${secret}`))
+    .toString('hex')
+  const authorization = `AWS4-HMAC-SHA256 Credential=${keyId}/${scope.join('/')}, SignedHeaders=${names.join(';')}, Signature=${signature}`
+  return { ...call, headers: { ...headers, authorization } }
+}
+
+function sha256(text: string): string {
+  return createHash('sha256').update(text).digest('hex')
+}

@@ -1,0 +1,94 @@
+/** What the clients of Vault and AWS KMS share: their options, and one call with JSON over HTTP. */
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import type { Config } from '../config/config.ts'
+import type { Environment } from '../config/config-providers.ts'
+import { problemOf } from '../config/key-row.ts'
+import { ENCRYPTION_KEYS } from '../config/keys/broker-encryption.ts'
+import { parseObject } from '../metadata/json-values.ts'
+import type { Clock } from '../runtime/clock.ts'
+import { http, https } from '../runtime/http.ts'
+import { decodeText } from '../runtime/text-file.ts'
+import type { Files } from '../storage/files.ts'
+
+const TIMEOUT_MS = 5_000
+const MAX_REPLY_CHARS = 64 * 1024
+
+export interface ServiceOptions {
+  readonly config: Config
+  readonly environment: Environment
+  readonly files: Files
+  readonly clock: Clock
+  /** Aborted when the broker stops. */
+  readonly signal: AbortSignal
+}
+
+export interface Call {
+  readonly url: URL
+  readonly headers: Readonly<Record<string, string>>
+  readonly body: string
+  /** PEM certificates to trust instead of the public authorities. */
+  readonly trust?: string | undefined
+}
+
+export interface Reply {
+  readonly status: number
+  /** Empty if the reply is not a JSON object. */
+  readonly body: Readonly<Record<string, unknown>>
+}
+
+/** Follows no redirect, because the call has credentials. Rejects if there is no reply within TIMEOUT_MS. */
+export async function post(
+  { url, headers, body, trust }: Call,
+  { clock, signal }: ServiceOptions,
+): Promise<Reply> {
+  const options = { method: 'POST', headers, agent: false, signal, ca: trust }
+  const request = (url.protocol === 'https:' ? https : http).request(url, options)
+  const cancel = clock.after(TIMEOUT_MS, () => request.destroy(new Error(`no reply within ${TIMEOUT_MS} ms`)))
+  try {
+    // A failure also ends the wait for the response, or for its next part.
+    request.on('error', () => {}).end(body)
+    const [response] = (await once(request, 'response')) as [IncomingMessage]
+    let text = ''
+    for await (const part of response.setEncoding('utf8')) {
+      text += part as string
+      if (text.length > MAX_REPLY_CHARS) throw new Error('the reply is too long')
+    }
+    return { status: response.statusCode ?? 0, body: objectIn(text) }
+  } catch (cause) {
+    const { message, code } = cause as NodeJS.ErrnoException
+    throw new Error(`${url.origin} does not answer: ${message || code}`, { cause })
+  } finally {
+    cancel()
+    request.destroy()
+  }
+}
+
+function objectIn(text: string): Reply['body'] {
+  try {
+    return parseObject(text)
+  } catch {
+    return {}
+  }
+}
+
+/** Throws unless the address has TLS or is on this machine. Data keys travel in the calls. */
+export function urlOf(address: string, path: string): URL {
+  const problem = problemOf(ENCRYPTION_KEYS['encryption.vault.url'], address)
+  if (problem !== undefined) throw new Error(`the address of the key service ${problem}`)
+  return new URL(`${address.replace(/\/+$/, '')}${path}`)
+}
+
+type FileSetting =
+  | 'encryption.vault.token.file'
+  | 'encryption.vault.truststore.location'
+  | 'encryption.aws.login.file'
+
+/** Returns the text of the file that a setting names, or undefined without the setting. */
+export function textOf(setting: FileSetting, { config, files }: ServiceOptions): string | undefined {
+  const file = config.get(setting)
+  if (file === null) return undefined
+  const bytes = files.readFile(file)
+  if (bytes === undefined) throw new Error(`${setting}=${file}: the file does not exist`)
+  return decodeText(bytes)
+}
