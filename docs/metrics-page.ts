@@ -16,6 +16,10 @@ curl http://127.0.0.1:9404/metrics
 
 The metrics have no password and no encryption. Choose an address that only authorized users can reach.
 
+With \`broker.processes\` above 1, each broker of a node serves its own metrics, 1000 ports above the one before it:
+9404, 10404, 11404. Scrape all of them. Add up counts and rates to get those of the node, but not the free space of the
+disk, which its brokers share.
+
 \`npm run docs\` generates this page from \`broker/runtime/metric-table.ts\`.
 
 ## What to watch

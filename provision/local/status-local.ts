@@ -1,14 +1,25 @@
 /** Shows the state of the local cluster. Changes nothing and needs no lock. */
+import { availableParallelism } from 'node:os'
+
+import {
+  automaticProcesses,
+  brokerIdsOf,
+  nodeOfBroker,
+  portOfBroker,
+} from '../../broker/config/node-brokers.ts'
 import type { ClusterState } from '../../tools/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
+import { PROCESSES, processesOf } from '../plan/plan.ts'
 import { runningBroker } from './broker-process.ts'
+import { settingsOf } from './broker-settings.ts'
 import { stateOf } from './health.ts'
-import { CLUSTER_NAME, readLocalCluster } from './local-cluster.ts'
+import { CLUSTER_NAME, readLocalCluster, type LocalBroker, type LocalCluster } from './local-cluster.ts'
 import { lackOfRoom } from './room-for-records.ts'
 
 /** serving: the process runs and the cluster lists the broker. running: only the process runs. */
 export type BrokerRunState = 'serving' | 'running' | 'stopped'
 
+/** A node, by its first broker. The numbers of partitions are sums over all its brokers. */
 export interface LocalBrokerStatus {
   readonly id: number
   readonly port: number
@@ -18,6 +29,16 @@ export interface LocalBrokerStatus {
   readonly leads: number | null
   readonly replicas: number | null
   readonly inSync: number | null
+}
+
+export interface LocalNodeStatus {
+  readonly id: number
+  /** The first broker comes first. An extra broker is `missing` if its node runs, but the cluster does not list it. */
+  readonly brokers: readonly {
+    readonly id: number
+    readonly port: number
+    readonly state: BrokerRunState | 'missing'
+  }[]
 }
 
 export interface LocalStatus {
@@ -31,6 +52,8 @@ export interface LocalStatus {
   /** The bootstrap servers for containers and other machines. Empty if no broker listens for them. */
   readonly bootstrapForOthers: readonly string[]
   readonly brokers: readonly LocalBrokerStatus[]
+  /** In the order of `brokers`. */
+  readonly nodes: readonly LocalNodeStatus[]
   readonly underReplicated: readonly string[]
   readonly offline: readonly string[]
   /** Why no running broker answers, or why the brokers accept no records. */
@@ -45,6 +68,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     cluster.brokers.map(async (broker) => ({
       ...broker,
       process: await runningBroker(cluster.files(broker)),
+      configured: await brokersOfLocalNode(cluster, broker),
     })),
   )
   const running = processes.filter(({ process }) => process !== undefined)
@@ -57,12 +81,19 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
       problem = (error as Error).message
     }
   }
+  const nodeIds = cluster.brokers.map(({ id }) => id)
+  const listed = Map.groupBy(state?.brokers ?? [], ({ id }) => nodeOfBroker(id, nodeIds))
   const brokers = processes.map(({ id, port, process }): LocalBrokerStatus => {
-    const counted = state?.brokers.find((broker) => broker.id === id)
-    const { leads = null, replicas = null, inSync = null } = counted ?? {}
-    const runState = process === undefined ? 'stopped' : counted === undefined ? 'running' : 'serving'
-    return { id, port, state: runState, pid: process?.pid ?? null, leads, replicas, inSync }
+    const counted = listed.get(id)
+    const sum = (count: 'leads' | 'replicas' | 'inSync'): number | null =>
+      counted?.reduce((total, broker) => total + broker[count], 0) ?? null
+    const runState = process === undefined ? 'stopped' : counted?.[0]?.id === id ? 'serving' : 'running'
+    const counts = { leads: sum('leads'), replicas: sum('replicas'), inSync: sum('inSync') }
+    return { id, port, state: runState, pid: process?.pid ?? null, ...counts }
   })
+  const nodes = brokers.map((first, index) =>
+    nodeStatus(first, processes[index]!.configured, listed.get(first.id)?.map(({ id }) => id) ?? []),
+  )
   problem ??= (await lackOfRoom(cluster, running)) ?? null
   const underReplicated = state?.underReplicated ?? []
   const offline = state?.offline ?? []
@@ -71,27 +102,55 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     folder: cluster.folder,
     healthy:
       problem === null &&
-      brokers.every((broker) => broker.state === 'serving') &&
+      nodes.every((node) => node.brokers.every(isServing)) &&
       underReplicated.length + offline.length === 0,
     secure: cluster.security !== undefined,
     clusterId: state?.clusterId ?? null,
     bootstrap: cluster.bootstrap,
     bootstrapForOthers: cluster.bootstrapForOthers,
     brokers,
+    nodes,
     underReplicated,
     offline,
     problem,
   }
 }
 
+/** The ids of the brokers that the node's server.properties asks for. */
+export async function brokersOfLocalNode(cluster: LocalCluster, node: LocalBroker): Promise<number[]> {
+  const settings = await settingsOf(cluster, node)
+  const isAuto = settings.get(PROCESSES)?.trim().toLowerCase() === 'auto'
+  return brokerIdsOf(node.id, isAuto ? automaticProcesses(availableParallelism()) : processesOf(settings))
+}
+
+function nodeStatus(
+  first: LocalBrokerStatus,
+  configured: readonly number[],
+  listed: readonly number[],
+): LocalNodeStatus {
+  const brokers = [...new Set([...configured, ...listed])].map((id) => {
+    const ofExtra = listed.includes(id) ? 'serving' : 'missing'
+    const state = id === first.id || first.state === 'stopped' ? first.state : ofExtra
+    return { id, port: portOfBroker(first.port, first.id, id), state } as const
+  })
+  return { id: first.id, brokers }
+}
+
+function isServing({ state }: LocalNodeStatus['brokers'][number]): boolean {
+  return state === 'serving'
+}
+
 /** Formats the status as a table, with the problems below it. */
 export function formatLocalStatus(status: LocalStatus): string {
-  const serving = status.brokers.filter(({ state }) => state === 'serving').length
+  const all = status.nodes.flatMap(({ brokers }) => brokers)
+  const hasExtras = all.length > status.nodes.length
+  const countOf = ({ brokers }: LocalNodeStatus): string =>
+    hasExtras ? ` ${brokers.filter(isServing).length}/${brokers.length}` : ''
   const rows = [
-    ['broker', 'state', 'port', 'pid', 'leads', 'in sync'],
-    ...status.brokers.map(({ id, state, port, pid, leads, replicas, inSync }) => [
+    [hasExtras ? 'node' : 'broker', 'state', 'port', 'pid', 'leads', 'in sync'],
+    ...status.brokers.map(({ id, state, port, pid, leads, replicas, inSync }, index) => [
       String(id),
-      state,
+      state + countOf(status.nodes[index]!),
       String(port),
       String(pid ?? '-'),
       String(leads ?? '-'),
@@ -99,7 +158,7 @@ export function formatLocalStatus(status: LocalStatus): string {
     ]),
   ]
   const lines = [
-    `cluster ${status.clusterId ?? '(not answering)'} in ${status.folder}: ${serving} of ${status.brokers.length} brokers serve`,
+    `cluster ${status.clusterId ?? '(not answering)'} in ${status.folder}: ${all.filter(isServing).length} of ${all.length} brokers serve`,
     '',
     formatTable(rows),
   ]
@@ -108,6 +167,14 @@ export function formatLocalStatus(status: LocalStatus): string {
   }
   if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
   const findings = [
+    ...status.nodes.flatMap(({ id, brokers }) =>
+      brokers
+        .filter(({ state }) => state === 'missing' && isServing(brokers[0]!))
+        .map(
+          (extra) =>
+            `broker ${extra.id} of node ${id} does not serve. See ${status.folder}/broker${id}/broker.log`,
+        ),
+    ),
     ...describePartitions('without a leader', status.offline),
     ...describePartitions('with a replica behind', status.underReplicated),
     ...(status.problem === null ? [] : [status.problem]),

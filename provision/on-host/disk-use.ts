@@ -1,6 +1,6 @@
 /**
  * Runs on a node, sent through stdin like quorum-view.ts. Prints, as one line of JSON, how many bytes each topic has in the log
- * directories, by the age of the records. The forecast of disk use (watch/disk-forecast.ts) needs this. Argument: the
+ * directories of all its brokers, by the age of the records. The forecast of disk use (watch/disk-forecast.ts) needs this. Argument: the
  * server.properties file. Imports only Node's own modules.
  *
  * A segment's bytes count as spread evenly from the first to the last timestamp in its time index. The index shows when records
@@ -45,7 +45,7 @@ const folders = (new Map(properties).get('log.dirs') ?? '').split(',').filter((f
 const topics = new Map<string, { partitions: number; ageDays: number; byDay: Map<number, number> }>()
 let segments = 0
 
-for (const folder of folders) {
+for (const folder of folders.flatMap(withExtraFolders)) {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const topic = /^(.+)-\d+$/.exec(entry.name)?.[1]
     if (!entry.isDirectory() || topic === undefined || segments >= MAX_SEGMENTS) continue
@@ -72,6 +72,14 @@ const found: DiskUse = {
   })),
 }
 process.stdout.write(`${JSON.stringify(found)}\n`)
+
+/** broker/config/node-brokers.ts has the rule for the names of the extra brokers' folders. */
+function withExtraFolders(folder: string): string[] {
+  const extras = readdirSync(folder, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && /^broker\.[1-9]\d{3,9}$/.test(entry.name))
+    .map(({ name }) => `${folder}/${name}`)
+  return [folder, ...extras]
+}
 
 function addPartition(topic: string, folder: string): void {
   const known = topics.get(topic) ?? { partitions: 0, ageDays: 0, byDay: new Map<number, number>() }

@@ -67,7 +67,10 @@ export const BUNDLE_ITEMS: readonly BundleItem[] = [
     command: asUser(
       USER,
       script(
-        `set +e; { du -k --max-depth=1 "$1" | sort -rn | head -n 5000; cat "$1/meta.properties"; } 2>&1`,
+        `set +e; for folder in "$1" "$1"/broker.*/; do
+  [ "$folder" = "$1" ] || [ -d "$folder" ] || continue
+  du -k --max-depth=1 "$folder" | sort -rn | head -n 5000; cat "$folder/meta.properties"
+done 2>&1`,
         LOG_FOLDER,
       ),
     ),

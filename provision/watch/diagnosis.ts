@@ -8,6 +8,7 @@ import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { clockFinding } from '../steps/preflight.ts'
 import { clientProblems } from './client-problems.ts'
 import { diskProblems } from './disk-problems.ts'
+import { extraBrokerProblems } from './extra-broker-problems.ts'
 import { isSeen, namesOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
 import { SEVERITIES, type Finding } from './finding.ts'
 import {
@@ -17,6 +18,7 @@ import {
   type Problem,
   type ProblemKind,
 } from './known-problems.ts'
+import { nodeOf, serviceName } from './node-brokers.ts'
 import { partitionProblems } from './partition-problems.ts'
 import { quorumProblems } from './quorum-problems.ts'
 import { quorumState } from './quorum-state.ts'
@@ -131,13 +133,13 @@ function strangerOf({ unreachable = '' }: NodeFacts): Partial<Problem> {
 }
 
 /** The host is an empty machine that replaces a node, a new node, or part of a cluster that does not exist yet. */
-function releaseMissing(node: SeenNode, { view }: ClusterFacts): Problem {
+function releaseMissing(node: SeenNode, facts: ClusterFacts): Problem {
   const { id } = node
   const text = `node ${id} has no release: it has not been provisioned`
-  const image = view?.image
+  const image = facts.view?.image
   if (image?.clusterId === undefined) return { kind: 'release-missing', node, text }
   const isKnown = [...image.topics.values()].some(({ partitions }) =>
-    partitions.some(({ replicas }) => replicas.includes(id)),
+    partitions.some(({ replicas }) => replicas.some((broker) => nodeOf(broker, facts) === id)),
   )
   const command = `npm run provision -- ${isKnown ? 'replace-node' : 'add-node'} --node ${id}`
   return { kind: 'release-missing', node, text, command }
@@ -160,7 +162,7 @@ function releaseProblems({ nodes }: ClusterFacts): Problem[] {
 }
 
 function brokerProblems(facts: ClusterFacts): Problem[] {
-  const { nodes, view, minInsyncReplicas } = facts
+  const { nodes, view } = facts
   const image = view?.image
   if (image === undefined || quorumState(facts) === 'reset') return []
   const absent = nodes.filter(isSeen).flatMap((node): Problem[] => {
@@ -176,7 +178,7 @@ function brokerProblems(facts: ClusterFacts): Problem[] {
     const what = isStarting
       ? 'is starting or recovering its logs'
       : 'runs, but is not registered in the quorum'
-    const text = `broker ${id} ${what}${said === undefined ? '' : `: ${said}`}`
+    const text = `${serviceName(node)} ${what}${said === undefined ? '' : `: ${said}`}`
     return [{ kind: 'broker-not-registered', node, text }]
   })
   const leaderless: Problem[] =
@@ -184,7 +186,7 @@ function brokerProblems(facts: ClusterFacts): Problem[] {
     (image.controller === undefined || !image.brokers.has(image.controller.brokerId))
       ? [{ kind: 'no-controller', text: 'no broker is the controller' }]
       : []
-  return [...absent, ...leaderless, ...partitionProblems(image, minInsyncReplicas)]
+  return [...absent, ...extraBrokerProblems(facts), ...leaderless, ...partitionProblems(image, facts)]
 }
 
 function driftProblems({ drift }: ClusterFacts): Problem[] {

@@ -2,12 +2,12 @@
  * Finds disks that are full or soon will be. Says how much is free, what takes the space, and whether the broker still accepts
  * records.
  */
-import { countLed } from '../../broker/metadata/led-partitions.ts'
 import { LEAD_ABOVE } from '../../broker/storage/directories/disk-reserve.ts'
 import { usedPercent } from '../commands/vitals.ts'
 import { LOG_FOLDER } from '../commands/host-layout.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
 import type { Problem } from './known-problems.ts'
+import { brokersOn } from './node-brokers.ts'
 
 const NO_SPACE_BYTES = 16 * 2 ** 20
 const FULL_PERCENT = 85
@@ -22,7 +22,7 @@ export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
   const where = `the log disk on node ${node.id}`
   const inodes = usedPercent({ ...logs, usedBytes: logs.usedInodes, freeBytes: logs.freeInodes })
   const text = `${inodes} % of the inodes of ${where} are used`
-  const isShort = facts.view?.image?.brokers.get(node.id)?.shortOfSpace === true
+  const isShort = brokersOn(node, facts).some(({ id }) => facts.view?.image?.brokers.get(id)?.shortOfSpace)
   return [
     ...(isShort || logs.freeBytes < Math.max(reserveBytes, NO_SPACE_BYTES)
       ? [shortProblem(node, facts)]
@@ -39,17 +39,16 @@ export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
   ]
 }
 
-/** Other brokers take over the leadership of this broker's partitions where they can. */
-function shortProblem(node: SeenNode, { view }: ClusterFacts): Problem {
+/** Other nodes take over the leadership of this node's partitions where they can. */
+function shortProblem(node: SeenNode, facts: ClusterFacts): Problem {
   const { id, ssh, host } = node
   const { usedBytes, freeBytes } = host.vitals.logs
   const { logBytes, reserveBytes } = host
   const isFull = freeBytes < NO_SPACE_BYTES
-  const led = view?.image && countLed(view.image, id, () => true)
-  const leading =
-    led === 0
-      ? `; other brokers lead its partitions until ${gib(reserveBytes * LEAD_ABOVE)} GiB are free`
-      : '; it refuses records for partitions that only it can lead'
+  const leadsNone = brokersOn(node, facts).every(({ leads }) => leads === 0)
+  const leading = leadsNone
+    ? `; other brokers lead its partitions until ${gib(reserveBytes * LEAD_ABOVE)} GiB are free`
+    : '; it refuses records for partitions that only it can lead'
   const taken =
     logBytes === undefined ? '' : `; logs take ${gib(logBytes)} of ${gib(usedBytes + freeBytes)} GiB`
   const areOthers = logBytes !== undefined && logBytes < usedBytes / 2
@@ -63,7 +62,7 @@ function shortProblem(node: SeenNode, { view }: ClusterFacts): Problem {
     command: areOthers
       ? `${ssh} -- 'sudo du -xh --max-depth=2 / ${LOG_FOLDER} | sort -h | tail'`
       : 'delete topics or records (kafka-delete-records), shorten retention.ms (kafka-configs), or enlarge the volume',
-    ...(led === 0 &&
+    ...(leadsNone &&
       !isFull && {
         severity: 'warning',
         why: 'the broker still follows its partitions until the disk is full. Then they have one replica fewer.',

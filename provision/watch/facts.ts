@@ -10,6 +10,7 @@ import type { ClockOffset } from '../steps/preflight.ts'
 import type { UnitStates } from '../steps/units.ts'
 import type { LogLine } from '../commands/log-line.ts'
 import type { Forecast } from './disk-forecast.ts'
+import type { BlockedPort } from './extra-ports.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface ClusterFacts {
@@ -21,6 +22,8 @@ export interface ClusterFacts {
   readonly view: ClusterView | undefined
   /** From the server.properties of the brokers. */
   readonly minInsyncReplicas: number
+  /** The number of brokers for each node in cluster.yaml. Undefined if it says `auto`. */
+  readonly wantedProcesses?: number | undefined
   /** The number of changes that `apply` would make. Null if this was not checked. */
   readonly drift: number | null
 }
@@ -44,6 +47,10 @@ export type SeenNode = NodeFacts & { readonly host: HostFacts }
 
 export interface HostFacts {
   readonly units: UnitStates
+  /** `broker.processes` of the running service, or else of server.properties. */
+  readonly processes: number
+  /** The ports of other nodes' extra brokers that this host cannot connect to. */
+  readonly blockedPorts: readonly BlockedPort[]
   readonly vitals: Vitals
   readonly clock: ClockOffset
   /** The reserve: bytes that must stay free on the disk of the logs. */

@@ -3,6 +3,7 @@
  * Changes nothing and takes no lock.
  */
 import { loadConfig, TopicConfig, type Config } from '../../broker/config/config.ts'
+import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk-reserve.ts'
 import { viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
@@ -21,13 +22,15 @@ import { GatheringHost } from '../ssh/gathering-host.ts'
 import type { InventoryNode, PlannedNode } from '../cluster-file/inventory.ts'
 import type { DiskUse } from '../on-host/disk-use.ts'
 import { CONFIG_FILES, BROKER_UNIT, HOME, LOG_FOLDER, QUORUM_FOLDER, USER } from '../commands/host-layout.ts'
+import { processesOf } from '../plan/plan.ts'
 import { encryptionOf } from '../steps/encryption.ts'
 import { readLastWords } from '../steps/last-words.ts'
 import { memberLoss } from '../steps/member-data.ts'
 import { clockOffset } from '../steps/preflight.ts'
 import type { Node } from '../hosts/node.ts'
-import { UNITS, unitStates } from '../steps/units.ts'
+import { startedSettings, UNITS, unitStates } from '../steps/units.ts'
 import { forecast, type TopicGrowth } from './disk-forecast.ts'
+import { blockedExtraPorts } from './extra-ports.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { lookAtSecurity } from './gather-security.ts'
 
@@ -58,6 +61,7 @@ export async function gatherFacts(target: HostsTarget): Promise<ClusterFacts> {
       nodes: nodes.map((node, index) => nodeFacts(node, looks[index]!, view?.image, file)),
       view,
       minInsyncReplicas: Number(uses[0]?.settings['min.insync.replicas'] ?? 1),
+      wantedProcesses: file.broker.processes === 'auto' ? undefined : file.broker.processes,
       drift: null,
     }
   } finally {
@@ -98,21 +102,30 @@ function hostFacts(id: number, { use, ...look }: HostLook, image: MetadataImage 
 
 async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<HostLook> {
   const { host } = node
-  const [units, certificates, vitals, clock, loss, meta, use, security, ...lastWords] = await Promise.all([
-    unitStates(node),
-    readHostCertificates(node),
-    host
-      .run(askVitals(HOME, LOG_FOLDER, QUORUM_FOLDER, sudoersFile(USER)))
-      .then(({ stdout }) => parseVitals(stdout)),
-    clockOffset(host),
-    memberLoss(node),
-    host.attempt(readText(`${LOG_FOLDER}/meta.properties`)),
-    diskUse(node),
-    lookAtSecurity(node, nodes),
-    ...UNITS.map((unit) => readLastWords(node, unit)),
-  ])
+  const [units, certificates, vitals, clock, loss, meta, file, use, security, ...lastWords] =
+    await Promise.all([
+      unitStates(node),
+      readHostCertificates(node),
+      host
+        .run(askVitals(HOME, LOG_FOLDER, QUORUM_FOLDER, sudoersFile(USER)))
+        .then(({ stdout }) => parseVitals(stdout)),
+      clockOffset(host),
+      memberLoss(node),
+      host.attempt(readText(`${LOG_FOLDER}/meta.properties`)),
+      host.attempt(readText(CONFIG_FILES[BROKER_UNIT])),
+      diskUse(node),
+      lookAtSecurity(node, nodes),
+      ...UNITS.map((unit) => readLastWords(node, unit)),
+    ])
+  const started = isRunning(units[BROKER_UNIT]) ? startedSettings(units[BROKER_UNIT]) : undefined
+  const processes = processesOf(started ?? parseProperties(file.stdout))
+  const others = nodes
+    .filter(({ id, address }) => id !== node.inventory.id && !security.unreached.includes(address))
+    .map(({ address }) => address)
   return {
     units,
+    processes,
+    blockedPorts: await blockedExtraPorts(node, others, { mode: security.mode, processes }),
     vitals,
     clock,
     memberLoss: loss,

@@ -2,6 +2,7 @@
  * The problems that `doctor` knows. Each has its usual severity, its cause, why it matters, and what fixes it. They are in the
  * order in which to fix them: problems that cause others come first.
  */
+import { portsOfBrokers } from '../cluster-file/processes.ts'
 import type { NodeFacts } from './facts.ts'
 import type { Severity } from './finding.ts'
 
@@ -10,7 +11,10 @@ export interface KnownProblem {
   readonly cause: string
   readonly why: string
   /** `on` is the beginning of a command line that runs the rest on the node: "ssh ubuntu@203.0.113.5 --". */
-  readonly command: (on: string, node: Pick<NodeFacts, 'id' | 'address'>) => string
+  readonly command: (
+    on: string,
+    node: Pick<NodeFacts, 'id' | 'address'> & Partial<Pick<NodeFacts, 'host'>>,
+  ) => string
 }
 
 const PROVISION = 'npm run provision --'
@@ -272,8 +276,14 @@ export const KNOWN_PROBLEMS = {
     severity: 'critical',
     cause: 'another process listens on a port that the service needs.',
     why: 'the service cannot start.',
-    command: (on) =>
-      `${on} 'sudo ss -ltnp "( sport = :9091 or sport = :9092 or sport = :2379 or sport = :2380 )"'`,
+    command: (on, { host }) => {
+      const ports = [
+        ...[9091, 9092].flatMap((port) => portsOfBrokers(port, host?.processes ?? 1)),
+        2379,
+        2380,
+      ]
+      return `${on} 'sudo ss -ltnp "( ${ports.map((port) => `sport = :${port}`).join(' or ')} )"'`
+    },
   },
   'permission-denied': {
     severity: 'critical',
@@ -325,6 +335,27 @@ export const KNOWN_PROBLEMS = {
     why: 'it neither leads nor follows partitions.',
     command: (on) => `${on} sudo tail -n 50 /home/kafka/kafka/kafka.log`,
   },
+  'extra-broker-missing': {
+    severity: 'critical',
+    cause:
+      "it has ended, is starting, or cannot reach the quorum. The node's first broker starts it again when it ends.",
+    why: "it neither leads nor follows partitions. The node's other brokers still serve.",
+    command: (_on, { id }) =>
+      `${LOGS} --node ${id}; if it does not come back: ${PROVISION} restart --node ${id}`,
+  },
+  'extra-broker-restarted': {
+    severity: 'warning',
+    cause: "its process exited, was killed or hung, and the node's first broker started it again.",
+    why: 'each time, its partitions get other leaders, and it must recover its logs. One restart is harmless.',
+    command: (_on, { id }) => `${LOGS} --node ${id}; docs/runbooks/units.md has more`,
+  },
+  'extra-broker-beyond': {
+    severity: 'warning',
+    cause:
+      "the number was lowered while the broker's folder still had partitions. The node runs it so that they stay online.",
+    why: "the node's memory is shared out for fewer brokers, so the service can reach its limit.",
+    command: (_on, { host }) => `${PROVISION} set-brokers ${host?.processes ?? 1}`,
+  },
   'release-missing': {
     severity: 'critical',
     cause: 'the host was never provisioned, or its release was removed.',
@@ -372,6 +403,20 @@ export const KNOWN_PROBLEMS = {
     cause: 'a broker is down, or came back and is still catching up.',
     why: 'if one more broker fails, partitions may become unavailable.',
     command: () => `check again in a minute: ${PROVISION} status; if nothing has changed: ${LOGS}`,
+  },
+  'replicas-on-one-node': {
+    severity: 'warning',
+    cause:
+      'they were assigned while the brokers did not show that they share a node, or the metadata was edited.',
+    why: 'the loss of that node takes both replicas at once.',
+    command: () =>
+      'move one of them to another node with kafka-reassign-partitions: see docs/runbooks/units.md, "Two replicas on one node"',
+  },
+  'set-brokers-unfinished': {
+    severity: 'notice',
+    cause: 'set-brokers is running or stopped halfway, or the number of brokers was changed without it.',
+    why: "the brokers do not share the work evenly, so some of the nodes' cores stay unused.",
+    command: () => `${PROVISION} set-brokers N`,
   },
   'unclean-election': {
     severity: 'notice',

@@ -50,6 +50,8 @@ interface Position {
 
 /** How much of the existing output is searched for lines since a time. Older lines are only in the file on the host. */
 const SINCE_BYTES = 4 * 1024 * 1024
+/** The brokers of a node write to one file, so times go back a little. A longer step back comes from the clock. */
+const OUT_OF_ORDER_MS = 2_000
 const MAX_LINE_CHARS = 64 * 1024
 const FIRST_RETRY_MS = 1_000
 const LAST_RETRY_MS = 10_000
@@ -159,6 +161,8 @@ function markCaughtUp(position: Position, merge: LogMerge<LogEntry>): void {
 }
 
 function remember(position: Position, timeMs: number | undefined, text: string): void {
+  const earlierByMs = timeMs === undefined ? 0 : (position.lastMs ?? timeMs) - timeMs
+  if (earlierByMs > 0 && earlierByMs < OUT_OF_ORDER_MS) return
   if (timeMs !== position.lastMs) position.atLast.clear()
   position.lastMs = timeMs
   position.atLast.add(text)

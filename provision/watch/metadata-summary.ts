@@ -10,8 +10,8 @@ export function metadataSummary(image: MetadataImage): object {
     clusterId: image.clusterId ?? null,
     revision: image.revision,
     controller: image.controller ?? null,
-    brokers: [...image.brokers.values()].map(({ id, epoch, endpoints, rack, shuttingDown }) => {
-      return { id, epoch, endpoints, rack, shuttingDown }
+    brokers: [...image.brokers.values()].map(({ id, node = id, epoch, endpoints, rack, shuttingDown }) => {
+      return { id, node, epoch, endpoints, rack, shuttingDown }
     }),
     topicCount: topics.length,
     topics: topics.slice(0, MAX_TOPICS).map(({ name, id, configs, partitions }) => ({

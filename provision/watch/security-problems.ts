@@ -16,6 +16,7 @@ import {
   type SeenNode,
 } from './facts.ts'
 import type { Problem } from './known-problems.ts'
+import { brokersOn, serviceName } from './node-brokers.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 const DAY_MS = 86_400_000
@@ -34,17 +35,21 @@ export function modeInEffect(facts: ClusterFacts): SecurityMode | undefined {
   return SECURITY_MODES.find((mode) => modes.has(mode))
 }
 
-/** A broker may have started with another file, and a dynamic setting overrides both. */
-function modeOf({ id, host }: SeenNode, { view }: ClusterFacts): SecurityMode | undefined {
+/** A broker may have started with another file, and a dynamic setting overrides both. The node's most open broker counts. */
+function modeOf(node: SeenNode, facts: ClusterFacts): SecurityMode | undefined {
+  const [{ host }, { view }] = [node, facts]
   const state = host.units[BROKER_UNIT]
   const started = isRunning(state) ? startedSettings(state) : undefined
   const mode = started === undefined ? host.security.mode : securityModeOf(started)
   if (mode === undefined || mode === 'none') return mode
   if (view?.image?.clusterId === undefined) return host.security.mode
   const configs = view.image.brokerConfigs
-  const dynamic = configs.get(String(id))?.get(OPTIONAL_LISTENERS) ?? configs.get('')?.get(OPTIONAL_LISTENERS)
-  if (dynamic === undefined) return mode
-  return dynamic === '' ? 'required' : 'optional'
+  const isOpen = brokersOn(node, facts).some(({ id }) => {
+    const dynamic =
+      configs.get(String(id))?.get(OPTIONAL_LISTENERS) ?? configs.get('')?.get(OPTIONAL_LISTENERS)
+    return dynamic === undefined ? mode === 'optional' : dynamic !== ''
+  })
+  return isOpen ? 'optional' : 'required'
 }
 
 export function securityProblems(facts: ClusterFacts): Problem[] {
@@ -89,7 +94,7 @@ export function certificatesOn(host: HostFacts): CertificateFacts[] {
   return [...host.certificates, ...logged]
 }
 
-/** What the broker has logged about each listener's certificates since it last loaded them, the newest line first. */
+/** What each broker has logged about each listener's certificates since it last loaded them, the newest line first. */
 function standingWords(host: HostFacts): ParsedLine[] {
   const { seenMs = 0 } = host.units[BROKER_UNIT]
   const lines = saidNow(host.units[BROKER_UNIT], host.security.words)
@@ -99,7 +104,9 @@ function standingWords(host: HostFacts): ParsedLine[] {
       ({ message, timeMs }) =>
         message === LOADED || seenMs - timeMs! < (message.startsWith(REFUSED_FILES) ? REFUSED_MS : WARNED_MS),
     )
-  return [...Map.groupBy(lines, ({ fields }) => fields['listener']).values()].flatMap((own) => {
+  return [
+    ...Map.groupBy(lines, ({ fields }) => JSON.stringify([fields['brokerId'], fields['listener']])).values(),
+  ].flatMap((own) => {
     const loaded = own.findLastIndex(({ message }) => message === LOADED)
     return own.slice(Math.max(loaded, 0)).toReversed()
   })
@@ -143,7 +150,7 @@ function keystoreProblems(node: SeenNode): Problem[] {
   return standingWords(node.host).flatMap(({ message, fields }): Problem[] => {
     const shown = (name: string): string => inLine(String(fields[name]), MAX_SHOWN_CHARS)
     if (message.startsWith(REFUSED_FILES)) {
-      const text = `broker ${node.id} keeps its old certificates: ${shown('reason')}`
+      const text = `${serviceName(node)} keeps its old certificates: ${shown('reason')}`
       return [{ kind: 'keystore-unreadable', node, text }]
     }
     if (!message.startsWith('the certificate does not name the advertised address')) return []

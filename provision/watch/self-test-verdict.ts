@@ -2,6 +2,7 @@
 import type { DiskTest } from '../on-host/disk-test.ts'
 import type { NetworkTest } from '../on-host/network-test.ts'
 import { formatTable } from '../operator/table.ts'
+import { portNames } from './extra-ports.ts'
 import { hanging } from './hanging.ts'
 
 export interface DiskFigures {
@@ -16,6 +17,13 @@ export interface NetworkFigures {
   readonly test: NetworkTest | undefined
   /** Why there is no measurement. */
   readonly failed: string | undefined
+}
+
+/** Ports of extra brokers on the node `to`. */
+export interface BlockedPorts {
+  readonly from: number
+  readonly to: number
+  readonly ports: readonly number[]
 }
 
 /** A value is null if it was not measured; `shortfalls` says why. 1 MBps is 10^6 bytes per second. */
@@ -59,12 +67,20 @@ export const MIN_WRITE_MBPS = 50
 export const MAX_ROUND_TRIP_P99_MS = 10
 export const MIN_NETWORK_MBPS = 50
 
-export function judge(disks: readonly DiskFigures[], network: readonly NetworkFigures[]): SelfTestResult {
+export function judge(
+  disks: readonly DiskFigures[],
+  network: readonly NetworkFigures[],
+  blocked: readonly BlockedPorts[] = [],
+): SelfTestResult {
   const results = disks.map((figures) => diskResult(figures))
   const pairs = network.map((figures) => networkResult(figures))
   const shortfalls = [
     ...disks.flatMap((figures, index) => diskShortfalls(figures, results[index]!)),
     ...network.flatMap((figures, index) => networkShortfalls(figures, pairs[index]!)),
+    ...blocked.map(({ from, to, ports }) => ({
+      node: from,
+      text: `node ${from} cannot connect to ${portNames(ports)} of node ${to}. Its extra brokers replicate there: correct the firewall (on AWS: npm run deploy)`,
+    })),
   ]
   return { passed: shortfalls.length === 0, disks: results, network: pairs, shortfalls }
 }

@@ -5,18 +5,29 @@
  */
 import { randomBytes } from 'node:crypto'
 
+import { parseProperties } from '../../broker/config/properties-file.ts'
+import { readFile } from '../commands/files.ts'
 import { runProgram } from '../commands/on-host.ts'
 import { programText } from '../hosts/program-text.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Output } from '../ssh/host.ts'
 import type { DiskTest } from '../on-host/disk-test.ts'
 import type { NetworkTest, NetworkTestTask } from '../on-host/network-test.ts'
-import { HOME, LOG_FOLDER, QUORUM_FOLDER, USER } from '../commands/host-layout.ts'
+import { BROKER_UNIT, CONFIG_FILES, HOME, LOG_FOLDER, QUORUM_FOLDER, USER } from '../commands/host-layout.ts'
 import type { HostsOptions } from '../apply/planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Node } from '../hosts/node.ts'
 import { withHosts } from '../apply/with-hosts.ts'
-import { judge, type DiskFigures, type NetworkFigures, type SelfTest } from './self-test-verdict.ts'
+import { processesOf } from '../plan/plan.ts'
+import { securityModeOf } from '../plan/security.ts'
+import { blockedExtraPorts } from './extra-ports.ts'
+import {
+  judge,
+  type BlockedPorts,
+  type DiskFigures,
+  type NetworkFigures,
+  type SelfTest,
+} from './self-test-verdict.ts'
 
 /** The stack's firewall opens this port between the nodes, and no listener may use it. */
 export const SELF_TEST_PORT = 9093
@@ -38,13 +49,29 @@ export async function selfTest(target: HostsTarget, port: number, options: Hosts
     whileLocked(nodes, 'self-test', async () => {
       const disks = await progress.step('disks', () => Promise.all(nodes.map((node) => testDisk(node))))
       const network: NetworkFigures[] = []
-      await progress.step('network', async () => {
+      const blocked = await progress.step('network', async () => {
         // Test one pair after another, because two pairs at once might share a link.
         for (const [from, to] of pairsOf(nodes)) network.push(await testNetwork(from, to, port))
+        return (await Promise.all(nodes.map((node) => testPorts(node, nodes)))).flat()
       })
-      return { cluster: target.inventory.cluster, ...judge(disks, network) }
+      return { cluster: target.inventory.cluster, ...judge(disks, network, blocked) }
     }),
   )
+}
+
+/** Returns the ports of extra brokers that `from` cannot reach on each other node. */
+async function testPorts(from: Node, nodes: readonly Node[]): Promise<BlockedPorts[]> {
+  const settings = parseProperties((await from.host.attempt(readFile(CONFIG_FILES[BROKER_UNIT]))).stdout)
+  const others = nodes.filter((node) => node !== from).map(({ inventory }) => inventory)
+  const blocked = await blockedExtraPorts(
+    from,
+    others.map(({ address }) => address),
+    { mode: securityModeOf(settings), processes: processesOf(settings) },
+  )
+  return others.flatMap(({ id, address }) => {
+    const ports = blocked.filter((one) => one.address === address).map(({ port }) => port)
+    return ports.length === 0 ? [] : [{ from: from.inventory.id, to: id, ports }]
+  })
 }
 
 function pairsOf(nodes: readonly Node[]): [Node, Node][] {

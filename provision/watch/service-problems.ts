@@ -11,6 +11,7 @@ import { UNITS } from '../steps/units.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
 import type { Problem, ProblemKind } from './known-problems.ts'
 import { LOG_PATTERNS } from './log-patterns.ts'
+import { serviceName } from './node-brokers.ts'
 import { quorumState } from './quorum-state.ts'
 
 /** Disks, quorum and certificates are measured, so log lines about these problems do not count. */
@@ -79,7 +80,7 @@ function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[
   const { active, result, isRefused } = host.units[unit]
   if (!hasEnded(node, unit)) return undefined
   if (unit === BROKER_UNIT && host.locked !== undefined) {
-    const text = `broker ${id} cannot start: its encrypted data volume did not open`
+    const text = `${serviceName(node)} cannot start: its encrypted data volume did not open`
     return [{ kind: 'volume-locked', node, text, ...LOCKED[host.locked] }]
   }
   const quorum = quorumState(facts)
@@ -92,7 +93,7 @@ function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[
     return [{ kind: 'volume-not-mounted', node, text }]
   }
   const isBroker = unit === BROKER_UNIT
-  const name = isBroker ? `broker ${id}` : `the quorum's member on node ${id}`
+  const name = isBroker ? serviceName(node) : `the quorum's member on node ${id}`
   const kind = isBroker ? 'broker-down' : 'quorum-down'
   const severity = isBroker || quorum === 'silent' ? 'critical' : 'warning'
   if (active === 'inactive' && (result === '' || result === 'success'))

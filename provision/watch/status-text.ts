@@ -3,6 +3,7 @@ import type { HostsStatus, NodeStatus } from './status.ts'
 import { formatUnsecuredClients } from '../cluster/unsecured-clients.ts'
 import { formatTable } from '../operator/table.ts'
 import { hanging } from './hanging.ts'
+import type { BrokerStatus } from './node-brokers.ts'
 
 const WIDTH = 80
 /** Longer addresses (IPv6, names) are cut, so that each row fits on one line. */
@@ -28,14 +29,21 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
   ].join('\n')
 }
 
-function nodeTable({ nodes, controller, quorum }: HostsStatus): string {
+/** The counts of brokers take room. If the rows get too long with them, the addresses are cut further. */
+function nodeTable(status: HostsStatus): string {
+  const table = tableWith(status, ADDRESS_WIDTH)
+  const excess = Math.max(...table.split('\n').map(({ length }) => length)) - WIDTH
+  return excess > 0 && excess < ADDRESS_WIDTH / 2 ? tableWith(status, ADDRESS_WIDTH - excess) : table
+}
+
+function tableWith({ nodes, controllerNode, quorum }: HostsStatus, addressWidth: number): string {
   return formatTable([
     ['node', 'address', 'quorum', 'broker', 'disk', 'full in', 'certs', 'clock'],
     ...nodes.map((node) => [
       String(node.id),
-      cut(node.address),
+      cut(node.address, addressWidth),
       node.quorum === 'active' ? (node.id === quorum.leader ? 'leader' : 'member') : short(node.quorum),
-      brokerWord(node, controller),
+      brokerWord(node, controllerNode) + brokerCount(node),
       node.disk === null ? '-' : `${node.disk.usedPercent} %`,
       fullIn(node),
       validity(node),
@@ -48,6 +56,17 @@ function brokerWord({ id, broker, registered }: NodeStatus, controller: number |
   if (broker !== 'active') return short(broker)
   if (!registered) return 'starting'
   return id === controller ? 'controller' : 'serving'
+}
+
+/** " 3/4" if three of the node's four brokers serve. Empty for a node with one broker, or if the quorum does not answer. */
+function brokerCount({ brokers, replicas }: NodeStatus): string {
+  return brokers.length === 1 || replicas === null
+    ? ''
+    : ` ${brokers.filter(isServing).length}/${brokers.length}`
+}
+
+function isServing({ state }: BrokerStatus): boolean {
+  return state === 'serving'
 }
 
 /** Shortens systemd's states to fit into a column. */
@@ -78,7 +97,7 @@ function offset(ms: number): string {
 
 function summary(status: HostsStatus): string[][] {
   const { quorum, nodes, partitions, underReplicated, underMinIsr, offline, drift, security } = status
-  const registered = nodes.filter(({ registered }) => registered).length
+  const brokers = nodes.flatMap((node) => node.brokers)
   const healthy = quorum.members.filter((member) => member.healthy).length
   const sizes = quorum.members.flatMap(({ dbBytes }) => dbBytes ?? [])
   const size = sizes.length === 0 ? '' : `, database ${sizeText(Math.max(...sizes))}`
@@ -88,7 +107,10 @@ function summary(status: HostsStatus): string[][] {
       'quorum',
       `${healthy} of ${nodes.length} members healthy, ${quorum.leader === null ? 'no leader' : `node ${quorum.leader} leads`}${size}`,
     ],
-    ['brokers', `${registered} of ${nodes.length} registered, release ${releases.join(', ') || 'unknown'}`],
+    [
+      'brokers',
+      `${brokers.filter(isServing).length} of ${brokers.length} registered, release ${releases.join(', ') || 'unknown'}`,
+    ],
     [
       'partitions',
       `${partitions}; ${underReplicated} under-replicated, ${underMinIsr} below min.insync, ${offline} without leader`,
@@ -131,6 +153,6 @@ function problemLines({ problems, findings }: HostsStatus): string[] {
   return ['', ...shown, ...more, '', 'What to do about it: npm run provision -- doctor']
 }
 
-function cut(address: string): string {
-  return address.length <= ADDRESS_WIDTH ? address : `${address.slice(0, ADDRESS_WIDTH - 1)}…`
+function cut(address: string, width: number): string {
+  return address.length <= width ? address : `${address.slice(0, width - 1)}…`
 }

@@ -13,6 +13,7 @@ import { diagnose } from './diagnosis.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { isHealthy, type Finding } from './finding.ts'
 import { gatherFacts } from './gather.ts'
+import { brokersOn, nodeOf, type BrokerStatus } from './node-brokers.ts'
 import { countPartitions, type PartitionCounts } from './partition-problems.ts'
 import { certificatesOn, modeInEffect } from './security-problems.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
@@ -25,6 +26,8 @@ export interface HostsStatus extends PartitionCounts {
   readonly bootstrap: readonly string[]
   /** The id of the broker that is the controller. */
   readonly controller: number | null
+  /** The node of that broker. */
+  readonly controllerNode: number | null
   readonly quorum: QuorumStatus
   readonly security: SecurityStatus
   readonly nodes: readonly NodeStatus[]
@@ -71,8 +74,13 @@ export interface NodeStatus {
   readonly broker: string
   /** How often systemd has restarted the services after a failure. */
   readonly restarts: { readonly quorum: number; readonly broker: number } | null
-  /** True if the broker is registered in the quorum. */
+  /** True if the node's first broker is registered in the quorum. */
   readonly registered: boolean
+  /** The first broker comes first. */
+  readonly brokers: readonly BrokerStatus[]
+  /** The sums over `brokers`. Null if the quorum does not answer. */
+  readonly leads: number | null
+  readonly replicas: number | null
   /** This field and all below it are null if the host cannot be reached. */
   readonly release: string | null
   readonly disk: DiskStatus | null
@@ -142,10 +150,11 @@ export function statusFrom(
     clusterId: image?.clusterId ?? null,
     bootstrap,
     controller: image?.controller?.brokerId ?? null,
+    controllerNode: image?.controller === undefined ? null : nodeOf(image.controller.brokerId, facts),
     quorum: quorumStatus(facts),
     security: securityStatus(facts),
     nodes: nodes.map((node) => nodeStatus(node, facts)),
-    ...countPartitions(image, facts.minInsyncReplicas),
+    ...countPartitions(image, facts),
     drift,
     problems: findings.map(({ problem }) => problem),
     findings: findings.map(({ kind, severity, node }) => ({ kind, severity, node })),
@@ -176,9 +185,13 @@ function quorumStatus({ view }: ClusterFacts): QuorumStatus {
   return { leader: quorumLeader(view) ?? null, members }
 }
 
-function nodeStatus({ id, name, address, host }: NodeFacts, { view, nowMs }: ClusterFacts): NodeStatus {
+function nodeStatus(node: NodeFacts, facts: ClusterFacts): NodeStatus {
+  const [{ id, name, address, host }, { view, nowMs }] = [node, facts]
+  const brokers = brokersOn(node, facts)
+  const sum = (count: 'leads' | 'replicas'): number | null =>
+    view?.image === undefined ? null : brokers.reduce((total, broker) => total + broker[count]!, 0)
   const registered = view?.image?.brokers.has(id) === true
-  const place = { id, name, address, registered }
+  const place = { id, name, address, registered, brokers, leads: sum('leads'), replicas: sum('replicas') }
   if (host === undefined) {
     const unknown = { restarts: null, release: null, disk: null, clockOffsetMs: null, certificateDays: null }
     return { ...place, quorum: 'unreachable', broker: 'unreachable', ...unknown }

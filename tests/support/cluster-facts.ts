@@ -122,6 +122,8 @@ export function host(
   const disk = { usedBytes: 20 * GIB, freeBytes: 80 * GIB, usedInodes: 1, freeInodes: 99 }
   return {
     units: { [QUORUM_UNIT]: unit(), [BROKER_UNIT]: unit(), ...units },
+    processes: 1,
+    blockedPorts: [],
     vitals: { release: '3f2a91c8d0e1', logs: disk, quorum: disk, kafkaIsRoot: false },
     clock: { clockOffsetMs: 2, clockErrorMs: 1 },
     reserveBytes: 5 * GIB,

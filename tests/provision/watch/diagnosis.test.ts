@@ -1,4 +1,4 @@
-import { decodeBroker, encodeBroker, encodeConfigs } from '../../../broker/metadata/keys.ts'
+import { decodeBroker, encodeBroker, encodeConfigs, encodeTopic } from '../../../broker/metadata/keys.ts'
 import type { ClusterFacts, HostFacts, SecurityFacts } from '../../../provision/watch/facts.ts'
 import { isHealthy, type Finding } from '../../../provision/watch/finding.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
@@ -88,6 +88,10 @@ const LISTENING = {
     ...decodeBroker(encodedBroker()),
     endpoints: [{ listener: 'BROKERS', host: '10.0.1.13', port: 9091, securityProtocol: 'SSL' }],
   }),
+}
+
+const TOGETHER = {
+  '/brokers/topics/orders': encodeTopic({ id: 'bxG99n83Suy3ANMlsalfZA', assignment: [[1, 2, 1002]] }),
 }
 
 const withoutNode2 = { view: viewWithout(2) }
@@ -257,6 +261,33 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     { node: 2, problem: 'broker 2 is starting or recovering its logs' },
   ],
   ['broker-hung', ended(BROKER_UNIT, 'broker.service: Watchdog timeout (limit 30s)!'), { node: 2 }],
+  ['extra-broker-missing', facts(host({ processes: 2 })), { node: 2, severity: 'critical' }],
+  [
+    'extra-broker-restarted',
+    {
+      ...said(BROKER_UNIT, '{"extraBrokerId":1002,"msg":"extra broker ended; starting it again"}'),
+      view: viewOf({ brokers: [1, 2, 3, 1002] }),
+    },
+    { node: 2 },
+  ],
+  [
+    'extra-broker-beyond',
+    facts(undefined, { view: viewOf({ brokers: [1, 2, 3, 1002] }) }),
+    {
+      problem: 'node 2 runs broker 1002 beyond broker.processes=1',
+      command: 'npm run provision -- set-brokers 1',
+    },
+  ],
+  [
+    'set-brokers-unfinished',
+    facts(host({ processes: 2 })),
+    { problem: 'the nodes run different numbers of brokers: 1 on nodes 1 and 3; 2 on node 2' },
+  ],
+  [
+    'replicas-on-one-node',
+    facts(undefined, { view: viewOf({ partitions: [{ leader: 1, isr: [1, 2, 1002] }], entries: TOGETHER }) }),
+    { problem: '1 partition with two replicas on one node: orders-0 (brokers 2 and 1002 of node 2)' },
+  ],
   ['no-controller', facts(undefined, { view: viewOf({ controller: 9 }) }), { node: null }],
   [
     'partitions-offline',

@@ -175,3 +175,18 @@ test('a log line is printed for people, without control characters, or as JSON',
   )
   expect(entryJson({ ...entry, unit: undefined, text: 'lost' })).toMatchObject({ node: 2, note: 'lost' })
 })
+
+test("no line is repeated if a node's brokers have written slightly out of order", async () => {
+  const host = new LoggingHost()
+  const { told, clock, stop } = stream([host])
+  const own = (): string[] => told.filter(({ unit }) => unit !== undefined).map(({ text }) => text)
+  await until(clock, () => host.asked.length === 1, 'it is asked')
+  host.say(line(2, 'b'), line(1, 'a'), CAUGHT_UP)
+  await until(clock, () => own().length === 2, 'the backlog is told')
+  host.lose()
+  await until(clock, () => host.asked.length === 2, 'it is asked again')
+  host.say(line(2, 'b'), line(1, 'a'), line(3, 'c'), CAUGHT_UP)
+  await until(clock, () => own().includes(line(3, 'c')), 'the rest is told')
+  expect(own()).toEqual([line(1, 'a'), line(2, 'b'), line(3, 'c')])
+  await stop()
+}, 120_000)

@@ -1,0 +1,44 @@
+/** Checks whether a host reaches the ports through which the extra brokers of the other nodes replicate. */
+import { portsOfBrokers } from '../cluster-file/processes.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
+import { lookForBlocked } from '../commands/addresses.ts'
+import { BROKER_UNIT, BROKERS_PORT, PORTS } from '../commands/host-layout.ts'
+import type { Node } from '../hosts/node.ts'
+
+export interface BlockedPort {
+  readonly address: string
+  readonly port: number
+}
+
+/** The port through which a node's first broker replicates. */
+export function replicationPort(mode: SecurityMode | undefined): number {
+  return mode === undefined || mode === 'none' ? PORTS[BROKER_UNIT][0] : BROKERS_PORT
+}
+
+/**
+ * Leaves out addresses whose first port is out of reach, too: then the cause is not a forgotten port, and each try would take
+ * seconds. A refused connection counts as reached, because it has passed the firewall.
+ */
+export async function blockedExtraPorts(
+  { host }: Node,
+  addresses: readonly string[],
+  { mode, processes }: { readonly mode: SecurityMode | undefined; readonly processes: number },
+): Promise<BlockedPort[]> {
+  if (processes === 1 || addresses.length === 0) return []
+  const blockedAt = async (port: number, those: readonly string[]): Promise<BlockedPort[]> => {
+    const { stdout } = await host.run(lookForBlocked(port, those))
+    return stdout.split('\n').flatMap((address) => (address === '' ? [] : [{ address, port }]))
+  }
+  const [first, ...extras] = portsOfBrokers(replicationPort(mode), processes)
+  const away = await blockedAt(first!, addresses)
+  const reached = addresses.filter((address) => !away.some((other) => other.address === address))
+  const blocked: BlockedPort[] = []
+  // One after another, because sshd limits the sessions of a connection.
+  for (const port of extras) blocked.push(...(await blockedAt(port, reached)))
+  return blocked
+}
+
+/** "port 10092" or "ports 10092, 11092". */
+export function portNames(ports: readonly number[]): string {
+  return `${ports.length === 1 ? 'port' : 'ports'} ${ports.join(', ')}`
+}
