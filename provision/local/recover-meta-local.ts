@@ -1,6 +1,6 @@
 /**
- * `recover-meta --node N` on this machine repairs a broker that does not start because its meta.properties names another
- * cluster than the metadata. It decides as on hosts (recovery/meta-verdict.ts). It first compares the two, and changes the file
+ * `recover-meta --node N` on this machine repairs a node that does not start because the meta.properties of one of its brokers
+ * names another cluster than the metadata. It decides as on hosts (recovery/meta-verdict.ts). It first compares the two, and changes the file
  * only if the file is wrong. It keeps the old file, and then checks that the broker works.
  */
 import { execFile } from 'node:child_process'
@@ -19,14 +19,19 @@ import { evidenceOf } from '../recovery/meta-evidence.ts'
 import { judge, refusal } from '../recovery/meta-verdict.ts'
 import type { Verdict } from '../recovery/meta-verdict.ts'
 import { runningBroker } from './broker-process.ts'
+import { stateOf } from './health.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { presentCluster } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster } from './local-cluster.ts'
 import { provisionLocal } from './provision-local.ts'
 import type { ProvisionLocalOptions } from './provision-local.ts'
+import { brokersOfLocalNode } from './status-local.ts'
 import { readImage } from './users-local.ts'
 
 const LOG_DIRECTORIES_PROGRAM = path.join(import.meta.dirname, '../on-host/log-directories.ts')
+/** Longer than the longest pause before the first broker starts an extra broker again. */
+const RETURN_TIMEOUT_MS = 120_000
+const POLL_MS = 500
 
 export interface RecoverMetaLocalResult {
   readonly node: number
@@ -43,16 +48,24 @@ export async function recoverMetaLocal(
 ): Promise<RecoverMetaLocalResult> {
   const repaired = await withFolderLock(options.folder, async () => {
     const { cluster, broker } = await findBroker(options.folder, id)
-    const verdict = await options.progress.step('compare', async (result) => {
-      const found = judge(await gather(cluster, broker))
+    const evidence = await gather(cluster, broker)
+    const running = await runningBroker(cluster.files(broker))
+    // An extra broker can fail to start again while the first broker runs.
+    const extras = evidence.directories.filter((directory) => directory.broker !== undefined)
+    if (running !== undefined && (extras.length === 0 || judge(evidence).action === 'none'))
+      throw runs(id, running)
+    const verdict = await options.progress.step('compare', (result) => {
+      const found = judge(evidence)
       result(found.because)
-      return found
+      return Promise.resolve(found)
     })
     if (verdict.action === 'refuse') throw new ProvisionError(refusal(id, verdict))
     const directories = verdict.action === 'repair' ? verdict.directories : []
     const backups = await Promise.all(directories.map(repair))
     for (const backup of backups)
       options.progress.line(`  the broker writes a new meta.properties. The old one: ${backup}`)
+    if (running !== undefined)
+      await options.progress.step('verify', () => awaitReturn(cluster, broker, options.cancel))
     return { verdict, backups }
   })
   const { bootstrap } = await provisionLocal(options)
@@ -69,11 +82,27 @@ async function findBroker(
     const ids = cluster.brokers.map((candidate) => candidate.id).join(', ')
     throw new ProvisionError(`there is no broker ${id}; the brokers of this cluster are ${ids}`)
   }
-  const running = await runningBroker(cluster.files(broker))
-  if (running === undefined) return { cluster, broker }
-  throw new ProvisionError(
-    `broker ${id} is running (pid ${running.pid}), so its meta.properties is not the problem`,
-  )
+  return { cluster, broker }
+}
+
+function runs(id: number, { pid }: { readonly pid: number }): ProvisionError {
+  return new ProvisionError(`broker ${id} is running (pid ${pid}), so its meta.properties is not the problem`)
+}
+
+/** Waits until the first broker has started its extra brokers again. */
+async function awaitReturn(cluster: LocalCluster, node: LocalBroker, cancel: AbortSignal): Promise<void> {
+  const deadline = systemClock.monotonicMs() + RETURN_TIMEOUT_MS
+  const wanted = await brokersOfLocalNode(cluster, node)
+  for (;;) {
+    const state = await stateOf(cluster).catch(() => undefined)
+    const absent = wanted.filter((id) => state?.brokers.some((broker) => broker.id === id) !== true)
+    if (absent.length === 0) return
+    if (systemClock.monotonicMs() > deadline)
+      throw new ProvisionError(
+        `broker ${absent.join(', ')} has not come back. See ${cluster.files(node).output}`,
+      )
+    await systemClock.sleep(POLL_MS, cancel)
+  }
 }
 
 async function gather(cluster: LocalCluster, broker: LocalBroker): Promise<Parameters<typeof judge>[0]> {

@@ -4,6 +4,8 @@ import type { MetadataSnapshot } from '../../broker/metadata/snapshot.ts'
 
 export interface DirectoryEvidence {
   readonly path: string
+  /** The extra broker whose folder this is. Missing for the first broker's log directories. */
+  readonly broker?: number
   /** cluster.id and node.id of meta.properties, if it has them. */
   readonly clusterId?: string
   readonly nodeId?: number
@@ -16,6 +18,8 @@ export interface DirectoryEvidence {
 
 export interface NodeEvidence {
   readonly node: number
+  /** The ids of the brokers that the node starts. Missing if its release knows only one broker a node. */
+  readonly brokers?: readonly number[]
   readonly directories: readonly DirectoryEvidence[]
 }
 
@@ -31,7 +35,8 @@ export interface Evidence {
   readonly nowMs: number
 }
 
-/** One replica's log and the node that has it. */
+/** One replica's log, with the node and the broker that have it. */
 export interface Replica extends PartitionReading {
   readonly node: number
+  readonly broker: number
 }

@@ -11,6 +11,8 @@ export interface LogDirectories {
   readonly quorumConnect: string | undefined
   readonly directories: readonly {
     readonly path: string
+    /** The extra broker whose folder this is. Missing for the first broker's log directories. */
+    readonly broker?: number
     /** The text of meta.properties. Missing if there is no such file. */
     readonly metaProperties?: string
     /** The folder of each partition. */
@@ -31,7 +33,9 @@ const paths = (properties.get('log.dirs') ?? properties.get('log.dir') ?? '')
 const found: LogDirectories = {
   nodeId: properties.get('node.id') ?? properties.get('broker.id'),
   quorumConnect: properties.get('quorum.connect'),
-  directories: paths.filter((path) => path !== '').map((path) => directory(path)),
+  directories: paths
+    .filter((path) => path !== '')
+    .flatMap((path) => [directory(path), ...extraFolders(path)]),
 }
 process.stdout.write(`${JSON.stringify(found)}\n`)
 
@@ -42,6 +46,16 @@ function directory(path: string): LogDirectories['directories'][number] {
     ...(metaProperties === undefined ? {} : { metaProperties }),
     partitions: existsSync(path) ? partitions(path) : [],
   }
+}
+
+/** broker/config/node-brokers.ts has the rule for these names. */
+function extraFolders(path: string): LogDirectories['directories'] {
+  return (existsSync(path) ? readdirSync(path) : [])
+    .filter((name) => /^broker\.[1-9]\d{3,9}$/.test(name) && existsSync(`${path}/${name}/.`))
+    .map((name) => ({
+      ...directory(`${path.replace(/\/+$/, '')}/${name}`),
+      broker: Number(name.split('.')[1]),
+    }))
 }
 
 /** Returns the folders named <topic>-<partition>. Folders that are about to be deleted have another ending. */

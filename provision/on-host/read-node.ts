@@ -1,22 +1,31 @@
 /**
- * Runs on a node whose broker is down or about to be stopped. Reports what its log directories have, and which snapshots of the
- * metadata are on the node. Changes nothing.
+ * Runs on a node whose brokers are down or about to be stopped. Reports what the log directories of all its brokers have, and
+ * which snapshots of the metadata are on the node. Changes nothing.
  *
  *   node read-node.ts SERVER.PROPERTIES BACKUPS-FOLDER
  *
  * Prints one line of JSON (NodeReading).
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import path from 'node:path'
 
+import {
+  brokerIdsOf,
+  brokerOfFolder,
+  directoryOfBroker,
+  isBrokerOf,
+} from '../../broker/config/node-brokers.ts'
+import { processesOf } from '../../broker/config/node-config.ts'
 import { KEPT_METADATA } from '../../broker/metadata/kept-metadata.ts'
 import { decodeSnapshot } from '../../broker/metadata/snapshot.ts'
+import { extraBrokersWithPartitions } from '../../broker/storage/directories/broker-folders.ts'
 import { bootIdOfMachine } from '../../broker/storage/directories/completeness.ts'
 import { readLogDirectory } from '../../broker/storage/directories/directory-reading.ts'
 import { nodeFiles } from '../../broker/storage/files.ts'
 import { readMetaProperties } from '../../broker/storage/directories/meta-properties.ts'
 import { BACKUP_SUFFIX } from './backup-files.ts'
-import type { DirectoryEvidence } from './evidence.ts'
+import type { DirectoryEvidence, NodeEvidence } from './evidence.ts'
 import { printOutcome, readConfig } from './open-quorum.ts'
 
 export interface FoundSnapshot {
@@ -28,11 +37,9 @@ export interface FoundSnapshot {
   readonly revision: number
 }
 
-export interface NodeReading {
-  /** node.id of server.properties. */
-  readonly node: number
+/** `node` is node.id of server.properties. */
+export interface NodeReading extends NodeEvidence {
   readonly bootId?: string
-  readonly directories: readonly DirectoryEvidence[]
   readonly snapshots: readonly FoundSnapshot[]
   /** Files that should be snapshots but are damaged, with the reason. */
   readonly damaged: readonly string[]
@@ -42,9 +49,15 @@ function readNode([properties, backups]: readonly string[]): NodeReading {
   if (properties === undefined || backups === undefined)
     throw new Error('usage: read-node.ts SERVER.PROPERTIES BACKUPS-FOLDER')
   const config = readConfig(properties)
-  const paths = [...config.logDirs]
+  const node = config.brokerId
+  const configured = brokerIdsOf(node, processesOf(config, availableParallelism()))
+  const brokers = [...new Set([...configured, ...extraBrokersWithPartitions(node, config.logDirs)])]
+  const directories = config.logDirs.flatMap((directory) => readWithExtras(directory, node, brokers))
   const files = [
-    ...paths.map((directory) => ({ path: path.join(directory, KEPT_METADATA), kind: 'kept' as const })),
+    ...directories.map((directory) => ({
+      path: path.join(directory.path, KEPT_METADATA),
+      kind: 'kept' as const,
+    })),
     ...backupsIn(backups).map((file) => ({ path: file, kind: 'backup' as const })),
   ].filter((file) => existsSync(file.path))
   const damaged: string[] = []
@@ -58,8 +71,7 @@ function readNode([properties, backups]: readonly string[]): NodeReading {
     }
   })
   const bootId = bootIdOfMachine()
-  const directories = paths.map((directory) => readDirectory(directory))
-  return { node: config.brokerId, directories, snapshots, damaged, ...(bootId !== undefined && { bootId }) }
+  return { node, brokers, directories, snapshots, damaged, ...(bootId !== undefined && { bootId }) }
 }
 
 function backupsIn(folder: string): string[] {
@@ -67,6 +79,34 @@ function backupsIn(folder: string): string[] {
   return readdirSync(folder)
     .filter((name) => name.endsWith(BACKUP_SUFFIX))
     .map((name) => path.join(folder, name))
+}
+
+/** Reads an entry of log.dirs, and the folders of extra brokers in it. A broker that has not made its folder yet has no logs. */
+function readWithExtras(directory: string, node: number, brokers: readonly number[]): DirectoryEvidence[] {
+  const found = extraFoldersIn(directory)
+  const extras = found === undefined ? [] : [...new Set([...brokers.slice(1), ...found])]
+  return [
+    readDirectory(directory),
+    ...extras.flatMap((broker): DirectoryEvidence[] => {
+      const folder = directoryOfBroker(directory, node, broker)
+      if (!found!.includes(broker)) return [{ path: folder, broker, partitions: [], strays: 0 }]
+      const reading = readDirectory(folder)
+      if (isBrokerOf(node, broker)) return [{ ...reading, broker }]
+      if (reading.partitions.length === 0) return []
+      return [
+        { path: folder, partitions: [], strays: 0, problem: `broker ${broker} belongs to another node` },
+      ]
+    }),
+  ]
+}
+
+/** Returns the ids in the folders' names. Undefined if the directory cannot be read, which readDirectory() reports. */
+function extraFoldersIn(directory: string): number[] | undefined {
+  try {
+    return readdirSync(directory).flatMap((name) => brokerOfFolder(name) ?? [])
+  } catch {
+    return undefined
+  }
 }
 
 function readDirectory(directory: string): DirectoryEvidence {

@@ -12,8 +12,8 @@
 import type { Replica } from '../on-host/evidence.ts'
 
 export interface BestLogs {
-  /** Ids of the nodes that have all acknowledged records. Empty if there is no log. */
-  readonly nodes: readonly number[]
+  /** Ids of the brokers that have all acknowledged records. Empty if there is no log. */
+  readonly brokers: readonly number[]
   readonly startOffset: number
   readonly endOffset: number
   /** The latest leader epoch of any log's last record, or -1. */
@@ -35,7 +35,7 @@ export function bestLogs(replicas: readonly Replica[]): BestLogs {
   // Prefer a log that still has records to an empty one.
   const best = (longest === endOffset ? latest : emptied).filter((replica) => replica.endOffset === endOffset)
   return {
-    nodes: [...new Set(best.map(({ node }) => node))].toSorted((a, b) => a - b),
+    brokers: [...new Set(best.map(({ broker }) => broker))].toSorted((a, b) => a - b),
     startOffset: Math.min(...best.map(({ startOffset }) => startOffset), endOffset),
     endOffset,
     lastEpoch,

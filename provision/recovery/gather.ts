@@ -44,8 +44,14 @@ export async function gather(nodes: readonly Node[], target: HostsTarget, source
   const remarks = readings.flatMap(({ damaged }, index) =>
     damaged.map((text) => `${nodes[index]!.host.name}: ${text}. This file is ignored`),
   )
-  const found = readings.map(({ node, directories, bootId }, index) => {
-    return { node, directories, host: nodes[index]!, ...(bootId !== undefined && { bootId }) }
+  const found = readings.map(({ node, brokers, directories, bootId }, index) => {
+    return {
+      node,
+      ...(brokers && { brokers }),
+      directories,
+      host: nodes[index]!,
+      ...(bootId !== undefined && { bootId }),
+    }
   })
   const ids = new Set(
     found.flatMap(({ directories }) => directories.flatMap(({ clusterId }) => clusterId ?? [])),

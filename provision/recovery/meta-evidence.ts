@@ -45,6 +45,7 @@ export function directoryEvidence(directory: LogDirectories['directories'][numbe
   const node = properties.get('node.id') ?? properties.get('broker.id')
   return {
     path: directory.path,
+    broker: directory.broker,
     directoryId: properties.get('directory.id'),
     hasMetaProperties: directory.metaProperties !== undefined,
     isReadable: /^[01]$/.test(properties.get('version') ?? '') && (node === undefined || /^\d+$/.test(node)),

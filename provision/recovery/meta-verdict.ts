@@ -1,15 +1,18 @@
 /**
  * Decides which side is wrong when a broker refuses its meta.properties, and what may be done. This is a pure function of what
- * the quorum, the other nodes and the node's own log directories say.
+ * the quorum, the other nodes and the log directories of the node's own brokers say.
  *
  * Topic ids are the strongest evidence. An id is random, made once, and written both in the quorum and beside the records. If
  * the quorum knows a directory's topic ids, the directory belongs to its cluster, whatever meta.properties says. If the quorum
  * knows none of them, the directory does not belong to its cluster. The meta.properties of the other nodes show whether this
  * node has strayed or the quorum was replaced.
  */
+import { isBrokerOf } from '../../broker/config/node-brokers.ts'
 
 export interface DirectoryEvidence {
   readonly path: string
+  /** The extra broker whose folder this is. Undefined for the first broker's log directories. */
+  readonly broker?: number | undefined
   /** cluster.id of meta.properties. Undefined if the file or the line is missing. */
   readonly clusterId: string | undefined
   /** node.id or broker.id of meta.properties. */
@@ -65,7 +68,12 @@ export type Verdict =
     }
 
 export function judge(evidence: Evidence): Verdict {
-  return judgeQuorum(evidence) ?? judgeNodeId(evidence) ?? judgeCluster(evidence)
+  // No broker of this node opens the folder of another node's broker. It matters only if records would lie there unused.
+  const directories = evidence.directories.filter(
+    ({ broker = evidence.node, topicIds }) => isBrokerOf(evidence.node, broker) || topicIds.length > 0,
+  )
+  const used = { ...evidence, directories }
+  return judgeQuorum(used) ?? judgeNodeId(used) ?? judgeCluster(used)
 }
 
 function judgeQuorum({ quorum }: Evidence): Verdict | undefined {
@@ -94,7 +102,9 @@ function judgeNodeId({ node, configuredNodeId, directories, peers }: Evidence): 
       advice: 'Run npm run provision, which writes the right server.properties, then run this again.',
     }
   }
-  const other = directories.find(({ nodeId }) => nodeId !== undefined && nodeId !== node)
+  const other = directories.find(
+    ({ broker = node, nodeId = broker }) => nodeId !== broker || !isBrokerOf(node, broker),
+  )
   if (other === undefined) return undefined
   const original = peers.find(({ directoryIds }) => directoryIds?.includes(other.directoryId ?? '') === true)
   if (original !== undefined) {
@@ -109,11 +119,31 @@ function judgeNodeId({ node, configuredNodeId, directories, peers }: Evidence): 
         `of node ${node} then starts with an empty folder and copies its partitions from the others.`,
     }
   }
+  if (other.broker !== undefined || isBrokerOf(node, other.nodeId!)) return wrongFolder(node, other)
   return {
     action: 'refuse',
     wrong: 'node.id',
     because: `${other.path}/meta.properties names node ${other.nodeId}: these are the records of another node`,
     advice: `Give node ${node} its own disk back, or let node ${other.nodeId} have this one.`,
+  }
+}
+
+/** Refuses a folder that is not where its broker looks for it. */
+function wrongFolder(node: number, { path, broker = node, nodeId = broker }: DirectoryEvidence): Verdict {
+  const refused = { action: 'refuse', wrong: 'node.id' } as const
+  if (!isBrokerOf(node, nodeId)) {
+    return {
+      ...refused,
+      because: `${path} belongs to broker ${nodeId}: these are the records of another node`,
+      advice: `Move ${path} to the node of broker ${nodeId}, or out of the log directory if that node does not need it.`,
+    }
+  }
+  return {
+    ...refused,
+    because: `${path} is for broker ${broker}, but its meta.properties names broker ${nodeId} of the same node`,
+    advice:
+      'If folders were renamed or moved, put each one back. If only the file was copied from the other broker, ' +
+      `remove ${path}/meta.properties: the broker writes a new one. Then run this again.`,
   }
 }
 
@@ -160,13 +190,21 @@ function quorumIsReplaced(
 }
 
 /** Refuses if there are records and nothing shows that they belong to the quorum's cluster. */
-function dataAreStrange({ quorum }: Evidence, strange: readonly DirectoryEvidence[]): Verdict | undefined {
+function dataAreStrange(
+  { quorum, directories }: Evidence,
+  strange: readonly DirectoryEvidence[],
+): Verdict | undefined {
   for (const { path, clusterId, topicIds } of strange) {
     if (topicIds.length === 0 || knownIds(topicIds, quorum!.topicIds) > 0) continue
     const owner =
       clusterId === undefined
         ? 'an unknown cluster (meta.properties is missing, or does not name it)'
         : `the cluster ${clusterId}`
+    const ours = directories
+      .filter((other) => other.path.startsWith(`${path}/`) && knownIds(other.topicIds, quorum!.topicIds) > 0)
+      .map((other) => other.path)
+    const kept =
+      ours.length === 0 ? '' : ` Keep ${ours.join(', ')} in place: the records there belong to this cluster.`
     return {
       action: 'refuse',
       wrong: 'data',
@@ -175,7 +213,7 @@ function dataAreStrange({ quorum }: Evidence, strange: readonly DirectoryEvidenc
         `none of them: they belong to ${owner}`,
       advice:
         'If you need these records, connect this node to the quorum of their cluster. If not, move ' +
-        `${path} away and start the broker with an empty folder: it copies its partitions from the others.`,
+        `${path} away and start the broker with an empty folder: it copies its partitions from the others.${kept}`,
     }
   }
   return undefined

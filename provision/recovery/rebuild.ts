@@ -6,12 +6,14 @@
  * Each partition starts without a leader, in an epoch above all earlier ones. Its in-sync replicas are those that have all
  * acknowledged records. The controller elects one of them as soon as it is back.
  */
+import { isBrokerOf, nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { bestLogs, type BestLogs } from './best-logs.ts'
 import type { Evidence, NodeEvidence, Replica } from '../on-host/evidence.ts'
 import { isInternal, knownFrom, safeSettings, type Known } from './known-topics.ts'
+import { Placement } from './placement.ts'
 
 export interface RebuiltPartition {
   readonly index: number
@@ -56,13 +58,14 @@ export function rebuild(evidence: Evidence): Rebuilt {
   const clusterId = clusterIdOf(evidence)
   const known = knownFrom(evidence.snapshot)
   const logs = logsByTopic(evidence.nodes)
+  const placement = new Placement(evidence.nodes)
   const told = { losses: unread(evidence.nodes), remarks: [] as string[] }
   const names = [...new Set([...known.topics.keys(), ...logs.keys()])].toSorted()
   const topics = names.flatMap((name) => {
-    const topic = rebuildTopic(name, logs.get(name) ?? [], known, evidence, told)
+    const topic = rebuildTopic(name, logs.get(name) ?? [], known, evidence, placement, told)
     return topic === undefined ? [] : [topic]
   })
-  told.losses.push(...unasked(topics, evidence.nodes))
+  told.losses.push(...unasked(topics, evidence.nodes, placement))
   const strays = evidence.nodes.flatMap(({ directories }) => directories).reduce((n, d) => n + d.strays, 0)
   if (strays > 0) told.remarks.push(`${strays} logs were set aside earlier (*-stray) and are left alone`)
   return { clusterId, topics, entries: entriesOf(clusterId, topics, known, evidence, logs), ...told }
@@ -77,10 +80,12 @@ function clusterIdOf({ nodes, snapshot }: Evidence): string {
   const found = new Map<string, string>()
   if (snapshot !== undefined) found.set(snapshot.clusterId, 'the snapshot')
   for (const { node, directories } of nodes) {
-    for (const { path, nodeId, clusterId } of directories) {
-      if (nodeId !== undefined && nodeId !== node) {
+    for (const { path, broker = node, nodeId, clusterId } of directories) {
+      if (nodeId !== undefined && nodeId !== broker) {
         throw new ProvisionError(
-          `${path} of node ${node} has the records of node ${nodeId} (meta.properties): give each node its own disk back first`,
+          broker === node && !isBrokerOf(node, nodeId)
+            ? `${path} of node ${node} has the records of node ${nodeId} (meta.properties): give each node its own disk back first`
+            : `${path} of node ${node} has the records of broker ${nodeId} (meta.properties): give each broker its own folder back first`,
         )
       }
       if (clusterId !== undefined && !found.has(clusterId)) found.set(clusterId, `${path} of node ${node}`)
@@ -100,7 +105,9 @@ function clusterIdOf({ nodes, snapshot }: Evidence): string {
 
 function logsByTopic(nodes: readonly NodeEvidence[]): ReadonlyMap<string, readonly Replica[]> {
   const replicas = nodes.flatMap(({ node, directories }) =>
-    directories.flatMap(({ partitions }) => partitions.map((partition): Replica => ({ ...partition, node }))),
+    directories.flatMap(({ partitions, broker = node }) =>
+      partitions.map((partition): Replica => ({ ...partition, node, broker })),
+    ),
   )
   return Map.groupBy(replicas, ({ topic }) => topic)
 }
@@ -119,6 +126,7 @@ function rebuildTopic(
   replicas: readonly Replica[],
   known: Known,
   { nodes, keepsAbsentTopics }: Evidence,
+  placement: Placement,
   told: Told,
 ): RebuiltTopic | undefined {
   const remembered = known.topics.get(name)
@@ -148,12 +156,17 @@ function rebuildTopic(
     if (id !== undefined) tellOf(place, logs, best, told)
     const assigned = value?.assignment[index]
     const replicas =
-      id === undefined ? withoutAbsent(assigned!, everybody) : assignmentOf(assigned, logs, best, everybody)
+      assigned === undefined
+        ? placement.fromLogs(logs, best, everybody)
+        : id === undefined
+          ? placement.withoutAbsent(assigned)
+          : placement.from(assigned, logs, best)
+    told.remarks.push(...setAside(place, logs, replicas))
     const epoch = Math.max(best.lastEpoch, known.states.get(name)?.get(index)?.leaderEpoch ?? 0, 0)
     return {
       index,
       replicas,
-      isr: best.nodes.length > 0 ? best.nodes : replicas,
+      isr: logs.length > 0 ? best.brokers.filter((broker) => replicas.includes(broker)) : replicas,
       leaderEpoch: epoch + EPOCH_MARGIN,
       startOffset: best.startOffset,
       endOffset: best.endOffset,
@@ -195,55 +208,47 @@ function topicIdOf(
 
 function tellOf(place: string, logs: readonly Replica[], best: BestLogs, { losses, remarks }: Told): void {
   if (logs.length === 0) return void losses.push(`${place}: no node has its log`)
+  const bestOnes = logs.filter(({ broker }) => best.brokers.includes(broker))
   if (best.endOffset < best.acknowledged) {
+    const nodes = [...new Set(bestOnes.map(({ node }) => node))].toSorted((a, b) => a - b)
     losses.push(
-      `${place}: records up to offset ${best.acknowledged - 1} were acknowledged, but the best log (node ${best.nodes.join(', ')}) ` +
+      `${place}: records up to offset ${best.acknowledged - 1} were acknowledged, but the best log (node ${nodes.join(', ')}) ` +
         `ends before offset ${best.endOffset}`,
     )
   }
-  for (const { node, problem } of logs) {
-    if (problem !== undefined && best.nodes.includes(node)) remarks.push(`${place}: node ${node}: ${problem}`)
+  for (const { node, problem } of bestOnes) {
+    if (problem !== undefined) remarks.push(`${place}: node ${node}: ${problem}`)
   }
 }
 
-/**
- * Returns the assignment in the snapshot. If the partition has moved since, so that other nodes have the best logs, returns the
- * nodes that have one. Without a snapshot, returns the nodes that have a log, and each partition starts with another of them.
- */
-function assignmentOf(
-  assigned: readonly number[] | undefined,
-  logs: readonly Replica[],
-  best: BestLogs,
-  everybody: readonly number[],
-): readonly number[] {
-  const holders = [...new Set(logs.map(({ node }) => node))].toSorted((a, b) => a - b)
-  if (assigned === undefined) {
-    const those = holders.length > 0 ? holders : everybody
-    const first = (logs[0]?.partition ?? 0) % those.length
-    return [...those.slice(first), ...those.slice(0, first)]
-  }
-  const moved = best.nodes.filter((node) => !assigned.includes(node))
-  return moved.length === 0 ? assigned : [...assigned.filter((node) => holders.includes(node)), ...moved]
+/** Reports the worse of two logs on one node, which the partition no longer uses. */
+function setAside(place: string, logs: readonly Replica[], replicas: readonly number[]): string[] {
+  return logs.flatMap(({ node, broker }) => {
+    const kept = logs.find((other) => other.node === node && replicas.includes(other.broker))
+    if (kept === undefined || replicas.includes(broker)) return []
+    return `${place}: node ${node} has two logs. Broker ${kept.broker} has the replica, and the log of broker ${broker} is set aside`
+  })
 }
 
-/** For a topic without logs: replaces nodes that have left the cluster with other nodes, if there are any. */
-function withoutAbsent(assigned: readonly number[], everybody: readonly number[]): readonly number[] {
-  const others = everybody.filter((node) => !assigned.includes(node))
-  return assigned.flatMap((node) => (everybody.includes(node) ? [node] : others.splice(0, 1)))
-}
-
-/** Reports nodes that have replicas but were not asked. They may have more records than the others. */
-function unasked(topics: readonly RebuiltTopic[], nodes: readonly NodeEvidence[]): string[] {
-  const asked = new Set(nodes.map(({ node }) => node))
-  const counts = new Map<number, number>()
-  for (const { partitions } of topics) {
-    for (const node of partitions.flatMap(({ replicas }) => replicas)) {
-      if (!asked.has(node)) counts.set(node, (counts.get(node) ?? 0) + 1)
-    }
-  }
-  return [...counts].map(
-    ([node, count]) =>
-      `node ${node} was not asked, but has replicas of ${count} partitions. It may have more records than the others`,
+/** Reports nodes and brokers that have replicas but were not read. They may have more records than the others. */
+function unasked(
+  topics: readonly RebuiltTopic[],
+  nodes: readonly NodeEvidence[],
+  placement: Placement,
+): string[] {
+  const asked = nodes.map(({ node }) => node)
+  const unread = topics
+    .flatMap(({ partitions }) => partitions.flatMap(({ replicas }) => replicas))
+    .filter((id) => !placement.wasRead(id))
+  const absent = [...new Set(unread)].toSorted((a, b) => a - b)
+  const groups = Map.groupBy(unread, (id) => {
+    const node = nodeOfBroker(id, asked)
+    if (node !== id) return `broker ${id} was not found on node ${node}`
+    return `node ${absent.find((first) => isBrokerOf(first, id))} was not asked`
+  })
+  return [...groups].map(
+    ([what, { length }]) =>
+      `${what}, but has replicas of ${length} partitions. It may have more records than the others`,
   )
 }
 

@@ -1,8 +1,9 @@
 /**
- * `recover-meta --node N` repairs a broker that does not start because its meta.properties names another cluster than the
- * quorum. It first compares the two, and changes the file only if the file is wrong. It never deletes anything, and checks the
+ * `recover-meta --node N` repairs a node that does not start because the meta.properties of one of its brokers names another
+ * cluster than the quorum. It first compares the two, and changes the file only if the file is wrong. It never deletes anything, and checks the
  * result. The runbook is docs/runbooks/meta-properties.md.
  */
+import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, viewCluster } from '../cluster/cluster-view.ts'
@@ -138,24 +139,28 @@ async function restartAndVerify(node: Node, target: HostsTarget, progress: Progr
 
 function verify(node: Node, target: HostsTarget, progress: Progress): Promise<void> {
   return progress.step('verify', async (result) => {
-    await awaitRecovery(node, target)
-    result(`${BROKER_UNIT} is active, broker ${node.inventory.id} registered, its replicas in sync`)
+    const brokers = await awaitRecovery(node, target)
+    const [names, whose] = brokers.length === 1 ? ['broker', 'its'] : ['brokers', 'their']
+    result(`${BROKER_UNIT} is active, ${names} ${brokers.join(', ')} registered, ${whose} replicas in sync`)
   })
 }
 
-/** Waits only for this node. Other problems of the cluster do not matter here. */
-async function awaitRecovery(node: Node, { inventory }: HostsTarget): Promise<void> {
+/** Waits only for this node, and returns its registered brokers. Other problems of the cluster do not matter here. */
+async function awaitRecovery(node: Node, { inventory }: HostsTarget): Promise<number[]> {
   const { id } = node.inventory
+  const nodeIds = inventory.nodes.map((one) => one.id)
+  const isHere = (broker: number): boolean => nodeOfBroker(broker, nodeIds) === id
   const deadline = systemClock.monotonicMs() + RECOVERY_TIMEOUT_MS
   for (;;) {
     const { active } = await unitState(node, BROKER_UNIT)
     const view = await viewCluster(node, inventory.nodes)
     const behind = [...(view.image?.topics.values() ?? [])].flatMap(({ name, partitions }) =>
       partitions
-        .filter(({ replicas, isr }) => replicas.includes(id) && !isr.includes(id))
+        .filter(({ replicas, isr }) => replicas.some((broker) => isHere(broker) && !isr.includes(broker)))
         .map(({ index }) => `${name}-${index}`),
     )
-    if (active === 'active' && view.image?.brokers.has(id) === true && behind.length === 0) return
+    if (active === 'active' && view.image?.brokers.has(id) === true && behind.length === 0)
+      return [...view.image.brokers.keys()].filter(isHere).toSorted((a, b) => a - b)
     if (active === 'failed' || systemClock.monotonicMs() > deadline) {
       const problems = [
         `${BROKER_UNIT} is ${active}`,

@@ -16,10 +16,10 @@ import { quorumAlarm, viewFromAny, type ClusterView } from '../cluster/cluster-v
 import { securityModeOn } from '../cluster/security-mode.ts'
 import { asUser } from '../commands/shell.ts'
 import { loadMetadata } from '../commands/backups.ts'
-import { putFile } from '../commands/files.ts'
+import { putFile, putFolder } from '../commands/files.ts'
 import { isRunning } from '../commands/units.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
-import { BROKER_UNIT, QUORUM_UNIT, USER } from '../commands/host-layout.ts'
+import { BROKER_UNIT, LOG_ACCESS, QUORUM_UNIT, USER } from '../commands/host-layout.ts'
 import type { HostsOptions } from '../apply/planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -31,6 +31,7 @@ import { describeReport, reportOf, type RecoveryReport } from './describe.ts'
 import { beginQuorum, settleLater, type FreshQuorum } from './fresh-quorum.ts'
 import { newToken } from '../plan/quorum-token.ts'
 import { gather, type Gathered, type Source } from './gather.ts'
+import { brokersOf } from './placement.ts'
 import { rebuild, type Rebuilt } from './rebuild.ts'
 import { restoredAccess } from './restored-access.ts'
 
@@ -176,7 +177,7 @@ async function complete(
   nodes: readonly Node[],
   { inventory: { cluster } }: HostsTarget,
   progress: Progress,
-  { report, rebuilt }: Found,
+  { gathered, report, rebuilt }: Found,
 ): Promise<RecoveredQuorum> {
   const states = await Promise.all(nodes.map((node) => unitState(node, BROKER_UNIT)))
   const down = nodes.filter((_, index) => !isRunning(states[index]!))
@@ -199,7 +200,7 @@ async function complete(
     (node) => (isDown(node) ? [`started ${BROKER_UNIT}`] : []),
     async () => {
       await progress.step('settle', () => settleLater(nodes, cluster, systemClock))
-      await progress.step('brokers', () => startBrokers(nodes, down, progress))
+      await progress.step('brokers', () => startBrokers(gathered, down, progress))
       return { ...report, written: true, setAside: [] }
     },
   )
@@ -246,7 +247,7 @@ async function carryOut(
     result(`${found.rebuilt.entries.length} keys`)
   })
   await progress.step('settle', () => quorum.settle())
-  await progress.step('brokers', () => startBrokers(nodes, nodes, progress))
+  await progress.step('brokers', () => startBrokers(found.gathered, nodes, progress))
   return { ...found.report, written: true, setAside: quorum.setAside }
 }
 
@@ -263,8 +264,9 @@ async function vouch({ nodes }: Gathered): Promise<void> {
   const access = { owner: `${USER}:${USER}`, mode: '0640' }
   await Promise.all(
     nodes.map(async ({ host: { host }, bootId, directories }) => {
-      for (const { path, problem } of directories) {
+      for (const { path, broker, problem } of directories) {
         if (bootId === undefined || problem !== undefined) continue
+        if (broker !== undefined) await host.run(asUser(USER, putFolder(path, LOG_ACCESS)))
         await host.run(asUser(USER, putFile(`${path}/${COMPLETE_SINCE}`, access)), {
           stdin: encodeCompleteSince(bootId, 0),
         })
@@ -273,16 +275,13 @@ async function vouch({ nodes }: Gathered): Promise<void> {
   )
 }
 
-async function startBrokers(
-  nodes: readonly Node[],
-  those: readonly Node[],
-  progress: Progress,
-): Promise<void> {
+async function startBrokers(gathered: Gathered, those: readonly Node[], progress: Progress): Promise<void> {
+  const nodes = gathered.nodes.map(({ host }) => host)
   await Promise.all(those.map((node) => restart(node, BROKER_UNIT)))
   await awaitServices(
     nodes,
     BROKER_UNIT,
-    (view) => problemsOf(view, nodes),
+    (view) => problemsOf(view, gathered),
     systemClock,
     nodes,
     START_TIMEOUT_MS,
@@ -290,16 +289,21 @@ async function startBrokers(
   progress.line('  every broker is registered, and every partition has a leader')
 }
 
-/** Does not wait for replicas that have to be copied again, because that may take long. */
-function problemsOf({ image }: ClusterView, nodes: readonly Node[]): string[] {
+/** Does not wait for replicas that have to be copied again, because that may take long, nor for extra brokers without replicas. */
+function problemsOf({ image }: ClusterView, { nodes }: Gathered): string[] {
   if (image === undefined) return ['the quorum does not answer']
-  const absent = nodes.flatMap(({ inventory: { id } }) =>
-    image.brokers.has(id) ? [] : [`broker ${id} is not registered in the quorum`],
-  )
-  const asked = new Set(nodes.map(({ inventory }) => inventory.id))
-  const leaderless = [...image.topics.values()].flatMap(({ name, partitions }) =>
+  const topics = [...image.topics.values()]
+  const needed = new Set([
+    ...nodes.map(({ node }) => node),
+    ...topics.flatMap(({ partitions }) => partitions.flatMap(({ replicas }) => replicas)),
+  ])
+  const started = nodes.flatMap(brokersOf)
+  const absent = started
+    .filter((id) => needed.has(id) && !image.brokers.has(id))
+    .map((id) => `broker ${id} is not registered in the quorum`)
+  const leaderless = topics.flatMap(({ name, partitions }) =>
     partitions
-      .filter(({ leader, isr }) => leader < 0 && isr.some((id) => asked.has(id)))
+      .filter(({ leader, isr }) => leader < 0 && isr.some((id) => started.includes(id)))
       .map(({ index }) => `${name}-${index} has no leader`),
   )
   return [...absent, ...leaderless]

@@ -168,3 +168,19 @@ test('read-node reports a log directory that it cannot read, and reads the other
     },
   ])
 }, 60_000)
+
+test('read-node reports the folders of extra brokers, whatever broker.processes says', async () => {
+  const { properties, backups, logs } = node()
+  appendFileSync(properties, 'broker.processes=2\n')
+  for (const folder of ['2002/t-0', '3002', '1003/t-0', '1004'])
+    mkdirSync(`${logs}/broker.${folder}`, { recursive: true })
+  const { brokers, directories } = (await run('read-node', [properties, backups])) as NodeReading
+  expect(brokers).toEqual([2, 1002, 2002])
+  expect(directories.toSorted((a, b) => a.path.localeCompare(b.path))).toMatchObject([
+    { path: logs },
+    { path: `${logs}/broker.1002`, broker: 1002, partitions: [] },
+    { path: `${logs}/broker.1003`, partitions: [], problem: 'broker 1003 belongs to another node' },
+    { broker: 2002, partitions: [{ topic: 't' }] },
+    { broker: 3002, partitions: [] },
+  ])
+}, 60_000)

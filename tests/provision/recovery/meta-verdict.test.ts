@@ -20,6 +20,10 @@ function directory(parts: Partial<DirectoryEvidence> = {}): DirectoryEvidence {
   }
 }
 
+function extra(parts: Partial<DirectoryEvidence> = {}): DirectoryEvidence {
+  return directory({ path: '/logs/broker.1002', broker: 1002, nodeId: 1002, clusterId: OURS, ...parts })
+}
+
 function evidence(parts: Partial<Evidence> = {}): Evidence {
   return {
     node: 2,
@@ -160,6 +164,36 @@ const rows: [string, Partial<Evidence>, string, RegExp][] = [
     'refuse node.id',
     /meta.properties names node 3: these are the records of another node/,
   ],
+  [
+    'the file of an extra broker is wrong',
+    { directories: [directory({ clusterId: OURS }), extra({ clusterId: OTHER })] },
+    'repair meta.properties',
+    /^\/logs\/broker\.1002\/meta/,
+  ],
+  [
+    'the first broker has no records, but an extra broker has those of another cluster',
+    { directories: [directory({ topicIds: [] }), extra({ clusterId: OTHER, topicIds: ['x1'] })] },
+    'refuse data',
+    /^\/logs\/broker\.1002 has records/,
+  ],
+  [
+    'an extra broker has the file of the first broker',
+    { directories: [extra({ nodeId: 2 })] },
+    'refuse node.id',
+    /is for broker 1002, but its meta.properties names broker 2 of the same node/,
+  ],
+  [
+    "the folder of another node's broker",
+    { directories: [extra({ broker: 1003, nodeId: undefined })] },
+    'refuse node.id',
+    /belongs to broker 1003: these are the records of another node/,
+  ],
+  [
+    "an empty folder of another node's broker",
+    { directories: [extra(), extra({ broker: 1003, nodeId: 1003, clusterId: OTHER, topicIds: [] })] },
+    'none',
+    /agrees with the quorum/,
+  ],
   ['server.properties of another node', { configuredNodeId: 3 }, 'refuse node.id', /says node.id=3/],
   ['no majority', { quorum: undefined }, 'refuse unknown', /no majority of the quorum answers/],
   [
@@ -181,6 +215,12 @@ test('recover-meta repairs only the folders whose meta.properties is wrong', () 
     evidence({ directories: [directory({ path: '/a', clusterId: OURS }), directory({ path: '/b' })] }),
   )
   expect(verdict).toMatchObject({ action: 'repair', directories: ['/b'] })
+})
+
+test('the advice to move a log directory away spares the folders of extra brokers with our records', () => {
+  expect(judge(evidence({ directories: [directory({ topicIds: ['x1'] }), extra()] }))).toMatchObject({
+    advice: expect.stringContaining('Keep /logs/broker.1002 in place'),
+  })
 })
 
 test('every refusal says what is wrong and what to do', () => {
