@@ -13,8 +13,8 @@ export class TopicConfig {
   /** The overrides, as the metadata stores them. */
   readonly overrides: ReadonlyMap<string, string>
   readonly #values = new Map<TopicKey, ConfigValue>()
-  /** Values from the broker's settings. They are valid while the settings are at this revision. */
-  readonly #defaults = new Map<TopicKey, ConfigValue>()
+  /** The values that were asked for, from either source. They are valid while the settings are at this revision. */
+  readonly #known = new Map<TopicKey, ConfigValue>()
   #revision = -1
 
   /**
@@ -31,7 +31,11 @@ export class TopicConfig {
   }
 
   get<Key extends TopicKey>(key: Key): TopicValue<Key> {
-    return (this.#values.get(key) ?? this.#default(key)) as TopicValue<Key>
+    if (this.#revision !== this.#config.revision) {
+      this.#revision = this.#config.revision
+      this.#known.clear()
+    }
+    return (this.#known.get(key) ?? this.#learn(key)) as TopicValue<Key>
   }
 
   /** The value with all digits, to show it. `get` rounds long numbers. */
@@ -41,15 +45,9 @@ export class TopicConfig {
       : topicDefault(this.#config, key)
   }
 
-  #default(key: TopicKey): ConfigValue {
-    if (this.#revision !== this.#config.revision) {
-      this.#revision = this.#config.revision
-      this.#defaults.clear()
-    }
-    const known = this.#defaults.get(key)
-    if (known !== undefined) return known
-    const value = rounded(topicDefault(this.#config, key))
-    this.#defaults.set(key, value)
+  #learn(key: TopicKey): ConfigValue {
+    const value = this.#values.get(key) ?? rounded(topicDefault(this.#config, key))
+    this.#known.set(key, value)
     return value
   }
 }

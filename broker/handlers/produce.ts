@@ -19,7 +19,9 @@ import { InvalidRecordsError } from '../protocol/record-errors.ts'
 import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
 import type { AppendOptions, Partition } from '../replication/partition.ts'
 import { inTurns } from '../runtime/event-loop.ts'
+import type { Outcome } from '../runtime/outcome.ts'
 import { isOneBatch } from '../storage/log/append-rules.ts'
+import type { AppendInfo } from '../storage/log/partition-log.ts'
 import type { VerificationGuard } from '../storage/log/verification-guards.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
@@ -66,33 +68,54 @@ const BYTES_PER_TURN = 4 * 1024 * 1024
 /** The cost of a batch in addition to its size, in bytes. Even a small batch needs a write to a file of its own. */
 const BATCH_COST_BYTES = 64 * 1024
 
-/** The batch of a request for one partition. */
-interface Append {
-  readonly topic: Topics[number]
-  /** undefined if no topic has the requested id. */
-  readonly name: string | undefined
-  readonly index: number
-  readonly records: Buffer | null
-  /** null unless the batch is transactional. */
-  readonly transactionalId: string | null
-}
-
 export const produce: Handler<typeof Produce> = async (request, context) => {
   const topics = eachOnce(request.topicData)
-  const appends = appendsOf(topics, request, context)
+  const production = new Production(request, context)
+  const appends = appendsOf(topics, production)
   let sizeBytes = 0
   for (const { records } of appends) sizeBytes += records?.length ?? 0
-  const answer = (append: Append): Promise<PartitionResponse> => answerAppend(append, request, context)
-  const underWay =
-    sizeBytes > OVERLAPS_UP_TO_BYTES || appends.length > MAX_OVERLAPPING_BATCHES
-      ? await inTurns(appends, BYTES_PER_TURN, answer, costOf)
-      : appends.map(answer)
-  const answers: PartitionResponse[] = []
-  for (const each of underWay) answers.push(await each)
+  if (sizeBytes > OVERLAPS_UP_TO_BYTES || appends.length > MAX_OVERLAPPING_BATCHES) {
+    await inTurns(appends, BYTES_PER_TURN, (append) => append.begin(), costOf)
+  } else for (const append of appends) append.begin()
+  const answers = await production.answers()
   if (request.acks === 0) return acknowledgeNothing(answers)
   const leaders = answers.filter(({ currentLeader }) => currentLeader !== undefined)
   const leaderIds = leaders.map(({ currentLeader }) => currentLeader?.leaderId ?? -1)
   return { responses: byTopic(topics, answers), nodeEndpoints: leaderEndpoints(leaderIds, context) }
+}
+
+/** One request. Collects the answers for its batches, so that the whole request needs only one promise. */
+class Production {
+  readonly request: Request
+  readonly context: RequestContext
+  readonly #answers: (PartitionResponse | undefined)[] = []
+  #missing = 0
+  #onComplete: (() => void) | undefined
+
+  constructor(request: Request, context: RequestContext) {
+    this.request = request
+    this.context = context
+  }
+
+  /** Returns the place of one more answer. */
+  expect(): number {
+    this.#missing += 1
+    return this.#answers.push(undefined) - 1
+  }
+
+  answer(place: number, response: PartitionResponse): void {
+    this.#answers[place] = response
+    this.#missing -= 1
+    if (this.#missing === 0) this.#onComplete?.()
+  }
+
+  /** Resolves when every place has its answer. */
+  answers(): Promise<readonly PartitionResponse[]> {
+    return new Promise((resolve) => {
+      this.#onComplete = () => resolve(this.#answers as PartitionResponse[])
+      if (this.#missing === 0) this.#onComplete()
+    })
+  }
 }
 
 function costOf({ records }: Append): number {
@@ -121,16 +144,13 @@ function hasRepeats<T>(items: readonly T[], identity: (item: T) => unknown): boo
   return items.length > 1 && new Set(items.map(identity)).size < items.length
 }
 
-function appendsOf(topics: Topics, request: Request, context: RequestContext): Append[] {
-  const { apiVersion, metadata } = context
+function appendsOf(topics: Topics, production: Production): Append[] {
+  const { apiVersion, metadata } = production.context
   const byId = apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS
   const appends: Append[] = []
   for (const topic of topics) {
     const name = byId ? metadata.image.topicNames.get(topic.topicId) : topic.name
-    for (const { index, records } of topic.partitionData) {
-      const transactionalId = isTransactional(records) ? permittedTransaction(request, context) : null
-      appends.push({ topic, name, index, records, transactionalId })
-    }
+    for (const partition of topic.partitionData) appends.push(new Append(production, topic, name, partition))
   }
   return appends
 }
@@ -170,39 +190,88 @@ function acknowledgeNothing(answers: readonly PartitionResponse[]): null {
   throw new KafkaError(errorName(failed.errorCode), `with acks=0: ${failed.errorMessage ?? ''}`)
 }
 
-/** Never rejects. */
-async function answerAppend(
-  { topic, name, index, records, transactionalId }: Append,
-  request: Request,
-  context: RequestContext,
-): Promise<PartitionResponse> {
+/** The batch of a request for one partition. */
+class Append implements Outcome<AppendInfo> {
+  readonly records: Buffer | null
+  readonly #production: Production
+  readonly #place: number
+  readonly #topic: Topics[number]
+  /** undefined if no topic has the requested id. */
+  readonly #name: string | undefined
+  readonly #index: number
+  /** null unless the batch is transactional. */
+  readonly #transactionalId: string | null
   /** Set when the batch is passed to the log. */
-  let asked: Partition | undefined
-  try {
-    if (name === undefined) {
-      throw new KafkaError('UNKNOWN_TOPIC_ID', `the cluster has no topic with the id ${topic.topicId}`)
-    }
-    if (!context.access.allows('write', 'Topic', name)) throw forbidden(name, topic, context)
-    if (INTERNAL_TOPICS.has(name) && context.metadata.image.topics.has(name)) {
-      throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${name} is written by the brokers only`)
-    }
-    const partition = context.replicas.leader(name, index)
-    const batch = checkBatch(records, context.apiVersion)
-    const plain = appendOptions(request)
-    // Other batches are passed to the log without a wait.
-    const options =
-      transactionalId === null
-        ? plain
-        : await transactionalOptions(batch, partition, transactionalId, plain, context)
-    asked = partition
-    const { baseOffset, logAppendTimeMs, logStartOffset } = await partition.append(batch, options)
-    return { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
-  } catch (error) {
-    const where = { topic: name ?? topic.topicId, partition: index }
-    const response = refused(toKafkaError(error, context.logger, where), name, index, context)
-    if (asked === undefined || records === null || !tellsLogStart(error, records)) return response
-    return { ...response, logStartOffset: asked.log.logStartOffset }
+  #asked: Partition | undefined
+
+  /** Throws if the whole request must fail. */
+  constructor(
+    production: Production,
+    topic: Topics[number],
+    name: string | undefined,
+    { index, records }: Topics[number]['partitionData'][number],
+  ) {
+    const { request, context } = production
+    this.records = records
+    this.#production = production
+    this.#place = production.expect()
+    this.#topic = topic
+    this.#name = name
+    this.#index = index
+    this.#transactionalId = isTransactional(records) ? permittedTransaction(request, context) : null
   }
+
+  /** Never throws. Only a transactional batch may wait before it is passed to the log. */
+  begin(): void {
+    const { request, context } = this.#production
+    try {
+      const partition = writablePartition(this.#topic, this.#name, this.#index, context)
+      const batch = checkBatch(this.records, context.apiVersion)
+      const plain = appendOptions(request)
+      if (this.#transactionalId === null) return this.#pass(partition, batch, plain)
+      transactionalOptions(batch, partition, this.#transactionalId, plain, context).then(
+        (options) => this.#pass(partition, batch, options),
+        (error: unknown) => this.reject(error),
+      )
+    } catch (error) {
+      this.reject(error)
+    }
+  }
+
+  #pass(partition: Partition, batch: Buffer, options: AppendOptions): void {
+    this.#asked = partition
+    partition.beginAppend(batch, options, this)
+  }
+
+  resolve({ baseOffset, logAppendTimeMs, logStartOffset }: AppendInfo): void {
+    const response = { index: this.#index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
+    this.#production.answer(this.#place, response)
+  }
+
+  reject(error: unknown): void {
+    const { context } = this.#production
+    const where = { topic: this.#name ?? this.#topic.topicId, partition: this.#index }
+    const response = refused(toKafkaError(error, context.logger, where), this.#name, this.#index, context)
+    const log = this.records !== null && tellsLogStart(error, this.records) ? this.#asked?.log : undefined
+    this.#production.answer(this.#place, log ? { ...response, logStartOffset: log.logStartOffset } : response)
+  }
+}
+
+/** Returns the partition if this broker leads it and the client may write to it. */
+function writablePartition(
+  topic: Topics[number],
+  name: string | undefined,
+  index: number,
+  context: RequestContext,
+): Partition {
+  if (name === undefined) {
+    throw new KafkaError('UNKNOWN_TOPIC_ID', `the cluster has no topic with the id ${topic.topicId}`)
+  }
+  if (!context.access.allows('write', 'Topic', name)) throw forbidden(name, topic, context)
+  if (INTERNAL_TOPICS.has(name) && context.metadata.image.topics.has(name)) {
+    throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${name} is written by the brokers only`)
+  }
+  return context.replicas.leader(name, index)
 }
 
 /** A client that names the topic by id learns the name only if it may describe the topic. */

@@ -7,9 +7,11 @@
  * not memory.
  */
 import { FRAME_PREFIX_BYTES } from './frame.ts'
+import { readInt32 } from './int64.ts'
 import { MalformedFrameError } from './reader.ts'
 
 const FIRST_ALLOCATIONS_BYTES = [1024 * 1024, 4 * 1024 * 1024]
+const NO_FRAME = Buffer.alloc(0)
 
 export class FrameReader {
   /** Size of the largest frame allowed. */
@@ -21,7 +23,7 @@ export class FrameReader {
   /** Size of the frame that is being received; -1 between frames. */
   #size = -1
   /** Buffer for that frame. Its first `#used` bytes have been received. */
-  #frame: Buffer = Buffer.alloc(0)
+  #frame: Buffer = NO_FRAME
   #used = 0
 
   /** `onAllocation` gets the size of each buffer that the reader makes. */
@@ -61,18 +63,25 @@ export class FrameReader {
   }
 
   #readPrefix(chunk: Buffer, position: number): number {
+    if (this.#prefixUsed === 0 && chunk.length - position >= FRAME_PREFIX_BYTES) {
+      this.#begin(readInt32(chunk, position))
+      return position + FRAME_PREFIX_BYTES
+    }
     const taken = Math.min(FRAME_PREFIX_BYTES - this.#prefixUsed, chunk.length - position)
     chunk.copy(this.#prefix, this.#prefixUsed, position, position + taken)
     this.#prefixUsed += taken
     if (this.#prefixUsed === FRAME_PREFIX_BYTES) {
       this.#prefixUsed = 0
-      const size = this.#prefix.readInt32BE(0)
-      if (size < 0 || size > this.maxBytes) {
-        throw new MalformedFrameError(`a frame of ${size} bytes, where at most ${this.maxBytes} are allowed`)
-      }
-      this.#size = size
+      this.#begin(readInt32(this.#prefix, 0))
     }
     return position + taken
+  }
+
+  #begin(size: number): void {
+    if (size < 0 || size > this.maxBytes) {
+      throw new MalformedFrameError(`a frame of ${size} bytes, where at most ${this.maxBytes} are allowed`)
+    }
+    this.#size = size
   }
 
   #readBody(chunk: Buffer, position: number): number {
@@ -97,7 +106,7 @@ export class FrameReader {
 
   #takeFrame(): Buffer {
     const frame = this.#frame
-    this.#frame = Buffer.alloc(0)
+    this.#frame = NO_FRAME
     this.#size = -1
     return frame
   }

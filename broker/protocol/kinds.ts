@@ -328,8 +328,8 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
   }
   const tags = [...tagged.keys()].toSorted((a, b) => a - b)
 
-  const readTagged = (reader: ByteReader, out: Record<string, unknown>): void => {
-    for (let count = reader.unsignedVarint(); count > 0; count -= 1) {
+  const readTagged = (reader: ByteReader, out: Record<string, unknown>, count: number): void => {
+    for (let left = count; left > 0; left -= 1) {
       const tag = reader.unsignedVarint()
       const size = reader.unsignedVarint()
       const end = reader.position + size
@@ -349,7 +349,6 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
 
   const taggedFields = tags.map((tag) => ({ tag, ...tagged.get(tag)! }))
   const writeTagged = (writer: ByteWriter, value: Record<string, unknown>): void => {
-    if (taggedFields.length === 0) return writer.unsignedVarint(0)
     const present = taggedFields.filter(({ name, defaultValue }) => !isDefault(value[name], defaultValue))
     writer.unsignedVarint(present.length)
     for (const { tag, name, codec } of present) {
@@ -370,20 +369,8 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
     ...[...tagged.values()].map(({ name, defaultValue }) => ({ name, value: () => defaultValue })),
     ...absent.map(({ name, field }) => ({ name, value: () => defaultOf(field, version) })),
   ]
-  const untaggedCodec = compileFields(untagged, others)
-  const codec: Codec = flexible
-    ? {
-        read(reader) {
-          const out = untaggedCodec.read(reader) as Record<string, unknown>
-          readTagged(reader, out)
-          return out
-        },
-        write(writer, value) {
-          untaggedCodec.write(writer, value)
-          writeTagged(writer, value as Record<string, unknown>)
-        },
-      }
-    : untaggedCodec
+  const block = { names: taggedFields.map(({ name }) => name), read: readTagged, write: writeTagged }
+  const codec = compileFields(untagged, others, flexible ? block : undefined)
   if (untagged.every((field) => field.codec.steps === undefined)) return codec
   return {
     ...codec,
@@ -394,7 +381,7 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
           out[name] = field.steps === undefined ? field.read(reader) : yield* field.steps.read(reader)
         }
         for (const { name, value } of others) out[name] = value()
-        if (flexible) readTagged(reader, out)
+        if (flexible) readTagged(reader, out, reader.unsignedVarint())
         return out
       },
       *write(writer, value) {
@@ -410,8 +397,16 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
   }
 }
 
+/** The tagged fields at the end of a struct. */
+interface TaggedBlock {
+  readonly names: readonly string[]
+  /** Reads what follows the number of fields. */
+  read(reader: ByteReader, out: Record<string, unknown>, count: number): void
+  write(writer: ByteWriter, value: Record<string, unknown>): void
+}
+
 /**
- * Returns the codec of `fields`, in order. Reading adds the default values of `others`, which are not sent.
+ * Returns the codec of `fields`, in order, and then of `block`. Reading adds the default values of `others`, which are not sent.
  *
  * The codec is compiled from generated source, in which each field has its own expression, as if written by hand. A
  * loop over the table would need property accesses that V8 cannot predict (docs/design/requests.md). Only the field
@@ -420,6 +415,7 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
 function compileFields(
   fields: readonly BoundField[],
   others: readonly { readonly name: string; readonly value: () => unknown }[],
+  block: TaggedBlock | undefined,
 ): Codec {
   const read = [
     ...fields.map(({ name, codec }, index) =>
@@ -435,13 +431,24 @@ function compileFields(
       ? `field${index}.codec.write(writer, ${value})`
       : `writer.${codec.method}(${value})`
   })
+  // Most blocks are empty, which needs no call.
+  const readBlock =
+    block && 'const count = reader.unsignedVarint(); if (count > 0) block.read(reader, out, count);'
+  if (block !== undefined) {
+    const isEmpty = ['true', ...block.names.map((name) => `value.${name} === undefined`)].join(' && ')
+    write.push(`if (${isEmpty}) writer.unsignedVarint(0); else block.write(writer, value)`)
+  }
   // oxlint-disable-next-line typescript/no-implied-eval -- from our own tables only
   const make = new Function(
     ...fields.map((_field, index) => `field${index}`),
     ...others.map((_other, index) => `other${index}`),
-    `return { read: (reader) => ({ ${read.join(', ')} }), write: (writer, value) => { ${write.join('; ')} } }`,
+    'block',
+    `return {
+      read: (reader) => { const out = { ${read.join(', ')} }; ${readBlock ?? ''} return out },
+      write: (writer, value) => { ${write.join('; ')} },
+    }`,
   ) as (...parts: unknown[]) => Codec
-  return make(...fields, ...others)
+  return make(...fields, ...others, block)
 }
 
 export function structKind(fields: StructTable): Kind {

@@ -6,6 +6,7 @@
  * because an element of two bytes becomes an object of about a hundred.
  */
 
+import { readInt16, readInt32, readInt64 } from './int64.ts'
 import { LongMessageError } from './steps.ts'
 
 /** Limits on the array elements of one message. */
@@ -93,7 +94,7 @@ export class ByteReader {
   }
 
   int16(): number {
-    return this.#bytes.readInt16BE(this.#take(2))
+    return readInt16(this.#bytes, this.#take(2))
   }
 
   uint16(): number {
@@ -110,8 +111,7 @@ export class ByteReader {
 
   /** Exact up to 2^53. Larger values become the nearest double. They occur only as sentinels, such as the maximum. */
   int64(): number {
-    const start = this.#take(8)
-    return readInt32(this.#bytes, start) * 0x1_0000_0000 + (readInt32(this.#bytes, start + 4) >>> 0)
+    return readInt64(this.#bytes, this.#take(8))
   }
 
   bigInt64(): bigint {
@@ -167,12 +167,4 @@ export class ByteReader {
     const start = this.#take(size)
     return this.#bytes.subarray(start, start + size)
   }
-}
-
-/**
- * Buffer.readInt32BE checks its arguments each time, which takes longer than reading. The caller has already made
- * sure that the bytes are there.
- */
-function readInt32(bytes: Buffer, start: number): number {
-  return (bytes[start]! << 24) | (bytes[start + 1]! << 16) | (bytes[start + 2]! << 8) | bytes[start + 3]!
 }

@@ -12,7 +12,7 @@
 import { type Codec, CODECS } from './compression.ts'
 import { crc32c } from './crc32c.ts'
 import { KafkaError } from './errors.ts'
-import { readInt64, writeInt64 } from './int64.ts'
+import { readInt16, readInt32, readInt64, writeInt32, writeInt64 } from './int64.ts'
 
 const LENGTH = 8
 const LEADER_EPOCH = 12
@@ -66,23 +66,23 @@ export class BatchView {
 
   /** Size of the whole batch, including the header. */
   get sizeBytes(): number {
-    return this.buffer.readInt32BE(this.position + LENGTH) + BATCH_OVERHEAD_BYTES
+    return readInt32(this.buffer, this.position + LENGTH) + BATCH_OVERHEAD_BYTES
   }
 
   get leaderEpoch(): number {
-    return this.buffer.readInt32BE(this.position + LEADER_EPOCH)
+    return readInt32(this.buffer, this.position + LEADER_EPOCH)
   }
 
   get magic(): number {
-    return this.buffer.readInt8(this.position + MAGIC)
+    return readInt16(this.buffer, this.position + MAGIC) >> 8
   }
 
   get crc(): number {
-    return this.buffer.readUInt32BE(this.position + CRC)
+    return readInt32(this.buffer, this.position + CRC) >>> 0
   }
 
   get attributes(): number {
-    return this.buffer.readUInt16BE(this.position + ATTRIBUTES)
+    return readInt16(this.buffer, this.position + ATTRIBUTES) & 0xffff
   }
 
   /** undefined if no codec has this number. */
@@ -111,7 +111,7 @@ export class BatchView {
   }
 
   get lastOffsetDelta(): number {
-    return this.buffer.readInt32BE(this.position + LAST_OFFSET_DELTA)
+    return readInt32(this.buffer, this.position + LAST_OFFSET_DELTA)
   }
 
   get baseTimestamp(): number {
@@ -128,11 +128,11 @@ export class BatchView {
   }
 
   get producerEpoch(): number {
-    return this.buffer.readInt16BE(this.position + PRODUCER_EPOCH)
+    return readInt16(this.buffer, this.position + PRODUCER_EPOCH)
   }
 
   get baseSequence(): number {
-    return this.buffer.readInt32BE(this.position + BASE_SEQUENCE)
+    return readInt32(this.buffer, this.position + BASE_SEQUENCE)
   }
 
   /** -1 if there is no base sequence. */
@@ -141,12 +141,15 @@ export class BatchView {
   }
 
   get recordCount(): number {
-    return this.buffer.readInt32BE(this.position + RECORD_COUNT)
+    return readInt32(this.buffer, this.position + RECORD_COUNT)
   }
 
-  /** The bytes of the batch, as a view of the buffer. */
+  /** The bytes of the batch, as a view of the buffer, or the buffer itself if it holds nothing else. */
   get bytes(): Buffer {
-    return this.buffer.subarray(this.position, this.position + this.sizeBytes)
+    const { buffer, position, sizeBytes } = this
+    return position === 0 && sizeBytes === buffer.length
+      ? buffer
+      : buffer.subarray(position, position + sizeBytes)
   }
 
   /** The records, still compressed if the batch has a codec. */
@@ -200,7 +203,7 @@ export function withCodec(batch: BatchView, codec: Codec, body: Buffer): BatchVi
 /** Writes the base offset and the leader epoch into the batch at `position`. The checksum stays valid. */
 export function stampBatch(buffer: Buffer, position: number, baseOffset: number, leaderEpoch: number): void {
   writeInt64(buffer, baseOffset, position)
-  buffer.writeInt32BE(leaderEpoch, position + LEADER_EPOCH)
+  writeInt32(buffer, leaderEpoch, position + LEADER_EPOCH)
 }
 
 /**

@@ -32,7 +32,7 @@ export class RecordCursor {
   readonly bytes: Buffer
   readonly #count: number
   #index = -1
-  #position = 0
+  #position: number
 
   /** Where the current record lies. Its length begins at `start`, everything after the length at `bodyStart`. */
   start = 0
@@ -49,8 +49,9 @@ export class RecordCursor {
   headerCount = 0
   #headersStart = 0
 
-  /** `bytes`: the decompressed records. */
-  constructor(bytes: Buffer, recordCount: number) {
+  /** `bytes`: the decompressed records, from `start` on. */
+  constructor(bytes: Buffer, recordCount: number, start = 0) {
+    this.#position = start
     this.bytes = bytes
     this.#count = recordCount
   }

@@ -5,6 +5,7 @@
 // The global `Buffer` is a getter. Calling it takes longer than the work that is done with it for each string
 // (docs/design/coordinators.md).
 import { Buffer } from 'node:buffer'
+import { writeInt16, writeInt32, writeInt64 as writeSafeInt64 } from './int64.ts'
 import { LongMessageError } from './steps.ts'
 
 /** Bytes that stay in their file until they are sent. */
@@ -87,7 +88,7 @@ export class ByteWriter {
 
   int16(value: number): void {
     const start = this.#reserve(2)
-    this.#current.writeInt16BE(value, start)
+    writeInt16(this.#current, value, start)
   }
 
   uint16(value: number): void {
@@ -197,29 +198,10 @@ export function inMemory(part: Part): Buffer {
   return bytes
 }
 
-/**
- * Buffer.writeInt32BE checks its arguments each time, which takes longer than writing. It is called only for values
- * that are not 32-bit integers, to refuse them.
- */
-export function writeInt32(target: Buffer, value: number, position: number): void {
-  if ((value | 0) !== value) {
-    target.writeInt32BE(value, position)
-    return
-  }
-  target[position] = value >> 24
-  target[position + 1] = value >> 16
-  target[position + 2] = value >> 8
-  target[position + 3] = value
-}
-
 /** Writes a value beyond the 64-bit range as the limit of the range. The double nearest to the maximum is such a value. */
 export function writeInt64(target: Buffer, value: number, position: number): void {
-  if (Number.isSafeInteger(value)) {
-    writeInt32(target, Math.floor(value / 0x1_0000_0000), position)
-    writeInt32(target, value | 0, position + 4)
-  } else {
-    target.writeBigInt64BE(clampToInt64(BigInt(value)), position)
-  }
+  if (Number.isSafeInteger(value)) writeSafeInt64(target, value, position)
+  else target.writeBigInt64BE(clampToInt64(BigInt(value)), position)
 }
 
 function clampToInt64(value: bigint): bigint {

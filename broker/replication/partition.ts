@@ -17,6 +17,7 @@ import type { PartitionImage } from '../metadata/image.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
+import { type Outcome, promised } from '../runtime/outcome.ts'
 import { Pending } from '../runtime/pending.ts'
 import type { AppendInfo, PartitionLog } from '../storage/log/partition-log.ts'
 import type { ProducerAppend } from '../storage/log/producer-state.ts'
@@ -284,25 +285,61 @@ export class Partition {
   }
 
   /**
-   * Appends one batch as leader. Resolves when the batch is acknowledged as `acks` asks: 0 and 1 need only this log,
-   * -1 needs the whole ISR. The batch is handed to the log before this returns, unless a take-over is under way.
+   * Appends one batch as leader. `outcome` resolves when the batch is acknowledged as `acks` asks: 0 and 1 need only
+   * this log, -1 needs the whole ISR. The batch is handed to the log before this returns, unless a take-over is under
+   * way.
    *
    * Rejects with the errors of the log, and with NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS,
    * NOT_ENOUGH_REPLICAS_AFTER_APPEND or REQUEST_TIMED_OUT. After the last two, the records are in the log and may
    * still be committed.
    */
-  async append(records: Buffer, options: AppendOptions): Promise<AppendInfo> {
-    if (this.#takeOver !== undefined) await this.#takenOver()
-    if (!this.isLeader) throw notLeader(this, `broker ${this.#options.brokerId} does not lead it`)
-    if (options.acks === -1) this.#acks.mustBePossible()
-    const info = await this.#writes.track(this.log.appendAsLeader(records, this.leaderEpoch, options))
-    if (this.#takeOver !== undefined) await this.#takenOver()
-    this.#advanceHighWatermark()
-    this.#notify()
+  beginAppend(records: Buffer, options: AppendOptions, outcome: Outcome<AppendInfo>): void {
+    if (this.#takeOver !== undefined)
+      return this.#afterTakeOver(() => this.beginAppend(records, options, outcome), outcome)
+    try {
+      if (!this.isLeader) throw notLeader(this, `broker ${this.#options.brokerId} does not lead it`)
+      if (options.acks === -1) this.#acks.mustBePossible()
+    } catch (error) {
+      return outcome.reject(error)
+    }
+    this.#writes.begin()
+    this.log.beginAppend(records, this.leaderEpoch, options, {
+      resolve: (info) => {
+        this.#writes.end()
+        this.#acknowledge(info, options, outcome)
+      },
+      reject: (error) => {
+        this.#writes.end()
+        outcome.reject(error)
+      },
+    })
+  }
+
+  /** Like `beginAppend`, with a promise. */
+  append(records: Buffer, options: AppendOptions): Promise<AppendInfo> {
+    return promised((outcome) => this.beginAppend(records, options, outcome))
+  }
+
+  /** Called when the batch is in the log. */
+  #acknowledge(info: AppendInfo, options: AppendOptions, outcome: Outcome<AppendInfo>): void {
+    if (this.#takeOver !== undefined)
+      return this.#afterTakeOver(() => this.#acknowledge(info, options, outcome), outcome)
+    try {
+      if (this.highWatermark < this.log.logEndOffset) this.#advanceHighWatermark()
+      this.#notify()
+    } catch (error) {
+      return outcome.reject(error)
+    }
     const end = info.lastOffset + 1
-    if (options.acks === -1 && !this.#acks.isReplicated(end))
-      await this.#acks.replicated(end, options.timeoutMs)
-    return info
+    if (options.acks !== -1 || this.#acks.isReplicated(end)) return outcome.resolve(info)
+    this.#acks.replicated(end, options.timeoutMs).then(
+      () => outcome.resolve(info),
+      (error: unknown) => outcome.reject(error),
+    )
+  }
+
+  #afterTakeOver(goOn: () => void, outcome: Outcome<AppendInfo>): void {
+    this.#takenOver().then(goOn, (error: unknown) => outcome.reject(error))
   }
 
   /** Whether this broker counts itself as leader, but another one may have been elected without its knowledge. */

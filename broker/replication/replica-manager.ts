@@ -38,6 +38,7 @@ import type { PartitionMetadata } from './leadership.ts'
 import { OfflineReplicas, MissingReplicas } from './unavailable-replicas.ts'
 import { FailureDetector } from './failure-detector.ts'
 import { Partition, type Role } from './partition.ts'
+import { PartitionTable } from './partition-table.ts'
 import { PartitionTasks } from './partition-tasks.ts'
 import { ReplicaMoves } from './replica-moves.ts'
 import type { ReplicationThrottles } from './replication-throttle.ts'
@@ -78,7 +79,7 @@ export class ReplicaManager {
   readonly #options: ReplicaManagerOptions
   readonly #logger: Logger
   /** By the name of the partition's directory. */
-  readonly #partitions = new Map<string, Partition>()
+  readonly #partitions = new PartitionTable()
   readonly #tasks: PartitionTasks
   readonly #fetchers: Fetchers
   readonly #changedPartitions: ChangedPartitions
@@ -220,7 +221,7 @@ export class ReplicaManager {
   }
 
   partition(topic: string, index: number): Partition | undefined {
-    return this.#partitions.get(keyOf(topic, index))
+    return this.#partitions.get(topic, index)
   }
 
   partitions(): Iterable<Partition> {
@@ -481,7 +482,7 @@ export class ReplicaManager {
       clock,
       logger: this.#logger,
     })
-    this.#partitions.set(keyOf(name, index), partition)
+    this.#partitions.add(partition)
     this.#moves.resume(partition)
   }
 
@@ -534,7 +535,7 @@ export class ReplicaManager {
   async #letGo(partition: Partition): Promise<void> {
     this.#fetchers.unfollow(partition)
     await partition.close()
-    this.#partitions.delete(keyOf(partition.topic, partition.index))
+    this.#partitions.delete(partition.topic, partition.index)
     this.#announce(partition)
   }
 

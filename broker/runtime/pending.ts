@@ -1,23 +1,28 @@
-/** Tracks promises that other code awaits: how many are pending, and when all have settled. */
+/** Tracks work that other code waits for: how much is pending, and when all has ended. */
 export class Pending {
   #count = 0
   #settled: PromiseWithResolvers<void> | undefined
 
   /** Counts `promise` until it settles, and returns it. */
   track<T>(promise: Promise<T>): Promise<T> {
-    this.#count += 1
-    promise.then(this.#done, this.#done)
+    this.begin()
+    promise.then(this.end, this.end)
     return promise
   }
 
-  readonly #done = (): void => {
+  /** Counts work without a promise, until `end` is called for it. */
+  begin(): void {
+    this.#count += 1
+  }
+
+  readonly end = (): void => {
     this.#count -= 1
     if (this.#count > 0) return
     this.#settled?.resolve()
     this.#settled = undefined
   }
 
-  /** Resolves when no promise is pending, whether they succeeded or failed. */
+  /** Resolves when no work is pending, whether it succeeded or failed. */
   async settled(): Promise<void> {
     if (this.#count === 0) return
     this.#settled ??= Promise.withResolvers()

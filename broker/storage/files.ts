@@ -121,7 +121,11 @@ class NodeFile implements OpenFile {
     let rest = parts
     let at = position
     while (rest.length > 0) {
-      const written = writevSync(this.#descriptor, rest.slice(0, MAX_VECTOR), at)
+      const written = writevSync(
+        this.#descriptor,
+        rest.length > MAX_VECTOR ? rest.slice(0, MAX_VECTOR) : rest,
+        at,
+      )
       at += written
       rest = withoutFirst(rest, written)
     }

@@ -15,7 +15,8 @@ import { ByteReader } from '../../protocol/reader.ts'
 import { OffsetCommitKey, OffsetCommitValue } from '../../protocol/records/group-records.ts'
 import { ZERO_UUID } from '../../protocol/schema.ts'
 import { sizeOfBytes, sizeOfUnsignedVarint, sizeOfVarlong } from '../../protocol/varints.ts'
-import { ByteWriter, writeInt32, writeInt64 } from '../../protocol/writer.ts'
+import { writeInt32 } from '../../protocol/int64.ts'
+import { ByteWriter, writeInt64 } from '../../protocol/writer.ts'
 import type { CommittedOffset, TopicPartition } from './offsets.ts'
 
 export const OFFSET_KEY = 1

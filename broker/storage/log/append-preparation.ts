@@ -145,9 +145,14 @@ class BatchWork {
    */
   atOnce(): BatchView | undefined {
     const changes = this.#source !== this.#target
-    const { recordBytes } = this.#batch
-    if (recordBytes.length > MAX_PLAIN_BYTES_AT_ONCE) return undefined
-    if (changes && (recordBytes.length > MAX_BYTES_AT_ONCE || this.#level !== undefined)) return undefined
+    const recordsSize = this.#batch.sizeBytes - BATCH_HEADER_BYTES
+    if (recordsSize > MAX_PLAIN_BYTES_AT_ONCE) return undefined
+    if (changes && (recordsSize > MAX_BYTES_AT_ONCE || this.#level !== undefined)) return undefined
+    if (!changes && this.#source === 'none') {
+      const inPlace = new RecordCheck(this.#batch, this.#batch.bytes, this.#rules, BATCH_HEADER_BYTES)
+      inPlace.advance(Infinity)
+      return this.#checked(inPlace, undefined)
+    }
     const plain = this.#plainAtOnce()
     if (plain === undefined) return undefined
     const check = new RecordCheck(this.#batch, plain, this.#rules)

@@ -135,10 +135,13 @@ function headerProblem(batch: BatchView): string | undefined {
   return undefined
 }
 
-function codecProblem({ codec, attributes, recordBytes }: BatchView): string | undefined {
-  if (codec === undefined) return `attributes ${attributes} name a codec that does not exist`
+function codecProblem(batch: BatchView): string | undefined {
+  const { codec } = batch
+  if (codec === 'none') return undefined
+  if (codec === undefined) return `attributes ${batch.attributes} name a codec that does not exist`
   const beginning = BEGINNINGS[codec]
-  if (beginning === undefined || recordBytes.subarray(0, beginning.length).equals(beginning)) return undefined
+  if (beginning === undefined || batch.recordBytes.subarray(0, beginning.length).equals(beginning))
+    return undefined
   return `its records are not what its attributes say: ${codec}`
 }
 

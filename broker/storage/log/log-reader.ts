@@ -3,6 +3,7 @@
  * consumers must skip.
  */
 import { KafkaError } from '../../protocol/errors.ts'
+import { readInt32, readInt64 } from '../../protocol/int64.ts'
 import { BATCH_HEADER_BYTES, BATCH_OVERHEAD_BYTES, BatchView } from '../../protocol/record-batch.ts'
 import type { StoredBytes } from '../../protocol/writer.ts'
 import type { Lend, Segment } from '../segment/segment.ts'
@@ -72,12 +73,23 @@ export function readOrLeaveBatches(
   return leaveRange(range, bounds) ?? readRange(range, bounds)
 }
 
+/** The first field of a batch. */
+const BASE_OFFSET_BYTES = 8
+
 function readRange({ segment, start, limit }: Range, bounds: ReadBounds): ReadResult {
   const { maxBytes, minOneBatch } = bounds
   if (limit <= start) return NO_RECORDS
-  const bytes = segment.read(start, Math.min(maxBytes, limit - start), bounds.lend)
-  const size = wholeBatchesSize(bytes)
-  if (size > 0) return { records: bytes.subarray(0, size), sizeBytes: size }
+  const wanted = Math.min(maxBytes, limit - start)
+  const bytes = segment.read(start, Math.min(wanted + BASE_OFFSET_BYTES, limit - start), bounds.lend)
+  const last = lastWholeBatch(bytes, wanted)
+  if (last !== undefined) {
+    const size = last.position + last.sizeBytes
+    // The next batch must confirm the offset, because a damaged one would mislead other readers.
+    const isConfirmed =
+      size + BASE_OFFSET_BYTES <= bytes.length && readInt64(bytes, size) === last.lastOffset + 1
+    if (isConfirmed) segment.readEnded(last.lastOffset + 1, start + size)
+    return { records: size === bytes.length ? bytes : bytes.subarray(0, size), sizeBytes: size }
+  }
   if (!minOneBatch) return NO_RECORDS
   const first = segment.batchAt(start)?.bytes
   if (first === undefined)
@@ -223,17 +235,19 @@ export function haveNoRecords(records: Buffer): boolean {
   return position > 0
 }
 
-/** Returns the size of the whole batches at the start of `bytes`. Stops at an impossible length, which means damage. */
-function wholeBatchesSize(bytes: Buffer): number {
-  let position = 0
-  while (position + BATCH_OVERHEAD_BYTES <= bytes.length) {
+/** Returns the last batch that lies completely in the first `maxBytes`. Stops at an impossible length, which means damage. */
+function lastWholeBatch(bytes: Buffer, maxBytes: number): BatchView | undefined {
+  const end = Math.min(bytes.length, maxBytes)
+  let last = -1
+  for (let position = 0; position + BATCH_OVERHEAD_BYTES <= end;) {
     const size = batchSizeIn(bytes, position)
-    if (size < BATCH_HEADER_BYTES || position + size > bytes.length) break
+    if (size < BATCH_HEADER_BYTES || position + size > end) break
+    last = position
     position += size
   }
-  return position
+  return last === -1 ? undefined : new BatchView(bytes, last)
 }
 
 function batchSizeIn(bytes: Buffer, position: number): number {
-  return BATCH_OVERHEAD_BYTES + bytes.readInt32BE(position + 8)
+  return BATCH_OVERHEAD_BYTES + readInt32(bytes, position + BASE_OFFSET_BYTES)
 }

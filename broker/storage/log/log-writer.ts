@@ -6,7 +6,7 @@
  * written in several turns, so that other requests do not wait.
  */
 import type { BatchView } from '../../protocol/record-batch.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Outcome } from '../../runtime/outcome.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
@@ -24,7 +24,6 @@ export interface LogWriterOptions {
   readonly epochs: LeaderEpochs
   readonly snapshots: ProducerSnapshots
   readonly health: DirectoryHealth
-  readonly clock: Clock
   /** Returns the current limits. */
   readonly limits: () => SegmentLimits
   /** Throws if the log may no longer be written. */
@@ -33,15 +32,10 @@ export interface LogWriterOptions {
   readonly loadProducers: () => ProducerState
   /** Called after a segment was closed, which should then be flushed. */
   readonly onRoll: () => void
-  /** Called when staged batches could not be written. */
-  readonly onUndo: () => void
 }
 
-interface Turn {
-  readonly promise: Promise<void>
-  readonly resolve: () => void
-  readonly reject: (reason: Error) => void
-}
+/** The appends that wait for the staged batches. */
+type Turn = Outcome<void>[]
 
 export class LogWriter {
   readonly #options: LogWriterOptions
@@ -84,11 +78,14 @@ export class LogWriter {
     this.#producers = producers
   }
 
-  /** Stages batches that have their offsets. Resolves when they are in the file. */
-  stage(batches: readonly BatchView[]): Promise<void> {
-    const { segments, clock } = this.#options
+  /**
+   * Stages batches that have their offsets. `written` resolves when they are in the file, with all earlier ones. If
+   * this throws, `written` is not called.
+   */
+  stage(batches: readonly BatchView[], nowMs: number, written: Outcome<void>): void {
+    const { segments } = this.#options
     for (const batch of batches) {
-      if (segments.active.isFullFor(batch, this.#stagedBytes, clock.now(), this.#options.limits())) {
+      if (segments.active.isFullFor(batch, this.#stagedBytes, nowMs, this.#options.limits())) {
         const failure = this.write()
         if (failure !== undefined) throw failure
         this.roll()
@@ -100,51 +97,46 @@ export class LogWriter {
       this.#stagedBytes += batch.sizeBytes
       this.#nextOffset = batch.lastOffset + 1
     }
-    this.#turn ??= this.#beginTurn()
-    const { promise } = this.#turn
-    return promise
-  }
-
-  /** Resolves when all staged batches are in the file. */
-  async settled(): Promise<void> {
-    await this.#turn?.promise
-  }
-
-  #beginTurn(): Turn {
-    const turn = Promise.withResolvers<void>()
-    turn.promise.catch(() => {})
-    setImmediate(() => this.#endTurn(turn))
-    return turn
+    if (this.#turn !== undefined) return void this.#turn.push(written)
+    this.#turn = [written]
+    setImmediate(this.#endTurn, this.#turn)
   }
 
   /** Writes the staged batches. If they are large, writes one part now and the rest in the next turns. */
-  #endTurn(turn: Turn): void {
+  readonly #endTurn = (turn: Turn): void => {
     if (this.#turn !== turn) return
-    if (this.#stagedBytes - this.#aheadBytes <= MAX_BYTES_AT_ONCE) return void this.write()
+    if (this.#stagedBytes - this.#aheadBytes <= MAX_BYTES_AT_ONCE) return settle(turn, this.#writeStaged())
     const to = this.#aheadBytes + MAX_BYTES_AT_ONCE
     try {
       this.#options.mustBeUsable()
       this.#options.segments.active.writeAhead(this.#staged, this.#aheadBytes, to)
       this.#aheadBytes = to
-      setImmediate(() => this.#endTurn(turn))
+      setImmediate(this.#endTurn, turn)
     } catch (error) {
-      this.#fail(error)
+      settle(turn, this.#fail(error))
     }
   }
 
   /**
-   * Writes the staged batches. After an error, rejects their appends and returns the error. After a lack of space,
+   * Writes the staged batches now. After an error, rejects their appends and returns the error. After a lack of space,
    * the log is restored to its state before the appends. Other errors take the directory offline.
    */
   write(): Error | undefined {
-    const { active } = this.#options.segments
+    const turn = this.#turn
+    const failure = this.#writeStaged()
+    // The caller is in the middle of a change of the log, which the appends must not see.
+    if (turn !== undefined) queueMicrotask(() => settle(turn, failure))
+    return failure
+  }
+
+  #writeStaged(): Error | undefined {
     try {
       if (this.#staged.length > 0) {
         this.#options.mustBeUsable()
-        active.append(this.#staged, this.#options.limits(), this.#aheadBytes)
+        this.#options.segments.active.append(this.#staged, this.#options.limits(), this.#aheadBytes)
         this.#logEndOffset = this.#nextOffset
       }
-      this.#takeTurn()?.resolve()
+      this.#clearStaged()
       return undefined
     } catch (error) {
       return this.#fail(error)
@@ -152,25 +144,19 @@ export class LogWriter {
   }
 
   #fail(error: unknown): Error {
-    const turn = this.#takeTurn()
+    this.#clearStaged()
     const { path } = this.#options.segments.active
-    const failure = this.#options.health.failedWrite(path, error, () => this.#undo())
-    turn?.reject(failure)
-    return failure
+    return this.#options.health.failedWrite(path, error, () => this.#undo())
   }
 
-  /** Clears the staged batches. Returns the promise on which their appends wait. */
-  #takeTurn(): Turn | undefined {
-    const turn = this.#turn
+  #clearStaged(): void {
     this.#turn = undefined
     this.#staged = []
     this.#stagedBytes = 0
     this.#aheadBytes = 0
-    return turn
   }
 
   #undo(): void {
-    this.#options.onUndo()
     this.#options.segments.active.undoAppend(this.#logEndOffset)
     this.#options.epochs.truncateEnd(this.#logEndOffset + 1)
     this.restartAt(this.#logEndOffset, this.#options.loadProducers())
@@ -189,5 +175,12 @@ export class LogWriter {
       )
     }
     this.#options.onRoll()
+  }
+}
+
+function settle(turn: Turn, failure: Error | undefined): void {
+  for (const written of turn) {
+    if (failure === undefined) written.resolve()
+    else written.reject(failure)
   }
 }

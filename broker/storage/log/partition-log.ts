@@ -44,6 +44,7 @@ import type { Logger } from '../../runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import { type Files, replaceFile } from '../files.ts'
 import type { RecentBatches } from './recent-batches.ts'
+import { type Outcome, promised } from '../../runtime/outcome.ts'
 import { SerialQueue } from '../../runtime/queue.ts'
 import { type Beginning, NO_BEGINNING, type VerificationGuard } from './verification-guards.ts'
 
@@ -101,12 +102,6 @@ export function appendInfo(
     duplicate: false,
     sizeBytes: batch.sizeBytes,
   }
-}
-
-/** A batch that has its offsets but is not written yet. */
-interface BegunAppend {
-  readonly info: AppendInfo
-  readonly written: Promise<void>
 }
 
 export class PartitionLog {
@@ -182,7 +177,6 @@ export class PartitionLog {
         mustBeUsable: () => this.#guard.mustBeUsable(),
         loadProducers: () => this.#loadProducers(),
         onRoll: () => this.#flusher.flushInBackground(),
-        onUndo: () => options.recent.forget(this),
       },
       endOffset,
       this.#loadProducers(),
@@ -271,40 +265,54 @@ export class PartitionLog {
   // Appending
 
   /**
-   * Appends a batch as the leader. Writes its offsets and the leader epoch into the batch itself. Resolves when the
-   * batch is in the file.
+   * Appends a batch as the leader. Writes its offsets and the leader epoch into the batch itself. `outcome` resolves
+   * when the batch is in the file.
    *
    * If an idempotent producer sends a batch again, returns the offsets of the first time. Rejects with the errors of
    * AppendPreparation and ProducerState, or with KAFKA_STORAGE_ERROR.
    */
-  async appendAsLeader(
+  beginAppend(
     records: Buffer,
     leaderEpoch: number,
-    append: ProducerAppend = {},
-  ): Promise<AppendInfo> {
-    this.#guard.mustBeUsable()
-    const { origin = 'client' } = append
-    const after = origin === 'coordinator' ? undefined : this.sealing.prepare()
-    const toAppend = { records, origin, config: this.#topicConfig, nowMs: this.#options.clock.now(), after }
-    const begun = this.#preparation.run(toAppend, (batch) => this.#beginAppend(batch, leaderEpoch, append))
-    const { info, written } = begun instanceof Promise ? await begun : begun
-    await written
-    const flushed = this.#flusher.flushIfDue(this.#topicConfig)
-    if (flushed !== undefined) await flushed
-    return info
+    append: ProducerAppend,
+    outcome: Outcome<AppendInfo>,
+  ): void {
+    try {
+      this.#guard.mustBeUsable()
+      const { origin = 'client' } = append
+      const nowMs = this.#options.clock.now()
+      const after = origin === 'coordinator' ? undefined : this.sealing.prepare()
+      const toAppend = { records, origin, config: this.#topicConfig, nowMs, after }
+      const staging = this.#preparation.run(toAppend, (batch) =>
+        this.#stage(batch, leaderEpoch, append, nowMs, outcome),
+      )
+      if (staging instanceof Promise) staging.catch((error: unknown) => outcome.reject(error))
+    } catch (error) {
+      outcome.reject(error)
+    }
   }
 
-  #beginAppend(batch: BatchView, leaderEpoch: number, append: ProducerAppend): BegunAppend {
+  /** Like `beginAppend`, with a promise. */
+  appendAsLeader(records: Buffer, leaderEpoch: number, append: ProducerAppend = {}): Promise<AppendInfo> {
+    return promised((outcome) => this.beginAppend(records, leaderEpoch, append, outcome))
+  }
+
+  /** If this throws, `outcome` is not called. */
+  #stage(
+    batch: BatchView,
+    leaderEpoch: number,
+    append: ProducerAppend,
+    nowMs: number,
+    outcome: Outcome<AppendInfo>,
+  ): void {
     this.#guard.mustBeUsable()
     const { logStartOffset } = this
     const repeated = batch.producerId < 0 ? undefined : this.#writer.producers.check(batch, append)
     if (repeated !== undefined) {
       const { firstOffset, lastOffset, timestamp } = repeated
-      const info = appendInfo(batch, { baseOffset: firstOffset, lastOffset, logStartOffset })
-      return {
-        info: { ...info, logAppendTimeMs: timestamp, duplicate: true },
-        written: this.#writer.settled(),
-      }
+      const first = appendInfo(batch, { baseOffset: firstOffset, lastOffset, logStartOffset })
+      const info = { ...first, logAppendTimeMs: timestamp, duplicate: true }
+      return this.#writer.stage([], nowMs, this.#whenWritten(batch, info, outcome))
     }
     if (append.origin === 'coordinator') this.#options.health.mustHaveSpace()
     else this.#options.health.mustHaveRoom()
@@ -312,11 +320,23 @@ export class PartitionLog {
     if (usesAppendTime) batch.stampAppendTime(this.#options.clock.now())
     const baseOffset = this.#writer.nextOffset
     stampBatch(batch.buffer, batch.position, baseOffset, leaderEpoch)
+    const info = appendInfo(batch, { baseOffset, lastOffset: batch.lastOffset, logStartOffset })
     const stored = append.origin === 'coordinator' ? batch : this.sealing.seal(batch)
-    const written = this.#writer.stage([stored])
-    this.#options.recent.keep(this, stored)
+    this.#writer.stage([stored], nowMs, this.#whenWritten(stored, info, outcome))
     if (append.endsTurn === true) this.#writer.write()
-    return { info: appendInfo(batch, { baseOffset, lastOffset: batch.lastOffset, logStartOffset }), written }
+  }
+
+  #whenWritten(batch: BatchView, info: AppendInfo, outcome: Outcome<AppendInfo>): Outcome<void> {
+    const reject = (error: unknown): void => outcome.reject(error)
+    const resolve = (): void => {
+      const flushed = this.#flusher.flushIfDue(this.#topicConfig)
+      if (flushed === undefined) outcome.resolve(info)
+      else flushed.then(() => outcome.resolve(info), reject)
+      // Without followers, the high watermark has passed the batch by now.
+      const isAwaited = this.#highWatermark <= info.lastOffset && info.lastOffset + 1 === this.logEndOffset
+      if (isAwaited && !info.duplicate && !this.#guard.isClosed) this.#options.recent.keep(this, batch)
+    }
+    return { resolve, reject }
   }
 
   /**
@@ -337,7 +357,7 @@ export class PartitionLog {
     if (batches.some(isSealed)) await this.sealing.keepKeysOf(batches.filter(isSealed))
     if (first.baseOffset < nextOffset) await this.truncateFullyAndStartAt(first.baseOffset)
     this.#options.recent.forget(this)
-    await this.#writer.stage(batches)
+    await promised<void>((written) => this.#writer.stage(batches, this.#options.clock.now(), written))
     await this.#flusher.flushIfDue(this.#topicConfig)
   }
 

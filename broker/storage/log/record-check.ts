@@ -45,10 +45,10 @@ export class RecordCheck {
   #errorCount = 0
   #hasTimestampError = false
 
-  /** `plain` has the uncompressed records, without the header of the batch. */
-  constructor(batch: BatchView, plain: Buffer, rules: RecordRules) {
+  /** `plain` has the uncompressed records, from `start` on. */
+  constructor(batch: BatchView, plain: Buffer, rules: RecordRules, start = 0) {
     this.#batch = batch
-    this.#cursor = new RecordCursor(plain, batch.recordCount)
+    this.#cursor = new RecordCursor(plain, batch.recordCount, start)
     this.#rules = rules
     this.#baseTimestamp = batch.baseTimestamp
   }

@@ -5,15 +5,18 @@ import type { OpenFile } from '../files.ts'
 /** Largest distance between two offsets of a segment. Its indexes store offsets in 32 bits. */
 const MAX_DISTANCE = 0x7fff_ffff
 
-/** Bytes per read. */
+/** Bytes per read, by default. */
 export const CHUNK_BYTES = 64 * 1024
+
+const NO_CHUNK = Buffer.alloc(0)
 
 type Source = Pick<OpenFile, 'path' | 'read'>
 
 export class BatchScanner {
   readonly #file: Source
   readonly #end: number
-  #chunk: Buffer = Buffer.alloc(0)
+  readonly #chunkBytes: number
+  #chunk: Buffer = NO_CHUNK
   #chunkStart = 0
   #next: number
   #problem: string | undefined
@@ -25,7 +28,8 @@ export class BatchScanner {
    * Scans the bytes from `start` to `end`. A batch must begin at `start`. `firstOffset` is the lowest offset that the
    * batches may have.
    */
-  constructor(file: Source, start: number, end: number, firstOffset: number) {
+  constructor(file: Source, start: number, end: number, firstOffset: number, chunkBytes = CHUNK_BYTES) {
+    this.#chunkBytes = chunkBytes
     this.#file = file
     this.#next = start
     this.#end = end
@@ -124,7 +128,7 @@ export class BatchScanner {
   #bytes(position: number, size: number): Buffer {
     const offset = position - this.#chunkStart
     if (offset >= 0 && offset + size <= this.#chunk.length) return this.#chunk.subarray(offset, offset + size)
-    const chunk = Buffer.allocUnsafe(Math.min(Math.max(size, CHUNK_BYTES), this.#end - position))
+    const chunk = Buffer.allocUnsafe(Math.min(Math.max(size, this.#chunkBytes), this.#end - position))
     const count = this.#file.read(chunk, position)
     if (count < size) {
       throw new Error(

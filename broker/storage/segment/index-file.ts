@@ -13,6 +13,9 @@ import type { SegmentFiles } from './segment-files.ts'
 /** New entries are written when they reach this size. */
 const PENDING_BYTES = 4096
 
+/** A search reads its last entries in one call, into this buffer. */
+const block = Buffer.allocUnsafeSlow(4096)
+
 export class IndexFile {
   readonly #files: SegmentFiles
   readonly #suffix: SegmentSuffix
@@ -78,13 +81,27 @@ export class IndexFile {
     return bytes
   }
 
-  /** Returns the largest index whose entry is not `beyond`, or -1. The entries must be sorted. */
-  search(beyond: (entry: Buffer) => boolean): number {
+  /**
+   * Returns the largest index whose entry is not `beyond`, or -1. The entries must be sorted. `beyond` gets bytes, and
+   * where the entry begins in them.
+   */
+  search(beyond: (bytes: Buffer, start: number) => boolean): number {
+    const size = this.#entryBytes
+    const written = this.#written
     let low = 0
     let high = this.count
+    /** The index of the first entry in `block`, once it holds all from `low` to `high`. */
+    let blockFrom: number | undefined
     while (low < high) {
-      const middle = (low + high) >>> 1
-      if (beyond(this.entry(middle))) high = middle
+      if (blockFrom === undefined && high <= written && (high - low) * size <= block.length) {
+        this.#open().read(block.subarray(0, (high - low) * size), low * size)
+        blockFrom = low
+      }
+      // The entries in memory are told from those in the file first.
+      const middle = low < written && written < high ? written : (low + high) >>> 1
+      const isBeyond =
+        blockFrom === undefined ? beyond(this.entry(middle), 0) : beyond(block, (middle - blockFrom) * size)
+      if (isBeyond) high = middle
       else low = middle + 1
     }
     return low - 1

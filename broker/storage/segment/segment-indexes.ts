@@ -2,7 +2,7 @@
 import { IndexFile } from './index-file.ts'
 import type { SegmentFiles } from './segment-files.ts'
 import { TransactionIndex } from './transaction-index.ts'
-import { readInt64, writeInt64 } from '../../protocol/int64.ts'
+import { readInt32, readInt64, writeInt32, writeInt64 } from '../../protocol/int64.ts'
 
 export class SegmentIndexes {
   readonly offsets: OffsetIndex
@@ -100,14 +100,14 @@ class OffsetIndex {
   /** `offset` is the last offset of the batch that begins at `position`. */
   append(offset: number, position: number): void {
     const entry = this.file.append()
-    entry.writeInt32BE(offset - this.#baseOffset, 0)
-    entry.writeInt32BE(position, 4)
+    writeInt32(entry, offset - this.#baseOffset, 0)
+    writeInt32(entry, position, 4)
   }
 
   /** Returns the last entry whose offset is not above `offset`, or the start of the segment if there is none. */
   lookup(offset: number): OffsetPosition {
     const relative = offset - this.#baseOffset
-    return this.#at(this.file.search((entry) => entry.readInt32BE(0) > relative))
+    return this.#at(this.file.search((bytes, at) => readInt32(bytes, at) > relative))
   }
 
   /**
@@ -115,7 +115,7 @@ class OffsetIndex {
    * none.
    */
   lookupPosition(position: number): OffsetPosition {
-    return this.#at(this.file.search((entry) => entry.readInt32BE(4) > position))
+    return this.#at(this.file.search((bytes, at) => readInt32(bytes, at + 4) > position))
   }
 
   get last(): OffsetPosition {
@@ -125,12 +125,12 @@ class OffsetIndex {
   #at(index: number): OffsetPosition {
     if (index < 0) return { offset: this.#baseOffset, position: 0 }
     const entry = this.file.entry(index)
-    return { offset: this.#baseOffset + entry.readInt32BE(0), position: entry.readInt32BE(4) }
+    return { offset: this.#baseOffset + readInt32(entry, 0), position: readInt32(entry, 4) }
   }
 
   /** Removes the entries of batches that begin at `position` or later. */
   truncate(position: number): void {
-    this.file.truncate(this.file.search((entry) => entry.readInt32BE(4) >= position) + 1)
+    this.file.truncate(this.file.search((bytes, at) => readInt32(bytes, at + 4) >= position) + 1)
   }
 
   /** Checks that the last two entries increase and that the last one is inside a segment of `sizeBytes`. */
@@ -180,7 +180,7 @@ class TimeIndex {
     if (timestamp < 0 || (last !== undefined && timestamp <= last.timestamp)) return
     const entry = this.file.append()
     writeInt64(entry, timestamp, 0)
-    entry.writeInt32BE(offset - this.#baseOffset, 8)
+    writeInt32(entry, offset - this.#baseOffset, 8)
   }
 
   get last(): TimestampOffset | undefined {
@@ -189,19 +189,19 @@ class TimeIndex {
 
   /** Returns the last entry before `timestamp`. All records up to its offset are older. */
   before(timestamp: number): TimestampOffset | undefined {
-    return this.#at(this.file.search((entry) => readInt64(entry, 0) >= timestamp))
+    return this.#at(this.file.search((bytes, at) => readInt64(bytes, at) >= timestamp))
   }
 
   #at(index: number): TimestampOffset | undefined {
     if (index < 0) return undefined
     const entry = this.file.entry(index)
-    return { timestamp: readInt64(entry, 0), offset: this.#baseOffset + entry.readInt32BE(8) }
+    return { timestamp: readInt64(entry, 0), offset: this.#baseOffset + readInt32(entry, 8) }
   }
 
   /** Removes the entries for offsets from `offset` on. */
   truncate(offset: number): void {
     const relative = offset - this.#baseOffset
-    this.file.truncate(this.file.search((entry) => entry.readInt32BE(8) >= relative) + 1)
+    this.file.truncate(this.file.search((bytes, at) => readInt32(bytes, at + 8) >= relative) + 1)
   }
 
   /** Whether the last entry has possible values and comes after the previous one. */

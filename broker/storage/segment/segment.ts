@@ -14,6 +14,7 @@ import { BatchScanner, CHUNK_BYTES } from './batch-scanner.ts'
 import type { SegmentState } from '../file-names.ts'
 import type { Files, OpenFile } from '../files.ts'
 import { type OffsetPosition, SegmentIndexes } from './segment-indexes.ts'
+import { ReadEnds } from './read-ends.ts'
 import { SegmentFiles } from './segment-files.ts'
 import { TailPositions } from './tail-positions.ts'
 import type { AbortedTransaction } from './transaction-index.ts'
@@ -52,6 +53,8 @@ export function segmentLimits(config: TopicConfig): SegmentLimits {
 const MAX_RELATIVE_OFFSET = 0x7fff_ffff
 /** Bytes between two index entries when a damaged index is rebuilt. */
 const REPAIR_INTERVAL_BYTES = 4096
+/** Bytes per read when a batch is searched. By default, the index leads to within about 4 KiB of it. */
+const SEARCH_CHUNK_BYTES = 4000
 
 /** Supplies a buffer of this size to read into. The lender and the reader agree on when the reader returns it. */
 export type Lend = (sizeBytes: number) => Buffer
@@ -87,6 +90,8 @@ export class Segment {
   readonly #files: SegmentFiles
   readonly #indexes: SegmentIndexes
   readonly #tail = new TailPositions()
+  /** Made by the first read. */
+  #readEnds: ReadEnds | undefined
   #file: OpenFile | undefined
   #sizeBytes: number
   /** Whether the next fields are known. `findEnd` sets them. */
@@ -278,8 +283,8 @@ export class Segment {
   }
 
   /** Scans the batches from `position` on. A batch must begin there. */
-  scan(position: number): BatchScanner {
-    return new BatchScanner(this.#open(), position, this.#sizeBytes, this.baseOffset)
+  scan(position: number, chunkBytes?: number): BatchScanner {
+    return new BatchScanner(this.#open(), position, this.#sizeBytes, this.baseOffset, chunkBytes)
   }
 
   /** Whether everything from `offset` on was written since the segment was opened. */
@@ -308,9 +313,9 @@ export class Segment {
    */
   positionOf(offset: number): number {
     if (offset >= this.endOffset) return this.#sizeBytes
-    const known = this.#tail.find(offset)
+    const known = this.#readEnds?.find(offset) ?? this.#tail.find(offset)
     if (known !== undefined) return known
-    const scanner = this.scan(this.#indexes.offsets.lookup(offset).position)
+    const scanner = this.scan(this.#indexes.offsets.lookup(offset).position, SEARCH_CHUNK_BYTES)
     for (;;) {
       const start = scanner.position
       const batch = scanner.nextHeader()
@@ -318,11 +323,17 @@ export class Segment {
     }
   }
 
+  /** Notes that a read has ended before the batch at `position`, which begins with `baseOffset`. */
+  readEnded(baseOffset: number, position: number): void {
+    this.#readEnds ??= new ReadEnds()
+    this.#readEnds.add(baseOffset, position)
+  }
+
   /** Returns at most `maxBytes` from `position` on. */
   read(position: number, maxBytes: number, lend: Lend = allocate): Buffer {
     const bytes = lend(Math.max(0, Math.min(maxBytes, this.#sizeBytes - position)))
     const count = this.#open().read(bytes, position)
-    return bytes.subarray(0, count)
+    return count === bytes.length ? bytes : bytes.subarray(0, count)
   }
 
   /** Fills `target` with the bytes from `position` on. Throws OFFSET_OUT_OF_RANGE if they no longer exist. */
@@ -335,6 +346,7 @@ export class Segment {
   /** Replaces damaged batches by `parts`, which have the same size, and syncs the file. */
   async overwrite(parts: readonly Buffer[], position: number): Promise<void> {
     const file = this.#open()
+    this.#readEnds = undefined
     file.write(parts, position)
     await file.sync()
   }
@@ -440,6 +452,7 @@ export class Segment {
   #forget(): void {
     this.#isEndKnown = true
     this.#tail.clear()
+    this.#readEnds = undefined
     this.#sizeBytes = 0
     this.#endOffset = this.baseOffset
     this.#bytesSinceIndexEntry = 0
@@ -456,6 +469,7 @@ export class Segment {
     this.#open().truncate(position)
     this.#sizeBytes = position
     this.#tail.clear()
+    this.#readEnds = undefined
     this.#indexes.truncate(position, offset)
     this.#firstTimestamp = undefined
     this.findEnd()

@@ -64,7 +64,7 @@ export class TransactionIndex {
 
   /** Returns the last entry whose abort marker is before `offset`, or -1. */
   #before(offset: number): number {
-    return this.file.search((entry) => readInt64(entry, 18) >= offset)
+    return this.file.search((bytes, at) => readInt64(bytes, at + 18) >= offset)
   }
 
   /** Whether all entries have a known version, ascending markers, and markers after the start of their transactions. */

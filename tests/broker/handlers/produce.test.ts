@@ -69,10 +69,10 @@ test.each([
   const appended: number[] = []
   for (let index = 0; index < 8; index += 1) {
     const partition = broker.partition('wide', index)
-    const append = partition.append.bind(partition)
-    jest.spyOn(partition, 'append').mockImplementation((records, options) => {
+    const append = partition.beginAppend.bind(partition)
+    jest.spyOn(partition, 'beginAppend').mockImplementation((...given) => {
       appended.push(index)
-      return append(records, options)
+      append(...given)
     })
   }
   const records = Object.fromEntries(
