@@ -4,6 +4,7 @@
  */
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import { CLIENT } from './client/part.ts'
+import { CORES } from './cores/part.ts'
 import { LOOP } from './loop.ts'
 import { FAILOVER } from './failover/part.ts'
 import { GROUPS } from './groups/part.ts'
@@ -49,6 +50,7 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   SCALE,
   GROUPS,
   LOOP,
+  CORES,
   SECURITY,
   TOOLS,
   CLIENT,

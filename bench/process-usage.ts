@@ -1,5 +1,5 @@
 /** Reads from Linux what a process uses: processor time, resident memory, and the time since its start. */
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 
 /** The unit of the times in /proc, which is the same on every Linux that we know. */
 const TICKS_PER_SECOND = 100
@@ -30,4 +30,21 @@ export function ageSeconds(pid: number): number {
 export function residentBytes(pid: number): number {
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]
   return Number(kilobytes) * 1024
+}
+
+/** The process, its children, their children and so on. */
+export function withDescendants(pid: number): number[] {
+  const all = readdirSync('/proc').map(Number).filter(Number.isInteger)
+  const children = Map.groupBy(all, parentOf)
+  const family = (parent: number): number[] => [parent, ...(children.get(parent) ?? []).flatMap(family)]
+  return family(pid)
+}
+
+/** undefined if the process has ended meanwhile. */
+function parentOf(pid: number): number | undefined {
+  try {
+    return statFields(pid)(4)
+  } catch {
+    return undefined
+  }
 }

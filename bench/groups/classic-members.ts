@@ -13,7 +13,7 @@ import {
 } from '../../broker/protocol/records/consumer-protocol.ts'
 import type { DecodedResponse, Encodable, Fields, Message } from '../../broker/protocol/schema.ts'
 import { ByteWriter } from '../../broker/protocol/writer.ts'
-import { frame, decode, type LoadConnection } from './load-connection.ts'
+import { frame, decode, type LoadConnection } from '../load-connection.ts'
 
 const JOIN_VERSION = 9
 const SYNC_VERSION = 5

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto'
 import { ConsumerGroupHeartbeat } from '../../broker/protocol/apis/consumer-group-heartbeat.ts'
 import { errorName } from '../../broker/protocol/errors.ts'
 import type { RequestToSend } from '../../broker/protocol/schema.ts'
-import type { LoadConnection } from './load-connection.ts'
+import type { LoadConnection } from '../load-connection.ts'
 
 const VERSION = 1
 const LEAVING_EPOCH = -1

@@ -4,7 +4,7 @@
  */
 import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
 import { checkCommitted, commitOf } from './commits.ts'
-import { LoadConnection } from './load-connection.ts'
+import { LoadConnection } from '../load-connection.ts'
 import { groupsAreServed, groupsInEachPartition } from './ready.ts'
 
 const FETCH_VERSION = 8

@@ -4,7 +4,7 @@ import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
 import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
 import { errorName } from '../../broker/protocol/errors.ts'
 import { waitUntil } from '../../tests/support/wait-until.ts'
-import { LoadConnection } from './load-connection.ts'
+import { LoadConnection } from '../load-connection.ts'
 
 /** Number of partitions of `__consumer_offsets`, which is the default of both servers. */
 export const OFFSETS_PARTITIONS = 50

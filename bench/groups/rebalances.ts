@@ -1,7 +1,7 @@
 /** Measures how long groups take to rebalance: when they form, when one more member joins, and when a member leaves. */
 import { ClassicMember, type Goal } from './classic-members.ts'
 import { areSettled, ConsumerMember } from './consumer-members.ts'
-import { LoadConnection } from './load-connection.ts'
+import { LoadConnection } from '../load-connection.ts'
 
 export type Protocol = 'classic' | 'consumer'
 

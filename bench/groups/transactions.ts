@@ -10,7 +10,7 @@ import { InitProducerId } from '../../broker/protocol/apis/init-producer-id.ts'
 import { Produce } from '../../broker/protocol/apis/produce.ts'
 import { type ErrorName, errorName } from '../../broker/protocol/errors.ts'
 import { encodeBatch } from '../../broker/protocol/record-codec.ts'
-import { LoadConnection } from './load-connection.ts'
+import { LoadConnection } from '../load-connection.ts'
 import { measureRate, type Rate, type RateSpan } from './rates.ts'
 
 const FIND_VERSION = 4

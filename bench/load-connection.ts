@@ -1,15 +1,15 @@
 /**
- * One connection to a broker, for the loads of this part. It has one request in flight. A frame that is sent
+ * One connection to a broker, for loads that speak the protocol. It has one request in flight. A frame that is sent
  * repeatedly is encoded only once. So hundreds of connections fit into one process, and the client does not distort
  * the measurement.
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { FrameReader } from '../../broker/protocol/frame-reader.ts'
-import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
-import { decodeResponseHeader, encodeRequestHeader } from '../../broker/protocol/headers.ts'
-import { ByteReader } from '../../broker/protocol/reader.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../../broker/protocol/schema.ts'
+import { FrameReader } from '../broker/protocol/frame-reader.ts'
+import { finishFrame, startFrame } from '../broker/protocol/frame.ts'
+import { decodeResponseHeader, encodeRequestHeader } from '../broker/protocol/headers.ts'
+import { ByteReader } from '../broker/protocol/reader.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/schema.ts'
 
 const MAX_FRAME_BYTES = 100_000_000
 /** If a server does not answer for this long, it has failed, and the run fails too. */
