@@ -1,6 +1,6 @@
 /**
  * Makes the machines of one cluster on AWS. They are one Terraform stack, so they are made and deleted together, and one plan
- * shows all effects of a change (docs/design/aws.md). The output of the stack is an inventory.
+ * shows all effects of a change (docs/design/aws.md). The main output of the stack is an inventory.
  */
 import { LocalBackend, S3Backend, TerraformOutput, TerraformStack } from 'cdktf'
 import type { Construct } from 'constructs'
@@ -11,6 +11,7 @@ import { AwsProvider } from '@cdktf/provider-aws/lib/provider/index.js'
 import { INVENTORY_OUTPUT, type Inventory } from '../provision/cluster-file/inventory.ts'
 import type { Backend } from '../provision/cluster-file/terraform-state.ts'
 import { BrokerNode, type SharedParts } from './broker-node.ts'
+import { BrokersPerNode } from './brokers-per-node.ts'
 import { Firewall } from './firewall.ts'
 import type { HostKeyFiles } from './host-keys.ts'
 import { chooseImage } from './image.ts'
@@ -71,12 +72,13 @@ export class ClusterStack extends TerraformStack {
   private sharedParts(settings: StackSettings, { vpcId, offerings }: Network): SharedParts {
     const { cluster, names } = settings
     const instanceType = askWhatItIs(this, settings, offerings)
+    const brokers = new BrokersPerNode(this, settings, instanceType)
     return {
       settings,
       instanceType,
       zonesWithType: offerings.locations,
       imageId: chooseImage(this, settings, instanceType),
-      securityGroupId: new Firewall(this, settings, vpcId).groupId,
+      securityGroupId: new Firewall(this, settings, vpcId, brokers).groupId,
       keyName: settings.keyName ?? this.makeKeyPair(cluster, settings.publicKey!),
       profileName: settings.instanceProfile ?? new NodeRole(this, settings).profileName,
       partition: new DataAwsPartition(this, 'partition').partition,

@@ -1,12 +1,16 @@
 /**
  * Decides who can reach the nodes. SSH and clients are allowed from the ranges in cluster.yaml. The quorum and replication are
  * allowed only between the nodes, by rules in which the security group refers to itself. The nodes may connect to anything.
+ * Each port of an extra broker is open exactly like the matching port of the first broker.
  */
+import { Op, Token, conditional } from 'cdktf'
 import { Construct } from 'constructs'
 import { SecurityGroup } from '@cdktf/provider-aws/lib/security-group/index.js'
 import { VpcSecurityGroupEgressRule } from '@cdktf/provider-aws/lib/vpc-security-group-egress-rule/index.js'
 import { VpcSecurityGroupIngressRule } from '@cdktf/provider-aws/lib/vpc-security-group-ingress-rule/index.js'
+import { BROKER_STEP } from '../broker/config/node-brokers.ts'
 import { BROKERS_PORT } from '../provision/commands/host-layout.ts'
+import type { BrokersPerNode } from './brokers-per-node.ts'
 import type { StackSettings } from './settings.ts'
 
 const SSH_PORT = 22
@@ -19,7 +23,7 @@ const QUORUM_PORTS = { fromPort: 2379, toPort: 2380 }
 export class Firewall extends Construct {
   readonly groupId: string
 
-  constructor(scope: Construct, settings: StackSettings, vpcId: string) {
+  constructor(scope: Construct, settings: StackSettings, vpcId: string, brokers: BrokersPerNode) {
     super(scope, 'firewall')
     const tags = { Name: settings.cluster }
     const group = new SecurityGroup(this, 'nodes', {
@@ -35,6 +39,7 @@ export class Firewall extends Construct {
     this.admitNodes('brokers', { fromPort: BROKERS_PORT, toPort: BROKERS_PORT })
     this.admitNodes('replication', REPLICATION_PORTS)
     this.admitNodes('quorum', QUORUM_PORTS)
+    for (let index = 1; index < brokers.most; index++) this.admitToExtraBroker(index, settings, brokers.count)
     new VpcSecurityGroupEgressRule(this, 'out', {
       securityGroupId: group.id,
       ipProtocol: '-1',
@@ -42,8 +47,21 @@ export class Firewall extends Construct {
     })
   }
 
+  /** Terraform makes these rules only if a node has more than `index` brokers. */
+  private admitToExtraBroker(index: number, settings: StackSettings, brokers: number): void {
+    const shift = index * BROKER_STEP
+    const count = Token.asNumber(conditional(Op.gt(brokers, index), 1, 0))
+    for (const port of [CLIENT_PORT, ...settings.listenerPorts])
+      this.admit(`clients-${port}-broker-${index}`, port + shift, settings.clientsFrom, count)
+    this.admitNodes(
+      `brokers-${index}`,
+      { fromPort: BROKERS_PORT + shift, toPort: CLIENT_PORT + shift },
+      count,
+    )
+  }
+
   /** Makes one rule for each range, and names it after the range. So a change of one range does not touch the others. */
-  private admit(service: string, port: number, ranges: readonly string[]): void {
+  private admit(service: string, port: number, ranges: readonly string[], count?: number): void {
     for (const range of new Set(ranges)) {
       new VpcSecurityGroupIngressRule(this, `${service}-${range.replace('/', '-')}`, {
         securityGroupId: this.groupId,
@@ -52,17 +70,19 @@ export class Firewall extends Construct {
         fromPort: port,
         toPort: port,
         cidrIpv4: range,
+        ...(count !== undefined && { count }),
       })
     }
   }
 
-  private admitNodes(service: string, ports: { fromPort: number; toPort: number }): void {
+  private admitNodes(service: string, ports: { fromPort: number; toPort: number }, count?: number): void {
     new VpcSecurityGroupIngressRule(this, service, {
       securityGroupId: this.groupId,
       description: `${service} among the nodes`,
       ipProtocol: 'tcp',
       ...ports,
       referencedSecurityGroupId: this.groupId,
+      ...(count !== undefined && { count }),
     })
   }
 }

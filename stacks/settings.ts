@@ -4,6 +4,7 @@ import { decodeText } from '../broker/runtime/text-file.ts'
 import { hostOf, subnetOf } from '../provision/cluster-file/cidr.ts'
 import type { AwsSettings, ClusterFile } from '../provision/cluster-file/cluster-file.ts'
 import { DEFAULT_USER } from '../provision/cluster-file/inventory.ts'
+import { automaticFor } from '../provision/cluster-file/processes.ts'
 import { FREE_DISK_MIB } from '../provision/steps/preflight.ts'
 import { backendOf, type Backend } from '../provision/cluster-file/terraform-state.ts'
 
@@ -14,6 +15,8 @@ export interface StackSettings extends Omit<AwsSettings, 'publicKeyFile' | 'priv
   readonly sshUser: string
   /** The memory that broker and quorum may use together on a node. */
   readonly memoryMiB: number
+  /** The brokers on each node: exactly `most`, or with `auto` as many of them as the instance type has cores for. */
+  readonly processes: { readonly most: number; readonly isAutomatic: boolean }
   /** The ports of the further listeners for clients. */
   readonly listenerPorts: readonly number[]
   /** Findings that preflight accepts. */
@@ -47,6 +50,9 @@ export class SettingsError extends Error {
 }
 
 const ZONES = 3
+const RULES_OF_A_GROUP = 60
+/** Between the nodes, each broker has one rule. The first broker has one more, and the quorum has one. */
+const FURTHER_NODE_RULES = 2
 /** Preflight checks the free space before the data volume is mounted. Ubuntu and its file system take less than 3 GiB. */
 const SMALLEST_ROOT_GIB = FREE_DISK_MIB / 1024 + 3
 /**
@@ -68,6 +74,7 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
       `aws.rootVolume.sizeGiB: ${aws.rootVolume.sizeGiB} is too little to provision a node; give it ${SMALLEST_ROOT_GIB} or more, or accept: [disk]`,
     )
   }
+  const { processes } = file.broker
   const { enabled, zone = `${file.name}.internal`, ...existing } = privateDns
   return {
     ...aws,
@@ -76,11 +83,25 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
     ...(aws.keyName === undefined && { publicKey: await readPublicKey(publicKeyFile) }),
     sshUser: file.ssh.user ?? DEFAULT_USER,
     memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
+    processes: {
+      most: processes === 'auto' ? mostAutomatic(file, aws) : processes,
+      isAutomatic: processes === 'auto',
+    },
     listenerPorts: Object.values(file.listeners).map(({ port }) => port),
     accept: file.accept,
     ...(enabled && { names: { zone, ...existing } }),
     backend: backendOf(file),
   }
+}
+
+/** `auto` keeps the security group within AWS's default quota. Each broker needs a rule for each port and range of clients. */
+function mostAutomatic(
+  file: ClusterFile,
+  { sshFrom, clientsFrom }: Pick<AwsSettings, 'sshFrom' | 'clientsFrom'>,
+): number {
+  const perBroker = new Set(clientsFrom).size * (1 + Object.keys(file.listeners).length) + 1
+  const room = RULES_OF_A_GROUP - new Set(sshFrom).size - FURTHER_NODE_RULES
+  return Math.max(1, Math.min(automaticFor(Infinity, file), Math.floor(room / perBroker)))
 }
 
 type Places = Pick<StackSettings, 'subnets' | 'nodes'>

@@ -138,7 +138,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     ],
   ),
   provision: ['broker/runtime', 'broker/config', 'provision/**'],
-  stacks: ['broker/runtime', 'provision/**'],
+  stacks: ['broker/runtime', 'broker/config', 'provision/**'],
 }
 
 /** Rows for folders in a part, each of which may import those before it, and `others`. */

@@ -12,7 +12,7 @@
 export const BROKER_STEP = 1000
 export const MAX_PROCESSES = 16
 /** A broker also keeps a part of a second core busy, with the kernel's work, its threads and its garbage. */
-const CORES_PER_BROKER = 2
+export const CORES_PER_BROKER = 2
 const MAX_AUTOMATIC = 4
 
 /** The number of brokers for `broker.processes=auto`. */

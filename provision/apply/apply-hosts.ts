@@ -4,6 +4,8 @@
  */
 import { systemClock } from '../../broker/runtime/clock.ts'
 import { carryOut, lookAtAll } from './apply.ts'
+import { addedBrokers, leavingWithReplicas } from './changed-processes.ts'
+import { extraPortsOf } from '../cluster-file/processes.ts'
 import { audited } from '../hosts/audit.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import type { Difference } from '../plan/difference.ts'
@@ -18,12 +20,12 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { awaitSafe, controllerLast, disruptionsOf, refuseLastCopies, restartBroker } from './roll.ts'
 import { hostsInTurn, scheduleOf } from './schedule.ts'
 import * as services from '../steps/services.ts'
-import type { ServiceStart, PlannedHost, ServiceChange } from '../steps/services.ts'
+import type { ServiceStart, PlannedHost, ReleasedHost, ServiceChange } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { admitFirstUser, firstUserDifference } from './users-on-hosts.ts'
 import type { Credentials } from '../users/manage.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
-import { plannedMode } from '../plan/plan.ts'
+import { plannedMode, processesOf } from '../plan/plan.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface ProvisionHostsResult {
@@ -32,6 +34,12 @@ export interface ProvisionHostsResult {
   readonly bootstrap: readonly string[]
   /** The addresses for clients in other networks, by listener. */
   readonly bootstrapByListener: Readonly<Record<string, readonly string[]>>
+  /** How many brokers each node runs. */
+  readonly processes: number
+  /** Further ports that clients must reach. Only if the nodes run several brokers. */
+  readonly extraPorts?: readonly number[]
+  /** Brokers that this run has added to running nodes, if any. They have no replicas yet. */
+  readonly addedBrokers?: readonly number[]
   /** The differences that were removed. Empty if there were none. */
   readonly changes: readonly Difference[]
   readonly started: readonly UnitOnNode[]
@@ -60,6 +68,8 @@ export interface PlannedStage {
 export interface HostsPlan {
   readonly cluster: string
   readonly security: SecurityMode
+  /** How many brokers each node will run. */
+  readonly processes: number
   readonly nodes: readonly { readonly id: number; readonly name: string }[]
   readonly differences: readonly Difference[]
   readonly services: readonly ServiceChange[]
@@ -67,6 +77,8 @@ export interface HostsPlan {
   readonly order: readonly PlannedStage[]
   /** What the restarts would make unavailable, in words. `apply` refuses them for this reason. */
   readonly unavailable: readonly string[]
+  /** Brokers that would leave with their replicas, in words. `apply` refuses that. */
+  readonly leaving: readonly string[]
   readonly remarks: readonly string[]
 }
 
@@ -94,6 +106,7 @@ export async function provisionHosts(
         clusterId,
         bootstrap,
         bootstrapByListener: others,
+        ...brokersOf(hosts, look, [bootstrap, ...Object.values(others)].flat()),
         changes,
         ...sorted(deeds),
         ...users,
@@ -118,18 +131,20 @@ export async function planHosts(
     return {
       cluster: target.inventory.cluster,
       security: plannedMode(hosts[0]!.plan),
+      processes: processesOf(hosts[0]!.plan.settings),
       nodes: hosts.map(({ inventory: { id, name } }) => ({ id, name })),
       differences: [...differencesOf(look), ...firstUserDifference(hosts, look.users?.firstUser)],
       services: look.services,
       order: orderOf(hosts, look),
       unavailable: unavailableDuring(hosts, look),
-      remarks: look.remarks,
+      leaving: leavingWithReplicas(hosts, look),
+      remarks: [...look.remarks, ...roomForMore(hosts[0]!)],
     }
   })
 }
 
 /**
- * Restarts the brokers one at a time, the controller last. With `only`, restarts the broker of that node, and other
+ * Restarts the nodes' brokers, one node at a time, the controller's last. With `only`, restarts only that node, and other
  * hosts may be unreachable. Throws ProvisionError instead of a restart that would make partitions unavailable.
  */
 export async function restartHosts(
@@ -165,6 +180,28 @@ export async function restartHosts(
       return sorted(restarted).restarted
     })
   return withHosts(target, options, restart, (id) => only !== undefined && id !== only)
+}
+
+function brokersOf(
+  hosts: readonly PlannedHost[],
+  look: ClusterLook,
+  bootstrap: readonly string[],
+): Pick<ProvisionHostsResult, 'processes' | 'extraPorts' | 'addedBrokers'> {
+  const processes = processesOf(hosts[0]!.plan.settings)
+  const added = addedBrokers(look)
+  return {
+    processes,
+    ...(processes > 1 && { extraPorts: extraPortsOf(bootstrap, processes) }),
+    ...(added.length > 0 && { addedBrokers: added }),
+  }
+}
+
+function roomForMore({ plan, automaticProcesses = 1 }: ReleasedHost): string[] {
+  const processes = processesOf(plan.settings)
+  if (automaticProcesses <= processes) return []
+  return [
+    `the hosts have cores for ${automaticProcesses} brokers each, but run ${processes}. To use them: npm run provision -- set-brokers auto`,
+  ]
 }
 
 function orderOf(hosts: readonly PlannedHost[], look: ClusterLook): PlannedStage[] {

@@ -36,6 +36,10 @@ export function formatPlan(plan: HostsPlan, output: { readonly isTTY?: boolean }
       ? []
       : remarkLines('apply does this, in this order:', plan.order.map(stageLine))),
     ...remarkLines('apply refuses to restart without --accept-unavailable:', plan.unavailable),
+    ...remarkLines(
+      `apply refuses to remove brokers that have replicas. npm run provision -- set-brokers ${plan.processes} moves them first:`,
+      plan.leaving,
+    ),
     ...WHAT_SECURE_DOES[plan.security],
     summary(plan),
   ].join('\n')

@@ -8,7 +8,8 @@ import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { usedBy } from '../steps/kept-host.ts'
 import { namedRelease, type ChosenRelease } from '../steps/named-release.ts'
-import { planNode, type ClusterSettings } from '../plan/plan.ts'
+import { lacksProcesses } from '../steps/kept-processes.ts'
+import { planNode, processesOf, type ClusterSettings } from '../plan/plan.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { releaseMeant } from './release-meant.ts'
@@ -27,7 +28,7 @@ import type { Shortcoming } from '../steps/preflight.ts'
 import type { ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitTemplates } from '../plan/unit-templates.ts'
-import { wantedProcesses, type WantedProcesses } from './wanted-processes.ts'
+import { automaticOn, wantedProcesses, withOpenPorts, type WantedProcesses } from './wanted-processes.ts'
 import { wantedSecurity } from './wanted-security.ts'
 import { BROKERS_PORT } from '../commands/host-layout.ts'
 import type { SecuritySettings } from '../plan/security.ts'
@@ -63,7 +64,7 @@ export async function plannedHosts(
   const { progress } = options
   const security = await wantedSecurity(nodes, file, verb === 'secure')
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
-  const { architectures, processes } = await progress.step('preflight', (result) =>
+  const { architectures, processes, isChosen, automatic } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
   )
   const chosen = await progress.step('release', (result) =>
@@ -74,8 +75,11 @@ export async function plannedHosts(
   const planned = new Map<Node, ReleasedHost>()
   for (const [{ release, plan }, those] of chosen) {
     const plans = await plan(those, settings)
+    // An earlier release writes no number. A new cluster then begins with one broker on each node.
+    if (!isChosen && plans.some((one) => processesOf(one.settings) < processes))
+      throw lacksProcesses(release.id)
     for (const [index, node] of those.entries())
-      planned.set(node, { ...node, ...forListeners, release, authority, plan: plans[index]! })
+      planned.set(node, { ...node, ...forListeners, ...automatic, release, authority, plan: plans[index]! })
   }
   const hosts = nodes.map((node) => planned.get(node)!)
   return withUsableEtcd(hosts, ({ release }) => release, target.inventory.nodes, progress)
@@ -108,20 +112,28 @@ async function certificatesForListeners(
   }
 }
 
+/** What preflight has found out about hosts that fit. */
+interface Fit extends WantedProcesses {
+  readonly architectures: ReadonlyMap<Node, Architecture>
+  readonly automatic: Pick<ReleasedHost, 'automaticProcesses'>
+}
+
 async function preflight(
   nodes: readonly Node[],
   file: ClusterFile,
   security: SecuritySettings | undefined,
   progress: Progress,
   result: (text: string) => void,
-): Promise<WantedProcesses & { readonly architectures: ReadonlyMap<Node, Architecture> }> {
+): Promise<Fit> {
   const names = nodes.flatMap(({ inventory: { id, hostName, address } }) =>
     hostName === undefined ? [] : [{ id, hostName, address }],
   )
   const surveyed = await Promise.all(
     nodes.map(async (node) => [node, await survey(node, { names })] as const),
   )
-  const brokers = await wantedProcesses(nodes, file, new Map(surveyed))
+  const surveys = new Map(surveyed)
+  const wish = await wantedProcesses(nodes, file, surveys)
+  const brokers = await withOpenPorts(nodes, file, wish, { isSecure: security !== undefined, progress })
   const wanted = {
     memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
     brokerPorts: [
@@ -151,6 +163,7 @@ async function preflight(
   result(accepted.length === 0 ? 'all fit' : `accepted by cluster.yaml: ${accepted.join(', ')}`)
   return {
     ...brokers,
+    automatic: file.broker.processes === 'auto' ? { automaticProcesses: automaticOn(surveys, file) } : {},
     architectures: new Map(surveyed.map(([node, facts]) => [node, architectureOf(facts)])),
   }
 }

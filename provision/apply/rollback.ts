@@ -11,6 +11,7 @@ import type { Difference, Pending } from '../plan/difference.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { keptHost, usedBy } from '../steps/kept-host.ts'
+import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { HOME } from '../commands/host-layout.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
@@ -82,6 +83,7 @@ export async function rollBack(
     const kept = await Promise.all(nodes.map((node, index) => keptHost(node, places, used[index]!, release)))
     const hosts = await withUsableEtcd(kept, () => ({ id: release }), places, options.progress)
     const look = await lookBack(hosts, used, release)
+    await refuseStrandedReplicas(nodes[0]!, release, places, look.view?.image)
     result(`back to ${release}; ${look.services.length} services to start with it`)
     return { hosts, look, release }
   })

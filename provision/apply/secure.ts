@@ -11,19 +11,20 @@ import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { withSecurity } from '../cluster-file/edit.ts'
+import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
 import { securityModeOn } from '../cluster/security-mode.ts'
 import { formatUnsecuredClients, unsecuredClientsOn } from '../cluster/unsecured-clients.ts'
-import { lookForBlocked } from '../commands/addresses.ts'
 import { BROKERS_PORT, BROKER_UNIT } from '../commands/host-layout.ts'
 import { audited } from '../hosts/audit.ts'
 import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
-import { planFromTexts, plannedMode, propertiesText } from '../plan/plan.ts'
+import { planFromTexts, plannedMode, processesOf, propertiesText } from '../plan/plan.ts'
 import { OPTIONAL_LISTENERS, securityModeOf, withMode, type SecuritySettings } from '../plan/security.ts'
 import { lookAtAnonymous } from '../steps/anonymous.ts'
+import { blockedBetween } from '../steps/firewall.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import { lookAtRuntimeSettings } from '../steps/runtime-settings.ts'
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
@@ -168,20 +169,14 @@ async function refuseUnready(
       `${down.unit} of node ${down.node} does not serve. Nothing was changed. To start what is down: npm run provision -- start`,
     )
   }
-  const addresses = hosts.map(({ inventory }) => inventory.address)
-  const blocked = await Promise.all(
-    hosts.map(async ({ host }) => {
-      const found = (await host.run(lookForBlocked(BROKERS_PORT, addresses))).stdout.trim()
-      return found === ''
-        ? []
-        : [`${host.name} cannot reach port ${BROKERS_PORT} of ${found.replaceAll('\n', ', ')}`]
-    }),
-  )
-  if (blocked.flat().length === 0) return
+  const ports = portsOfBrokers(BROKERS_PORT, processesOf(hosts[0]!.plan.settings))
+  const blocked = await blockedBetween(hosts, ports)
+  if (blocked.length === 0) return
+  const [which, them] = ports.length === 1 ? ['that port', 'it'] : [`the ports ${ports.join(', ')}`, 'them']
   throw new ProvisionError(
     [
-      ...blocked.flat(),
-      'Secure brokers replicate through that port. Nothing was changed. Open it between the nodes in your firewall (on AWS: npm run deploy).',
+      ...blocked,
+      `Secure brokers replicate through ${which}. Nothing was changed. Open ${them} between the nodes in your firewall (on AWS: npm run deploy).`,
     ].join('\n'),
   )
 }

@@ -23,7 +23,7 @@ import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
-import { planFromTexts, propertiesOf } from '../plan/plan.ts'
+import { PROCESSES, planFromTexts, propertiesOf } from '../plan/plan.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { RollOptions } from './roll.ts'
 import { maskValue } from '../operator/secrets.ts'
@@ -183,8 +183,8 @@ function refuseWrong(changes: readonly SettingChange[]): void {
   if (twice !== undefined) throw new ProvisionError(`${twice.key} is given twice; give it once`)
   const problems = changes.flatMap(({ key, value }) => {
     // A known key without a value returns to its default, so there is no value to check.
-    const problem =
-      value === undefined && rowOfSetting(key) !== undefined ? undefined : settingProblem(key, value ?? '')
+    const isReset = value === undefined && rowOfSetting(key) !== undefined && key !== PROCESSES
+    const problem = isReset ? undefined : settingProblem(key, value ?? '')
     return problem === undefined ? [] : [`${key}: ${problem}`]
   })
   if (problems.length > 0) throw new ProvisionError(problems.join('\n'))

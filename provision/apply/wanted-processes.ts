@@ -11,8 +11,10 @@ import { automaticFor, processesProblem, type Limits } from '../cluster-file/pro
 import { propertiesOn } from '../cluster/security-mode.ts'
 import type { Facts } from '../commands/facts.ts'
 import type { Node } from '../hosts/node.ts'
+import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { processesOf } from '../plan/plan.ts'
+import { closedForExtraBrokers } from '../steps/firewall.ts'
 
 /** The facts of each host, as preflight has found them. */
 export type Surveys = ReadonlyMap<Node, Pick<Facts, 'cores' | 'hasServed' | 'brokerFolders'>>
@@ -38,6 +40,31 @@ export async function wantedProcesses(
     `${path.basename(file.path)} does not fit the brokers that the hosts run: ${problem}. Nothing was changed. To change the number ` +
       'of brokers, first undo your edit. Then run: npm run provision -- set-brokers N',
   )
+}
+
+/**
+ * Checks the firewall if some host gets more brokers than it has. If it keeps their ports closed, a new cluster with `auto` begins
+ * with fewer brokers. For all other clusters, this throws ProvisionError.
+ */
+export async function withOpenPorts(
+  nodes: readonly Node[],
+  file: ClusterFile,
+  wanted: WantedProcesses,
+  { isSecure, progress }: { readonly isSecure: boolean; readonly progress: Progress },
+): Promise<WantedProcesses> {
+  const { processes, isChosen } = wanted
+  if (processes === 1) return wanted
+  const enough = (await propertiesOn(nodes)).filter((settings) => processesOf(settings) >= processes)
+  if (enough.length === nodes.length) return wanted
+  const closedFor = (count: number) => closedForExtraBrokers(nodes, file, { processes: count, isSecure })
+  const closed = await closedFor(processes)
+  if (closed === undefined) return wanted
+  if (!isChosen) throw new ProvisionError(`${closed}\nNothing was changed.`)
+  let open = processes - 1
+  while (open > 1 && (await closedFor(open)) !== undefined) open -= 1
+  const fewer = `So each node runs only ${open} of ${processes} brokers. Once the ports are open: npm run provision -- set-brokers auto`
+  for (const line of [...closed.split('\n'), fewer]) progress.line(`  ${line}`)
+  return { processes: open, isChosen }
 }
 
 /** The number that `auto` would give a new cluster on these hosts. */

@@ -71,6 +71,8 @@ export const DEFAULT_USER = 'ubuntu'
 
 /** The name of the Terraform output that has the inventory. */
 export const INVENTORY_OUTPUT = 'inventory'
+/** The name of the Terraform output that says for how many brokers on each node ports are open. */
+export const BROKERS_OUTPUT = 'brokers_per_node'
 
 const text = { type: 'string', minLength: 1 } as const
 const validate = new Ajv({ allErrors: true }).compile<Inventory>({
@@ -152,12 +154,8 @@ export function withListeners(inventory: Inventory, file: ClusterFile): Inventor
  * `terraform output -json`, or from a Terraform state file. Errors name `source`.
  */
 export function inventoryFromOutputs(outputs: unknown, source: string): Inventory {
-  const candidates = isObject(outputs) ? [outputs, outputs['outputs'], ...Object.values(outputs)] : []
-  for (const candidate of candidates) {
-    if (!isObject(candidate) || !(INVENTORY_OUTPUT in candidate)) continue
-    const output = candidate[INVENTORY_OUTPUT]
-    return checked(isObject(output) && 'value' in output ? output['value'] : output, source)
-  }
+  const inventory = outputIn(outputs, INVENTORY_OUTPUT)
+  if (inventory !== undefined) return checked(inventory, source)
   throw new Error(`${source} has no output "${INVENTORY_OUTPUT}"; has the stack been deployed?`)
 }
 
@@ -178,19 +176,34 @@ export function stateFile(file: Pick<ClusterFile, 'path' | 'name'>): string {
 export async function inventoryOf(file: ClusterFile, environment?: NodeJS.ProcessEnv): Promise<Inventory> {
   const named = inventoryFromClusterFile(file)
   if (named !== undefined) return named
-  const made = await inventoryOfStack(file, environment)
+  const { outputs, source } = await outputsOfStack(file, environment)
+  const made = inventoryFromOutputs(outputs, source)
   // A node that left the cluster keeps its machine until the next deploy.
   return { ...made, nodes: made.nodes.filter(({ id }) => file.nodes.some((node) => node.id === id)) }
 }
 
-async function inventoryOfStack(file: ClusterFile, environment?: NodeJS.ProcessEnv): Promise<Inventory> {
+/**
+ * For how many brokers on each node the deployed stack has opened ports. Undefined if the cluster has no stack, or if its state
+ * cannot be read here.
+ */
+export async function brokersOpenedByStack(file: ClusterFile): Promise<number | undefined> {
+  const found = file.aws === undefined ? undefined : await outputsOfStack(file).catch(() => undefined)
+  if (found === undefined) return undefined
+  // A stack from before this output has the ports of one broker.
+  return Number(outputIn(found.outputs, BROKERS_OUTPUT) ?? 1)
+}
+
+async function outputsOfStack(
+  file: ClusterFile,
+  environment?: NodeJS.ProcessEnv,
+): Promise<{ readonly outputs: unknown; readonly source: string }> {
   if (file.aws?.state !== undefined) {
     const { askRemoteState } = await import('./remote-state.ts')
     const source = `the state in S3 (${file.aws.state.bucket})`
-    return inventoryFromOutputs(
-      parseJson(await askRemoteState(file, ['output', '-json'], environment), source),
+    return {
+      outputs: parseJson(await askRemoteState(file, ['output', '-json'], environment), source),
       source,
-    )
+    }
   }
   const state = stateFile(file)
   const bytes = await readFile(state).catch((error: unknown) => {
@@ -199,7 +212,13 @@ async function inventoryOfStack(file: ClusterFile, environment?: NodeJS.ProcessE
       `${path.basename(file.path)} has no addresses, and ${state} does not exist. Make the machines first: npm run deploy`,
     )
   })
-  return inventoryFromOutputs(parseJson(decodeText(bytes), state), state)
+  return { outputs: parseJson(decodeText(bytes), state), source: state }
+}
+
+function outputIn(outputs: unknown, name: string): unknown {
+  const candidates = isObject(outputs) ? [outputs, outputs['outputs'], ...Object.values(outputs)] : []
+  const output = candidates.filter(isObject).find((candidate) => name in candidate)?.[name]
+  return isObject(output) && 'value' in output ? output['value'] : output
 }
 
 function checked(value: unknown, source: string): Inventory {

@@ -42,6 +42,20 @@ export function portsOfBrokers(port: number, processes: number): number[] {
   return Array.from({ length: processes }, (_, index) => port + index * BROKER_STEP)
 }
 
+/** The ports that clients must reach besides those of the `bootstrap` addresses ("host:port"), in order. */
+export function extraPortsOf(bootstrap: readonly string[], processes: number): number[] {
+  const ports = bootstrap.flatMap((address) => portsOfBrokers(partsOf(address).port!, processes).slice(1))
+  return [...new Set(ports)].toSorted((a, b) => a - b)
+}
+
+/** Tells an operator of these ports. Empty if there are none. */
+export function extraPortsLines(ports: readonly number[] = []): string[] {
+  if (ports.length === 0) return []
+  return [
+    `Each node runs several brokers. Clients find them by themselves, and must also reach port ${ports.join(', ')}.`,
+  ]
+}
+
 function idProblem({ nodes }: Limits): string | undefined {
   const alike = Map.groupBy(new Set(nodes.map(({ id }) => id)), (id) => id % BROKER_STEP)
   const twins = [...alike.values()].find((ids) => ids.length > 1)

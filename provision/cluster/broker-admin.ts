@@ -67,7 +67,7 @@ export async function diskUse(nodes: readonly Node[]): Promise<ReadonlyMap<numbe
 }
 
 /** Runs a command of tools/broker-admin.ts on a host, and returns its answer. */
-export function ask<Found extends object>(
+function ask<Found extends object>(
   asking: Node,
   nodes: readonly Node[],
   words: readonly string[],
@@ -77,7 +77,8 @@ export function ask<Found extends object>(
   return askAt(asking, bootstrap, words, stdin)
 }
 
-async function askAt<Found extends object>(
+/** Like ask(), for the brokers at these addresses. */
+export async function askAt<Found extends object>(
   { host }: Node,
   bootstrap: readonly string[],
   words: readonly string[],

@@ -8,11 +8,6 @@ export interface NodeWithBrokers {
   readonly processes?: number
 }
 
-/** The node of a registered broker. A broker that is not registered counts as a node of its own. */
-export function registeredNode(broker: number, { brokers }: Pick<MetadataImage, 'brokers'>): number {
-  return brokers.get(broker)?.node ?? broker
-}
-
 /**
  * The ids of a node's brokers, in order: the brokers that it must run, and further ones that are registered or have replicas.
  * A node with one broker has no further ones, because broker 1001 may then be a node of its own.

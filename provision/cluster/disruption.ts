@@ -3,7 +3,7 @@
  * for acks=all. It needs only the image. Rolling restarts and `stop --node` check this before they stop a node.
  */
 import type { MetadataImage, PartitionImage, TopicImage } from '../../broker/metadata/image.ts'
-import { registeredNode } from './brokers-of-node.ts'
+import { nodeOf } from '../../broker/metadata/nodes.ts'
 
 export interface Disruption {
   readonly topic: string
@@ -46,15 +46,16 @@ function disruption(
   node: number,
   { replicas, isr, leader }: PartitionImage,
   needed: number,
-  image: Pick<MetadataImage, 'brokers'>,
+  { brokers }: Pick<MetadataImage, 'brokers'>,
 ): Pick<Disruption, 'why' | 'text'> | undefined {
-  const nodeOf = (broker: number): number => registeredNode(broker, image)
-  const isThere = (broker: number): boolean => nodeOf(broker) === node
+  const isThere = (broker: number): boolean => nodeOf(broker, brokers) === node
   // A replica that is out of sync serves no clients, and a partition without a leader is already offline.
   if (!isr.some(isThere) || leader < 0) return undefined
   if (replicas.every(isThere)) return { why: 'only copy', text: `its only copy is on node ${node}` }
   // A replica that moves between two brokers of a node is there twice, but counts once.
-  const left = [...new Set(isr.filter((id) => !isThere(id) && image.brokers.has(id)).map(nodeOf))]
+  const left = [
+    ...new Set(isr.filter((id) => !isThere(id) && brokers.has(id)).map((id) => nodeOf(id, brokers))),
+  ]
   if (left.length === 0) return { why: 'offline', text: 'it would go offline: no other replica is in sync' }
   if (left.length >= needed) return undefined
   return {

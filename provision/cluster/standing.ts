@@ -1,6 +1,7 @@
 /** Records what brokers lead and follow before a restart, and finds what is still missing afterwards. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { brokersOfNode, registeredNode, type NodeWithBrokers } from './brokers-of-node.ts'
+import { nodeOf } from '../../broker/metadata/nodes.ts'
+import { brokersOfNode, type NodeWithBrokers } from './brokers-of-node.ts'
 
 export interface Standing {
   readonly broker: number
@@ -36,7 +37,7 @@ export function preferredBy(
   nodes: readonly { readonly id: number }[],
   image: Pick<MetadataImage, 'topics' | 'brokers'>,
 ): ReadonlyMap<string, readonly number[]> {
-  const isThere = (broker: number): boolean => nodes.some(({ id }) => id === registeredNode(broker, image))
+  const isThere = (broker: number): boolean => nodes.some(({ id }) => id === nodeOf(broker, image.brokers))
   const found = [...image.topics.values()].map(({ name, partitions }): [string, number[]] => {
     const theirs = partitions.filter(
       ({ leader, replicas, isr }) =>

@@ -16,11 +16,18 @@ const COUNTED_MS = 24 * 3_600_000
 const MAX_FILE_BYTES = 2 ** 20
 const SHOWN_CLIENTS = 20
 
-/** Prints the host's time in seconds, then the list if there is one. Root does not read it, because it may be a link. */
+/**
+ * Prints the host's time in seconds, then the first broker's list if there is one. The list of an extra broker follows a line with
+ * its folder. Root does not read the lists, because they may be links.
+ */
 export const READ_LIST = asUser(
   USER,
   script(
-    `date +%s; cd "$1"; [ ! -e "$2" ] || timeout 10 head -c ${MAX_FILE_BYTES} "$2"`,
+    `date +%s; cd "$1"
+for folder in '' broker.*/; do
+  case "$folder" in broker.*[!0-9]*/) continue ;; esac
+  if [ -e "$folder$2" ]; then printf '\\n%s\\n' "$folder"; timeout 10 head -c ${MAX_FILE_BYTES} "$folder$2"; fi
+done`,
     LOG_FOLDER,
     UNSECURED_CLIENTS_FILE,
   ),
@@ -31,22 +38,30 @@ export const READ_LIST = asUser(
  * if a list cannot be read.
  */
 export async function unsecuredClientsOn(nodes: readonly Node[]): Promise<UnsecuredClient[]> {
-  return mergeClients((await Promise.all(nodes.map(readList))).flat())
+  return mergeClients((await Promise.all(nodes.map(readLists))).flat())
 }
 
-async function readList({ host, inventory }: Node): Promise<UnsecuredClient[]> {
-  const { stdout } = await host.run(READ_LIST)
+async function readLists(node: Node): Promise<UnsecuredClient[]> {
+  const { stdout } = await node.host.run(READ_LIST)
   const [seconds, ...lines] = stdout.trim().split('\n')
-  if (lines.length === 0) return []
   const nowMs = Date.now()
   const aheadMs = Number(seconds) * 1_000 - nowMs
+  const texts = lines.join('\n').split(/^(?=broker\.\d+\/$)/m)
+  const lists = texts.flatMap((text) => {
+    const folder = /^broker\.\d+\//.exec(text)?.[0] ?? ''
+    return clientsIn(text.slice(folder.length).trim(), folder, node)
+  })
+  return lists
+    .map((client) => ({ ...client, lastSeenMs: Math.min(client.lastSeenMs - aheadMs, nowMs) }))
+    .filter(({ lastSeenMs }) => nowMs - lastSeenMs < COUNTED_MS)
+}
+
+function clientsIn(text: string, folder: string, { host, inventory }: Node): UnsecuredClient[] {
   try {
-    return parseUnsecuredClients(lines.join('\n'))
-      .map((client) => ({ ...client, lastSeenMs: Math.min(client.lastSeenMs - aheadMs, nowMs) }))
-      .filter(({ lastSeenMs }) => nowMs - lastSeenMs < COUNTED_MS)
+    return text === '' ? [] : parseUnsecuredClients(text)
   } catch {
     throw new ProvisionError(
-      `${host.name}: ${LOG_FOLDER}/${UNSECURED_CLIENTS_FILE} is damaged, so its clients without TLS or login are not known. ` +
+      `${host.name}: ${LOG_FOLDER}/${folder}${UNSECURED_CLIENTS_FILE} is damaged, so its clients without TLS or login are not known. ` +
         `To start a new list: npm run provision -- restart --node ${inventory.id}`,
     )
   }

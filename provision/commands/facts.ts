@@ -61,6 +61,7 @@ echo "diskKiB $(df -Pk "$folder" | sed 1d | tr -s ' ' | cut -d' ' -f2,4)"
 if [ -e "$1/meta.properties" ]; then echo "served yes"; fi
 for folder in "$1"/broker.*; do
   for partition in "$folder"/*-[0-9]*/; do
+    case "$partition" in *-delete/ | *-stray/) continue ;; esac
     if [ -d "$partition" ] && [ -e "$folder/meta.properties" ]; then echo "brokerFolder \${folder##*/}"; break; fi
   done
 done

@@ -3,7 +3,7 @@ import { readFile } from '../commands/files.ts'
 import { keptFile, lookAtUsed, parseUsed } from '../commands/release.ts'
 import { withAddresses } from '../plan/node-addresses.ts'
 import { BROKER_UNIT, CONFIG_FILES, HOME, QUORUM_UNIT } from '../commands/host-layout.ts'
-import { planFromTexts, propertiesText } from '../plan/plan.ts'
+import { planFromTexts, processesOf, propertiesText } from '../plan/plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { HostReleases } from '../release/rollback-target.ts'
@@ -14,6 +14,7 @@ import { parseProperties } from '../../broker/config/properties-file.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
 import { securityModeOf, withSecurityOf } from '../plan/security.ts'
 import { isThere } from './files.ts'
+import { withPresentProcesses } from './kept-processes.ts'
 
 /** Only releases that can run a secure cluster have this file. */
 export const SIGN_OF_SECURITY = 'provision/on-host/anonymous-rights.ts'
@@ -27,7 +28,7 @@ export async function usedBy({ host }: Node): Promise<HostReleases> {
  * it.
  *
  * If the release is in use, its files are read from their normal places. The exception is an unfinished rollback, which
- * may not have restored all files yet. The nodes keep their present addresses and their present security.
+ * may not have restored all files yet. The nodes keep their present addresses, security and number of brokers.
  */
 export async function keptHost(
   node: Node,
@@ -46,12 +47,18 @@ export async function keptHost(
     )
   }
   const [serverProperties, quorumConfig, broker, quorum] = await Promise.all([
-    text(CONFIG_FILES[BROKER_UNIT]).then((kept) => withPresentSecurity(node, release, kept)),
+    text(CONFIG_FILES[BROKER_UNIT]),
     text(CONFIG_FILES[QUORUM_UNIT]),
     text(unitFileOf(BROKER_UNIT)),
     text(unitFileOf(QUORUM_UNIT)),
   ])
-  const kept = { serverProperties, quorumConfig, units: { [BROKER_UNIT]: broker, [QUORUM_UNIT]: quorum } }
+  const present = await presentSettings(node)
+  const texts = {
+    serverProperties: await withPresentSecurity(node, release, serverProperties, present),
+    quorumConfig,
+    units: { [BROKER_UNIT]: broker, [QUORUM_UNIT]: quorum },
+  }
+  const kept = await withPresentProcesses(node, release, texts, processesOf(present))
   return { ...node, plan: planFromTexts(node.inventory, withAddresses(kept, node.inventory, places)) }
 }
 
@@ -62,14 +69,21 @@ export function lacksSecurity(release: string): ProvisionError {
   )
 }
 
-/** The `kept` settings may be from a time when the cluster was more open. */
-async function withPresentSecurity(node: Node, release: string, kept: string): Promise<string> {
+async function presentSettings(node: Node): Promise<ReadonlyMap<string, string>> {
   const [present] = await propertiesOn([node])
-  if (present === undefined) {
-    throw new ProvisionError(
-      `${node.host.name}: ${CONFIG_FILES[BROKER_UNIT]} is missing or has no listeners. First run: npm run provision -- apply`,
-    )
-  }
+  if (present !== undefined) return present
+  throw new ProvisionError(
+    `${node.host.name}: ${CONFIG_FILES[BROKER_UNIT]} is missing or has no listeners. First run: npm run provision -- apply`,
+  )
+}
+
+/** The `kept` settings may be from a time when the cluster was more open. */
+async function withPresentSecurity(
+  node: Node,
+  release: string,
+  kept: string,
+  present: ReadonlyMap<string, string>,
+): Promise<string> {
   if (securityModeOf(present) === 'none') return kept
   if (!(await isThere(node.host, `${HOME}/releases/${release}/${SIGN_OF_SECURITY}`)))
     throw lacksSecurity(release)

@@ -7,8 +7,10 @@
  * It also works the other way round. If brokers run with old values of dynamic settings, they get the new ones through
  * the quorum, so that none needs a restart.
  */
+import { brokerIdsOf } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Pending } from '../plan/difference.ts'
+import { processesOf } from '../plan/plan.ts'
 import { maskValue } from '../operator/secrets.ts'
 import { defaultText, differingKeys, keysThatWantARestart } from '../plan/settings-in-effect.ts'
 import { setSetting, unsetSetting } from '../cluster/broker-admin.ts'
@@ -44,8 +46,7 @@ export function lookAtRuntimeSettings(
   const pending: RuntimeSettings['pending'][number][] = told
   const remarks: string[] = []
   for (const [broker, settings] of brokerConfigs) {
-    const host =
-      broker === ALL_BROKERS ? hosts[0] : hosts.find(({ inventory }) => String(inventory.id) === broker)
+    const host = broker === ALL_BROKERS ? hosts[0] : hosts.find((one) => runs(one, broker))
     const whose = broker === ALL_BROKERS ? 'all brokers' : `broker ${broker}`
     const planned: Settings = host === undefined ? NONE : host.plan.settings
     for (const [key, value] of settings) {
@@ -59,7 +60,7 @@ export function lookAtRuntimeSettings(
       }
       const taken: Pending = {
         kind: 'setting',
-        name: broker === ALL_BROKERS ? `${key} of all brokers` : key,
+        name: broker === String(host.inventory.id) ? key : `${key} of ${whose}`,
         before: maskValue(key, value),
         after: wanted === undefined ? 'its default' : maskValue(key, wanted),
         done: `removed ${key}=${maskValue(key, value)}, which was set while ${whose} ran`,
@@ -69,6 +70,10 @@ export function lookAtRuntimeSettings(
     }
   }
   return { pending, remarks }
+}
+
+function runs({ inventory, plan }: PlannedHost, broker: string): boolean {
+  return brokerIdsOf(inventory.id, processesOf(plan.settings)).map(String).includes(broker)
 }
 
 /** The dynamic keys for which some broker runs with another value than planned. Leaves out keys that need a restart. */

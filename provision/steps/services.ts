@@ -51,6 +51,8 @@ export interface ReleasedHost extends PlannedHost {
   readonly usersAuthority?: Authority
   /** The operator's own private key and certificates for clients, as PEM. */
   readonly forClients?: string
+  /** How many brokers a new cluster would run on each host. Only if cluster.yaml says `auto`. */
+  readonly automaticProcesses?: number
 }
 
 const START_TIMEOUT_MS = 90_000
@@ -141,7 +143,8 @@ function isCutOff(state: UnitState, addresses: OwnAddresses): boolean {
 }
 
 function serves(view: ClusterView | undefined, unit: Unit, node: number): boolean {
-  if (unit === BROKER_UNIT) return view?.image?.brokers.has(node) === true
+  const brokers = [...(view?.image?.brokers.values() ?? [])]
+  if (unit === BROKER_UNIT) return brokers.some((broker) => (broker.node ?? broker.id) === node)
   return view?.members.some((member) => member.node === node && member.healthy) === true
 }
 

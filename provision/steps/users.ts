@@ -2,14 +2,16 @@
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { AdminRequest } from '../../tools/users.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
-import { ask } from '../cluster/broker-admin.ts'
+import { portsOfBrokers } from '../cluster-file/processes.ts'
+import { askAt } from '../cluster/broker-admin.ts'
 import { viewFromAny } from '../cluster/cluster-view.ts'
 import type { Node } from '../hosts/node.ts'
+import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
 import { plannedMode } from '../plan/plan.ts'
 import { differencesFrom, firstUserOf, remarksOn, type Change } from '../users/differences.ts'
-import type { PlannedHost } from './services.ts'
+import { nodesOf, type PlannedHost } from './services.ts'
 
 export interface UsersLook {
   readonly pending: readonly Pending[]
@@ -44,10 +46,13 @@ export function lookAtUsers(
   }
 }
 
-/** Returns why some brokers have not confirmed the change. */
-export async function send(nodes: readonly Node[], request: AdminRequest): Promise<readonly string[]> {
-  return (await ask<{ unconfirmed: readonly string[] }>(nodes[0]!, nodes, ['users'], JSON.stringify(request)))
-    .unconfirmed
+/** Sends the request to every broker of the hosts. Returns why some have not confirmed the change. */
+export async function send(hosts: readonly PlannedHost[], request: AdminRequest): Promise<readonly string[]> {
+  const brokers = nodesOf(hosts).flatMap(({ address, processes }) =>
+    portsOfBrokers(9092, processes).map((port) => hostAndPort(address, port)),
+  )
+  const input = JSON.stringify(request)
+  return (await askAt<{ unconfirmed: readonly string[] }>(hosts[0]!, brokers, ['users'], input)).unconfirmed
 }
 
 export async function imageOn(nodes: readonly Node[]): Promise<MetadataImage> {

@@ -1,7 +1,9 @@
 /** Chooses the listener and the login of a user, and returns the settings for a client. */
 import { certificatesIn, keyIn } from '../../broker/runtime/pem.ts'
+import { extraPortsOf } from '../cluster-file/processes.ts'
 import type { UserSettings } from '../cluster-file/security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { processesOf } from '../plan/plan.ts'
 import { PROTOCOL_MAP } from '../plan/security.ts'
 import { entryOf, withGroup } from './rights.ts'
 import {
@@ -29,6 +31,8 @@ export interface ClientSettings {
   readonly client: Client
   readonly listener: string
   readonly bootstrap: readonly string[]
+  /** Further ports that the client must reach. Only if the nodes run several brokers. */
+  readonly extraPorts?: readonly number[]
   readonly securityProtocol: string
   readonly mechanism: Mechanism | null
   /** The certificates to trust, as PEM. */
@@ -71,6 +75,7 @@ export async function connect(cluster: UserCluster, who: Who, wishes: Wishes): P
   const { client } = wishes
   const listener = checkWishes(cluster, who.user, wishes)
   const bootstrap = cluster.bootstrap[listener]!
+  const extraPorts = extraPortsOf(bootstrap, processesOf(cluster.properties))
   const trust = isSecure(cluster) ? await cluster.trust() : undefined
   const login = await loginOf(cluster, who, wishes)
   const { write = [], read = [], groups = [], admin = false } = withGroup(who.name, who.user)
@@ -82,6 +87,7 @@ export async function connect(cluster: UserCluster, who: Who, wishes: Wishes): P
     client,
     listener,
     bootstrap,
+    ...(extraPorts.length > 0 && { extraPorts }),
     securityProtocol: protocolOf(login),
     mechanism: mechanismOf(login) ?? null,
     authority: trust ?? null,

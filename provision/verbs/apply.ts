@@ -1,6 +1,7 @@
 /** `apply` creates the cluster, or changes only what differs from its description. It also runs if no command is named. */
 import path from 'node:path'
 
+import { extraPortsLines } from '../cluster-file/processes.ts'
 import { DOCKER_HOST } from '../local/listen-for-others.ts'
 import { DEFAULT_FOLDER, provisionLocal, type ProvisionLocalResult } from '../local/provision-local.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
@@ -50,10 +51,19 @@ function provisioned(result: ProvisionHostsResult): Outcome {
       ...changes,
       `${counts}. Clients connect to\n\n  ${result.bootstrap.join(',')}`,
       ...Object.entries(result.bootstrapByListener).map(([name, all]) => `  ${all.join(',')}  (${name})`),
+      ...[...extraPortsLines(result.extraPorts), ...addedLines(result)].map((line) => `\n${line}`),
       `\nThe settings for a client: npm run provision -- connect${usersText(result)}`,
     ].join('\n'),
     json: { ok: true, ...result, changed },
   }
+}
+
+function addedLines({ addedBrokers = [], processes }: ProvisionHostsResult): string[] {
+  if (addedBrokers.length === 0) return []
+  return [
+    `New brokers: ${addedBrokers.join(', ')}. They get replicas only of new partitions. To give them their share of the existing ones: ` +
+      `npm run provision -- set-brokers ${processes}`,
+  ]
 }
 
 function describeLocal(result: ProvisionLocalResult, elapsedMs: number): string {

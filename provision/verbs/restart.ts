@@ -15,9 +15,9 @@ export const restart = verb<AcceptUnavailable & { readonly node?: number }>({
   description:
     'Restarts the brokers one at a time, controller last. Waits until each is back in sync and leads its partitions again ' +
     'before it restarts the next. Refused if partitions would become unavailable.\n\n' +
-    'With --node, other hosts may be unreachable.',
+    'The brokers of one node restart together. With --node, other hosts may be unreachable.',
   options: [
-    nodeOption('restart only the broker of this node'),
+    nodeOption('restart only the brokers of this node'),
     acceptUnavailableOption(),
     withoutOption(),
     clusterNameOption(),

@@ -13,7 +13,7 @@ export const rollback = verb<AcceptUnavailable>({
   summary: 'go back to the previous release, one node at a time',
   description:
     'Goes back to the previous release, one node at a time, with the settings and units that it was started with. ' +
-    'If an upgrade stopped half-way, only the nodes with the new release go back.',
+    'If an upgrade stopped half-way, only the nodes with the new release go back. The nodes keep their number of brokers.',
   options: [acceptUnavailableOption(), withoutOption(), clusterNameOption()],
   async hosts({ target, ...options }, { acceptUnavailable = false }) {
     const { rollbackHosts } = await import('../apply/rollback.ts')

@@ -20,6 +20,7 @@ import { asTyped } from '../../broker/runtime/as-typed.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
 import { userProblem } from '../cluster-file/cluster-file.ts'
 import { LOGINS, type UserSettings } from '../cluster-file/security.ts'
+import { extraPortsLines } from '../cluster-file/processes.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { createProgress, silentProgress, type Progress } from '../operator/progress.ts'
 import { UsageError } from '../operator/provision-error.ts'
@@ -153,6 +154,7 @@ export const connect = userVerb<Wishes & { readonly output?: string }>({
     if (name !== undefined) checkUser(name)
     const { connectAs } = await import('../users/connect.ts')
     const settings = await withCluster((cluster) => connectAs(cluster, name, wishes))
+    for (const line of extraPortsLines(settings.extraPorts)) progress.line(line)
     if (output === undefined) warnOfNpm(progress)
     else await writePrivately(output, `${settings.snippet}\n`)
     const text =
@@ -209,7 +211,8 @@ The lines above let the user ${user} in. The password is shown only this once. F
 }
 
 function admitted(credentials: Credentials, progress: Progress): Outcome {
-  for (const remark of credentials.remarks ?? []) progress.line(remark)
+  for (const line of [...(credentials.remarks ?? []), ...extraPortsLines(credentials.extraPorts)])
+    progress.line(line)
   if (credentials.password !== undefined)
     progress.line('The settings have the password. It is shown only this once.')
   progress.line(

@@ -234,6 +234,12 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
         return `${fromPort as string} ${toPort as string} ${from}`
       })
     expect(admitted.toSorted((a, b) => a.localeCompare(b))).toEqual([
+      // Eight vCPUs run four brokers.
+      ...[10, 11, 12].flatMap((thousands) => [
+        `${thousands}091 ${thousands}092 the nodes`,
+        `${thousands}092 ${thousands}092 10.20.0.0/16`,
+        `${thousands}092 ${thousands}092 198.51.100.0/24`,
+      ]),
       '22 22 203.0.113.0/24',
       '2379 2380 the nodes',
       '9091 9091 the nodes',

@@ -105,14 +105,16 @@ test('the checks of an instance type leave out what cluster.yaml accepts', async
 
 test('the security group admits only the named ranges and the nodes', async () => {
   const listeners = 'listeners: { MUTUAL: { port: 9094, login: certificate } }'
-  const { resources } = await synthesize(clusterFile('clientsFrom: [10.20.0.0/16]', listeners))
+  const { resources } = await synthesize(
+    clusterFile('clientsFrom: [10.20.0.0/16]', `${listeners}\nbroker: { processes: 2 }`),
+  )
   const rules = resources('aws_vpc_security_group_ingress_rule').map((rule) => ({
     ports: `${rule['from_port'] as number}-${rule['to_port'] as number}`,
     from: rule['cidr_ipv4'] ?? 'group',
     // Whether the rule refers to its own security group.
     itself: rule['referenced_security_group_id'] === rule['security_group_id'],
   }))
-  expect(rules).toHaveLength(6)
+  expect(rules).toHaveLength(9)
   expect(rules).toEqual(
     expect.arrayContaining([
       { ports: '22-22', from: '203.0.113.0/24', itself: false },
@@ -121,8 +123,35 @@ test('the security group admits only the named ranges and the nodes', async () =
       { ports: '9091-9091', from: 'group', itself: true },
       { ports: '9092-9093', from: 'group', itself: true },
       { ports: '2379-2380', from: 'group', itself: true },
+      { ports: '10092-10092', from: '10.20.0.0/16', itself: false },
+      { ports: '10094-10094', from: '10.20.0.0/16', itself: false },
+      { ports: '10091-10092', from: 'group', itself: true },
     ]),
   )
+})
+
+test("with broker.processes: auto, the instance type's vCPUs decide which further ports are open", async () => {
+  const { resources, stack } = await synthesize(clusterFile('clientsFrom: [10.20.0.0/16]'))
+  const extra = resources('aws_vpc_security_group_ingress_rule').filter((rule) => 'count' in rule)
+  const ports = extra.map((rule) => rule['from_port'] as number)
+  expect(ports.toSorted((a, b) => a - b)).toEqual([10091, 10092, 11091, 11092, 12091, 12092])
+  for (const { count } of extra) expect(count).toContain('default_vcpus')
+  expect(stack.output['brokers_per_node']!.value).toContain('default_vcpus')
+})
+
+test.each([
+  ['one broker', '', 'broker: { processes: 1 }', 9093],
+  ['memory for two', '', 'broker: { memoryMiB: 2048 }', 10092],
+  [
+    'ranges for two',
+    `clientsFrom: [${Array.from({ length: 20 }, (_, i) => `10.${i}.0.0/16`).join(', ')}]`,
+    '',
+    10092,
+  ],
+])('with %s, no rule has the port of a further broker', async (_name, aws, rest, highest) => {
+  const rules = (await synthesize(clusterFile(aws, rest))).resources('aws_vpc_security_group_ingress_rule')
+  expect(Math.max(...rules.map((rule) => rule['to_port'] as number))).toBe(highest)
+  expect(rules.length).toBeLessThanOrEqual(60)
 })
 
 test('nodes get their zones and addresses by their ids', async () => {
@@ -171,7 +200,7 @@ test('the stack has no private key, and outputs the host keys of the running ins
   const privateKey = await readFile(path.join(folder, 'keys/host-keys/demo-1'), 'utf8')
   expect(privateKey).toMatch(/^-----BEGIN OPENSSH PRIVATE KEY-----/)
   expect(text).not.toContain(privateKey.split('\n')[2])
-  expect(Object.keys(stack.output)).toEqual(['inventory'])
+  expect(Object.keys(stack.output)).toEqual(['brokers_per_node', 'inventory'])
   const { nodes } = stack.output['inventory']!.value as { nodes: { hostKeys: string[] }[] }
   for (const { hostKeys } of nodes) {
     expect(hostKeys).toEqual([expect.stringMatching(/^\$\{terraform_data\..*\.output\["publicKey"\]\}$/)])

@@ -10,6 +10,7 @@ import { awsClusterFile, synthesize } from '../support/synthesized-stack.ts'
  */
 const RECORDED = path.resolve(import.meta.dirname, '../fixtures/aws-resources-5d4c42a.json')
 const RULES = 'aws_vpc_security_group_ingress_rule'
+const RECORDS = 'terraform_data'
 const HOST_KEY = /ssh-ed25519 [A-Za-z0-9+/=]+(?! me@here)/g
 
 let folder: string
@@ -25,9 +26,12 @@ test('every resource keeps its address and arguments, with default settings', as
   const { resource } = JSON.parse(placed, (key, value: unknown) =>
     key === 'precondition' ? undefined : value,
   ) as { resource: Record<string, Record<string, { from_port?: number }>> }
-  // The only new resource is the rule for the brokers' own port.
-  const former = Object.entries(resource[RULES]!).filter(([, rule]) => rule.from_port !== 9091)
-  expect({ ...resource, [RULES]: Object.fromEntries(former) }).toEqual(
+  // New are only the rules for the brokers' own port and for extra brokers, and the record of their number.
+  const rules = Object.entries(resource[RULES]!).filter(
+    ([, { from_port: port = 0 }]) => port !== 9091 && port < 10_000,
+  )
+  const records = Object.entries(resource[RECORDS]!).filter(([name]) => !name.startsWith('brokers-per-node'))
+  expect({ ...resource, [RULES]: Object.fromEntries(rules), [RECORDS]: Object.fromEntries(records) }).toEqual(
     JSON.parse(await readFile(RECORDED, 'utf8')),
   )
 })

@@ -340,7 +340,8 @@ export class ProvisionedHosts {
       })),
       ssh: { identityFile: this.machines.identityFile },
       quorum: { etcd: { file: this.#etcd } },
-      broker: { settings },
+      // With auto, the number would depend on the cores of the machine that runs the tests.
+      broker: { settings, processes: 1 },
       accept,
       ...this.keys,
     })

@@ -4,6 +4,7 @@ import type { HostsPlan } from '../../../provision/apply/apply-hosts.ts'
 const empty: HostsPlan = {
   cluster: 'demo',
   security: 'required',
+  processes: 1,
   nodes: [
     { id: 1, name: 'b-1' },
     { id: 2, name: 'b-2' },
@@ -12,6 +13,7 @@ const empty: HostsPlan = {
   services: [],
   order: [],
   unavailable: [],
+  leaving: [],
   remarks: [],
 }
 
@@ -118,4 +120,9 @@ test('a plan has colours only on a terminal', () => {
 test('the plan of an open cluster says what secure would change', () => {
   expect(formatPlan({ ...empty, security: 'none' }, {})).toMatch(/-- secure would:.*port 9091/s)
   expect(formatPlan({ ...empty, security: 'optional' }, {})).toContain('secure --require would:')
+})
+
+test('a plan names the brokers that cannot leave yet, and the command that empties them', () => {
+  const text = formatPlan({ ...empty, leaving: ['broker 1001 on node 1 has 2 replicas'] }, {})
+  expect(text).toContain('-- set-brokers 1 moves them first:\n  broker 1001 on node 1 has 2 replicas\n')
 })

@@ -247,3 +247,7 @@ test.each([[`${FIXED}=24`], [`${DYNAMIC}=1000`]])(
   },
   120_000,
 )
+
+test.each(['broker.processes=2', 'broker.processes='])('set %s points to set-brokers', async (word) => {
+  await expect(set(word)).rejects.toThrow('npm run provision -- set-brokers N')
+})

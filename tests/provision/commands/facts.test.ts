@@ -81,3 +81,18 @@ test('a port is not reported if its process has already ended', () => {
   const { listeners } = parseFacts(execFileSync(argv[0]!, argv.slice(1), { encoding: 'utf8', env }))
   expect(listeners.map(({ port }) => port)).toEqual([2380])
 })
+
+test('the folder of an extra broker counts only if it has partitions', () => {
+  const logs = newPath('logs')
+  for (const folder of [
+    'broker.1001/orders-0',
+    `broker.2001/orders-1.${'0'.repeat(32)}-delete`,
+    'broker.3001',
+  ]) {
+    mkdirSync(`${logs}/${folder}`, { recursive: true })
+    writeFileSync(`${logs}/${folder.split('/')[0]}/meta.properties`, '')
+  }
+  const { argv } = askFacts(logs)
+  const { brokerFolders } = parseFacts(execFileSync(argv[0]!, argv.slice(1), { encoding: 'utf8' }))
+  expect(brokerFolders).toEqual(['broker.1001'])
+})

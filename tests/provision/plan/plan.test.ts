@@ -154,3 +154,13 @@ test("a unit's digest changes if what the unit runs changes, and not otherwise",
   expect(newMemory.digests[BROKER_UNIT]).not.toBe(before[BROKER_UNIT])
   expect(plan().digests).toEqual(before)
 })
+
+test("several brokers share the heap, and the unit's other limits hold for the node", () => {
+  const [one, four] = [plan({ processes: 1 }), plan({ processes: 4 })]
+  expect(one).toEqual(plan())
+  expect(one.serverProperties).not.toContain('broker.processes')
+  expect(four.serverProperties).toBe(one.serverProperties.replace('node.id=2\n', '$&broker.processes=4\n'))
+  const heap = /(?<=--max-old-space-size=)\d+/
+  const shared = one.units['broker.service'].replace(heap, (all) => String(Math.floor(Number(all) / 4)))
+  expect(four.units).toEqual({ ...one.units, 'broker.service': shared })
+})

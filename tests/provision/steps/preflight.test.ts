@@ -139,3 +139,14 @@ test('a finding is accepted only by its own kind, and a taken port never', () =>
   const [ports] = findings(host({ listeners: [listener(9092)] }), WANTED)
   expect(isAccepted(ports!, ['os', 'cores', 'memory', 'disk', 'clock'])).toBe(false)
 })
+
+test('the ports of extra brokers must be free, unless the brokers have them already', () => {
+  const listeners = [listener(10092, 'broker.service'), listener(11094), listener(10404), listener(12092)]
+  const wanted = { ...WANTED, brokerPorts: [9094], settings: { 'metrics.listener': ':9404' } }
+  expect(findings(host({ listeners }), wanted)).toEqual([])
+  expect(findings(host({ listeners }), { ...wanted, processes: 3 }).map(({ text }) => text)).toEqual(
+    [11094, 10404].map(
+      (port) => `has port ${port} taken by java (pid 812); one of its 3 brokers (broker.processes) needs it`,
+    ),
+  )
+})

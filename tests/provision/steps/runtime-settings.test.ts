@@ -7,6 +7,7 @@ const machine = new ScriptedHost([[/broker-admin/, '{"ok":true}']])
 const hosts = [1, 2].map((id): PlannedHost => {
   const settings = new Map([
     ['node.id', String(id)],
+    ['broker.processes', '2'],
     ['log.retention.hours', '72'],
     ['ssl.key.password', 'planned'],
   ])
@@ -53,4 +54,17 @@ test('a dynamic setting that cluster.yaml lacks is reported, but not removed', (
 test('a plan shows no secret values of dynamic settings', () => {
   const { pending } = look({ '1': { 'ssl.key.password': 'other' } })
   expect(JSON.stringify(pending)).not.toMatch(/other|planned/)
+})
+
+test('a setting of an extra broker is removed at its own port, and that of a former broker is only reported', async () => {
+  const { pending, remarks } = look({
+    '1002': { 'log.retention.hours': '24' },
+    '2002': { 'log.retention.hours': '1' },
+  })
+  expect(pending).toMatchObject([{ node: 2, pending: { name: 'log.retention.hours of broker 1002' } }])
+  expect(remarks).toEqual([expect.stringContaining('while broker 2002 ran')])
+  await pending[0]!.pending.carryOut()
+  expect(machine.ran.at(-1)).toMatch(
+    /--bootstrap 10.0.1.12:10092 unset --key log.retention.hours --broker 1002$/,
+  )
 })

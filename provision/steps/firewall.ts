@@ -1,0 +1,57 @@
+/** Finds ports that brokers are about to use, but that a firewall keeps closed. Changes nothing. */
+import path from 'node:path'
+
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { brokersOpenedByStack } from '../cluster-file/inventory.ts'
+import { portsOfBrokers } from '../cluster-file/processes.ts'
+import { lookForBlocked } from '../commands/addresses.ts'
+import { BROKERS_PORT } from '../commands/host-layout.ts'
+import type { Node } from '../hosts/node.ts'
+
+/**
+ * Returns a line for each host that cannot reach a port on some nodes. Ends with the first such port, because each one takes
+ * seconds. A refused connection has passed the firewall, so it counts only with `mustListen`.
+ */
+export async function blockedBetween(
+  nodes: readonly Node[],
+  ports: readonly number[],
+  { mustListen = false } = {},
+): Promise<string[]> {
+  const addresses = nodes.map(({ inventory }) => inventory.address)
+  for (const port of ports) {
+    const blocked = await Promise.all(
+      nodes.map(async ({ host }) => {
+        const found = (await host.run(lookForBlocked(port, addresses, { mustListen }))).stdout.trim()
+        return found === ''
+          ? []
+          : [`${host.name} cannot reach port ${port} of ${found.replaceAll('\n', ', ')}`]
+      }),
+    )
+    if (blocked.flat().length > 0) return blocked.flat()
+  }
+  return []
+}
+
+/** Says why the firewall does not let each node run this many brokers, and what to do. Undefined if it does. */
+export async function closedForExtraBrokers(
+  nodes: readonly Node[],
+  file: ClusterFile,
+  { processes, isSecure }: { readonly processes: number; readonly isSecure: boolean },
+): Promise<string | undefined> {
+  const opened = await brokersOpenedByStack(file)
+  if (opened !== undefined && opened < processes) {
+    return (
+      `the security group on AWS has the ports of ${opened} broker${opened === 1 ? '' : 's'} on each node, not of ${processes}. To open ` +
+      `the others, have "processes: ${processes}" under "broker:" in ${path.basename(file.path)}, and run: npm run deploy`
+    )
+  }
+  const extra = (port: number): number[] => portsOfBrokers(port, processes).slice(1)
+  const ports = extra(isSecure ? BROKERS_PORT : 9092)
+  const blocked = await blockedBetween(nodes, ports)
+  if (blocked.length === 0) return undefined
+  return [
+    ...blocked,
+    `With ${processes} brokers on a node, your firewall must open port ${ports.join(', ')} between the nodes, and port ` +
+      `${extra(9092).join(', ')} to all clients that reach 9092`,
+  ].join('\n')
+}
