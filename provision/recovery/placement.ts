@@ -16,9 +16,12 @@ export class Placement {
   /** The node of each broker whose log directories were read. */
   readonly #nodeOf: ReadonlyMap<number, number>
   readonly #starting: ReadonlySet<number>
+  /** The nodes whose release reads the folders of all brokers. */
+  readonly #readWhole: readonly number[]
 
   constructor(nodes: readonly NodeEvidence[]) {
     this.#nodes = nodes.map(({ node }) => node)
+    this.#readWhole = nodes.flatMap(({ node, brokers }) => (brokers === undefined ? [] : [node]))
     this.#starting = new Set(nodes.flatMap(brokersOf))
     this.#nodeOf = new Map(
       nodes.flatMap((evidence) => {
@@ -37,7 +40,13 @@ export class Placement {
    * Returns the assignment in the snapshot. If the partition has moved since, so that other nodes have the best logs, returns
    * the nodes that have one. On each node, the broker with the better log has the replica.
    */
-  from(assigned: readonly number[], logs: readonly Replica[], best: BestLogs): readonly number[] {
+  from(
+    assigned: readonly number[],
+    logs: readonly Replica[],
+    best: BestLogs,
+    isMoving: boolean,
+  ): readonly number[] {
+    const heirOf = (id: number): number => this.#heirOf(id, isMoving)
     const keepers = keepersOf(logs, best, assigned)
     const nodeOf = (id: number): number => nodeOfBroker(id, this.#nodes)
     const moved = [...keepers.values()].filter(
@@ -46,10 +55,10 @@ export class Placement {
     const holding = assigned.flatMap((id) => keepers.get(nodeOf(id)) ?? [])
     if (moved.length > 0) return [...new Set([...holding, ...moved])]
     // A move between two brokers of a node goes on.
-    if (holding.every((id) => assigned.includes(id)) && assigned.every((id) => this.#heirOf(id) === id))
+    if (holding.every((id) => assigned.includes(id)) && assigned.every((id) => heirOf(id) === id))
       return assigned
     return onePerNode(
-      assigned.map((id) => keepers.get(nodeOf(id)) ?? this.#heirOf(id)),
+      assigned.map((id) => keepers.get(nodeOf(id)) ?? heirOf(id)),
       nodeOf,
     )
   }
@@ -74,9 +83,13 @@ export class Placement {
     })
   }
 
-  /** The first broker takes the place of an extra broker that its node no longer starts. */
-  #heirOf(broker: number): number {
-    return this.#starting.has(broker) ? broker : (this.#nodeOf.get(broker) ?? broker)
+  /**
+   * The first broker takes the place of an extra broker that its node no longer starts. A broker without a folder stays, so that
+   * it is reported. But if its partition was moving, set-brokers has emptied and removed the folder since.
+   */
+  #heirOf(broker: number, isMoving: boolean): number {
+    if (this.#starting.has(broker)) return broker
+    return this.#nodeOf.get(broker) ?? (isMoving ? nodeOfBroker(broker, this.#readWhole) : broker)
   }
 }
 

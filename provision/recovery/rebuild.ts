@@ -160,7 +160,7 @@ function rebuildTopic(
         ? placement.fromLogs(logs, best, everybody)
         : id === undefined
           ? placement.withoutAbsent(assigned)
-          : placement.from(assigned, logs, best)
+          : placement.from(assigned, logs, best, value?.reassignments?.has(index) === true)
     told.remarks.push(...setAside(place, logs, replicas))
     const epoch = Math.max(best.lastEpoch, known.states.get(name)?.get(index)?.leaderEpoch ?? 0, 0)
     return {

@@ -14,9 +14,9 @@ import { audited } from '../hosts/audit.ts'
 import { backUpReplaced } from '../cluster/backups.ts'
 import { quorumAlarm, viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
 import { securityModeOn } from '../cluster/security-mode.ts'
-import { asUser } from '../commands/shell.ts'
+import { asUser, command } from '../commands/shell.ts'
 import { loadMetadata } from '../commands/backups.ts'
-import { putFile, putFolder } from '../commands/files.ts'
+import { putFile } from '../commands/files.ts'
 import { isRunning } from '../commands/units.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { BROKER_UNIT, LOG_ACCESS, QUORUM_UNIT, USER } from '../commands/host-layout.ts'
@@ -266,7 +266,9 @@ async function vouch({ nodes }: Gathered): Promise<void> {
     nodes.map(async ({ host: { host }, bootId, directories }) => {
       for (const { path, broker, problem } of directories) {
         if (bootId === undefined || problem !== undefined) continue
-        if (broker !== undefined) await host.run(asUser(USER, putFolder(path, LOG_ACCESS)))
+        // An extra broker that has never run has no folder yet.
+        if (broker !== undefined)
+          await host.run(asUser(USER, command('mkdir', '-p', '-m', LOG_ACCESS.mode, path)))
         await host.run(asUser(USER, putFile(`${path}/${COMPLETE_SINCE}`, access)), {
           stdin: encodeCompleteSince(bootId, 0),
         })

@@ -81,7 +81,7 @@ function endedProblem(
     {
       ...common,
       kind: 'extra-broker-missing',
-      text: `${name} does not run, but ${replicas} replicas are assigned to it`,
+      text: `${name} does not run, but has ${replicas === 1 ? '1 replica' : `${replicas} replicas`}`,
       cause: `broker.processes is ${processes} on this node, which does not include this broker.`,
       command: `${SET_BROKERS} ${(id - node.id) / BROKER_STEP + 1}; afterwards set-brokers can lower the number again`,
     },
@@ -141,6 +141,8 @@ function unfinishedProblem(serving: readonly Serving[], { wantedProcesses }: Clu
     byNumber.size > 1
       ? `the nodes run different numbers of brokers: ${[...byNumber].map(([count, nodes]) => `${count} on ${namesOf(nodes)}`).join('; ')}`
       : `extra brokers have none of their node's replicas: ${unused.join('; ')}`
-  const command = `${SET_BROKERS} ${wantedProcesses ?? Math.max(...byNumber.keys())}`
+  // cluster.yaml gets a lower number only after the replicas have moved.
+  const lower = byNumber.size > 1 ? '' : '; if you were lowering the number, pass the lower one instead'
+  const command = `${SET_BROKERS} ${wantedProcesses ?? Math.max(...byNumber.keys())}${lower}`
   return [{ kind: 'set-brokers-unfinished', text, command }]
 }

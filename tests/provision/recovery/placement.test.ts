@@ -112,6 +112,12 @@ test('whatever the logs and the snapshot are, only best logs are in sync, and no
   }
 })
 
+test('a move from a broker whose folder was removed since is over, and no loss', () => {
+  const move = { addingReplicas: [1], removingReplicas: [2001] }
+  const { topics, losses } = rebuilt({ logs: { 1: GOOD, 2: GOOD }, assigned: [1, 2, 2001], move })
+  expect([topics[0]!.partitions[0]!.replicas, losses]).toEqual([[1, 2], []])
+})
+
 test('brokers whose folders were not read count as a loss', () => {
   const scene = { logs: { 2: GOOD }, assigned: [1001, 2, 1004, 4] }
   const [first, ...others] = nodesOf(scene)

@@ -157,7 +157,7 @@ test('restarts of an extra broker are a notice, then a warning, and are forgotte
 
 test('replicas of a broker that its node does not start need a higher number', () => {
   expect(diagnose(cluster({ assignment: [[1, 2002, 3]] }))[0]).toMatchObject({
-    problem: 'broker 2002 of node 2 does not run, but 1 replicas are assigned to it',
+    problem: 'broker 2002 of node 2 does not run, but has 1 replica',
     command: expect.stringContaining('set-brokers 3;'),
   })
 })
@@ -173,12 +173,12 @@ test('unused extra brokers are a notice with the number of cluster.yaml, unless 
   const unused = (partitions: number): ClusterFacts =>
     cluster({ assignment: Array.from({ length: partitions }, () => [1, 2, 3]) })
   expect(diagnose(unused(3))).toEqual([])
-  expect(diagnose({ ...unused(4), wantedProcesses: 1 })).toMatchObject([
+  expect(diagnose({ ...unused(4), wantedProcesses: 3 })).toMatchObject([
     {
       severity: 'notice',
       problem:
         "extra brokers have none of their node's replicas: 1001 on node 1; 1002 on node 2; 1003 on node 3",
-      command: 'npm run provision -- set-brokers 1',
+      command: expect.stringMatching(/^npm run provision -- set-brokers 3; if you were lowering/),
     },
   ])
 })
