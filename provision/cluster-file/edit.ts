@@ -1,7 +1,7 @@
 /**
- * Changes settings, `release`, `security` and users in the text of a cluster.yaml. All other lines stay as they are. The result is
- * compared with the document as YAML reads it. So if this code does not understand a layout, it refuses the change and never
- * damages the file.
+ * Changes settings, `release`, `security`, `broker.processes` and users in the text of a cluster.yaml. All other lines stay as they
+ * are. The result is compared with the document as YAML reads it. So if this code does not understand a layout, it refuses the
+ * change and never damages the file.
  */
 import { isDeepStrictEqual } from 'node:util'
 
@@ -63,6 +63,17 @@ export function withRelease(text: string, release: string, file: string, environ
 /** Returns the text with this level of security. Throws ProvisionError. */
 export function withSecurity(text: string, mode: SecurityMode, file: string, environment?: string): string {
   return withTopValue(text, 'security', mode, file, environment)
+}
+
+/** Returns the text with this number of brokers on each node. Throws ProvisionError. */
+export function withProcesses(text: string, processes: number, file: string, environment?: string): string {
+  const place = environment === undefined ? ['broker'] : placeOfOverride(environment, ['broker'])
+  if (parseDocument(text).getIn([...place, 'processes']) === processes) return text
+  const after = withEntry(text, place, 'processes', String(processes))
+  if (after !== undefined) return after
+  throw new ProvisionError(
+    `${file}: a program cannot change the number of brokers in its layout. Write "processes: ${processes}" under ${place.join('.')}, and run this again`,
+  )
 }
 
 function withTopValue(text: string, key: string, value: string, file: string, environment?: string): string {

@@ -17,6 +17,11 @@ export interface Move {
   readonly to: readonly number[]
 }
 
+/** Returns the brokers that get a new replica. */
+export function newBrokers({ from, to }: Move): number[] {
+  return to.filter((id) => !from.includes(id))
+}
+
 /** A partition whose new replicas are still being chosen. */
 export interface Place extends Omit<Move, 'to'> {
   to: readonly number[]

@@ -1,5 +1,6 @@
 /** Limits the rate at which moving replicas are copied, and removes the limit. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
+import type { SettingsToAlter } from '../../tools/broker-admin.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { alterSettings } from '../cluster/broker-admin.ts'
@@ -9,26 +10,26 @@ import { throttleChanges } from './throttle.ts'
 
 const MIB = 2 ** 20
 
-/** Limits these moves, and no others, to `throttleMiB` MiB/s from and to each broker. */
+/** Limits these moves, and no others, to `throttleMiB` MiB/s from and to each node. `nodes`: the ids of all nodes. */
 export function holdCopying(
   hosts: readonly PlannedHost[],
   moves: readonly Move[],
   throttleMiB: number,
+  nodes: readonly number[],
 ): Promise<void> {
-  return alter(hosts, moves, throttleMiB * MIB)
+  return alter(hosts, (image) => throttleChanges(image, moves, throttleMiB * MIB, nodes))
 }
 
 /** Removes the limit that this run or an earlier one has set. */
 export function letCopy(hosts: readonly PlannedHost[]): Promise<void> {
-  return alter(hosts, [], undefined)
+  return alter(hosts, (image) => throttleChanges(image, [], undefined))
 }
 
 async function alter(
   hosts: readonly PlannedHost[],
-  moves: readonly Move[],
-  bytesPerSecond: number | undefined,
+  changesFor: (image: MetadataImage) => SettingsToAlter | undefined,
 ): Promise<void> {
-  const changes = throttleChanges(await imageOf(hosts), moves, bytesPerSecond)
+  const changes = changesFor(await imageOf(hosts))
   if (changes !== undefined) await alterSettings(hosts, changes)
 }
 

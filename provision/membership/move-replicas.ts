@@ -1,24 +1,23 @@
 /**
- * Moves replicas to other nodes, a few partitions at a time, at a limited rate, and reports progress. If a run is interrupted,
+ * Moves replicas to other brokers, a few partitions at a time, at a limited rate, and reports progress. If a run is interrupted,
  * these few partitions continue to move. The next run waits for them, does the rest and removes the throttle.
  */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { isReassigned, originOf, targetOf } from '../../broker/metadata/reassignment.ts'
-import type { DiskUse } from '../../tools/broker-admin.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { reserveBytes } from '../plan/reserve-bytes.ts'
 import type { RollOptions } from '../apply/roll.ts'
 import { diskUse, electPreferred, reassign } from '../cluster/broker-admin.ts'
 import { awaitServices, type PlannedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import type { ChangingOptions } from '../apply/with-hosts.ts'
-import type { Move } from './assignment.ts'
+import { newBrokers, type Move } from './assignment.ts'
+import { DiskRoom, gib } from './disk-room.ts'
 import { holdCopying, imageOf, letCopy } from './hold-copying.ts'
 
 export interface MovingOptions extends ChangingOptions {
-  /** The limit for moving replicas, in MiB/s for each broker. */
+  /** The limit for moving replicas, in MiB/s for each node. */
   readonly throttleMiB: number
 }
 
@@ -32,7 +31,9 @@ const AT_ONCE = 20
 /** Enough for disks of several TB at a low throttle. */
 const MOVE_TIMEOUT_MS = 7 * 24 * 60 * 60_000
 const TOLD_EVERY_MS = 5_000
-const GIB = 2 ** 30
+/** A broker deletes the copy of a replica that has moved after log.segment.delete.delay.ms, by default a minute. */
+const ROOM_TIMEOUT_MS = 10 * 60_000
+const ROOM_POLL_MS = 5_000
 
 /**
  * Waits for moves that are already under way, then carries out what `movesOf` returns for the metadata. `hosts`: the nodes
@@ -57,9 +58,10 @@ export async function moveReplicas(
     return { replicas: 0, bytes: 0 }
   }
   return progress.step('move', async (result) => {
-    const used = await diskUse([...hosts, ...leaving])
-    const sizes = sizesOf(all, used)
-    refuseWithoutRoom(planned, sizes, used, hosts, first)
+    const measure = (): Promise<DiskRoom> => diskRoomOf(hosts, leaving, first)
+    const sizes = await measure()
+    sizes.refuseTooLittle(planned)
+    const nodes = [...hosts, ...leaving].map(({ inventory }) => inventory.id)
     let toldMs = clock.monotonicMs()
     let told = ''
     const tell = (done: readonly Move[]): void => {
@@ -69,10 +71,9 @@ export async function moveReplicas(
       progress.line(`  ${text}`)
     }
     const settled: Move[] = []
-    for (const some of [begun, ...inPortions(planned)]) {
-      if (some.length === 0) continue
+    const carry = async (some: readonly Move[]): Promise<void> => {
       assertLocked()
-      await holdCopying(hosts, some, throttleMiB)
+      await holdCopying(hosts, some, throttleMiB, nodes)
       if (some !== begun) await reassign(hosts, byTopic(some))
       const left = ({ image }: ClusterView): readonly string[] => {
         if (image === undefined) return ['the quorum does not answer']
@@ -89,6 +90,8 @@ export async function moveReplicas(
       )
       settled.push(...some)
     }
+    if (begun.length > 0) await carry(begun)
+    for await (const some of inPortions(planned, sizes, measure, { progress, clock })) await carry(some)
     const led = Object.entries(byTopic(all)).map(([topic, partitions]): [string, number[]] => {
       return [topic, Object.keys(partitions).map(Number)]
     })
@@ -96,12 +99,21 @@ export async function moveReplicas(
     await electPreferred(hosts[0]!, hosts, new Map(led))
     await letCopy(hosts)
     result(progressText(all, all, sizes))
-    return { replicas: all.flatMap(coming).length, bytes: bytesOf(all, sizes) }
+    return { replicas: all.flatMap(newBrokers).length, bytes: sizes.bytesOf(all) }
   })
 }
 
+/** Measures the disks now. The brokers of all these nodes must be running. */
+export async function diskRoomOf(
+  hosts: readonly PlannedHost[],
+  leaving: readonly Node[],
+  image: MetadataImage,
+): Promise<DiskRoom> {
+  return new DiskRoom(hosts, await diskUse([...hosts, ...leaving]), image)
+}
+
 /** Returns all moves under way, including those that another tool has started. */
-function underWay({ topics }: Pick<MetadataImage, 'topics'>): Move[] {
+export function underWay({ topics }: Pick<MetadataImage, 'topics'>): Move[] {
   return [...topics.values()].flatMap(({ name, partitions }) =>
     partitions.filter(isReassigned).map((partition) => {
       return { topic: name, partition: partition.index, from: originOf(partition), to: targetOf(partition) }
@@ -109,9 +121,33 @@ function underWay({ topics }: Pick<MetadataImage, 'topics'>): Move[] {
   )
 }
 
-function inPortions(moves: readonly Move[]): Move[][] {
-  const count = Math.ceil(moves.length / AT_ONCE)
-  return Array.from({ length: count }, (_, index) => moves.slice(index * AT_ONCE, (index + 1) * AT_ONCE))
+/** Yields as many moves at a time as the disks have room for. When the room is used up, waits until former copies are deleted. */
+async function* inPortions(
+  moves: readonly Move[],
+  first: DiskRoom,
+  measure: () => Promise<DiskRoom>,
+  { progress, clock }: Pick<RollOptions, 'progress' | 'clock'>,
+): AsyncGenerator<readonly Move[]> {
+  let room = first
+  for (let at = 0; at < moves.length;) {
+    const next = moves.slice(at, at + AT_ONCE)
+    const deadline = clock.monotonicMs() + ROOM_TIMEOUT_MS
+    let some = room.take(next)
+    if (some.length === 0) progress.line('  waiting until the brokers have deleted their former copies')
+    while (some.length === 0) {
+      if (clock.monotonicMs() > deadline) {
+        throw new ProvisionError(
+          `the disks have had no room for ${nameOf(next[0]!)} for ${ROOM_TIMEOUT_MS / 60_000} minutes. Enlarge the volumes, delete ` +
+            'topics, or shorten their retention.ms. Then run the same command again.',
+        )
+      }
+      await clock.sleep(ROOM_POLL_MS)
+      room = await measure()
+      some = room.take(next)
+    }
+    yield some
+    at += some.length
+  }
 }
 
 /** Returns the new replicas by topic and partition. */
@@ -125,79 +161,13 @@ function byTopic(moves: readonly Move[]): Record<string, Record<string, readonly
   )
 }
 
-/** Returns the brokers that get a new replica. */
-function coming({ from, to }: Move): readonly number[] {
-  return to.filter((id) => !from.includes(id))
-}
-
 function nameOf({ topic, partition }: Move): string {
   return `${topic}-${partition}`
 }
 
-/** The size in bytes of each partition's largest replica. */
-type Sizes = ReadonlyMap<Move, number>
-
-function sizesOf(moves: readonly Move[], used: ReadonlyMap<number, DiskUse>): Sizes {
-  return new Map(
-    moves.map((move) => {
-      const found = [...used.values()].map((use) => use.partitions[move.topic]?.[move.partition] ?? 0)
-      return [move, Math.max(...found)]
-    }),
-  )
-}
-
-/**
- * Throws if a node would get more than its disk has room for. The reserve does not count as room: a broker that has less free
- * space refuses clients' records.
- */
-function refuseWithoutRoom(
-  moves: readonly Move[],
-  sizes: Sizes,
-  used: ReadonlyMap<number, DiskUse>,
-  hosts: readonly PlannedHost[],
-  image: MetadataImage,
-): void {
-  const short = hosts.flatMap((host) => {
-    const { id } = host.inventory
-    const { freeBytes, totalBytes } = used.get(id)!
-    const its = moves.filter((move) => coming(move).includes(id))
-    const [bytes, reserve] = [bytesOf(its, sizes), reserveOf(host, image, totalBytes)]
-    return freeBytes === null || bytes === 0 || bytes <= freeBytes - reserve
-      ? []
-      : [
-          `node ${id} would get ${gib(bytes)} GiB. It has ${gib(freeBytes)} GiB free, and ${gib(reserve)} GiB of that must stay free`,
-        ]
-  })
-  if (short.length === 0) return
-  throw new ProvisionError(
-    [
-      'the disks have too little room for the replicas that would move:',
-      ...short.map((line) => `  ${line}`),
-      'Enlarge the volumes, delete topics, or shorten their retention.ms. No replica was moved.',
-    ].join('\n'),
-  )
-}
-
-function reserveOf(
-  { plan }: PlannedHost,
-  { brokerConfigs }: Pick<MetadataImage, 'brokerConfigs'>,
-  totalBytes: number,
-): number {
-  const ofAll = brokerConfigs.get('') ?? new Map<string, string>()
-  return reserveBytes([...plan.settings, ...ofAll], totalBytes)
-}
-
 /** "12 of 40 replicas moved, 3.1 of 9.8 GiB" */
-function progressText(done: readonly Move[], all: readonly Move[], sizes: Sizes): string {
-  const replicas = (moves: readonly Move[]): number => moves.flatMap(coming).length
-  const bytes = `${gib(bytesOf(done, sizes))} of ${gib(bytesOf(all, sizes))} GiB`
+function progressText(done: readonly Move[], all: readonly Move[], sizes: DiskRoom): string {
+  const replicas = (moves: readonly Move[]): number => moves.flatMap(newBrokers).length
+  const bytes = `${gib(sizes.bytesOf(done))} of ${gib(sizes.bytesOf(all))} GiB`
   return `${replicas(done)} of ${replicas(all)} replicas moved, ${bytes}`
-}
-
-function bytesOf(moves: readonly Move[], sizes: Sizes): number {
-  return moves.reduce((sum, move) => sum + coming(move).length * (sizes.get(move) ?? 0), 0)
-}
-
-function gib(bytes: number): string {
-  return (bytes / GIB).toFixed(1)
 }

@@ -3,6 +3,7 @@ import type { PlaceableBroker } from '../../broker/metadata/assignment.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { carryOut, lookAtAll, type Done } from '../apply/apply.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import type { NodeWithBrokers } from '../cluster/brokers-of-node.ts'
 import { absentBrokers, quorumProblems, type ClusterView } from '../cluster/cluster-view.ts'
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, memberName } from '../commands/host-layout.ts'
@@ -12,6 +13,7 @@ import {
   awaitServices,
   hasMemberData,
   nodesOf,
+  runningNodes,
   type PlannedHost,
   type ReleasedHost,
 } from '../steps/services.ts'
@@ -32,10 +34,8 @@ export async function awaitWell(
   wish: string,
   { clock }: Pick<RollOptions, 'clock'>,
 ): Promise<ClusterView & { readonly image: MetadataImage }> {
-  const problems = (view: ClusterView): string[] => [
-    ...quorumProblems(view),
-    ...absentBrokers(view, nodesOf(hosts)),
-  ]
+  const nodes = await runningNodes(hosts)
+  const problems = (view: ClusterView): string[] => [...quorumProblems(view), ...absentBrokers(view, nodes)]
   try {
     const view = await awaitServices(hosts, BROKER_UNIT, problems, clock, hosts, WELL_TIMEOUT_MS)
     return { ...view, image: view.image! }
@@ -82,13 +82,15 @@ export async function refuseSecondMachine(
   await awaitServices(others, BROKER_UNIT, problems, clock, [], WELL_TIMEOUT_MS)
 }
 
-/** Waits until the node's broker is registered. */
+/** Waits until the node's brokers are registered. */
 export async function awaitBroker(
   node: Node,
   hosts: readonly PlannedHost[],
   { clock }: Pick<RollOptions, 'clock'>,
 ): Promise<void> {
-  const absence = (view: ClusterView): string[] => absentBrokers(view, [node.inventory])
+  const { id } = node.inventory
+  const planned: NodeWithBrokers = nodesOf(hosts).find((one) => one.id === id) ?? { id }
+  const absence = (view: ClusterView): string[] => absentBrokers(view, [planned])
   await awaitServices(hosts, BROKER_UNIT, absence, clock, [node])
 }
 
@@ -119,9 +121,10 @@ export function isMemberOf({ inventory, plan }: PlannedHost, { name, peerUrls }:
   return name === memberName(inventory.id) || peerUrls.includes(peerUrlOf(plan.quorumConfig))
 }
 
-/** Returns the brokers of these nodes, with their racks. */
+/** Returns the registered brokers of these nodes, with their racks. */
 export function brokersOf({ brokers }: MetadataImage, hosts: readonly PlannedHost[]): PlaceableBroker[] {
-  return hosts.flatMap(({ inventory }) => brokers.get(inventory.id) ?? [])
+  const byNode = Map.groupBy(brokers.values(), ({ id, node = id }) => node)
+  return hosts.flatMap(({ inventory }) => byNode.get(inventory.id)?.toSorted((a, b) => a.id - b.id) ?? [])
 }
 
 /**

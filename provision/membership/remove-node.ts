@@ -1,5 +1,5 @@
 /**
- * Removes a node from the cluster. Its replicas move to the other nodes, its broker stops, and its quorum member is removed.
+ * Removes a node from the cluster. Its replicas move to the other nodes, its brokers stop, and its quorum member is removed.
  * Then the other nodes get new settings, and its entry in cluster.yaml is deleted. If the machine is lost, the other nodes copy
  * its replicas from each other.
  *
@@ -9,6 +9,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
+import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { targetOf } from '../../broker/metadata/reassignment.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
@@ -187,17 +188,18 @@ export function whyItStays(
   { topics, brokers }: Pick<MetadataImage, 'topics' | 'brokers'>,
   staying: readonly number[],
 ): string[] {
+  const isThere = (broker: number): boolean => nodeOfBroker(broker, [...staying, id]) === id
   const found = [...topics.values()].flatMap(({ name: topic, partitions }) =>
     partitions.flatMap((one) => {
       const [replicas, partition] = [targetOf(one), one.index]
-      if (!one.replicas.includes(id)) return []
-      if (one.isr.length === 1 && one.isr[0] === id && !brokers.has(id)) {
+      if (!one.replicas.some(isThere)) return []
+      if (one.isr.length > 0 && one.isr.every((broker) => isThere(broker) && !brokers.has(broker))) {
         const text =
           `only node ${id} has all of its acknowledged records, and the broker there is down. Start that broker, or delete the topic, ` +
           'or give up the records that only this node has: kafka-leader-election --election-type unclean'
         return [{ topic, partition, text }]
       }
-      if (!replicas.includes(id) || replicas.length <= staying.length) return []
+      if (!replicas.some(isThere) || replicas.length <= staying.length) return []
       const text =
         `it has ${replicas.length} replicas (${replicas.join(', ')}), but only ${staying.length} nodes would be left. Give it fewer ` +
         'replicas (kafka-reassign-partitions), or add another node first'
@@ -208,8 +210,8 @@ export function whyItStays(
 }
 
 /**
- * Moves replicas away until the node has none and its broker is stopped. New topics may get replicas there while the broker
- * runs, so this looks again after the stop.
+ * Moves replicas away until the node has none and its brokers are stopped. New topics may get replicas there while the
+ * brokers run, so this looks again after the stop.
  */
 async function empty(
   hosts: readonly PlannedHost[],

@@ -1,14 +1,16 @@
 /**
  * Replaces a lost machine with an empty one that gets the same node id. If only the data of a quorum member is lost or damaged,
  * replaces just that member. The quorum removes the old member and adds the new one as a learner, which gets a vote once it has
- * caught up. The broker copies its replicas from the other brokers.
+ * caught up. The new machine runs brokers with the same ids, and they copy their replicas from the other nodes.
  *
  * If a run is interrupted, the next one completes it. The members of the quorum show how far the earlier run came.
  */
+import { BROKER_STEP, nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { audited } from '../hosts/audit.ts'
 import { backUpBefore } from '../cluster/backups.ts'
+import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { absentBrokers, viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import type { Difference } from '../plan/difference.ts'
@@ -38,7 +40,7 @@ export interface ReplaceOptions extends ChangingOptions {
    * election.
    */
   readonly acceptDataLoss?: boolean
-  /** The limit for the new broker and for each broker that it copies from, in MiB/s. No limit if undefined. */
+  /** The limit for the new node and for each node that it copies from, in MiB/s. No limit if undefined. */
   readonly throttleMiB?: number
 }
 
@@ -85,7 +87,10 @@ export async function takePlace(
   const host = hosts.find(({ inventory }) => inventory.id === id)!
   const others = hosts.filter((other) => other !== host)
   const changes: Difference[] = []
-  const { image, hasJoined } = await refuseUnlessLost(host, others, hosts, options)
+  const ids = all.map(({ inventory }) => inventory.id)
+  const isThere = brokersOn(id, ids)
+  const { image, hasJoined } = await refuseUnlessLost(host, others, hosts, isThere, options)
+  refuseTooFewBrokers(host, isThere, image)
   await refuseSecondMachine(host, others, roll)
   await backUpBefore(others, roll.progress)
   const made = (node: number): string[] =>
@@ -95,13 +100,33 @@ export async function takePlace(
     await prepareNode(host, file, roll, changes)
     if (!hasJoined) await joinQuorum(host, others[0]!, hosts, roll)
     const { throttleMiB } = options
-    if (throttleMiB !== undefined) await holdCopying(others, copiesFor(id, image), throttleMiB)
+    if (throttleMiB !== undefined) await holdCopying(others, copiesFor(isThere, image), throttleMiB, ids)
     if (changes.length > 0 || !isRunning(await unitState(host, BROKER_UNIT))) await restart(host, BROKER_UNIT)
-    await refill(host, hosts, roll)
+    await refill(host, hosts, isThere, roll)
     roll.assertLocked()
     if (throttleMiB !== undefined) await letCopy(others)
   })
-  return { node: id, changes, replicas: replicasOf(image, id).length }
+  return { node: id, changes, replicas: replicasOf(image, isThere).length }
+}
+
+/** Says whether a broker belongs to one node. */
+type IsThere = (broker: number) => boolean
+
+/** `nodes`: the ids of all nodes. */
+export function brokersOn(node: number, nodes: readonly number[]): IsThere {
+  return (broker) => nodeOfBroker(broker, nodes) === node
+}
+
+/** The lost node may have run more brokers than cluster.yaml says, if somebody lowered the number there by hand. */
+function refuseTooFewBrokers(host: PlannedHost, isThere: IsThere, image: MetadataImage): void {
+  const { id, processes } = nodesOf([host])[0]!
+  const last = Math.max(id, ...replicaCounts(image).keys().filter(isThere))
+  const needed = (last - id) / BROKER_STEP + 1
+  if (needed <= processes) return
+  throw new ProvisionError(
+    `broker ${last} of node ${id} has replicas, but the new machine would not run it. Nothing was changed. Write broker: ` +
+      `{ processes: ${needed} } in cluster.yaml, and run this again. Afterwards: npm run provision -- set-brokers ${processes}`,
+  )
 }
 
 interface Lost {
@@ -115,6 +140,7 @@ async function refuseUnlessLost(
   host: PlannedHost,
   others: readonly PlannedHost[],
   hosts: readonly PlannedHost[],
+  isThere: IsThere,
   { acceptDataLoss = false, throttleMiB }: Accepted,
 ): Promise<Lost> {
   const { id } = host.inventory
@@ -136,11 +162,11 @@ async function refuseUnlessLost(
   const url = peerUrlOf(host.plan.quorumConfig)
   const isLearning = hasData && learnerAt(url, await listMembers(others[0]!)) !== undefined
   const isHeld = throttleMiB !== undefined && throttleChanges(image, [], undefined) !== undefined
-  const isUnfinished = absentBrokers(view, [host.inventory]).length > 0 || isBehind(image, id) || isHeld
+  const isUnfinished = absentBrokers(view, nodesOf([host])).length > 0 || isBehind(image, isThere) || isHeld
   const hasJoined = hasData && !isLearning && member?.healthy === true && isUnfinished
   if (hasData && !isLearning && !hasJoined) throw new ProvisionError(notEmpty(host, member?.healthy === true))
   // The new machine may have the disk with the node's records.
-  const lost = (await hasLogs(host)) ? [] : onlyCopies(image, id)
+  const lost = (await hasLogs(host)) ? [] : onlyCopies(image, isThere)
   if (lost.length > 0 && !acceptDataLoss) throw new ProvisionError(wouldLose(id, lost))
   return { image, hasJoined }
 }
@@ -168,10 +194,10 @@ function notEmpty({ host, inventory }: PlannedHost, isHealthy: boolean): string 
 }
 
 /** Returns partitions such as "orders-0" of which no other node has all acknowledged records. */
-export function onlyCopies({ topics }: Pick<MetadataImage, 'topics'>, node: number): string[] {
+export function onlyCopies({ topics }: Pick<MetadataImage, 'topics'>, isThere: IsThere): string[] {
   return [...topics.values()].flatMap(({ name, partitions }) =>
     partitions
-      .filter(({ isr }) => isr.length === 1 && isr[0] === node)
+      .filter(({ isr }) => isr.length > 0 && isr.every(isThere))
       .map(({ index }) => `${name}-${index}`),
   )
 }
@@ -188,61 +214,62 @@ function wouldLose(id: number, lost: readonly string[]): string {
 }
 
 /**
- * Waits until the broker's replicas are in sync. Producers do not wait for them, because acks=all needs only in-sync replicas.
+ * Waits until the node's replicas are in sync. Producers do not wait for them, because acks=all needs only in-sync replicas.
  */
 async function refill(
   host: PlannedHost,
   hosts: readonly PlannedHost[],
+  isThere: IsThere,
   { progress, clock }: RollOptions,
 ): Promise<void> {
   const { id } = host.inventory
   await progress.step('broker', async (result) => {
     const tell = tellNowAndThen(progress, clock)
     const problems = (view: ClusterView): readonly string[] => {
-      const absent = absentBrokers(view, [host.inventory])
-      if (absent.length > 0 || !isBehind(view.image!, id)) return absent
-      const state = standing(view.image!, id)
+      const absent = absentBrokers(view, nodesOf([host]))
+      if (absent.length > 0 || !isBehind(view.image!, isThere)) return absent
+      const state = standing(view.image!, isThere)
       tell([state])
       return [`node ${id} has ${state}`]
     }
     const { image } = await awaitServices(hosts, BROKER_UNIT, problems, clock, [host], REFILL_TIMEOUT_MS)
-    await electPreferred(host, hosts, preferredOf(image!, id))
-    result(standing(image!, id))
+    await electPreferred(host, hosts, preferredOf(image!, isThere))
+    result(standing(image!, isThere))
   })
 }
 
 /** Returns the replicas that the node copies from the others, as moves. */
-function copiesFor(node: number, { topics }: Pick<MetadataImage, 'topics'>): Move[] {
+function copiesFor(isThere: IsThere, { topics }: Pick<MetadataImage, 'topics'>): Move[] {
   return [...topics.values()].flatMap(({ name, partitions }) =>
     partitions
-      .filter(({ replicas }) => replicas.includes(node))
+      .filter(({ replicas }) => replicas.some(isThere))
       .map(({ index, replicas }) => {
-        return { topic: name, partition: index, from: replicas.filter((id) => id !== node), to: replicas }
+        return { topic: name, partition: index, from: replicas.filter((id) => !isThere(id)), to: replicas }
       }),
   )
 }
 
 /** Returns whether the node still has to copy a replica that has a leader to copy from. */
-function isBehind(image: Pick<MetadataImage, 'topics'>, node: number): boolean {
-  return replicasOf(image, node).some(({ leader, isr }) => leader >= 0 && !isr.includes(node))
+function isBehind(image: Pick<MetadataImage, 'topics'>, isThere: IsThere): boolean {
+  return replicasOf(image, isThere).some(({ leader, isr }) => leader >= 0 && !isr.some(isThere))
 }
 
 /** "12 of 40 replicas in sync". */
-export function standing(image: Pick<MetadataImage, 'topics'>, node: number): string {
-  const replicas = replicasOf(image, node)
-  return `${replicas.filter(({ isr }) => isr.includes(node)).length} of ${replicas.length} replicas in sync`
+export function standing(image: Pick<MetadataImage, 'topics'>, isThere: IsThere): string {
+  const replicas = replicasOf(image, isThere)
+  return `${replicas.filter(({ isr }) => isr.some(isThere)).length} of ${replicas.length} replicas in sync`
 }
 
-function replicasOf({ topics }: Pick<MetadataImage, 'topics'>, node: number) {
+function replicasOf({ topics }: Pick<MetadataImage, 'topics'>, isThere: IsThere) {
   return [...topics.values()].flatMap(({ partitions }) =>
-    partitions.filter(({ replicas }) => replicas.includes(node)),
+    partitions.filter(({ replicas }) => replicas.some(isThere)),
   )
 }
 
-/** Returns the partitions whose preferred leader is this node, by topic. */
-function preferredOf({ topics }: Pick<MetadataImage, 'topics'>, node: number): Map<string, number[]> {
+/** Returns the partitions whose preferred leader is on this node, by topic. */
+function preferredOf({ topics }: Pick<MetadataImage, 'topics'>, isThere: IsThere): Map<string, number[]> {
   const all = [...topics.values()].map(({ name, partitions }): [string, number[]] => {
-    return [name, partitions.filter(({ replicas }) => replicas[0] === node).map(({ index }) => index)]
+    return [name, partitions.filter(({ replicas }) => isThere(replicas[0]!)).map(({ index }) => index)]
   })
   return new Map(all.filter(([, indexes]) => indexes.length > 0))
 }

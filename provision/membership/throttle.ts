@@ -2,9 +2,10 @@
  * Computes the settings that limit the rate of moving replicas, or remove the limit, as a pure function. They are the settings
  * that kafka-reassign-partitions uses: a rate for all brokers, and for each topic the replicas that it applies to.
  */
+import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { SettingsToAlter } from '../../tools/broker-admin.ts'
-import type { Move } from './assignment.ts'
+import { newBrokers, type Move } from './assignment.ts'
 
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate'] as const
 const LEADERS = 'leader.replication.throttled.replicas'
@@ -14,14 +15,15 @@ type Settings = ReadonlyMap<string, string>
 
 /**
  * Returns the changes that throttle exactly these moves, or undefined if there is nothing to change. `bytesPerSecond` is for
- * each broker; undefined removes the throttle.
+ * each of the `nodes`; undefined removes the throttle.
  */
 export function throttleChanges(
   { topics, brokerConfigs }: Pick<MetadataImage, 'topics' | 'brokerConfigs'>,
   moves: readonly Move[],
   bytesPerSecond: number | undefined,
+  nodes: readonly number[] = [],
 ): SettingsToAlter | undefined {
-  const rate = bytesPerSecond === undefined ? [] : RATES.map((key) => [key, String(bytesPerSecond)] as const)
+  const rate = bytesPerSecond === undefined ? [] : ratesOf(moves, bytesPerSecond, nodes)
   const brokers = difference(RATES, brokerConfigs.get('') ?? new Map(), new Map(rate))
   const byTopic = Map.groupBy(moves, ({ topic }) => topic)
   const ofTopics = [...topics.values()].flatMap(({ name, configs }) => {
@@ -32,6 +34,24 @@ export function throttleChanges(
   return { brokers, topics: Object.fromEntries(ofTopics) }
 }
 
+/** A rate holds for each broker. So the brokers of a node that may send share the node's rate, and so do those that receive. */
+function ratesOf(
+  moves: readonly Move[],
+  bytesPerSecond: number,
+  nodes: readonly number[],
+): [string, string][] {
+  const shared = (brokers: readonly number[]): string => {
+    const byNode = Map.groupBy(new Set(brokers), (broker) => nodeOfBroker(broker, nodes))
+    return String(
+      Math.ceil(bytesPerSecond / Math.max(1, ...[...byNode.values()].map(({ length }) => length))),
+    )
+  }
+  return [
+    [RATES[0], shared(moves.flatMap(({ from }) => from))],
+    [RATES[1], shared(moves.flatMap(newBrokers))],
+  ]
+}
+
 /** Any broker that has a replica may be the leader that sends it. The brokers that get a new replica are the followers. */
 function replicasOf(moves: readonly Move[]): Settings {
   if (moves.length === 0) return new Map()
@@ -39,7 +59,7 @@ function replicasOf(moves: readonly Move[]): Settings {
     moves.flatMap((move) => those(move).map((id) => `${move.partition}:${id}`)).join(',')
   return new Map([
     [LEADERS, list(({ from }) => from)],
-    [FOLLOWERS, list(({ from, to }) => to.filter((id) => !from.includes(id)))],
+    [FOLLOWERS, list(newBrokers)],
   ])
 }
 

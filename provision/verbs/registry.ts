@@ -19,6 +19,7 @@ import { rotateCerts } from './rotate-certs.ts'
 import { secure } from './secure.ts'
 import { selfTest } from './self-test.ts'
 import { setAddress } from './set-address.ts'
+import { setBrokers } from './set-brokers.ts'
 import { set } from './set.ts'
 import { start } from './start.ts'
 import { status } from './status.ts'
@@ -42,6 +43,7 @@ export const VERBS: readonly Verb[] = [
   secure,
   rotateCerts,
   set,
+  setBrokers,
   status,
   doctor,
   logs,

@@ -174,7 +174,7 @@ export function refuseNodesHere({
 }
 
 export interface Throttle {
-  /** The limit for each broker, in MiB/s. */
+  /** The limit for each node, in MiB/s. */
   readonly throttle?: number
 }
 
@@ -190,7 +190,7 @@ export const DEFAULT_THROTTLE_MIB = 50
 export function throttleOption(otherwise: 'none' | number = DEFAULT_THROTTLE_MIB): Option {
   return new Option(
     '--throttle <MiB/s>',
-    `the most that each broker sends or receives while replicas are copied (default: ${otherwise})`,
+    `the most that each node sends or receives while replicas are copied (default: ${otherwise})`,
   ).argParser(parseRate)
 }
 

@@ -20,11 +20,12 @@ export async function removeFakes(metadata: ClusterMetadata, ...ids: readonly nu
   )
 }
 
-/** A registration without details, except that the broker may be short of disk space. */
-export function encodedBroker(isShort = false): string {
+/** A registration without details, except that the broker may be short of disk space, or may share a node. */
+export function encodedBroker(isShort = false, node?: number): string {
   return encodeBroker({
     endpoints: [],
     rack: null,
+    ...(node !== undefined && { node }),
     shuttingDown: false,
     ...(isShort && { shortOfSpace: true }),
     offlineReplicas: new Map(),

@@ -2,7 +2,10 @@
  * A cluster in memory that nodes join and leave. It has four machines, of which three are provisioned first.
  * Its quorum has members, as etcd counts them. Its partitions move when brokers are asked to move them.
  */
+import { brokerIdsOf, brokerOfFolder, isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { parseProperties } from '../../broker/config/properties-file.ts'
 import {
+  brokerKey,
   encodeConfigs,
   encodePartitionState,
   encodeTopic,
@@ -11,6 +14,7 @@ import {
   topicKey,
 } from '../../broker/metadata/keys.ts'
 import { setQuorumAside } from '../../provision/commands/backups.ts'
+import { lookAtBrokerFolders, removeBrokerFolder } from '../../provision/commands/broker-folders.ts'
 import * as files from '../../provision/commands/files.ts'
 import { restoreKernel } from '../../provision/commands/kernel.ts'
 import * as removal from '../../provision/commands/removal.ts'
@@ -33,7 +37,9 @@ import {
   QUORUM_UNIT,
   USER,
 } from '../../provision/commands/host-layout.ts'
+import { processesOf } from '../../provision/plan/plan.ts'
 import type { DiskUse, SettingsToAlter } from '../../tools/broker-admin.ts'
+import { encodedBroker } from './fake-brokers.ts'
 import { MachineInMemory, same, valuesOf, type Fate } from './machine-in-memory.ts'
 import { CLUSTER_FILE, ProvisioningTrial, type Wanted } from './provisioning-trial.ts'
 
@@ -142,7 +148,9 @@ export class GrowingCluster {
     const sizes = [...this.topics].map(([topic, partitions]): [string, Record<string, number>] => [
       topic,
       Object.fromEntries(
-        partitions.flatMap((replicas, index) => (replicas.includes(id) ? [[index, REPLICA_BYTES]] : [])),
+        partitions.flatMap((replicas, index) =>
+          replicas.some((broker) => isBrokerOf(id, broker)) ? [[index, REPLICA_BYTES]] : [],
+        ),
       ),
     ])
     return {
@@ -155,6 +163,10 @@ export class GrowingCluster {
 
 export class MemberInMemory extends MachineInMemory {
   hasMember = false
+  /** The folders in the folder of each extra broker, besides those of its partitions. */
+  readonly brokerFolders = new Map<number, string[]>()
+  /** The brokers that the last start of broker.service has started. */
+  #brokers: readonly number[] = []
   readonly #cluster: GrowingCluster
   readonly #fate: Fate
 
@@ -166,6 +178,11 @@ export class MemberInMemory extends MachineInMemory {
 
   get #url(): string {
     return `https://10.0.1.1${this.id}:2380`
+  }
+
+  /** The ids of the brokers that run. */
+  get brokers(): readonly number[] {
+    return this.processes.has(BROKER_UNIT) ? this.#brokers : []
   }
 
   override async attempt(command: Command, options: RunOptions = {}): Promise<Output> {
@@ -185,12 +202,26 @@ export class MemberInMemory extends MachineInMemory {
       }
     if (same(command, restartUnit(''))) {
       if (valuesOf(command)[0] === QUORUM_UNIT) this.#join()
-      else this.entries.set(`${LOG_FOLDER}/meta.properties`, { kind: 'file', text: '', ...LOG_ACCESS })
+      else this.#startBrokers()
     }
     return output
   }
 
+  /** Also starts brokers beyond the configured number if their folders have partitions. */
+  #startBrokers(): void {
+    this.entries.set(`${LOG_FOLDER}/meta.properties`, { kind: 'file', text: '', ...LOG_ACCESS })
+    const processes = processesOf(parseProperties(this.entries.get(CONFIG_FILES[BROKER_UNIT])!.text))
+    const filled = [...this.#cluster.topics.values()].flat(2).filter((id) => this.brokerFolders.has(id))
+    this.#brokers = [...new Set([...brokerIdsOf(this.id, processes), ...filled])]
+    for (const id of this.#brokers.slice(1)) this.brokerFolders.set(id, this.brokerFolders.get(id) ?? [])
+  }
+
   #lookAtCluster(command: Command): string | undefined {
+    if (command.argv.includes(scriptOf(lookAtBrokerFolders()))) {
+      return [...this.brokerFolders]
+        .flatMap(([id, names]) => [`broker.${id}`, ...names.map((name) => `broker.${id}/${name}`)])
+        .join('\n')
+    }
     const [first = '', ...others] = valuesOf(command)
     if (same(command, files.lookAt('')) && first === MEMBER)
       return this.hasMember ? 'folder kafka:kafka 0700 -' : 'absent'
@@ -224,6 +255,8 @@ export class MemberInMemory extends MachineInMemory {
     }
     const [tool, verbOfTool, unit = ''] = command.argv
     if (tool === 'systemctl' && verbOfTool === 'stop') return () => void this.processes.delete(unit)
+    if (command.argv.includes(scriptOf(removeBrokerFolder(''))))
+      return () => void this.brokerFolders.delete(brokerOfFolder(command.argv.at(-1)!.split('/').at(-1)!)!)
     if (same(command, removal.removePath(''))) return () => this.#remove(first)
     if (same(command, removal.removeUnit('', ''))) {
       return () => {
@@ -292,11 +325,18 @@ export class MemberInMemory extends MachineInMemory {
         return { url, healthy: peer.processes.has(QUORUM_UNIT), detail: '' }
       })
     if (tree === undefined) return { members }
-    const alive = new Set(peers.filter(({ processes }) => processes.has(BROKER_UNIT)).map(({ id }) => id))
-    const topics = this.#cluster.topicEntries(alive).map(([key, value]) => {
+    const registrations = peers.flatMap(({ id: node, brokers }) =>
+      brokers.map((id): [string, string] => [
+        brokerKey(id),
+        encodedBroker(false, brokers.length > 1 ? node : undefined),
+      ]),
+    )
+    const alive = new Set(peers.flatMap(({ brokers }) => brokers))
+    const own = [...registrations, ...this.#cluster.topicEntries(alive)].map(([key, value]) => {
       return { key, value, createRevision: 50, modRevision: 50 }
     })
-    return { members, tree: { ...tree, entries: [...tree.entries, ...topics] } }
+    const others = tree.entries.filter(({ key }) => !key.startsWith('/brokers/ids/'))
+    return { members, tree: { ...tree, entries: [...others, ...own] } }
   }
 
   #has(path: string): boolean {
@@ -317,6 +357,11 @@ export class MemberInMemory extends MachineInMemory {
     this.releases.clear()
     this.history = []
   }
+}
+
+/** The text of a script that runs as another user. */
+function scriptOf({ argv }: Command): string {
+  return argv[argv.indexOf('-euc') + 1]!
 }
 
 /** The file name and the arguments of a program that the release's Node runs. */
@@ -370,14 +415,16 @@ export class GrowingTrial extends ProvisioningTrial {
     id: number,
     nodes: readonly number[] = [1, 2, 3],
     options: Parameters<typeof takePlace>[3] = {},
+    wanted: Wanted = {},
   ): Promise<ReplacedNode> {
-    return takePlace(this.hosts({ nodes }), id, CLUSTER_FILE, options, this.options())
+    return takePlace(this.hosts({ nodes, ...wanted }), id, CLUSTER_FILE, options, this.options())
   }
 
   /** `isReached`: whether SSH reaches the node. */
-  remove(id = 4, isReached = true): Promise<Omit<RemovedNode, 'isOutOfFile'>> {
+  remove(id = 4, isReached = true, wanted: Wanted = {}): Promise<Omit<RemovedNode, 'isOutOfFile'>> {
     const names = [...this.cluster.members.values()].map(({ name }) => name)
     const hosts = this.hosts({
+      ...wanted,
       nodes: [1, 2, 3, 4].filter((other) => other !== id && names.includes(`node-${other}`)),
     })
     const leaving = isReached ? this.hosts({ nodes: [id] })[0] : undefined
@@ -386,9 +433,12 @@ export class GrowingTrial extends ProvisioningTrial {
 }
 
 /** Three provisioned nodes with these topics, and an empty fourth machine. */
-export async function threeOfFour(topics: Readonly<Record<string, number[][]>> = {}): Promise<GrowingTrial> {
+export async function threeOfFour(
+  topics: Readonly<Record<string, number[][]>> = {},
+  wanted: Wanted = {},
+): Promise<GrowingTrial> {
   const trial = new GrowingTrial()
-  await trial.apply()
+  await trial.apply(wanted)
   for (const [topic, partitions] of Object.entries(topics)) trial.cluster.topics.set(topic, [...partitions])
   return trial
 }

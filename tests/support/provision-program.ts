@@ -16,10 +16,20 @@ import { recoverQuorum } from '../../provision/verbs/recover-quorum.ts'
 import { restore } from '../../provision/verbs/restore.ts'
 import { rollback } from '../../provision/verbs/rollback.ts'
 import { secure } from '../../provision/verbs/secure.ts'
+import { setBrokers } from '../../provision/verbs/set-brokers.ts'
 import { set } from '../../provision/verbs/set.ts'
 import { upgrade } from '../../provision/verbs/upgrade.ts'
 
-const VERBS = { apply, upgrade, rollback, set, secure, restore, 'recover-quorum': recoverQuorum } as const
+const VERBS = {
+  apply,
+  upgrade,
+  rollback,
+  set,
+  'set-brokers': setBrokers,
+  secure,
+  restore,
+  'recover-quorum': recoverQuorum,
+} as const
 export type KilledVerb = keyof typeof VERBS
 
 const { root, verb, words, diesAt } = JSON.parse(process.argv[2]!) as {

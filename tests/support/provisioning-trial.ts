@@ -56,7 +56,7 @@ function inventoryAt(places: readonly Place[]): Inventory {
   return { cluster: 'demo', nodes }
 }
 
-export interface Wanted extends Pick<ClusterSettings, 'security'> {
+export interface Wanted extends Pick<ClusterSettings, 'security' | 'processes'> {
   readonly retentionHours?: string
   readonly releaseId?: string
   readonly memoryMiB?: number
@@ -131,6 +131,7 @@ export class ProvisioningTrial {
     settings: more = {},
     nodes: ids,
     security,
+    processes = 1,
   }: Wanted = {}): ReleasedHost[] {
     const release = {
       id: releaseId,
@@ -147,6 +148,7 @@ export class ProvisioningTrial {
       brokerSettings: { 'log.retention.hours': retentionHours, ...more },
       memory: { brokerMiB: memoryMiB, quorumMiB: 512 },
       security,
+      processes,
       trust: this.authority.trust,
     }
     const inventory = inventoryAt(nodes)

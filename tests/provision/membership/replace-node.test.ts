@@ -1,6 +1,6 @@
 import type { PartitionImage } from '../../../broker/metadata/image.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
-import { onlyCopies, standing } from '../../../provision/membership/replace-node.ts'
+import { brokersOn, onlyCopies, standing } from '../../../provision/membership/replace-node.ts'
 import { GrowingTrial, threeOfFour } from '../../support/growing-cluster.ts'
 import { deathsAmong } from '../../support/deaths.ts'
 
@@ -19,12 +19,12 @@ const topics = new Map([
 ])
 
 test('a lost node had the only copy of partitions without another in-sync replica', () => {
-  expect(onlyCopies({ topics }, 3)).toEqual(['alone-0', 'last-0'])
-  expect(onlyCopies({ topics }, 2)).toEqual([])
+  expect(onlyCopies({ topics }, brokersOn(3, [1, 2, 3]))).toEqual(['alone-0', 'last-0'])
+  expect(onlyCopies({ topics }, brokersOn(2, [1, 2, 3]))).toEqual([])
 })
 
 test("a node's standing is the number of its replicas that are in sync", () => {
-  expect(standing({ topics }, 3)).toBe('3 of 4 replicas in sync')
+  expect(standing({ topics }, brokersOn(3, [1, 2, 3]))).toBe('3 of 4 replicas in sync')
 })
 
 test('replace-node sets up an empty machine in place of a lost one', async () => {

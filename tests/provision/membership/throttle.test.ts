@@ -1,4 +1,5 @@
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
+import type { Move } from '../../../provision/membership/assignment.ts'
 import { throttleChanges } from '../../../provision/membership/throttle.ts'
 import { topicsOf } from '../../support/topics-of.ts'
 
@@ -42,4 +43,14 @@ test('removing the throttle also removes what an ended run has left, and nothing
 
 test('nothing is altered if no throttle is set', () => {
   expect(throttleChanges(image(), [], undefined)).toBeUndefined()
+})
+
+test('the brokers of a node that send share its rate, and so do those that receive', () => {
+  const raising = [1001, 2001, 3001].map((id, partition) => ({ ...MOVE, partition, to: [id, 2, 3] }))
+  const lowering = raising.map((move) => ({ ...move, from: move.to, to: move.from }))
+  const rates = (moves: readonly Move[], nodes = [1, 2, 3]): unknown[] =>
+    Object.values(throttleChanges(image(), moves, 900, nodes)!.brokers)
+  expect(rates(raising)).toEqual(['900', '300'])
+  expect(rates(lowering)).toEqual(['300', '900'])
+  expect(rates(raising, [1, 2, 3, 1001, 2001, 3001])).toEqual(['900', '900'])
 })
