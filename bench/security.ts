@@ -11,6 +11,7 @@ import path from 'node:path'
 import { type ConnectionOptions, createSecureContext } from 'node:tls'
 import { loadConfig } from '../broker/config/config.ts'
 import { formatProperties } from '../broker/config/properties-file.ts'
+import { KEY_EXCHANGE } from '../broker/network/tls/ciphers.ts'
 import { creationOf } from '../broker/protocol/acl-codes.ts'
 import { AlterUserScramCredentials } from '../broker/protocol/apis/alter-user-scram-credentials.ts'
 import { CreateAcls } from '../broker/protocol/apis/create-acls.ts'
@@ -94,8 +95,9 @@ async function run(options: PartOptions): Promise<PartResults> {
     ])
     const method =
       `Clients use TLS 1.3 and ${LOGIN.mechanism}, and the servers have ${ACLS.length} ACLs. The time for logins begins when the broker\n` +
-      `serves, and includes the clients' own TLS on the same processors. The clients share one hash of the password. If each\n` +
-      `client computes that hash on these processors too, the logins take ${withHashes.loginSeconds.toFixed(1)} s.\n\n` +
+      `serves, and includes the clients' own TLS on the same processors. They offer X25519MLKEM768 and X25519, as our own\n` +
+      `client does, and share one hash of the password. If each client computes that hash on these processors too,\n` +
+      `the logins take ${withHashes.loginSeconds.toFixed(1)} s.\n\n` +
       `A check of rights takes ${(rightsMicros * 1000).toFixed(0)} ns in a loop of its\n` +
       `own. A produce of one record takes the broker ${produceMicros.toFixed(0)} µs.`
     return {
@@ -122,7 +124,8 @@ async function makeScene(options: PartOptions): Promise<Scene> {
     'ssl.truststore.certificates': leaf.ca,
   }
   writeFileSync(settingsFile, formatProperties(Object.entries(settings)))
-  const tls = { secureContext: createSecureContext({ ca: leaf.ca }) }
+  // Like our own client. By default, Node would also make a P-384 key for each connection, which no broker asks for.
+  const tls = { secureContext: createSecureContext({ ca: leaf.ca, ecdhCurve: KEY_EXCHANGE }) }
   return { ...options, folder, leaf, tls, settingsFile }
 }
 

@@ -9,7 +9,7 @@ import {
 import { ConfigError } from '../broker/config/config-error.ts'
 import type { Environment } from '../broker/config/config-providers.ts'
 import type { SettingsOfListener } from '../broker/config/listener-keys.ts'
-import { openSslName } from '../broker/network/tls/ciphers.ts'
+import { KEY_EXCHANGE, openSslName } from '../broker/network/tls/ciphers.ts'
 import { readKeystore, readTruststore } from '../broker/network/tls/keystores.ts'
 import type { ClientProperties } from './properties.ts'
 
@@ -39,6 +39,7 @@ export async function tlsOf(
   // All connections share one context, because building it takes milliseconds.
   const secureContext = contextOf({
     ...versionsAndCiphersOf(properties),
+    ecdhCurve: KEY_EXCHANGE,
     ca: trusted?.map(String) ?? [...getCACertificates('default'), ...getCACertificates('system')],
     // Java trusts every certificate of a truststore, not only roots.
     allowPartialTrustChain: true,

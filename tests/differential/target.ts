@@ -80,7 +80,7 @@ export class Target {
     } catch (error) {
       if (client.isClosed) return 'closed'
       client.close()
-      return (error as Error).name === 'AbortError' ? 'nothing for 10 s' : String(error)
+      return (error as Error).name === 'TimeoutError' ? 'nothing for 10 s' : String(error)
     }
   }
 

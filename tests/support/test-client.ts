@@ -18,7 +18,8 @@ const TIMEOUT_MS = 120_000
 export class TestClient {
   readonly #socket: Socket
   readonly #frames: Buffer[] = []
-  readonly #arrived = new EventTarget()
+  /** Callers of `nextFrame` that wait for a frame, or for the end of the connection. */
+  readonly #waiting: (() => void)[] = []
   #correlationId = 0
   /** Resolves when the broker, or `close`, has ended the connection. */
   readonly closed: Promise<void>
@@ -32,14 +33,14 @@ export class TestClient {
     const reader = new FrameReader(100 * 1024 * 1024)
     socket.on('data', (chunk: Buffer) => {
       this.#frames.push(...reader.push(chunk))
-      this.#arrived.dispatchEvent(new Event('frame'))
+      this.#wake()
     })
     // A reset is one of the ways in which a broker ends a connection.
     socket.on('error', () => {})
     this.closed = new Promise((resolve) => {
       socket.once('close', () => {
         this.isClosed = true
-        this.#arrived.dispatchEvent(new Event('frame'))
+        this.#wake()
         resolve()
       })
     })
@@ -80,16 +81,27 @@ export class TestClient {
 
   /**
    * The frame of the next response, without its size. Rejects when the connection ends first, or after its
-   * timeout (10 s).
+   * timeout.
    */
   async nextFrame(): Promise<Buffer> {
-    const timeout = AbortSignal.timeout(this.#timeoutMs)
+    const untilMs = performance.now() + this.#timeoutMs
     for (;;) {
       const frame = this.#frames.shift()
       if (frame !== undefined) return frame
       if (this.isClosed) throw new Error('the broker has closed the connection')
-      await once(this.#arrived, 'frame', { signal: timeout })
+      const leftMs = untilMs - performance.now()
+      if (leftMs <= 0)
+        throw new DOMException(`the broker has not answered within ${this.#timeoutMs} ms`, 'TimeoutError')
+      const { promise, resolve } = Promise.withResolvers<void>()
+      const timer = setTimeout(resolve, leftMs).unref()
+      this.#waiting.push(resolve)
+      await promise
+      clearTimeout(timer)
     }
+  }
+
+  #wake(): void {
+    for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
   /** Sends one request, and decodes its response. */

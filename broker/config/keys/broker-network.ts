@@ -35,9 +35,10 @@ export const NETWORK_KEYS = {
     doc: 'Maximum size of a request, in bytes. The broker closes the connection if a request is larger.',
   },
   // Apache Kafka's default of 50 is too low for one thread: clients that reconnect together would each lose a second.
+  // Linux allows 4,096 by default (net.core.somaxconn).
   'socket.listen.backlog.size': {
     type: 'int',
-    default: 511,
+    default: 4096,
     min: 1,
     doc: 'Maximum number of new connections that the operating system holds until the broker accepts them.',
   },

@@ -16,6 +16,18 @@ const DEFAULT_SUITES = [
   ]),
 ]
 
+/**
+ * The groups for the key exchange: first those that resist quantum computers, then the cheap ones. A client sends keys
+ * for the groups with a star. A server picks from the first part, between slashes, of which the client knows a group.
+ *
+ * Node's own list has P-384 before X25519. A Java client then needs a second round trip and three times the processor
+ * time for a handshake, and a client on Node makes a P-384 key for each connection. OpenSSL before 3.5 cannot read
+ * this list, and prefers X25519 anyway.
+ */
+export const KEY_EXCHANGE = /^3\.[0-4]\./.test(process.versions.openssl)
+  ? 'auto'
+  : '*X25519MLKEM768:SecP384r1MLKEM1024/*X25519:P-256/P-384:P-521'
+
 /** Leaves out old versions and unknown suites. Throws ConfigError if nothing is left. */
 export function cipherOptions(settings: SettingsOfListener): SecureContextOptions {
   const protocols = settings.get('ssl.enabled.protocols')
@@ -38,6 +50,7 @@ export function cipherOptions(settings: SettingsOfListener): SecureContextOption
     maxVersion: versions.at(-1),
     ciphers: suites.join(':'),
     honorCipherOrder: true,
+    ecdhCurve: KEY_EXCHANGE,
     dhparam: 'auto',
   }
 }

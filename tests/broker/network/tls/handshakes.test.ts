@@ -142,6 +142,15 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
     },
   )
 
+  test.each([
+    ['*X25519:*P-256:P-384:P-521:X448', 'X25519'],
+    ['P-384:P-521:P-256', 'prime256v1'],
+  ])('a client that knows the groups %s gets the cheapest, %s', async (ecdhCurve, name) => {
+    const socket = (await listen()).secure({ ecdhCurve, maxVersion })
+    await once(socket, 'secureConnect')
+    expect(socket.getEphemeralKeyInfo()).toMatchObject({ name })
+  })
+
   test('a session with a certificate is never resumed', async () => {
     const { secure } = await listen(MUTUAL)
     const first = secure({ ...alice, maxVersion })
@@ -149,6 +158,18 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
     const second = secure({ ...alice, maxVersion, session: first.getSession() })
     expect([await ask(second), second.isSessionReused()]).toEqual(['CN=alice', false])
   })
+})
+
+test.each([
+  ['auto', 'X25519MLKEM768'],
+  ['*X25519:X25519MLKEM768', 'X25519MLKEM768'],
+  ['SecP384r1MLKEM1024', 'SecP384r1MLKEM1024'],
+  ['P-384', 'secp384r1'],
+  ['P-521', 'secp521r1'],
+])('a client of TLS 1.3 that knows the groups %s gets %s', async (ecdhCurve, name) => {
+  const socket = (await listen()).secure({ ecdhCurve })
+  await once(socket, 'secureConnect')
+  expect(socket.getEphemeralKeyInfo()).toMatchObject({ name })
 })
 
 describe('a failed handshake', () => {
