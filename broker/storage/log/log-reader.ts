@@ -79,6 +79,8 @@ const BASE_OFFSET_BYTES = 8
 function readRange({ segment, start, limit }: Range, bounds: ReadBounds): ReadResult {
   const { maxBytes, minOneBatch } = bounds
   if (limit <= start) return NO_RECORDS
+  // A nearly full response offers its last room to every further partition. Each would fill it with a part of a batch.
+  if (!minOneBatch && limit - start > maxBytes && !hasBatchWithin(segment, start, maxBytes)) return NO_RECORDS
   const wanted = Math.min(maxBytes, limit - start)
   const bytes = segment.read(start, Math.min(wanted + BASE_OFFSET_BYTES, limit - start), bounds.lend)
   const last = lastWholeBatch(bytes, wanted)
@@ -95,6 +97,10 @@ function readRange({ segment, start, limit }: Range, bounds: ReadBounds): ReadRe
   if (first === undefined)
     throw new KafkaError('CORRUPT_MESSAGE', `${segment.path} is damaged at byte ${start}`)
   return { records: first, sizeBytes: first.length }
+}
+
+function hasBatchWithin(segment: Segment, start: number, maxBytes: number): boolean {
+  return maxBytes >= BATCH_HEADER_BYTES && batchSizeAt(segment, start) <= maxBytes
 }
 
 /** Smaller results are read immediately, because it takes extra reads to find out where batches end. */

@@ -106,6 +106,21 @@ test('reads at once what is small, or what the offset index cannot divide', asyn
   expect(leftOf(0, 1000 * KIB, log.logEndOffset)?.endOffset).toBe(log.logEndOffset)
 })
 
+test.each([1, 5 * KIB, 199 * KIB])(
+  'takes no memory for a read of %i bytes in which no batch fits',
+  async (maxBytes) => {
+    await logOf([200 * KIB, 200 * KIB])
+    const lent: number[] = []
+    const lend = (sizeBytes: number): Buffer => {
+      lent.push(sizeBytes)
+      return Buffer.alloc(sizeBytes)
+    }
+    const options = { upTo: log.logEndOffset, minOneBatch: false, lend }
+    const reads = [log.read(0, maxBytes, options), log.readOrLeave(0, maxBytes, options)]
+    expect({ sizes: reads.map(({ sizeBytes }) => sizeBytes), lent }).toEqual({ sizes: [0, 0], lent: [] })
+  },
+)
+
 test('refuses to read beyond the end of the segment', async () => {
   await logOf(Array.from({ length: 20 }, () => 5000))
   expect(() => leftOf(0, 80 * KIB, log.logEndOffset)!.read(Buffer.alloc(10), 200_000)).toThrow('was cut')
