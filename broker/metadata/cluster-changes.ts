@@ -107,12 +107,14 @@ function changedPartitions(image: MetadataImage, delta: ImageDelta, previous: Me
   return [...delta.topics].flatMap((name) => {
     const [was, topic] = [previous.topics.get(name), image.topics.get(name)]
     if (topic === undefined || was?.id !== topic.id) return []
-    return topic.partitions.flatMap((after, index) => {
+    const hasChanged = (after: PartitionImage, index: number): boolean => {
       const before = was.partitions[index]
-      const isSame =
-        before === undefined || before.stateRevision === 0 || before.stateRevision === after.stateRevision
-      return isSame ? [] : [{ topic, before, after }]
-    })
+      if (before === after || before === undefined) return false
+      return before.stateRevision !== 0 && before.stateRevision !== after.stateRevision
+    }
+    return topic.partitions
+      .filter(hasChanged)
+      .map((after) => ({ topic, before: was.partitions[after.index]!, after }))
   })
 }
 

@@ -46,7 +46,7 @@ const CALL_TIMEOUT_MS = 5_000
 const STATES_PER_COMMIT = MAX_OPERATIONS - 2
 const PRODUCER_ID_ATTEMPTS = 20
 const DELETION_ATTEMPTS = 20
-/** A tree with more keys is read again in several turns of the event loop. */
+/** An update with more keys is applied in several turns of the event loop. */
 const KEYS_AT_ONCE = 2_000
 
 export type ImageListener = (image: MetadataImage, delta: ImageDelta, previous: MetadataImage) => void
@@ -82,7 +82,7 @@ export class ClusterMetadata {
   readonly #updates = new GatheredUpdates((update) => this.#apply(update))
   readonly #states = new StateQueue(this)
   #registration: Registration | undefined
-  /** Set while a large tree is applied. */
+  /** Set while a large update is applied. */
   #reading: Promise<void> | undefined
   /** The last producer id that was taken before the tree was last read again. A restored quorum may have forgotten it. */
   #lastProducerId = -1
@@ -419,6 +419,7 @@ export class ClusterMetadata {
     if (!result.committed) {
       // A caller that tries again must see in the image what has changed.
       this.#updates.giveOn()
+      if (this.#reading !== undefined) await this.#reading
       return undefined
     }
     await this.#caughtUp(result.revision)
@@ -462,7 +463,7 @@ export class ClusterMetadata {
 
   /** The first tree is applied at once, because the broker serves no client yet. */
   #apply(update: TreeUpdate): Promise<void> | undefined {
-    const isLong = update.reset && update.changes.length > KEYS_AT_ONCE && this.image.revision > 0
+    const isLong = update.changes.length > KEYS_AT_ONCE && this.image.revision > 0
     const steps = this.#applyInSteps(update)
     if (isLong) this.#reading = inPortions(steps).finally(() => (this.#reading = undefined))
     else atOnce(steps)

@@ -62,18 +62,25 @@ export function decide(
   options: DecisionOptions,
   topics?: Iterable<string>,
 ): Decision[] {
-  return [...(topics ?? image.topics.keys())].flatMap((name) => {
+  return [...decideEach(image, options, topics)]
+}
+
+/** Like `decide`, but makes each decision only when the caller takes it. */
+export function* decideEach(
+  image: MetadataImage,
+  options: DecisionOptions,
+  topics?: Iterable<string>,
+): Generator<Decision> {
+  for (const name of topics ?? image.topics.keys()) {
     const topic = image.topics.get(name)
-    if (topic === undefined) return []
+    if (topic === undefined) continue
     const unclean = allowsUncleanElection(topic, options)
-    const decisions: Decision[] = []
     for (const expected of topic.partitions) {
       if (isSettled(image, topic.id, expected)) continue
       const next = nextState(expected, replicasOf(image, topic.id, expected), unclean)
-      decisions.push(...decision(name, expected, next))
+      yield* decision(name, expected, next)
     }
-    return decisions
-  })
+  }
 }
 
 /**

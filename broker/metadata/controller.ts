@@ -12,7 +12,7 @@ import type { Logger } from '../runtime/logger.ts'
 import { repeat } from '../runtime/repeat.ts'
 import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
-import { decide, decidePreferred, type Decision } from './controller-decisions.ts'
+import { decideEach, decidePreferred, type Decision } from './controller-decisions.ts'
 import type { ControllerImage, MetadataImage } from './image.ts'
 import { brokerKey, CONTROLLER_EPOCH_KEY, CONTROLLER_KEY, encodeController } from './keys.ts'
 import { imbalanced } from './leader-imbalance.ts'
@@ -21,6 +21,8 @@ import { commitStates } from './state-commits.ts'
 import type { Condition } from './store.ts'
 
 const RETRY_MS = 500
+/** These take one or two milliseconds. */
+const DECISIONS_PER_TURN = 1_000
 
 export interface ControllerOptions {
   readonly brokerId: number
@@ -138,7 +140,12 @@ export class Controller {
     const topics = this.#topics === 'all' ? undefined : this.#topics
     this.#topics = new Set()
     const now = this.#options.metadata.image
-    await this.#commitAll(now, decide(now, { uncleanElection: unclean }, topics))
+    const decisions: Decision[] = []
+    // A newer image may arrive meanwhile. The conditions of the commit refuse a decision that no longer fits.
+    for (const decision of decideEach(now, { uncleanElection: unclean }, topics)) {
+      if (decisions.push(decision) % DECISIONS_PER_TURN === 0) await nextTurn()
+    }
+    await this.#commitAll(now, decisions)
     const elected = this.#options.metadata.image
     const reassigned = decideReassignments(elected, topics)
     await this.#commitAll(elected, reassigned)

@@ -3,7 +3,7 @@
  * thousand. The first update in a turn of the event loop is passed on at once, the others together at the end of the
  * turn.
  *
- * The listener may take several turns for a whole tree. It then returns a promise, and later updates wait for that.
+ * The listener may take several turns for a large update. It then returns a promise, and later updates wait for that.
  */
 import type { TreeChange, TreeUpdate } from './store.ts'
 
@@ -14,7 +14,7 @@ export class GatheredUpdates {
   #isFirst = true
   /** The combined changes up to `revision`. */
   #waiting: { revision: number; readonly changes: TreeChange[] } | undefined
-  /** Set while the listener works on a whole tree. */
+  /** Set while the listener works on a large update. */
   #heldBack: TreeUpdate[] | undefined
 
   constructor(listener: Listener) {
@@ -22,10 +22,10 @@ export class GatheredUpdates {
   }
 
   take(update: TreeUpdate): void {
+    if (update.reset) this.giveOn()
     if (this.#heldBack !== undefined) {
       this.#heldBack.push(update)
     } else if (this.#isFirst || update.reset) {
-      this.giveOn()
       if (this.#isFirst) setImmediate(() => this.#endTurn())
       this.#isFirst = false
       this.#pass(update)

@@ -84,6 +84,8 @@ interface Changed {
   /** The tree after the update. With `reset` it is a new one. */
   readonly tree: Tree
   readonly topics: Set<string>
+  /** The partitions whose states have changed, by topic. Empty with `reset`. */
+  readonly states: Map<string, number[]>
   readonly deletedTopics: Map<string, string>
   readonly brokers: Set<number>
   brokerConfigs: boolean
@@ -133,8 +135,8 @@ export class ImageFold {
   }
 
   /**
-   * Like `apply`. With `reset`, other work may run between the steps: it sees the earlier image and entries until the
-   * last step. No other update may be applied meanwhile.
+   * Like `apply`. Other work may run between the steps: it sees the earlier image and entries until the last step.
+   * No other update may be applied meanwhile.
    */
   *applyInSteps(update: TreeUpdate): Steps<ImageDelta> {
     const before = this.#image
@@ -144,6 +146,7 @@ export class ImageFold {
       reset,
       tree: reset ? new Tree() : known,
       topics: new Set(reset ? known.topics.keys() : []),
+      states: new Map(),
       deletedTopics: new Map(),
       brokers: new Set(reset ? known.brokers.keys() : []),
       brokerConfigs: reset && known.brokerConfigs.size > 0,
@@ -151,15 +154,22 @@ export class ImageFold {
       quotas: reset && known.clientQuotas.size > 0,
       security: new SecurityChanges(),
     }
+    // Without `reset`, the tree in use is changed. Other work can see all of it, except the states of partitions.
+    const visible: [KeyMeaning, TreeChange][] = []
     for (const change of update.changes) {
-      this.#place(change, changed, known)
+      const meaning = meaningOf(change.key)
+      if (meaning === undefined) continue
+      if (reset || meaning.kind === 'state') this.#place(meaning, change, changed, known)
+      else visible.push([meaning, change])
       yield
     }
+    for (const [meaning, change] of visible) this.#place(meaning, change, changed, known)
     for (const key of reset ? known.entries.keys() : []) {
       if (!changed.tree.entries.has(key)) changed.security.add(key, meaningOf(key)!)
       yield
     }
-    this.#image = yield* this.#build(before, update.revision, changed)
+    const building = this.#build(before, update.revision, changed)
+    this.#image = reset ? yield* building : atOnce(building)
     this.#tree = changed.tree
     const rewound = reset && this.#rememberSince(before, changed.topics, update.rewound)
     const controllerChanged =
@@ -191,6 +201,7 @@ export class ImageFold {
         reset: true,
         tree: this.#tree,
         topics: names,
+        states: new Map(),
         deletedTopics: new Map(),
         brokers: new Set<number>(),
         brokerConfigs: false,
@@ -203,9 +214,7 @@ export class ImageFold {
   }
 
   /** `known` is the tree before this update, also if the update contains the whole tree. */
-  #place({ key, entry }: TreeChange, changed: Changed, known: Tree): void {
-    const meaning = meaningOf(key)
-    if (meaning === undefined) return
+  #place(meaning: KeyMeaning, { key, entry }: TreeChange, changed: Changed, known: Tree): void {
     const { tree } = changed
     // Most ACLs, users and tokens are unchanged when the whole tree is read again, and there may be very many.
     if (!changed.reset || entry?.value !== known.entries.get(key)?.value) changed.security.add(key, meaning)
@@ -276,6 +285,7 @@ export class ImageFold {
       const state = before?.states.get(meaning.index)
       const next = this.#read(PARTITION_STATE, entry, state)
       setOrDelete(parts.states, meaning.index, changed.reset ? next : undamaged(next, state))
+      if (!changed.reset) addTo(changed.states, meaning.topic, meaning.index)
     }
     const isEmpty = parts.topic === undefined && parts.config === undefined && parts.states.size === 0
     if (isEmpty) topics.delete(meaning.topic)
@@ -308,7 +318,9 @@ export class ImageFold {
       const old = topics.get(name)
       if (old !== undefined) topicNames.delete(old.id)
       const parts = tree.topics.get(name)
-      const next = this.#remembered(topicImage(name, parts, isReadOn ? old : undefined))
+      const next = this.#remembered(
+        topicImage(name, parts, isReadOn ? old : undefined, changed.states.get(name)),
+      )
       if (next === undefined) topics.delete(name)
       else topics.set(name, next)
       if (next === undefined && parts?.topic !== undefined) unreadableTopics.add(name)
@@ -356,6 +368,12 @@ function isKept({ kind }: KeyMeaning): boolean {
 function setOrDelete<K, V>(map: Map<K, V>, key: K, value: V | undefined): void {
   if (value === undefined) map.delete(key)
   else map.set(key, value)
+}
+
+function addTo<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
+  const list = lists.get(key)
+  if (list === undefined) lists.set(key, [value])
+  else list.push(value)
 }
 
 function valuesOf<K, V>(held: ReadonlyMap<K, Held<V>>): Map<K, V> {
@@ -420,21 +438,22 @@ function brokerImage(
 /**
  * Returns undefined if the topic's assignment is not known. A partition whose state is not written yet is offline, with
  * state revision 0. Partitions that have not changed keep their objects, so a change of one partition in ten thousand
- * creates one object.
+ * creates one object. `changedStates` names the partitions whose states may differ from `before`.
  */
 function topicImage(
   name: string,
   parts: TopicParts | undefined,
   before: TopicImage | undefined,
+  changedStates: readonly number[] = [],
 ): TopicImage | undefined {
   if (parts?.topic?.value === undefined) return undefined
   const { value, entry, unreadable } = parts.topic
-  const isReassigned = before?.revision !== entry.modRevision
-  const partitions = value.assignment.map((replicas, index): PartitionImage => {
+  const kept = before?.revision === entry.modRevision ? before.partitions : undefined
+  const partitionOf = (replicas: readonly number[], index: number): PartitionImage => {
     const state = parts.states.get(index)
     const stateRevision = state?.entry.modRevision ?? 0
     const unreadableAt = state?.unreadable?.modRevision
-    const known = isReassigned ? undefined : before?.partitions[index]
+    const known = kept?.[index]
     if (known?.stateRevision === stateRevision && known.unreadableAt === unreadableAt) return known
     const { addingReplicas, removingReplicas } = value.reassignments?.get(index) ?? NO_REASSIGNMENT
     const { leader, leaderEpoch, isr, isrRevision = stateRevision, eligible } = state?.value ?? UNWRITTEN
@@ -452,7 +471,12 @@ function topicImage(
       ...(eligible !== undefined && { eligible }),
       ...(unreadableAt !== undefined && { unreadableAt }),
     }
-  })
+  }
+  const partitions = kept?.slice() ?? value.assignment.map(partitionOf)
+  for (const index of kept === undefined ? [] : changedStates) {
+    const replicas = value.assignment[index]
+    if (replicas !== undefined) partitions[index] = partitionOf(replicas, index)
+  }
   const configs = parts.config?.value ?? NO_CONFIGS
   const unreadableAt = unreadable?.modRevision
   const { modRevision: revision } = entry

@@ -139,7 +139,8 @@ export function isAsDecided(
 
 /** Conditions that the members of the new ISRs still have their registrations from `image`. */
 function memberConditions(image: MetadataImage, changes: readonly Decision[]): Condition[] {
-  const members = new Set(changes.flatMap(({ next }) => next.isr))
+  const members = new Set<number>()
+  for (const { next } of changes) for (const id of next.isr) members.add(id)
   return [...members].flatMap((id) => {
     const broker = image.brokers.get(id)
     return broker === undefined ? [] : [{ key: brokerKey(id), modRevision: broker.revision }]

@@ -2,7 +2,6 @@
  * The messages between the store (embedded.ts) and its thread (embedded-worker.ts). They are plain values, so they can
  * be copied.
  */
-import type { TreeUpdate } from '../store.ts'
 import type { LeaseRow, PlainTransaction } from './embedded-database.ts'
 
 export type Call =
@@ -26,7 +25,8 @@ export interface PlainError {
 
 /** Updates arrive in order. The update with a commit's changes arrives before the commit's answer. */
 export type FromThread =
-  | { readonly update: TreeUpdate }
+  // A TreeUpdate as JSON. To parse it takes a third of the time that a copy of its objects would take.
+  | { readonly update: string }
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly error: PlainError }
   | { readonly log: 'info' | 'warn' | 'error'; readonly fields: object; readonly message: string }

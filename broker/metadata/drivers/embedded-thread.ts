@@ -91,7 +91,7 @@ export class EmbeddedThread {
 
   #take(message: FromThread): void {
     if (this.#closed !== undefined) return
-    if ('update' in message) this.#options.onUpdate(message.update)
+    if ('update' in message) this.#options.onUpdate(JSON.parse(message.update) as TreeUpdate)
     else if ('log' in message) this.#options.logger[message.log](message.fields, message.message)
     else if ('error' in message) this.#waiting.get(message.id)?.reject(errorOf(message.error))
     else this.#waiting.get(message.id)?.resolve(message.value)

@@ -10,7 +10,7 @@ const say = (message: FromThread): void => port.postMessage(message)
 const tree = new SharedTree({
   file: (workerData as { file: string }).file,
   clock: systemClock,
-  onUpdate: (update) => say({ update }),
+  onUpdate: (update) => say({ update: JSON.stringify(update) }),
   log: (log, fields, message) => say({ log, fields: withPlainError(fields), message }),
 })
 

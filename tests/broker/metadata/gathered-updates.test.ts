@@ -36,3 +36,18 @@ test('passes on a reset separately, after all earlier updates', () => {
   updates.giveOn()
   expect(given.at(-1)).toBe('4: 4')
 })
+
+test('a reset waits for earlier updates that take the listener several turns', async () => {
+  const given: number[] = []
+  const working = Promise.withResolvers<void>()
+  const updates = new GatheredUpdates(({ revision }) => {
+    given.push(revision)
+    return revision === 2 ? working.promise : undefined
+  })
+  for (const each of [update(1), update(2), update(3, true)]) updates.take(each)
+  await nextTurn()
+  expect(given).toEqual([1, 2])
+  working.resolve()
+  await nextTurn()
+  expect(given).toEqual([1, 2, 3])
+})

@@ -1,11 +1,11 @@
 import { Turns, inTurns, TaskPool, PieceQueue } from '../../../broker/runtime/event-loop.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 
-test('a turn ends after 5 ms, and the next one has the full time', async () => {
+test('a turn ends after 2 ms, and the next one has the full time', async () => {
   const clock = new ManualClock()
   const turns = new Turns(clock)
   expect(turns.isOver()).toBe(false)
-  clock.advance(4)
+  clock.advance(1)
   expect(turns.isOver()).toBe(false)
   clock.advance(1)
   expect(turns.isOver()).toBe(true)
@@ -105,8 +105,8 @@ test('lets other work use the event loop every few milliseconds', async () => {
   const work = async (): Promise<void> => clock.advance(1)
   await Promise.all(Array.from({ length: 500 }, () => pool.run(work)))
   done = true
-  // Each task takes 1 ms, and up to 4 tasks still run after a slice of 5 ms.
-  expect(turns).toBeGreaterThanOrEqual(500 / 9)
+  // Each task takes 1 ms, and up to 4 tasks still run after a slice of 2 ms.
+  expect(turns).toBeGreaterThanOrEqual(500 / 6)
 })
 
 test('runs pieces at once while there is time, and settles each one separately', async () => {
@@ -144,12 +144,12 @@ test('spreads pieces that are due together over several turns, in order', async 
   const piece = (id: number): void => {
     order.push(id)
     turnOf.push(turn)
-    clock.advance(2)
+    clock.advance(0.75)
   }
   const together = Promise.resolve()
   await Promise.all(Array.from({ length: 40 }, (_, id) => together.then(() => pieces.run(() => piece(id)))))
   const inEach = Map.groupBy(turnOf, (each) => each)
-  // A piece takes 2 ms, so three pieces start within a slice of 5 ms.
+  // A piece takes 0.75 ms, so three pieces start within a slice of 2 ms.
   expect(Math.max(...[...inEach.values()].map(({ length }) => length))).toBe(3)
   expect(order).toEqual(order.toSorted((a, b) => a - b))
 })
