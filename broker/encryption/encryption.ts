@@ -18,6 +18,7 @@ import { KafkaError } from '../protocol/errors.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { Turns } from '../runtime/event-loop.ts'
 import type { Logger } from '../runtime/logger.ts'
+import { SerialQueue } from '../runtime/queue.ts'
 import { repeat } from '../runtime/repeat.ts'
 import { type Files, nodeFiles } from '../storage/files.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
@@ -26,6 +27,9 @@ import type { RandomBytes } from './data-key.ts'
 import { KeyRing, type KeyRingOptions } from './key-ring.ts'
 import { type KeyRings, LogSealing } from './log-sealing.ts'
 import { MasterKeys } from './master-keys.ts'
+
+/** Most topics that wait to have their newest key unwrapped ahead of time. */
+const MAX_PREFETCHES = 10_000
 
 export interface EncryptionOptions {
   readonly config: Config
@@ -44,6 +48,7 @@ export class Encryption {
   readonly #unsubscribe: () => void
   readonly #byTopicId = new Map<string, KeyRing>()
   readonly #rings: KeyRings = { has: (id) => this.#byTopicId.has(id), of: (id) => this.#ringOf(id) }
+  readonly #prefetches = new SerialQueue(MAX_PREFETCHES)
   #logs: (() => Iterable<PartitionLog>) | undefined
   #stopChecks: (() => void) | undefined
   /** The round of copying that has not begun yet, and the last one that was asked for. */
@@ -63,7 +68,7 @@ export class Encryption {
     const masters = new MasterKeys({ ...common, files, environment: process.env })
     this.#options = { ...common, masters, metadata, logger: logger.child({ part: 'encryption' }) }
     for (const { key } of metadata.settings()) this.#readTree(key)
-    this.#unsubscribe = metadata.subscribe((_image, delta) => this.#changed(delta))
+    this.#unsubscribe = metadata.subscribe((image, delta, previous) => this.#changed(image, delta, previous))
   }
 
   readonly sealingOf: SealingOf = (log, dataKeys) => new LogSealing(log, this.#rings, dataKeys)
@@ -122,16 +127,29 @@ export class Encryption {
     this.#ringOf(meaning.topicId).stored.readTree(meaning.id, this.#options.metadata.entry(key)?.value)
   }
 
-  #changed({ dataKeys, rewound, brokers }: ImageDelta): void {
+  #changed(image: MetadataImage, { dataKeys, rewound, brokers }: ImageDelta, previous: MetadataImage): void {
     for (const key of dataKeys ?? []) this.#readTree(key)
     if (this.#byTopicId.size === 0) return
     if (dataKeys !== undefined || rewound) void this.#copyKeys()
-    const older = olderBrokers(this.#options.metadata.image).filter((id) => brokers.has(id))
+    if (rewound) this.#reportUnset(image, previous)
+    const older = olderBrokers(image).filter((id) => brokers.has(id))
     if (older.length === 0) return
     this.#options.logger.error(
       { brokers: older },
       'a broker runs a release without topic keys. Where it leads, it stores new records unencrypted, and consumers stop at sealed ones. Upgrade it',
     )
+  }
+
+  /** Settings are people's decisions, so the backup's count. But nobody must overlook this one. */
+  #reportUnset(restored: MetadataImage, previous: MetadataImage): void {
+    for (const [topicId, topic] of restored.topicNames) {
+      const master = masterOf(previous, topicId)
+      if (master === undefined || masterOf(restored, topicId) !== undefined) continue
+      this.#options.logger.error(
+        { topic, master },
+        'the restored metadata have no encryption.key for the topic, so new records are not encrypted. Set it again',
+      )
+    }
   }
 
   /** Brings the copies up to date, after the round that is under way. Never rejects. */
@@ -160,7 +178,8 @@ export class Encryption {
     for (const [topicId, ring] of this.#byTopicId) {
       const master = masterOf(image, topicId)
       // A follower needs no master key. It reports a missing one when it leads.
-      if (master !== undefined && logsOf.has(topicId)) ring.prefetch(master).catch(() => {})
+      if (master !== undefined && logsOf.has(topicId))
+        this.#prefetches.run(() => ring.prefetch(master)).catch(() => {})
       const isGone =
         !image.topicNames.has(topicId) && !logsOf.has(topicId) && ring.stored.inTree().length === 0
       if (isGone) this.#byTopicId.delete(topicId)

@@ -3,7 +3,7 @@
  * wraps them again after a rotation. A key that was unwrapped once stays in memory.
  *
  * A key seals only once the tree has it. The present key goes on sealing until the next one is ready, so records wait
- * for the quorum and the key service only if the broker has no key of the topic at all.
+ * for the quorum and the key service only if the broker has no key under the topic's master key.
  */
 import { catchUp, type ChangingMetadata } from '../metadata/alter-values.ts'
 import { KEY_ID_BYTES } from '../protocol/sealed-batch.ts'
@@ -37,6 +37,7 @@ export class KeyRing {
   readonly #errands = new Map<string, KeyErrand>()
   /** Keys that sealed batches name, and that the quorum did not have when it was asked. */
   readonly #unknown = new Set<string>()
+  readonly #beginning: KeyErrand
   readonly #renewal: KeyErrand
   readonly #lifetimeShare: number
   #present: DataKey | undefined
@@ -45,7 +46,12 @@ export class KeyRing {
     this.topicId = topicId
     this.#options = options
     this.stored = new StoredKeys(topicId, options.metadata, options.logger)
-    this.#renewal = new KeyErrand('get a data key for new records', options.clock, options.logger)
+    this.#beginning = new KeyErrand('get a data key for new records', options.clock, options.logger)
+    this.#renewal = new KeyErrand(
+      'replace the data key, so the present one goes on',
+      options.clock,
+      options.logger,
+    )
     this.#lifetimeShare = 1 - (LIFETIME_JITTER * options.randomBytes(1)[0]!) / 255
   }
 
@@ -84,14 +90,18 @@ export class KeyRing {
 
   /** Says why there is no present key. Producers retry, whatever the reason is. */
   whyNoKey(): DataKeyError {
-    return new DataKeyError('KAFKA_STORAGE_ERROR', this.#renewal.error().text)
+    return new DataKeyError('KAFKA_STORAGE_ERROR', this.#beginning.error().text)
   }
 
   /** Begins to get the next key if one is due. Returns a bounded wait if there is no present key. */
   renewIfDue(master: string): Promise<void> | undefined {
-    const present = this.#present
-    if (present === undefined) return this.#renewal.start(() => this.#begin(master))
-    if (this.#isDue(this.stored.get(present.id)!, master)) void this.#renewal.start(() => this.#renew(master))
+    const present = this.#present && this.stored.get(this.#present.id)
+    // A topic may have got another master key because the former one is lost. Then no other process could open the batch.
+    if (present?.master !== master) {
+      this.#present = undefined
+      return this.#beginning.start(() => this.#begin(master))
+    }
+    if (this.#isDue(present, master)) void this.#renewal.start(() => this.#renew(master))
     return undefined
   }
 

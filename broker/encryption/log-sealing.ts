@@ -71,11 +71,12 @@ export class LogSealing implements Sealing {
 
   async #takePresentKey(): Promise<void> {
     const key = this.#ring.present
-    if (key === undefined) return
     try {
-      if (!this.#kept.ids.has(key.id)) await this.keep()
+      if (key !== undefined && !this.#kept.ids.has(key.id)) await this.keep()
       this.#key = key
+      this.#failure = undefined
     } catch (error) {
+      this.#key = undefined
       this.#failure = error as Error
     }
   }

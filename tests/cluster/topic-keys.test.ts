@@ -401,13 +401,17 @@ test('a broker that has no key yet lets clients retry while the key service is a
 })
 
 test('running brokers write data keys back into a quorum that was restored', async () => {
-  await create('restored', 'main')
+  await create('restored', '')
   const backup = cluster.quorum.backup()
+  await setKey('restored', 'main')
   await client.write('restored', 0, ['a'])
   const keys = inTree('restored')
   cluster.quorum.restore(backup)
   await waitUntil(() => inTree('restored').length === 1, 'the key is back')
   expect(inTree('restored')).toEqual(keys)
+  expect(await client.readAll('restored', 0)).toEqual(['a'])
+  const reports = cluster.log.lines.filter(({ msg }) => msg.includes('have no encryption.key'))
+  expect(reports.map(({ fields }) => fields['topic'])).toEqual(ALL.map(() => 'restored'))
 })
 
 test("a follower's disk alone brings a data key back, and a damaged copy replaces none", async () => {

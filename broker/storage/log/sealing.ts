@@ -85,6 +85,7 @@ export function openBatches(
   records: Buffer,
   lend: (sizeBytes: number) => Buffer = (sizeBytes) => Buffer.allocUnsafe(sizeBytes),
 ): Buffer {
+  if (records.length === 0) return records
   const batches = splitBatches(records)
   const sealedCount = batches.filter(isSealed).length
   const opened = lend(records.length - sealedCount * SEAL_BYTES)

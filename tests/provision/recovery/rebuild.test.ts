@@ -305,3 +305,11 @@ describe('rebuild refuses', () => {
     )
   })
 })
+
+test('a rebuilt topic keeps its wrapped data keys, and a deleted one does not get them back', () => {
+  const kept: KeyValue = [keys.dataKeyKey('t', ID, '0'.repeat(16)), 'wrapped']
+  const deleted: KeyValue = [keys.dataKeyKey('gone', OTHER_ID, '1'.repeat(16)), 'wrapped']
+  const snapshot = snapshotOf(topicEntry('t', [[1]]), topicEntry('gone', [[1]], OTHER_ID), kept, deleted)
+  const { entries } = rebuild(evidence([node(1, [log('t-0', 1, 5)])], snapshot))
+  expect(entries.filter(([, value]) => value === 'wrapped')).toEqual([kept])
+})
