@@ -4,6 +4,7 @@
  */
 import type { BrokerKey } from './broker-keys.ts'
 import { type KeyRow, LONG_MAX, type ValueOf } from './key-row.ts'
+import { KEY_FILE_NAME } from './keys/broker-encryption.ts'
 import { TOPIC_KEYS_WITHOUT_EFFECT } from './keys/topic-without-effect.ts'
 
 const HOUR_MS = 3_600_000
@@ -75,7 +76,7 @@ export const TOPIC_KEYS = {
     type: 'string',
     default: '',
     pattern: {
-      matches: /^(|\w[\w-]{0,99}|vault:\w[\w.-]{0,199}|aws-kms:[\w:/-]{1,2048})$/,
+      matches: new RegExp(String.raw`^(|${KEY_FILE_NAME}|vault:\w[\w.-]{0,199}|aws-kms:[\w:/-]{1,2048})$`),
       form: 'NAME (letters, digits, _ and -), vault:NAME or aws-kms:KEY',
     },
     broker: [],

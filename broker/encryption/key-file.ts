@@ -4,7 +4,9 @@
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import path from 'node:path'
+import { KEY_FILE_NAME } from '../config/keys/broker-encryption.ts'
 import { NONCE_BYTES, TAG_BYTES } from '../protocol/sealed-batch.ts'
+import { asTyped } from '../runtime/as-typed.ts'
 import { decodeText } from '../runtime/text-file.ts'
 import type { Files } from '../storage/files.ts'
 import { CIPHER, type RandomBytes } from './data-key.ts'
@@ -17,6 +19,11 @@ export const MASTER_KEYS_FOLDER = 'master-keys'
 export type KeyVersions = ReadonlyMap<string, Buffer>
 
 export const keyFileIn = (folder: string, name: string): string => path.join(folder, `${name}.key`)
+
+/** Whether this value of `encryption.key` names a file. */
+export function isKeyFile(name: string): boolean {
+  return new RegExp(`^${KEY_FILE_NAME}$`).test(name)
+}
 
 /** Names a version, and gives nothing of it away. */
 export function fingerprintOf(secret: Buffer): string {
@@ -78,10 +85,11 @@ export class KeyFile implements MasterKey {
   #versions(): KeyVersions {
     const bytes = this.#files.readFile(this.#file)
     if (bytes !== undefined) return parseKeyFile(decodeText(bytes), this.#file)
+    const { dir, name } = path.parse(this.#file)
+    const verb = asTyped(`npm run provision -- master-key ${name}`)
     throw new Error(
-      `${this.#file} does not exist. If another broker has this file, copy it here. For a new key, name it in cluster.yaml and ` +
-        `provision, or run this once and copy the file to every broker: mkdir -p ${path.dirname(this.#file)} && ` +
-        `(umask 077; set -C; openssl rand -base64 32 > ${this.#file})`,
+      `${this.#file} does not exist. In a provisioned cluster, run: ${verb}. Otherwise copy the file from a broker that has it. ` +
+        `Or make a new key, and copy it to all brokers: (umask 077; set -C; mkdir -p ${dir}; openssl rand -base64 32 > ${this.#file})`,
     )
   }
 }

@@ -15,11 +15,6 @@ export interface MasterKeysOptions extends ServiceOptions {
   readonly randomBytes: RandomBytes
 }
 
-/** Whether this value of `encryption.key` names a file. */
-export function isKeyFile(name: string): boolean {
-  return name !== '' && !name.includes(':')
-}
-
 export class MasterKeys {
   readonly #options: MasterKeysOptions
   readonly #away = new Set<string>()

@@ -15,6 +15,7 @@ import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
 import { lookAtKernel } from '../steps/kernel.ts'
+import { lookAtMasterKeys } from '../steps/master-keys.ts'
 import { lookAtMembers } from '../steps/members.ts'
 import { lookAtRelease, type LookOptions } from '../steps/release.ts'
 import { lookAtRuntimeSettings } from '../steps/runtime-settings.ts'
@@ -45,6 +46,7 @@ export const STEPS = [
   'units',
   'backups',
   'defragmentation',
+  'keys',
   'members',
   'anonymous',
   'runtime',
@@ -229,6 +231,7 @@ async function lookAtHost(host: ReleasedHost, file: ClusterFile, options: LookOp
     lookAtUnits(host, host.plan, states),
     lookAtBackups(host, file.name),
     lookAtDefragmentation(host, file.name),
+    lookAtMasterKeys(host.host, host.masterKeys),
   ])
   const changes = found.flatMap((pendings, index) =>
     pendings.map((pending): PlannedChange => ({ host, step: STEPS[index]!, pending })),

@@ -32,6 +32,7 @@ import { automaticOn, wantedProcesses, withOpenPorts, type WantedProcesses } fro
 import { wantedSecurity } from './wanted-security.ts'
 import { BROKERS_PORT } from '../commands/host-layout.ts'
 import type { SecuritySettings } from '../plan/security.ts'
+import { wantedMasterKeys } from '../steps/master-keys.ts'
 import { readOwnCertificate } from '../steps/client-certificates.ts'
 
 export interface HostsOptions {
@@ -64,6 +65,7 @@ export async function plannedHosts(
   const { progress } = options
   const security = await wantedSecurity(nodes, file, verb === 'secure')
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
+  const masterKeys = await wantedMasterKeys(nodes, file)
   const { architectures, processes, isChosen, automatic } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
   )
@@ -79,7 +81,15 @@ export async function plannedHosts(
     if (!isChosen && plans.some((one) => processesOf(one.settings) < processes))
       throw lacksProcesses(release.id)
     for (const [index, node] of those.entries())
-      planned.set(node, { ...node, ...forListeners, ...automatic, release, authority, plan: plans[index]! })
+      planned.set(node, {
+        ...node,
+        ...forListeners,
+        ...automatic,
+        masterKeys,
+        release,
+        authority,
+        plan: plans[index]!,
+      })
   }
   const hosts = nodes.map((node) => planned.get(node)!)
   return withUsableEtcd(hosts, ({ release }) => release, target.inventory.nodes, progress)

@@ -4,6 +4,7 @@
  *   cluster.json              the marker: what this folder is, the brokers and their ports, where they listen for others
  *   metadata.db*              the cluster's metadata, one file shared by the brokers
  *   users.yaml, certificates/ only if the cluster is secure
+ *   master-keys/              only if topics are encrypted
  *   broker<id>/server.properties, logs/, broker.log, broker.log.1, broker.pid
  *
  * A folder without a valid marker is never changed, except that an empty one can become a cluster's folder.

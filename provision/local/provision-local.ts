@@ -63,7 +63,7 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
     const changes = existing === undefined ? [`made ${cluster.folder}`] : []
     if (switches) await stopAll(cluster, options.progress)
     if (!isDeepStrictEqual(existing, cluster)) await writing(cluster, () => cluster.save())
-    for (const file of await certificatesDue(cluster)) {
+    for (const file of await secretsDue(cluster)) {
       await writing(cluster, file.write)
       changes.push(`wrote ${file.path}`)
     }
@@ -96,11 +96,12 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
   })
 }
 
-/** Only a secure cluster loads the code for certificates, which takes a while. */
-async function certificatesDue(cluster: LocalCluster): Promise<readonly DueFile[]> {
-  return cluster.security === undefined
-    ? []
-    : (await import('./certificates-local.ts')).dueCertificates(cluster)
+/** Only a secure cluster loads the code for certificates, which takes a while. Only it has a users.yaml that names keys. */
+async function secretsDue(cluster: LocalCluster): Promise<readonly DueFile[]> {
+  if (cluster.security === undefined) return []
+  const { dueCertificates } = await import('./certificates-local.ts')
+  const { dueMasterKeys } = await import('./master-keys-local.ts')
+  return [...(await dueCertificates(cluster)), ...(await dueMasterKeys(cluster))]
 }
 
 function assertPort(cluster: LocalCluster, port: number | undefined): void {
@@ -129,7 +130,7 @@ export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>):
   const changes = [
     ...(existing === undefined ? [`make ${cluster.folder}`] : []),
     ...(switches ? [`stop all brokers, to switch security ${cluster.security ? 'on' : 'off'}`] : []),
-    ...(await certificatesDue(cluster)).map((file) => `write ${file.path}`),
+    ...(await secretsDue(cluster)).map((file) => `write ${file.path}`),
     ...(stopped.length === 0 ? [] : [`start ${brokerNames(stopped)}`]),
     ...(elsewhere.length === 0 ? [] : [`restart ${brokerNames(elsewhere)}, to listen ${placesOf(cluster)}`]),
     ...(users?.changes ?? []),

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import path from 'node:path'
 
+import { MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { runningBroker, stopBroker } from './broker-process.ts'
@@ -93,6 +94,7 @@ async function deleteOwn(cluster: LocalCluster): Promise<string[]> {
   const own = [...brokerFolders, ...(wasSecure ? [cluster.usersFile, cluster.certificatesFolder] : [])].map(
     (file) => path.basename(file),
   )
+  if (existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER, '.gitignore'))) own.push(MASTER_KEYS_FOLDER)
   const metadata = path.basename(cluster.metadataFile)
   const marker = path.basename(cluster.markerFile)
   const isOwn = (name: string): boolean =>

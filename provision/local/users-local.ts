@@ -120,14 +120,21 @@ async function ensureFile({ usersFile }: LocalCluster): Promise<void> {
   if (!existsSync(usersFile)) await writeFile(usersFile, asTyped(NEW_FILE))
 }
 
+export function readImage(cluster: LocalCluster): Promise<MetadataImage | undefined> {
+  return readMetadata(cluster, ({ image }) => image)
+}
+
 /** Reads the metadata from the disk. Does not open a missing file, because that would create it. */
-export async function readImage(cluster: LocalCluster): Promise<MetadataImage | undefined> {
+export async function readMetadata<T>(
+  cluster: LocalCluster,
+  read: (metadata: ClusterMetadata) => T,
+): Promise<T | undefined> {
   if (!existsSync(cluster.metadataFile)) return undefined
   const store = openStore(`embedded:${cluster.metadataFile}`, { clock: systemClock, logger: silentLogger })
   const metadata = new ClusterMetadata({ store, clock: systemClock, logger: silentLogger })
   try {
     await metadata.open(OPEN_TIMEOUT_MS)
-    return metadata.image
+    return read(metadata)
   } finally {
     await metadata.close()
   }

@@ -6,6 +6,7 @@ import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { Clock } from '../../broker/runtime/clock.ts'
 import type { Authority } from '../certificates/authority.ts'
+import type { KeptKey } from '../certificates/master-keys.ts'
 import type { NodeWithBrokers } from '../cluster/brokers-of-node.ts'
 import {
   absentBrokers,
@@ -53,6 +54,7 @@ export interface ReleasedHost extends PlannedHost {
   readonly forClients?: string
   /** How many brokers a new cluster would run on each host. Only if cluster.yaml says `auto`. */
   readonly automaticProcesses?: number
+  readonly masterKeys?: readonly KeptKey[]
 }
 
 const START_TIMEOUT_MS = 90_000

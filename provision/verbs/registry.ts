@@ -7,6 +7,7 @@ import { destroy } from './destroy.ts'
 import { doctor } from './doctor.ts'
 import { init } from './init.ts'
 import { logs } from './logs.ts'
+import { masterKey } from './master-key.ts'
 import { plan } from './plan.ts'
 import { recoverMeta } from './recover-meta.ts'
 import { recoverQuorum } from './recover-quorum.ts'
@@ -42,6 +43,7 @@ export const VERBS: readonly Verb[] = [
   rollback,
   secure,
   rotateCerts,
+  masterKey,
   set,
   setBrokers,
   status,

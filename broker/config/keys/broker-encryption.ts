@@ -1,6 +1,9 @@
 /** Keys for topics with `encryption.key`: where the master keys are, and how often data keys change. */
 import type { KeyRow } from '../key-row.ts'
 
+/** The pattern of the name of a master key in a file. */
+export const KEY_FILE_NAME = String.raw`\w[\w-]{0,99}`
+
 const ENDPOINT = {
   matches: /^(https:\/\/[^\s/@]+|http:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?)(\/\S*)?$/i,
   form: 'a URL with https://, or with http:// for this machine',

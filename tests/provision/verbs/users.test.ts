@@ -8,6 +8,7 @@ import kafkajs, { type Kafka } from 'kafkajs'
 
 import type { ProvisionLocalResult } from '../../../provision/local/provision-local.ts'
 import type { Credentials } from '../../../provision/users/manage.ts'
+import { logBytes } from '../../support/log-bytes.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { useLocalCluster } from '../../support/use-local-cluster.ts'
 
@@ -114,6 +115,27 @@ test('access names the missing line, plan shows it, and apply makes it true', as
   expect(await run('access shop read Group:billing')).toContain('decides: read Group:billing')
   expect(await run('plan')).toContain('nothing to do')
   expect(await seenAtEachBroker(cluster.firstUser!)).toEqual(Array(3).fill('orders,pay-in'))
+})
+
+test('a topic in users.yaml gets its master key, and the key is rotated while the brokers run', async () => {
+  writeFileSync(
+    usersFile,
+    readFileSync(usersFile, 'utf8').replace('retention.ms', 'encryption.key: main, retention.ms'),
+  )
+  expect(await run('apply --json')).toContain('master-keys/main.key')
+  const producer = clientOf(cluster.firstUser!).producer({
+    createPartitioner: kafkajs.Partitioners.DefaultPartitioner,
+  })
+  await producer.connect()
+  await producer.send({ topic: 'orders', messages: [{ partition: 0, value: 'planted record' }] })
+  await producer.disconnect()
+  expect(logBytes(path.join(folder, 'broker1/logs'), 'orders', 0).includes('planted record')).toBe(false)
+  expect(existsSync(path.join(folder, 'broker1/logs/orders-0/data-keys'))).toBe(true)
+  const { versions } = JSON.parse(await run('master-key main --rotate --json')) as { versions: string[] }
+  expect(versions).toHaveLength(2)
+  expect(
+    readFileSync(path.join(folder, 'broker3/master-keys/main.key'), 'utf8').trim().split('\n'),
+  ).toHaveLength(2)
 })
 
 test('after reset-password, every broker takes only the new password', async () => {

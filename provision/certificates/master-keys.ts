@@ -1,0 +1,181 @@
+/**
+ * Keeps the master keys of topics (`encryption.key=NAME`) on the control machine, in .brokerkit/CLUSTER/master-keys/NAME.key.
+ * The files have the form that brokers read (broker/encryption/key-file.ts).
+ */
+import { randomBytes } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+
+import { KEY_BYTES } from '../../broker/encryption/data-key.ts'
+import {
+  fingerprintOf,
+  isKeyFile,
+  keyFileIn,
+  MASTER_KEYS_FOLDER,
+  parseKeyFile,
+  type KeyVersions,
+} from '../../broker/encryption/key-file.ts'
+import { decodeWrappedKey } from '../../broker/encryption/wrapped-key.ts'
+import { meaningOf } from '../../broker/metadata/keys.ts'
+import type { Entry } from '../../broker/metadata/store.ts'
+import { decodeText } from '../../broker/runtime/text-file.ts'
+import { nodeFiles, replaceFile } from '../../broker/storage/files.ts'
+import type { UsersFile } from '../cluster-file/security.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+
+/** One master key with its versions. The first version wraps, and all of them unwrap. */
+export class KeptKey {
+  readonly name: string
+  readonly file: string
+  readonly versions: KeyVersions
+  #saved: Promise<void> | undefined
+
+  private constructor(name: string, file: string, secrets: readonly Buffer[]) {
+    this.name = name
+    this.file = file
+    this.versions = new Map(secrets.map((secret) => [fingerprintOf(secret), secret]))
+  }
+
+  /** Returns the key in the cluster's folder. If it has none, returns a new key, which `save` writes. Throws ProvisionError. */
+  static in(clusterFolder: string, name: string): KeptKey {
+    const file = keyFileIn(path.join(clusterFolder, MASTER_KEYS_FOLDER), name)
+    if (!existsSync(file)) return new KeptKey(name, file, [randomBytes(KEY_BYTES)])
+    try {
+      const key = new KeptKey(name, file, [...parseKeyFile(decodeText(readFileSync(file)), file).values()])
+      key.#saved = Promise.resolve()
+      return key
+    } catch (error) {
+      throw new ProvisionError(`${(error as Error).message}. Restore the file from your copy, or from a host`)
+    }
+  }
+
+  /** Returns the keys in the cluster's folder, and new ones for the other names that the topics give. */
+  static allIn(clusterFolder: string, { topics = {} }: Pick<UsersFile, 'topics'>): KeptKey[] {
+    const folder = path.join(clusterFolder, MASTER_KEYS_FOLDER)
+    const kept = existsSync(folder)
+      ? readdirSync(folder).flatMap((file) => /^(.+)\.key$/.exec(file)?.[1] ?? [])
+      : []
+    const named = Object.values(topics).map(({ settings }) =>
+      String(settings?.['encryption.key'] ?? '').trim(),
+    )
+    return [...new Set([...kept, ...named])]
+      .filter(isKeyFile)
+      .toSorted()
+      .map((name) => KeptKey.in(clusterFolder, name))
+  }
+
+  get isNew(): boolean {
+    return this.#saved === undefined
+  }
+
+  get text(): string {
+    return linesOf([...this.versions.values()])
+  }
+
+  /** Writes the file once, and resolves when it would survive a power cut. */
+  save(): Promise<void> {
+    return (this.#saved ??= write(this.file, this.text))
+  }
+
+  /**
+   * Returns the two states of a rotation. Every broker must have the first before any gets the second. Otherwise one
+   * broker could wrap a key with a version that another broker lacks.
+   */
+  rotation(): [KeptKey, KeptKey] {
+    const [next, present] = [randomBytes(KEY_BYTES), [...this.versions.values()]]
+    return [
+      new KeptKey(this.name, this.file, [...present, next]),
+      new KeptKey(this.name, this.file, [next, ...present]),
+    ]
+  }
+
+  /**
+   * Returns the key with only its first version, and moves the others into `retiredFile`. `tree` has the quorum's
+   * entries. Throws ProvisionError if a data key still needs another version.
+   */
+  async retired(tree: readonly Entry[]): Promise<KeptKey> {
+    const [first, ...others] = this.versions
+    const needsOther = ({ key, value }: Entry): boolean => {
+      if (meaningOf(key)?.kind !== 'dataKey') return false
+      try {
+        const { master, masterVersion } = decodeWrappedKey(value)
+        return master === this.name && masterVersion !== first![0] && this.versions.has(masterVersion)
+      } catch {
+        throw new ProvisionError(
+          `${key} in the quorum cannot be read, so it may need an earlier version. Nothing was changed`,
+        )
+      }
+    }
+    const count = tree.filter(needsOther).length
+    if (count > 0) {
+      throw new ProvisionError(
+        `${count} data keys still need an earlier version of ${this.name}. Nothing was changed. The controller wraps them again ` +
+          'within a minute of a rotation. Run this again then, or see why not: npm run provision -- logs',
+      )
+    }
+    const before = nodeFiles.readFile(this.retiredFile)?.toString() ?? ''
+    if (others.length > 0) await write(this.retiredFile, before + linesOf(others.map(([, secret]) => secret)))
+    return new KeptKey(this.name, this.file, [first![1]])
+  }
+
+  /** Logs that were set aside, and copies of disks, may still need these versions. */
+  get retiredFile(): string {
+    return this.file.replace(/key$/, 'retired')
+  }
+}
+
+function linesOf(secrets: readonly Buffer[]): string {
+  return secrets.map((secret) => `${secret.toString('base64')}\n`).join('')
+}
+
+async function write(file: string, text: string): Promise<void> {
+  const folder = path.dirname(file)
+  try {
+    await mkdir(folder, { recursive: true, mode: 0o700 })
+    await writeFile(path.join(folder, '.gitignore'), '*\n')
+    await replaceFile(nodeFiles, file, text, { mode: 0o600 })
+    // Each folder below the one with cluster.yaml may be new.
+    for (const up of ['..', '../..', '../../..']) await nodeFiles.syncDirectory(path.join(folder, up))
+  } catch (error) {
+    throw new ProvisionError(`the master key cannot be stored in ${folder}: ${(error as Error).message}`)
+  }
+}
+
+export interface KeyWish {
+  readonly rotate?: boolean
+  readonly retire?: boolean
+}
+
+/** Where the brokers of a cluster find their master keys. */
+export interface KeyHolders {
+  /** Gives the key to all brokers. They may lose versions that `former` has, but no others. Throws ProvisionError. */
+  put(key: KeptKey, former: KeptKey): Promise<void>
+  /** The entries of the quorum. */
+  tree(): Promise<readonly Entry[]>
+}
+
+/**
+ * Makes a key, rotates it, or retires its earlier versions. The control machine gets a version first and loses it last. So
+ * after an interruption it has all versions that any broker has, and the next provisioning evens them out.
+ */
+export async function changeMasterKey(key: KeptKey, wish: KeyWish, holders: KeyHolders): Promise<KeptKey> {
+  if (key.isNew && (wish.rotate || wish.retire)) {
+    throw new ProvisionError(
+      `${key.file} does not exist. For a new key, leave out --${wish.rotate ? 'rotate' : 'retire'}`,
+    )
+  }
+  await holders.put(key, key)
+  await key.save()
+  let last = key
+  for (const next of wish.rotate ? key.rotation() : []) {
+    await next.save()
+    await holders.put(next, next)
+    last = next
+  }
+  if (!wish.retire) return last
+  const retired = await key.retired(await holders.tree())
+  await holders.put(retired, key)
+  await retired.save()
+  return retired
+}

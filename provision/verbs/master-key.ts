@@ -1,0 +1,56 @@
+/** `master-key` makes and rotates the keys with which brokers encrypt topics. */
+import { Argument, InvalidArgumentError, Option } from 'commander'
+
+import { KEY_FILE_NAME } from '../../broker/config/keys/broker-encryption.ts'
+import type { KeptKey, KeyWish } from '../certificates/master-keys.ts'
+import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
+import { clusterNameOption, verb } from './verb.ts'
+
+export const masterKey = verb<KeyWish>({
+  name: 'master-key',
+  summary: 'make or rotate a master key for topics with encryption.key',
+  description:
+    'Makes the master key if it does not exist, and gives it to every broker. A topic uses it with the setting ' +
+    'encryption.key=NAME. No broker restarts.',
+  arguments: [new Argument('<name>', 'the name of the key, such as main').argParser(parseName)],
+  options: [
+    new Option('--rotate', 'add a new version, with which the brokers wrap all data keys again'),
+    new Option('--retire', 'after a rotation, take the earlier versions from the brokers').conflicts(
+      'rotate',
+    ),
+    clusterNameOption(),
+  ],
+  async hosts({ target, ...options }, wish, [name]) {
+    const { changeKeyOfHosts } = await import('../apply/master-key-hosts.ts')
+    return outcomeOf(await changeKeyOfHosts(target, options, name!, wish), wish)
+  },
+  async local({ folder }, wish, [name]) {
+    const { changeKeyHere } = await import('../local/master-keys-local.ts')
+    return outcomeOf(await changeKeyHere(folder, name!, wish), wish)
+  },
+})
+
+function parseName(text: string): string {
+  if (new RegExp(`^${KEY_FILE_NAME}$`).test(text)) return text
+  throw new InvalidArgumentError(
+    'A name has up to 100 letters, digits, _ and -. Keys in Vault or AWS KMS are made and rotated there.',
+  )
+}
+
+function outcomeOf({ name, file, retiredFile, versions }: KeptKey, { rotate, retire }: KeyWish): Outcome {
+  const [latest] = versions.keys()
+  const next = rotate
+    ? `They wrap all data keys with it within a minute. Then: npm run provision -- master-key ${name} --retire`
+    : retire
+      ? `They have no other version. Any earlier ones are in ${retiredFile}, for logs that were set aside and for copies of disks.`
+      : `To encrypt the new records of a topic, set encryption.key=${name} on it.`
+  return {
+    exitCode: EXIT_CODES.done,
+    text: [
+      `The brokers have version ${latest} of the master key ${name}.`,
+      next,
+      `Keep a copy of ${file}. Without the key, nobody can read the records.`,
+    ].join('\n'),
+    json: { ok: true, name, file, versions: [...versions.keys()] },
+  }
+}
