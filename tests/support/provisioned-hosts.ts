@@ -241,7 +241,11 @@ export class ProvisionedHosts {
     const inventoryFile = path.join(this.#checkout, 'inventory.json')
     const clusterFile = path.join(this.#checkout, 'cluster.yaml')
     writeFileSync(inventoryFile, JSON.stringify(this.target().inventory))
-    writeFileSync(clusterFile, this.#clusterText({}))
+    // An earlier release does not know broker.processes.
+    writeFileSync(
+      clusterFile,
+      this.#clusterText({}, root === ROOT ? this.keys : { broker: {}, ...this.keys }),
+    )
     const program = path.join(root, 'provision/main.ts')
     return [program, '--inventory', inventoryFile, '--cluster', clusterFile, ...words]
   }
@@ -328,7 +332,7 @@ export class ProvisionedHosts {
   }
 
   /** JSON is valid YAML. */
-  #clusterText(parts: ClusterFileParts): string {
+  #clusterText(parts: ClusterFileParts, keys = this.keys): string {
     const { accept = ['os', 'cores', 'memory'], settings = {}, hostKeys, onVolumes } = parts
     return JSON.stringify({
       name: 'trial',
@@ -343,7 +347,7 @@ export class ProvisionedHosts {
       // With auto, the number would depend on the cores of the machine that runs the tests.
       broker: { settings, processes: 1 },
       accept,
-      ...this.keys,
+      ...keys,
     })
   }
 }
