@@ -1,3 +1,6 @@
+// Clusters on this machine get one broker a node, however many cores the machine has.
+process.env.BROKERKIT_CORES = '2'
+
 /** Tests are ES modules in TypeScript; types are stripped, never checked, here (`npm run check` does that). */
 export default {
   testEnvironment: 'node',

@@ -2,10 +2,13 @@
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import type { Progress } from '../operator/progress.ts'
+import { portOfBroker } from '../../broker/config/node-brokers.ts'
+import { type Progress, silentProgress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { lastWords, startBroker, stopBroker } from './broker-process.ts'
+import { lastWords, runningBroker, startBroker, stopBroker } from './broker-process.ts'
 import type { StartedBroker } from './broker-process.ts'
+import { brokersOfNodes } from './broker-settings.ts'
+import { STOP_TIMEOUT_MS } from './stop-local.ts'
 import { prove, waitUntilInSync } from './health.ts'
 import { brokerNames, writing } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster } from './local-cluster.ts'
@@ -47,6 +50,24 @@ export async function bringUp(
   }
 }
 
+/**
+ * Restarts a broker while the others serve. `write` changes its settings while it is down, so the next run can complete
+ * an interrupted one.
+ */
+export async function restartBroker(
+  cluster: LocalCluster,
+  broker: LocalBroker,
+  write: () => Promise<unknown>,
+  cancel: AbortSignal,
+): Promise<void> {
+  cancel.throwIfAborted()
+  const files = cluster.files(broker)
+  const running = await runningBroker(files)
+  if (running !== undefined) await stopBroker(files, running, STOP_TIMEOUT_MS)
+  await writing(cluster, write)
+  await bringUp(cluster, [broker], { progress: silentProgress, cancel })
+}
+
 async function waitUntilListening(
   cluster: LocalCluster,
   broker: LocalBroker,
@@ -54,11 +75,18 @@ async function waitUntilListening(
   cancel: AbortSignal,
 ): Promise<void> {
   const deadline = performance.now() + START_TIMEOUT_MS
-  while (!(await accepts(broker.port))) {
+  const ports = (await brokersOfNodes(cluster, [broker])).map((id) =>
+    portOfBroker(broker.port, broker.id, id),
+  )
+  while (ports.length > 0) {
+    if (await accepts(ports[0]!)) {
+      ports.shift()
+      continue
+    }
     await assertAlive(cluster, broker, started)
     if (performance.now() > deadline) {
       throw new ProvisionError(
-        `broker ${broker.id} does not listen on port ${broker.port} after ${START_TIMEOUT_MS / 1000} s. ` +
+        `broker ${broker.id} does not listen on port ${ports[0]} after ${START_TIMEOUT_MS / 1000} s. ` +
           `See ${cluster.files(broker).output}`,
       )
     }

@@ -4,15 +4,28 @@
  * listeners for other machines follow --listen, and security follows --secure. Those lines are written again just before the broker starts, so they always
  * match the running broker.
  */
+import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { availableParallelism } from 'node:os'
+import process from 'node:process'
 
+import { automaticProcesses, brokerIdsOf } from '../../broker/config/node-brokers.ts'
 import { formatProperties, parseProperties, parsePropertyLines } from '../../broker/config/properties-file.ts'
 import { asTyped } from '../../broker/runtime/as-typed.ts'
 import { decodeText } from '../../broker/runtime/text-file.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { PROCESSES, processesOf } from '../plan/plan.ts'
 import { CLIENTS, securityModeOf, securityProperties } from '../plan/security.ts'
-import { CLUSTER_NAME, FOR_OTHERS, MTLS, type LocalBroker, type LocalCluster } from './local-cluster.ts'
+import {
+  BROKER_COUNT,
+  CLUSTER_NAME,
+  FOR_OTHERS,
+  MTLS,
+  type BrokerFiles,
+  type LocalBroker,
+  type LocalCluster,
+} from './local-cluster.ts'
 
 const LISTENER_KEYS = ['listeners', 'advertised.listeners', 'listener.security.protocol.map']
 
@@ -99,11 +112,52 @@ export async function ensureSettings(cluster: LocalCluster, broker: LocalBroker)
   const files = cluster.files(broker)
   const text = await readText(files.properties)
   if (text !== undefined && isCurrent(cluster, broker, text)) return false
-  await mkdir(files.folder, { recursive: true })
-  const written = text === undefined ? newText(cluster, broker) : withListeners(text, cluster, broker)
-  await writeFile(`${files.properties}.new`, written)
-  await rename(`${files.properties}.new`, files.properties)
+  await write(files, text === undefined ? newText(cluster, broker) : withListeners(text, cluster, broker))
   return true
+}
+
+async function write({ folder, properties }: BrokerFiles, text: string): Promise<void> {
+  await mkdir(folder, { recursive: true })
+  await writeFile(`${properties}.new`, text)
+  await rename(`${properties}.new`, properties)
+}
+
+/** The three nodes share the cores of this machine. BROKERKIT_CORES can name another number of cores. */
+export function automaticLocalProcesses(): number {
+  const given = process.env['BROKERKIT_CORES']
+  if (given && !/^[1-9]\d*$/.test(given))
+    throw new ProvisionError(`BROKERKIT_CORES=${given}: must be a number of cores, such as 8`)
+  return automaticProcesses(Number(given || availableParallelism()) / BROKER_COUNT)
+}
+
+/** How many brokers the file of this node asks for. A person may have written `auto` there. */
+export async function processesOfNode(cluster: LocalCluster, node: LocalBroker): Promise<number> {
+  const settings = await settingsOf(cluster, node)
+  const isAutomatic = settings.get(PROCESSES)?.trim().toLowerCase() === 'auto'
+  return isAutomatic ? automaticProcesses(availableParallelism()) : processesOf(settings)
+}
+
+/** The ids of all brokers that the files of these nodes ask for. */
+export async function brokersOfNodes(cluster: LocalCluster, nodes = cluster.brokers): Promise<number[]> {
+  const ids = nodes.map(async (node) => brokerIdsOf(node.id, await processesOfNode(cluster, node)))
+  return (await Promise.all(ids)).flat()
+}
+
+/** The file must exist. All other lines stay as they are. */
+export async function writeProcesses(
+  cluster: LocalCluster,
+  node: LocalBroker,
+  processes: number,
+): Promise<void> {
+  const files = cluster.files(node)
+  const text = (await readText(files.properties))!
+  const old = parsePropertyLines(text).flatMap(({ key, line }) => (key === PROCESSES ? [line - 1] : []))
+  const kept = text.split('\n').filter((_line, index) => !old.includes(index))
+  await write(files, `${kept.join('\n').trimEnd()}\n${processesLine(processes)}`)
+}
+
+function processesLine(processes: number): string {
+  return processes === 1 ? '' : `${PROCESSES}=${processes}\n`
 }
 
 /**
@@ -128,7 +182,13 @@ function newText(cluster: LocalCluster, broker: LocalBroker): string {
     `# Broker ${broker.id} of the local cluster. Written only once, so your changes stay. To apply them:\n` +
       `# npm run provision -- stop, then npm run provision. Do not change the lines down to quorum.connect.\n`,
   )
-  return header + formatProperties([...ownSettings(cluster, broker), ...CLUSTER_SETTINGS])
+  // A cluster that has run before gets more brokers only through set-brokers.
+  const processes = existsSync(cluster.metadataFile) ? 1 : automaticLocalProcesses()
+  return (
+    header +
+    formatProperties([...ownSettings(cluster, broker), ...CLUSTER_SETTINGS]) +
+    processesLine(processes)
+  )
 }
 
 /** Replaces the lines of the listeners. All other lines stay as they are. */

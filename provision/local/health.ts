@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { probeCluster } from '../../tools/cluster-probe.ts'
 import { readClusterState, type ClusterState } from '../../tools/cluster-state.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { brokersOfNodes } from './broker-settings.ts'
 import { brokerNames } from './local-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import { lackOfRoom } from './room-for-records.ts'
@@ -28,7 +29,7 @@ export async function prove(
   try {
     const probe = await probeCluster({
       ...(await cluster.route()),
-      expectedBrokers: cluster.brokers.length,
+      expectedBrokers: (await brokersOfNodes(cluster)).length,
       timeoutMs: PROBE_TIMEOUT_MS,
       cancel,
     })

@@ -7,11 +7,14 @@
  *   master-keys/              only if topics are encrypted
  *   broker<id>/server.properties, logs/, broker.log, broker.log.1, broker.pid
  *
+ * Each of the three brokers is the first broker of a node. Extra brokers share its files, and have folders in its logs/.
+ *
  * A folder without a valid marker is never changed, except that an empty one can become a cluster's folder.
  */
 import { chmod, mkdir, readFile, readdir, rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
+import { portOfBroker } from '../../broker/config/node-brokers.ts'
 import { readClientTls, type Route } from '../../tools/broker-route.ts'
 import type { OauthSettings } from '../cluster-file/security.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
@@ -124,6 +127,16 @@ export class LocalCluster {
     )
     const place = this.othersPlace(broker)
     return place === undefined ? here : [...here, { name: FOR_OTHERS, ...place }]
+  }
+
+  /** The listeners of some brokers of this broker's node (`broker.processes`). */
+  listenersOfBrokers(first: LocalBroker, ids: readonly number[]): LocalListener[] {
+    return ids.flatMap((id) =>
+      this.listeners(first).map((listener) => ({
+        ...listener,
+        port: portOfBroker(listener.port, first.id, id),
+      })),
+    )
   }
 
   /** How this program reaches the brokers. In a secure cluster, it shows a broker's certificate. */

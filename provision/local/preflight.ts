@@ -8,7 +8,8 @@ import { createServer } from 'node:net'
 import path from 'node:path'
 
 import { ProvisionError } from '../operator/provision-error.ts'
-import { FOR_OTHERS, type LocalBroker, type LocalCluster } from './local-cluster.ts'
+import { brokersOfNodes } from './broker-settings.ts'
+import { FOR_OTHERS, type LocalBroker, type LocalCluster, type LocalListener } from './local-cluster.ts'
 import { describePortOwner } from './port-owner.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
 
@@ -29,13 +30,14 @@ export async function preflight(
 ): Promise<Preflight> {
   const { usableBytes: freeBytes } = await spaceAt(cluster.folder)
   const maxOpenFiles = openFilesLimit()
+  const listenersOf = async (node: LocalBroker): Promise<LocalListener[]> =>
+    cluster.listenersOfBrokers(node, await brokersOfNodes(cluster, [node]))
+  const kept = cluster.listeners(cluster.brokers[0]!)[0]!.name
   const needed = [
-    ...starting.flatMap((broker) => cluster.listeners(broker)),
-    ...switching.flatMap((broker) => cluster.listeners(broker).slice(1)),
+    ...(await Promise.all(starting.map(listenersOf))).flat(),
+    ...(await Promise.all(switching.map(listenersOf))).flat().filter(({ name }) => name !== kept),
   ]
-  const ports = await Promise.all(
-    needed.filter(({ name }) => name !== FOR_OTHERS).map(({ port }) => checkPort(port)),
-  )
+  const ports = await Promise.all(needed.filter(({ name }) => name !== FOR_OTHERS).map(checkPort))
   const findings = [
     ...ports,
     await checkDisk(cluster, starting),
@@ -46,10 +48,16 @@ export async function preflight(
   return { freeBytes, maxOpenFiles }
 }
 
-async function checkPort(port: number): Promise<string | undefined> {
+/** Throws ProvisionError with all ports that are taken. */
+export async function assertPortsFree(listeners: readonly LocalListener[]): Promise<void> {
+  const findings = (await Promise.all(listeners.map(checkPort))).filter((finding) => finding !== undefined)
+  if (findings.length > 0) throw new ProvisionError(`${findings.join('\n')}\nNothing was changed.`)
+}
+
+async function checkPort({ address, port }: LocalListener): Promise<string | undefined> {
   if (port > 65_535)
     return `the cluster needs port ${port}, which does not exist: choose lower ports with --port`
-  const code = await listenError(port)
+  const code = await listenError(port, address)
   if (code === undefined) return undefined
   if (code === 'EACCES') return `this user may not use port ${port}: choose other ports with --port`
   const owner = describePortOwner(port) ?? 'another process'

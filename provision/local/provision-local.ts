@@ -6,12 +6,11 @@
 import { isDeepStrictEqual } from 'node:util'
 
 import { formatBytes } from '../../broker/storage/disk-space.ts'
-import { silentProgress } from '../operator/progress.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
-import { bringUp } from './bring-up.ts'
-import { boundOutput, runningBroker, stopBroker } from './broker-process.ts'
+import { bringUp, restartBroker } from './bring-up.ts'
+import { boundOutput, runningBroker } from './broker-process.ts'
 import { checkSettings, ensureSettings, listensThere, settingsOf } from './broker-settings.ts'
 import type { DueFile } from './certificates-local.ts'
 import { withFolderLock } from './folder-lock.ts'
@@ -20,7 +19,7 @@ import { assertCanListen, placeForOthers } from './listen-for-others.ts'
 import { CLUSTER_NAME, LocalCluster, brokerNames, readLocalCluster, writing } from './local-cluster.ts'
 import type { LocalBroker } from './local-cluster.ts'
 import { preflight } from './preflight.ts'
-import { STOP_TIMEOUT_MS, stopAll } from './stop-local.ts'
+import { stopAll } from './stop-local.ts'
 import type { UsersResult } from './users-local.ts'
 
 export const DEFAULT_PORT = 9092
@@ -186,22 +185,13 @@ async function look(cluster: LocalCluster, result: (text: string) => void): Prom
   return switches ? { stopped: cluster.brokers, elsewhere: [], switches } : { stopped, elsewhere, switches }
 }
 
-/**
- * Restarts a broker while the others serve. Its settings are written while it is down, so the next run can complete an
- * interrupted one.
- */
 async function restart(
   cluster: LocalCluster,
   broker: LocalBroker,
   { progress, cancel }: ProvisionLocalOptions,
 ): Promise<void> {
   await progress.step(`broker ${broker.id}`, async (result) => {
-    cancel.throwIfAborted()
-    const files = cluster.files(broker)
-    const running = await runningBroker(files)
-    if (running !== undefined) await stopBroker(files, running, STOP_TIMEOUT_MS)
-    await writing(cluster, () => ensureSettings(cluster, broker))
-    await bringUp(cluster, [broker], { progress: silentProgress, cancel })
+    await restartBroker(cluster, broker, () => ensureSettings(cluster, broker), cancel)
     result(`restarted, to listen ${placesOf(cluster)}`)
   })
 }
