@@ -1,7 +1,7 @@
-/** Three brokers with a metadata quorum and a client, in one simulated world. */
+/** Three nodes with a metadata quorum and a client, in one simulated world. */
 import { isCurrent } from '../../broker/metadata/controller-decisions.ts'
 import { Client } from './client.ts'
-import { BROKER_PORT, SimulatedBroker } from './simulated-broker.ts'
+import { SimulatedBroker } from './simulated-broker.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
 import { SimulatedQuorum } from './simulated-quorum.ts'
 import { StateRules } from './state-rules.ts'
@@ -11,7 +11,7 @@ import { REPLICATION_FACTOR } from './topics.ts'
 import { Truncations } from './truncations.ts'
 import { World } from './world.ts'
 
-const BROKERS = 3
+const NODES = [1, 2, 3]
 export const START_LIMIT_MS = 30_000
 const CHECK_MS = 200
 
@@ -59,7 +59,8 @@ export class Cluster {
   /** Settings of every broker. */
   readonly settings: Record<string, string> = { ...SETTINGS }
 
-  constructor(seed: number) {
+  /** `processes`: the number of brokers on each node. */
+  constructor(seed: number, processes = 1) {
     this.world = new World(seed)
     this.story = new Story(this.world)
     this.network = new SimulatedNetwork(this.world)
@@ -71,11 +72,8 @@ export class Cluster {
     quorum.onRestore = () => rules.restart(quorum.wholeTree())
     const truncations = new Truncations(story)
     const cluster = { world, story, network, quorum, settings, truncations }
-    this.brokers = Array.from(
-      { length: BROKERS },
-      (_unused, index) => new SimulatedBroker(index + 1, cluster),
-    )
-    const addresses = new Map(this.brokers.map(({ id, host }) => [id, { host, port: BROKER_PORT }]))
+    this.brokers = NODES.flatMap((node) => SimulatedBroker.ofNode(node, processes, cluster))
+    const addresses = new Map(this.brokers.map(({ id, address }) => [id, address]))
     this.client = new Client(world, network, addresses)
   }
 
@@ -90,7 +88,7 @@ export class Cluster {
     await this.world.until(
       this.poll(() => this.allServe()),
       START_LIMIT_MS,
-      'three brokers serve',
+      'all brokers serve',
     )
   }
 
@@ -126,6 +124,11 @@ export class Cluster {
       }),
     )
     return isInSync && this.allServe()
+  }
+
+  /** The ids of the brokers, node by node. */
+  get nodes(): number[][] {
+    return NODES.map((node) => this.broker(node).machine.map(({ id }) => id))
   }
 
   broker(id: number): SimulatedBroker {

@@ -3,6 +3,7 @@ import { type Begun, durationMs, type Fault, type Ground, runningOne } from './f
 import { between, pick } from './random.ts'
 import { LOG_DIRECTORIES, type SimulatedBroker } from './simulated-broker.ts'
 import type { Space } from './simulated-disk.ts'
+import { REPLICATION_FACTOR } from './topics.ts'
 
 const SLOW_MS = { least: 50, most: 4_000 }
 
@@ -27,13 +28,13 @@ export function diskFaults(ground: Ground): readonly Fault[] {
 function fill(ground: Ground, victims: Victims, space: Space): Begun | undefined {
   const broker = pick(ground.world.random, victims)
   if (broker.disk.space !== 'ample') return undefined
-  broker.disk.space = space
+  for (const { disk } of broker.machine) disk.space = space
   return {
     what: `the disk of broker ${broker.id} is ${space}`,
     forMs: durationMs(ground),
     mend: () => {
-      broker.disk.space = 'ample'
-      broker.restartIfOffline()
+      for (const { disk } of broker.machine) disk.space = 'ample'
+      for (const each of broker.machine) each.restartIfOffline()
     },
   }
 }
@@ -76,10 +77,13 @@ function emptyDisk(ground: Ground, victims: Victims): Begun | undefined {
   return loseDisk(ground, broker, random() < 0.5 ? LOG_DIRECTORIES : [pick(random, LOG_DIRECTORIES)])
 }
 
+/** An extra broker loses only its own folders. A first broker loses the folders of the whole node. */
 function loseDisk(ground: Ground, broker: SimulatedBroker, lost: readonly string[]): Begun {
   broker.kill()
-  for (const directory of lost) broker.disk.wipe(directory)
-  broker.isHarmed = true
+  for (const each of [broker, ...broker.extras]) {
+    for (const directory of lost) each.disk.wipe(directory)
+    each.isHarmed = true
+  }
   return {
     what: `broker ${broker.id} is killed and loses ${lost.join(' and ')}`,
     forMs: durationMs(ground),
@@ -95,7 +99,8 @@ function damage(ground: Ground): Begun | undefined {
   const { index, leader, isr } = pick(world.random, partitions)
   const damaged = brokers.find(({ id }) => id === leader)
   const other = brokers.find(({ id }) => id !== leader && isr.includes(id))
-  if (isr.length < brokers.length || damaged === undefined || other === undefined) return undefined
+  const nodes = new Set(brokers.filter(({ id }) => isr.includes(id)).map(({ node }) => node))
+  if (nodes.size < REPLICATION_FACTOR || damaged === undefined || other === undefined) return undefined
   const file = damaged.disk.damageBelow(LOG_DIRECTORIES.map((directory) => `${directory}/${name}-${index}`))
   if (file === undefined) return undefined
   damaged.isHarmed = true

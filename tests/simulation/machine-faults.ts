@@ -31,7 +31,7 @@ function cutPower(ground: Ground, victims: readonly SimulatedBroker[]): Begun {
 /** Cuts the power of all machines. They come back one after another. */
 function cutAllPower(ground: Ground, victims: readonly SimulatedBroker[]): Begun {
   const { world } = ground
-  for (const broker of victims) broker.cutPower()
+  for (const broker of victims) if (broker.id === broker.node) broker.cutPower()
   ground.powerWentEverywhere()
   return {
     what: 'power cut everywhere',

@@ -1,5 +1,5 @@
 /**
- * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--work W] [--faults F] [--story] [--plant BUG]`
+ * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--story] [--plant BUG]`
  * runs simulations with the seeds N, N+1, … The exit code is 1 if a run found a violation. The last line of the output
  * is then a command that repeats the first such run exactly.
  */
@@ -15,6 +15,7 @@ interface Options {
   readonly minutes?: number
   readonly seconds: number
   readonly partitions: number
+  readonly processes: number
   readonly work?: readonly Work[]
   readonly faults?: readonly string[]
   readonly story?: boolean
@@ -33,13 +34,14 @@ function named(text: string): Work[] {
 
 const program = new Command('npm run sim --')
   .description(
-    'Three brokers, clients and faults on a simulated clock, network and disk; the seed repeats a run.',
+    'Three nodes, clients and faults on a simulated clock, network and disk; the seed repeats a run.',
   )
   .option('--seed <n>', 'first seed', wholeNumber, 1 + Math.floor(Math.random() * 2 ** 31))
   .option('--runs <n>', 'how many seeds', wholeNumber, 1)
   .option('--minutes <n>', 'as many seeds as fit into this time, in place of --runs', positiveNumber)
   .option('--seconds <n>', 'simulated time with faults, of each run', wholeNumber, 60)
   .option('--partitions <n>', 'partitions that are written to', wholeNumber, 3)
+  .option('--processes <n>', 'brokers on each node', wholeNumber, 1)
   .option(
     '--work <names>',
     `what clients are busy with, separated by commas: ${WORK.join(', ')}; as the seed says unless given`,
@@ -80,11 +82,12 @@ for (
 ) {
   const startedMs = performance.now()
   runs += 1
-  const { seconds, partitions, work, faults, plant } = options
+  const { seconds, partitions, processes, work, faults, plant } = options
   const result = await new Simulation({
     seed,
     durationMs: seconds * 1000,
     partitions,
+    processes,
     work: work && new Set(work),
     faults,
     ...(plant !== undefined && { plant: PLANTS[plant]! }),
@@ -95,11 +98,12 @@ for (
 }
 if (failed.length > 0) {
   console.log(`${failed.length} of ${runs} runs violated what is promised. To repeat the first:`)
-  const { seconds, partitions, work, faults } = options
+  const { seconds, partitions, processes, work, faults } = options
+  const several = processes === 1 ? '' : ` --processes ${processes}`
   const only = faults === undefined ? '' : ` --faults '${faults.join()}'`
   const busy = work === undefined ? '' : ` --work ${work.join()}`
   console.log(
-    `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${busy}${only} --story`,
+    `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${several}${busy}${only} --story`,
   )
 }
 process.exit(failed.length > 0 ? 1 : 0)

@@ -8,6 +8,8 @@ import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
 import { DeleteRecords } from '../../broker/protocol/apis/delete-records.ts'
 import { DeleteTopics } from '../../broker/protocol/apis/delete-topics.ts'
 import { ElectLeaders } from '../../broker/protocol/apis/elect-leaders.ts'
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { targetOf } from '../../broker/metadata/reassignment.ts'
 import type { Client } from './client.ts'
 import { between, pick } from './random.ts'
 import { LOG_DIRECTORIES } from './simulated-broker.ts'
@@ -26,11 +28,15 @@ export interface OperatorOptions {
   readonly world: World
   readonly client: Client
   readonly story: Story
+  /** The ids of the brokers, node by node. */
+  readonly nodes: readonly (readonly number[])[]
 }
 
 export class Operator {
   readonly #o: OperatorOptions
   readonly #incarnations: Incarnation[] = []
+  /** The partitions that were asked to move within their nodes. */
+  readonly spread = new Set<string>()
   #stopping = false
 
   constructor(options: OperatorOptions) {
@@ -109,13 +115,14 @@ export class Operator {
     }
   }
 
-  /** Moves a partition of the topic to two or three of the brokers, in any order. Resolves after `stop`. */
+  /** Moves a partition of the topic to two or three of the nodes, in any order. Resolves after `stop`. */
   async move({ plan }: Incarnation): Promise<void> {
     const { world, client, story } = this.#o
     for (;;) {
       await this.#pause()
       if (this.#stopping) return
-      const shuffled = client.brokerIds
+      const shuffled = this.#o.nodes
+        .map((brokers) => this.#anyOf(brokers))
         .map((id) => ({ id, at: world.random() }))
         .toSorted((a, b) => a.at - b.at)
         .map(({ id }) => id)
@@ -126,6 +133,28 @@ export class Operator {
       const brokerId = pick(world.random, client.brokerIds)
       await client.send(LANE, brokerId, AlterPartitionReassignments, 0, { topics })
     }
+  }
+
+  /** Moves replicas of any topic between the brokers of their nodes, as `set-brokers` does. Resolves after `stop`. */
+  async moveWithinNodes(image: () => MetadataImage): Promise<void> {
+    const { world, client, story, nodes } = this.#o
+    if (nodes[0]!.length === 1) return
+    for (;;) {
+      await this.#pause()
+      if (this.#stopping) return
+      const { name, partitions } = pick(world.random, [...image().topics.values()])
+      const partition = pick(world.random, partitions)
+      const replicas = targetOf(partition).map((id) => this.#anyOf(nodes.find((node) => node.includes(id))!))
+      this.spread.add(`${name}-${partition.index}`)
+      story.tell(LANE, `moves ${name}-${partition.index} to ${replicas.join(', ')}`)
+      const topics = [{ name, partitions: [{ partitionIndex: partition.index, replicas }] }]
+      await client.send(LANE, pick(world.random, client.brokerIds), AlterPartitionReassignments, 0, { topics })
+    }
+  }
+
+  /** Draws no number if there is no choice, so that seeds with one broker a node keep their runs. */
+  #anyOf(brokers: readonly number[]): number {
+    return brokers.length === 1 ? brokers[0]! : pick(this.#o.world.random, brokers)
   }
 
   /** Moves replicas from one log directory of a broker to the other. Resolves after `stop`. */

@@ -1,5 +1,10 @@
-/** One machine with the real broker (broker/server.ts) on a simulated clock, network, disk and quorum. */
-import { loadConfig } from '../../broker/config/config.ts'
+/**
+ * The real broker (broker/server.ts) on a simulated clock, network, disk and quorum. The brokers of a node share its
+ * power, clock and links. The first broker starts the others and takes them along, as in broker/extra-brokers.ts.
+ */
+import { type Config, loadConfig } from '../../broker/config/config.ts'
+import { brokerIdsOf, portOfBroker } from '../../broker/config/node-brokers.ts'
+import { configOf, settingsOfBrokers } from '../../broker/config/node-config.ts'
 import { BrokerServer } from '../../broker/server.ts'
 import { randomUuid } from './random.ts'
 import { SimulatedDisk } from './simulated-disk.ts'
@@ -10,7 +15,7 @@ import type { Story } from './story.ts'
 import type { Truncations } from './truncations.ts'
 import type { World } from './world.ts'
 
-export const BROKER_PORT = 9092
+const BROKER_PORT = 9092
 export const LOG_DIRECTORIES = ['/data/a', '/data/b'] as const
 /** systemd's RestartSec, plus the time that a process takes to load. */
 const RESTART_MS = 1_000
@@ -30,6 +35,9 @@ export interface SimulatedCluster {
 
 export class SimulatedBroker {
   readonly id: number
+  readonly node: number
+  /** All brokers of this machine, the first broker first. */
+  readonly machine: readonly SimulatedBroker[]
   readonly host: string
   readonly disk: SimulatedDisk
   readonly #cluster: SimulatedCluster
@@ -37,7 +45,7 @@ export class SimulatedBroker {
   #server: BrokerServer | undefined
   /** Whether the process is to run. If it ends by itself, it is started again, as systemd does. */
   #wanted = false
-  clockOffsetMs = 0
+  #clockOffsetMs = 0
   #boots = 1
   isServing = false
   /** When the process was last started. */
@@ -47,9 +55,18 @@ export class SimulatedBroker {
   /** Whether the machine has lost data, and not all replicas have been in sync since. */
   isHarmed = false
 
-  constructor(id: number, cluster: SimulatedCluster) {
+  /** Returns the brokers of one machine. */
+  static ofNode(node: number, processes: number, cluster: SimulatedCluster): SimulatedBroker[] {
+    const machine: SimulatedBroker[] = []
+    for (const id of brokerIdsOf(node, processes)) machine.push(new SimulatedBroker(id, node, machine, cluster))
+    return machine
+  }
+
+  private constructor(id: number, node: number, machine: readonly SimulatedBroker[], cluster: SimulatedCluster) {
     this.id = id
-    this.host = `broker-${id}`
+    this.node = node
+    this.machine = machine
+    this.host = `broker-${node}`
     this.#cluster = cluster
     this.disk = new SimulatedDisk(cluster.world.random)
     this.#process = this.#newProcess()
@@ -57,7 +74,20 @@ export class SimulatedBroker {
   }
 
   get address(): { host: string; port: number } {
-    return { host: this.host, port: BROKER_PORT }
+    return { host: this.host, port: portOfBroker(BROKER_PORT, this.node, this.id) }
+  }
+
+  /** The extra brokers, if this is the first broker. */
+  get extras(): readonly SimulatedBroker[] {
+    return this.id === this.node ? this.machine.slice(1) : []
+  }
+
+  get clockOffsetMs(): number {
+    return this.machine[0]!.#clockOffsetMs
+  }
+
+  set clockOffsetMs(offsetMs: number) {
+    this.machine[0]!.#clockOffsetMs = offsetMs
   }
 
   get isRunning(): boolean {
@@ -75,6 +105,9 @@ export class SimulatedBroker {
   start(): void {
     this.#wanted = true
     if (this.isRunning) return
+    const first = this.machine[0]!
+    if (this !== first && !first.isServing) return first.start()
+    for (const extra of this.extras) extra.kill()
     const { world, network, quorum, story, truncations } = this.#cluster
     network.powerOn(this.host)
     const process = this.#newProcess()
@@ -82,13 +115,7 @@ export class SimulatedBroker {
     this.hasOfflineDirectory = false
     this.startedMs = world.nowMs
     const server = new BrokerServer({
-      config: loadConfig({
-        'node.id': String(this.id),
-        listeners: `PLAINTEXT://${this.host}:${BROKER_PORT}`,
-        'log.dirs': LOG_DIRECTORIES.join(','),
-        'quorum.connect': 'quorum:2379',
-        ...this.#cluster.settings,
-      }),
+      config: this.#config(),
       store: quorum.storeOf(process),
       clock: process.clock,
       logger: story.logger(this.id, {}, (message, fields) => {
@@ -117,7 +144,9 @@ export class SimulatedBroker {
     this.#server = server
     server.start().then(
       () => {
-        if (this.#process === process) this.isServing = true
+        if (this.#process !== process) return
+        this.isServing = true
+        if (this.#wanted) for (const extra of this.extras) extra.start()
       },
       (error: unknown) => {
         if (process.isDead) return
@@ -127,8 +156,22 @@ export class SimulatedBroker {
     )
   }
 
+  /** Each broker has a simulated disk of its own, so all use the same paths. */
+  #config(): Config {
+    const node = loadConfig({
+      'node.id': String(this.node),
+      listeners: `PLAINTEXT://${this.host}:${BROKER_PORT}`,
+      'quorum.connect': 'quorum:2379',
+      ...this.#cluster.settings,
+    })
+    const ids = this.machine.map(({ id }) => id)
+    const own = settingsOfBrokers(node, ids)[ids.indexOf(this.id)]!
+    return configOf({ ...own, values: new Map([...own.values, ['log.dirs', LOG_DIRECTORIES]]) })
+  }
+
   #endedByItself(process: SimulatedProcess): void {
     if (process.isDead) return
+    for (const extra of this.extras) extra.kill()
     this.#end(process)
     this.#cluster.world.after(RESTART_MS, () => {
       if (this.#wanted && this.#process === process) this.start()
@@ -144,6 +187,7 @@ export class SimulatedBroker {
   kill(): void {
     this.#wanted = false
     this.#end(this.#process)
+    for (const extra of this.extras) extra.kill()
   }
 
   /** kill -9 during the next write. Only a part of that write reaches the disk. */
@@ -164,12 +208,13 @@ export class SimulatedBroker {
 
   /** Cuts the power of the machine. Its peers get no notice, and unsynced writes are lost or torn. */
   cutPower(): void {
-    this.#wanted = false
     this.#cluster.network.powerOff(this.host)
-    this.#end(this.#process)
-    this.disk.losePower()
-    this.isHarmed = true
-    this.#boots += 1
+    for (const broker of this.machine) {
+      broker.kill()
+      broker.disk.losePower()
+      broker.isHarmed = true
+      broker.#boots += 1
+    }
   }
 
   pause(): void {
@@ -182,6 +227,7 @@ export class SimulatedBroker {
 
   /** SIGTERM. The process ends after it has handed over its partitions and closed, or at systemd's timeout. */
   stop(): void {
+    for (const extra of this.extras) extra.stop()
     this.#wanted = false
     const process = this.#process
     const server = this.#server

@@ -29,6 +29,16 @@ test(
 )
 
 test(
+  'nodes with several brokers keep the same promises, also while replicas move between their brokers',
+  async () => {
+    const count = isSoak ? 60 : 4
+    const options = ['--seed', '1', '--runs', String(count), '--seconds', '20', '--processes', '2']
+    expect((await simulate('records,keys,groups,copies', ...options)).match(/: ok, /g)).toHaveLength(count)
+  },
+  TIMEOUT_MS,
+)
+
+test(
   'a power cut of all machines loses no record that one disk has, also with min.insync.replicas=1',
   async () => {
     const report = await simulate('records', '--seed', '1', '--runs', '4', '--faults', 'power cut everywhere')

@@ -1,5 +1,5 @@
 /**
- * One run of three brokers and a quorum, with clients that write and read, an operator, and faults. At the end all
+ * One run of three nodes and a quorum, with clients that write and read, an operator, and faults. At the end all
  * faults are mended, and the logs are compared with the answers to the clients. The seed decides everything.
  */
 import path from 'node:path'
@@ -37,6 +37,8 @@ export interface SimulationOptions {
   readonly durationMs: number
   /** The number of partitions of the topic `steady`. */
   readonly partitions: number
+  /** The number of brokers on each node. Default: 1. */
+  readonly processes?: number
   /** What clients do. Default: the seed decides. */
   readonly work?: ReadonlySet<Work> | undefined
   readonly plant?: Plant
@@ -70,9 +72,9 @@ export class Simulation extends Cluster {
   #copying: CopyWorkload | undefined
 
   constructor(options: SimulationOptions) {
-    super(options.seed)
+    super(options.seed, options.processes)
     this.#options = options
-    this.#operator = new Operator(this.ground)
+    this.#operator = new Operator({ ...this.ground, nodes: this.nodes })
     const { random } = this.world
     this.#work = options.work ?? new Set(random() < 0.5 ? WORK : ['records', 'keys'])
     // A client clock that is days ahead or behind also writes records that are older than their retention.
@@ -97,7 +99,7 @@ export class Simulation extends Cluster {
       brokers,
       story,
       isWhole: () => this.isWhole(),
-      holdsAlone: ({ id }) => this.#holdsAlone(id),
+      holdsAlone: ({ node }) => this.#holdsAlone(node),
       powerWentEverywhere: () => this.#forgetWhatNoDiskHas(),
       only: this.#options.faults,
       without: this.#work.has('groups') || this.#work.has('copies') ? ['power cut everywhere'] : [],
@@ -188,7 +190,7 @@ export class Simulation extends Cluster {
       await this.#groups?.checkOffsets()
       await this.#copying?.checkAgain()
     }
-    for (const _turn of this.brokers.slice(1)) {
+    for (const _turn of this.nodes.slice(1)) {
       await world.until(check(), RECOVERY_LIMIT_MS, 'everything is read from another leader')
     }
   }
@@ -222,7 +224,7 @@ export class Simulation extends Cluster {
       if (isMoving === true) await this.#operator.move(topic)
       if (isFleeting === true) await this.#operator.recreate(topic, (made) => workload.add(made))
     })
-    await Promise.all([...operations, this.#operator.electPreferred(), this.#operator.relocate(topics)])
+    await Promise.all([...operations, this.#operator.electPreferred(), this.#operator.relocate(topics), this.#operator.moveWithinNodes(() => this.quorum.image)])
   }
 
   #startGroups(topics: readonly Incarnation[]): GroupReaders | undefined {
@@ -270,13 +272,13 @@ export class Simulation extends Cluster {
     }
   }
 
-  /** Whether the broker is the only in-sync replica of a partition that still acknowledges records. */
-  #holdsAlone(brokerId: number): boolean {
+  /** Whether the node has the only in-sync replicas of a partition that still acknowledges records. */
+  #holdsAlone(node: number): boolean {
     const { topics } = this.quorum.image
     return [...topics.values()].some(
       ({ configs, partitions }) =>
         configs.get('min.insync.replicas') === '1' &&
-        partitions.some(({ isr }) => isr.length === 1 && isr[0] === brokerId),
+        partitions.some(({ isr }) => isr.every((id) => this.broker(id).node === node)),
     )
   }
 
@@ -288,6 +290,7 @@ export class Simulation extends Cluster {
     const incarnation = this.#operator.incarnations.find((made) => made.topicId === topicId)
     if (incarnation?.isEnded === true || incarnation?.plan.isMoving === true) return
     const partition = path.basename(folder).replace(/\.[^.]*$/, '')
+    if (this.#operator.spread.has(partition)) return
     const hadRecords = disk
       .filesIn(folder)
       .some((file) => file.endsWith('.log') && disk.contentOf(file)!.length > 0)

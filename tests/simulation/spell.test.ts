@@ -4,7 +4,11 @@ import { seededRandom } from './random.ts'
 import type { SimulatedBroker } from './simulated-broker.ts'
 import { Spell } from './spell.ts'
 
-const brokers = [1, 2, 3].map((id) => ({ id }) as SimulatedBroker)
+const brokers = [1, 2, 3].map((id) => {
+  const machine: SimulatedBroker[] = []
+  machine.push({ id, machine } as unknown as SimulatedBroker)
+  return machine[0]!
+})
 
 function fault(harm: Harm, options: { befallsAll?: true } = {}): Fault {
   return { name: harm, weight: 1, harm, begin: () => undefined, ...options }

@@ -58,7 +58,7 @@ export class Spell {
     if (this.#kind === 'many') return harm === 'process' ? brokers : []
     if (this.#kind === 'all') return harm === 'machines' && !this.#hasStruckSeveral ? brokers : []
     const isSpared = harm === 'machine' && holdsAlone(this.#one)
-    return harm === 'machines' || befallsAll === true || isSpared ? [] : [this.#one]
+    return harm === 'machines' || befallsAll === true || isSpared ? [] : this.#one.machine
   }
 
   struck({ harm }: Fault): void {
