@@ -148,7 +148,9 @@ export class Operator {
       this.spread.add(`${name}-${partition.index}`)
       story.tell(LANE, `moves ${name}-${partition.index} to ${replicas.join(', ')}`)
       const topics = [{ name, partitions: [{ partitionIndex: partition.index, replicas }] }]
-      await client.send(LANE, pick(world.random, client.brokerIds), AlterPartitionReassignments, 0, { topics })
+      await client.send(LANE, pick(world.random, client.brokerIds), AlterPartitionReassignments, 0, {
+        topics,
+      })
     }
   }
 

@@ -58,11 +58,17 @@ export class SimulatedBroker {
   /** Returns the brokers of one machine. */
   static ofNode(node: number, processes: number, cluster: SimulatedCluster): SimulatedBroker[] {
     const machine: SimulatedBroker[] = []
-    for (const id of brokerIdsOf(node, processes)) machine.push(new SimulatedBroker(id, node, machine, cluster))
+    for (const id of brokerIdsOf(node, processes))
+      machine.push(new SimulatedBroker(id, node, machine, cluster))
     return machine
   }
 
-  private constructor(id: number, node: number, machine: readonly SimulatedBroker[], cluster: SimulatedCluster) {
+  private constructor(
+    id: number,
+    node: number,
+    machine: readonly SimulatedBroker[],
+    cluster: SimulatedCluster,
+  ) {
     this.id = id
     this.node = node
     this.machine = machine

@@ -224,7 +224,12 @@ export class Simulation extends Cluster {
       if (isMoving === true) await this.#operator.move(topic)
       if (isFleeting === true) await this.#operator.recreate(topic, (made) => workload.add(made))
     })
-    await Promise.all([...operations, this.#operator.electPreferred(), this.#operator.relocate(topics), this.#operator.moveWithinNodes(() => this.quorum.image)])
+    await Promise.all([
+      ...operations,
+      this.#operator.electPreferred(),
+      this.#operator.relocate(topics),
+      this.#operator.moveWithinNodes(() => this.quorum.image),
+    ])
   }
 
   #startGroups(topics: readonly Incarnation[]): GroupReaders | undefined {

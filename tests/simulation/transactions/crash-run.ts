@@ -115,7 +115,7 @@ export class CrashRun extends Cluster {
 
   async #prepare(): Promise<void> {
     const { world } = this
-    const operator = new Operator(this.ground)
+    const operator = new Operator({ ...this.ground, nodes: this.nodes })
     await operator.create(INPUT)
     this.#output = await operator.create(OUTPUT)
     // The first search for a coordinator creates the internal topics.
