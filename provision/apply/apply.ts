@@ -6,7 +6,7 @@
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, quorumProblems } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
-import { refuseLeavingWithReplicas } from './changed-processes.ts'
+import { refuseUnsafeNumber } from './changed-processes.ts'
 import { describeDifference, type Difference } from '../plan/difference.ts'
 import { lookAtCluster, type ClusterLook, type PlannedChange } from './look.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
@@ -62,7 +62,7 @@ export async function carryOut(
 ): Promise<Applied> {
   const idFound = idIfWhole(hosts, look)
   if (idFound !== undefined) return { clusterId: idFound, changes: [], deeds: [] }
-  refuseLeavingWithReplicas(hosts, look)
+  await refuseUnsafeNumber(hosts, look)
   const restarted = hostsInTurn(hosts, look.services, BROKER_UNIT)
   if (look.view !== undefined) refuseLastCopies(restarted, look.view, options)
   const { changes, deeds } = done

@@ -71,7 +71,11 @@ export function lacksProcesses(release: string): ProvisionError {
   )
 }
 
-async function demandProcesses({ host }: Node, release: string): Promise<void> {
-  if (!(await isThere(host, `${HOME}/releases/${release}/${SIGN_OF_PROCESSES}`)))
-    throw lacksProcesses(release)
+/** True if this release on the host can run several brokers on a node. */
+export function knowsProcesses({ host }: Node, release: string): Promise<boolean> {
+  return isThere(host, `${HOME}/releases/${release}/${SIGN_OF_PROCESSES}`)
+}
+
+async function demandProcesses(node: Node, release: string): Promise<void> {
+  if (!(await knowsProcesses(node, release))) throw lacksProcesses(release)
 }
