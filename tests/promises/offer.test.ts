@@ -15,7 +15,8 @@ const ON_PURPOSE: Readonly<Record<string, string>> = {
     'what ~/.ssh/config says comes first; without that it is ubuntu, as before',
   'clusterFile > kafkaUser.sudo > default':
     'hosts keep what they were given; the user kafka of a new one has no password, and needs one',
-  'settings > socket.listen.backlog.size > default': 'more clients can connect at once, without a second try',
+  'settings > broker > socket.listen.backlog.size > default':
+    'more clients can connect at once, without a second try',
   'clusterFile > ssh.port > default': 'what ~/.ssh/config says comes first; without that it is 22, as before',
 }
 
