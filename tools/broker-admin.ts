@@ -27,7 +27,7 @@ import { IncrementalAlterConfigs } from '../broker/protocol/apis/incremental-alt
 import { Metadata } from '../broker/protocol/apis/metadata.ts'
 import { errorName } from '../broker/protocol/errors.ts'
 import { addressText, parseAddress } from '../client/address.ts'
-import { brokersByNode } from './broker-nodes.ts'
+import { brokersByNode } from '../client/broker-nodes.ts'
 import { requestOfAny } from './broker-request.ts'
 import { routeTo, type Route } from './broker-route.ts'
 import { carryOutRequest, type AdminRequest } from './users.ts'

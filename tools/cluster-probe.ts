@@ -17,7 +17,7 @@ import { createTopics, deleteTopics } from '../client/admin/topics.ts'
 import { type Broker, Cluster, type ClusterMetadata, type TopicMetadata } from '../client/cluster.ts'
 import { checked } from '../client/errors.ts'
 import { DeadlineError, withDeadline } from './deadline.ts'
-import { brokersByNode } from './broker-nodes.ts'
+import { brokersByNode } from '../client/broker-nodes.ts'
 import type { Route } from './broker-route.ts'
 
 /** The topics' names begin with this. A probe that is killed leaves its topic behind, which may be deleted. */

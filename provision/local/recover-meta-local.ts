@@ -19,13 +19,13 @@ import { evidenceOf } from '../recovery/meta-evidence.ts'
 import { judge, refusal } from '../recovery/meta-verdict.ts'
 import type { Verdict } from '../recovery/meta-verdict.ts'
 import { runningBroker } from './broker-process.ts'
+import { brokersOfNodes } from './broker-settings.ts'
 import { stateOf } from './health.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { presentCluster } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster } from './local-cluster.ts'
 import { provisionLocal } from './provision-local.ts'
 import type { ProvisionLocalOptions } from './provision-local.ts'
-import { brokersOfLocalNode } from './status-local.ts'
 import { readImage } from './users-local.ts'
 
 const LOG_DIRECTORIES_PROGRAM = path.join(import.meta.dirname, '../on-host/log-directories.ts')
@@ -92,7 +92,7 @@ function runs(id: number, { pid }: { readonly pid: number }): ProvisionError {
 /** Waits until the first broker has started its extra brokers again. */
 async function awaitReturn(cluster: LocalCluster, node: LocalBroker, cancel: AbortSignal): Promise<void> {
   const deadline = systemClock.monotonicMs() + RETURN_TIMEOUT_MS
-  const wanted = await brokersOfLocalNode(cluster, node)
+  const wanted = await brokersOfNodes(cluster, [node])
   for (;;) {
     const state = await stateOf(cluster).catch(() => undefined)
     const absent = wanted.filter((id) => state?.brokers.some((broker) => broker.id === id) !== true)

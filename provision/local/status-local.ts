@@ -1,19 +1,11 @@
 /** Shows the state of the local cluster. Changes nothing and needs no lock. */
-import { availableParallelism } from 'node:os'
-
-import {
-  automaticProcesses,
-  brokerIdsOf,
-  nodeOfBroker,
-  portOfBroker,
-} from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
 import type { ClusterState } from '../../tools/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
-import { PROCESSES, processesOf } from '../plan/plan.ts'
 import { runningBroker } from './broker-process.ts'
-import { settingsOf } from './broker-settings.ts'
+import { brokersOfNodes } from './broker-settings.ts'
 import { stateOf } from './health.ts'
-import { CLUSTER_NAME, readLocalCluster, type LocalBroker, type LocalCluster } from './local-cluster.ts'
+import { CLUSTER_NAME, readLocalCluster } from './local-cluster.ts'
 import { lackOfRoom } from './room-for-records.ts'
 
 /** serving: the process runs and the cluster lists the broker. running: only the process runs. */
@@ -68,7 +60,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     cluster.brokers.map(async (broker) => ({
       ...broker,
       process: await runningBroker(cluster.files(broker)),
-      configured: await brokersOfLocalNode(cluster, broker),
+      configured: await brokersOfNodes(cluster, [broker]),
     })),
   )
   const running = processes.filter(({ process }) => process !== undefined)
@@ -114,13 +106,6 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     offline,
     problem,
   }
-}
-
-/** The ids of the brokers that the node's server.properties asks for. */
-export async function brokersOfLocalNode(cluster: LocalCluster, node: LocalBroker): Promise<number[]> {
-  const settings = await settingsOf(cluster, node)
-  const isAuto = settings.get(PROCESSES)?.trim().toLowerCase() === 'auto'
-  return brokerIdsOf(node.id, isAuto ? automaticProcesses(availableParallelism()) : processesOf(settings))
 }
 
 function nodeStatus(

@@ -8,6 +8,7 @@ import type { BrokerCount, BrokersSet } from '../membership/set-brokers.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { interruptible } from './interruptible.ts'
 import {
   DEFAULT_THROTTLE_MIB,
   acceptUnavailableOption,
@@ -55,7 +56,16 @@ export const setBrokers = verb<AcceptUnavailable & Throttle & { readonly yes?: t
       json: { ok: true, ...result, changed },
     }
   },
-  local: { instead: 'each of its three nodes runs one broker' },
+  async local(place, _options, [word]) {
+    const { setBrokersLocal } = await import('../local/set-brokers-local.ts')
+    const result = await interruptible((cancel) => setBrokersLocal({ ...place, cancel }, parseNumber(word!)))
+    const changed = result.restarted.length + result.moved.replicas
+    return {
+      exitCode: EXIT_CODES.done,
+      text: summaryOf(result, changed),
+      json: { ok: true, ...result, changed },
+    }
+  },
 })
 
 function parseNumber(text: string): number | 'auto' {
@@ -88,12 +98,20 @@ async function confirmPorts(
   if (!/^y(es)?$/i.test(answer.trim())) throw new ProvisionError('you did not confirm. Nothing was changed.')
 }
 
-function textOf({ processes, ports, moved, kept }: BrokersSet, changed: number): string {
+function summaryOf(
+  { processes, moved }: { processes: number; moved: { replicas: number } },
+  changed: number,
+): string {
   const brokers = processes === 1 ? '1 broker' : `${processes} brokers`
+  return changed === 0
+    ? `0 changed: each node runs ${brokers} already`
+    : `Each node runs ${brokers} now (${moved.replicas} replicas moved).`
+}
+
+function textOf(result: BrokersSet, changed: number): string {
+  const { ports, kept } = result
   return [
-    changed === 0
-      ? `0 changed: each node runs ${brokers} already`
-      : `Each node runs ${brokers} now (${moved.replicas} replicas moved). Ports for clients: ${ports[0]!.ports.join(', ')}.`,
+    summaryOf(result, changed) + (changed === 0 ? '' : ` Ports for clients: ${ports[0]!.ports.join(', ')}.`),
     ...kept.map(
       ({ node, path }) =>
         `node ${node} keeps ${path}, because it has logs that were set aside. If you do not need them, delete it.`,

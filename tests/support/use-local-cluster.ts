@@ -30,7 +30,7 @@ export function useLocalCluster(): LocalCommand {
   const folder = path.join(root, 'cluster')
   let port: number | undefined
   const attempt: LocalCommand['attempt'] = async (line, input = '') => {
-    port ??= await freePorts(PORTS)
+    port ??= await freePorts(PORTS, 2)
     const words = [MAIN, '--local', '--folder', folder, '--port', String(port), ...line.split(' ')]
     return execa(process.execPath, words, { input, reject: false, timeout: 240_000 })
   }

@@ -1,6 +1,6 @@
 /** Proposes brokers for the replicas of partitions. The same input gives the same proposal. */
-import { isBrokerOf } from '../../../broker/config/node-brokers.ts'
 import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { brokersByNode } from '../../../client/broker-nodes.ts'
 import type { PlacedPartition } from '../../partitions.ts'
 
 export interface Candidate {
@@ -20,7 +20,8 @@ export function place(
   brokers: readonly Candidate[],
 ): PlacedPartition[] {
   const ring = alternatingRacks(brokers)
-  const nodes = ring.filter((broker) => ring.find((other) => shareNode(broker, other)) === broker).length
+  const byNode = brokersByNode(brokers)
+  const nodes = byNode.length
   return partitions.map(({ topic, partition, replicas: { length } }, turn) => {
     if (length > nodes) {
       const only =
@@ -36,18 +37,13 @@ export function place(
     let waiting = rotated(others, Math.floor(turn / ring.length))
     const chosen = [leader!]
     while (chosen.length < length) {
-      waiting = waiting.filter((broker) => !shareNode(broker, chosen.at(-1)!))
+      const taken = byNode.find((ids) => ids.includes(chosen.at(-1)!.nodeId))!
+      waiting = waiting.filter(({ nodeId }) => !taken.includes(nodeId))
       const uses = waiting.map(({ rack }) => chosen.filter((broker) => broker.rack === rack).length)
       chosen.push(...waiting.splice(uses.indexOf(Math.min(...uses)), 1))
     }
     return { topic, partition, replicas: chosen.map(({ nodeId }) => nodeId) }
   })
-}
-
-/** Clients do not learn a broker's node. But the brokers of a node have one host, and their ports differ as their ids do. */
-function shareNode(a: Candidate, b: Candidate): boolean {
-  const haveIdsOfOneNode = isBrokerOf(a.nodeId, b.nodeId) || isBrokerOf(b.nodeId, a.nodeId)
-  return haveIdsOfOneNode && a.host === b.host && a.port - b.port === a.nodeId - b.nodeId
 }
 
 /** The first broker of each rack, then the second of each rack, and so on. */

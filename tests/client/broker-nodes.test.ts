@@ -1,4 +1,4 @@
-import { brokersByNode } from '../../tools/broker-nodes.ts'
+import { brokersByNode } from '../../client/broker-nodes.ts'
 
 function nodesOf(...brokers: readonly `${number}@${string}:${number}`[]): number[][] {
   return brokersByNode(
