@@ -1,0 +1,32 @@
+/** Keeps a cluster with encrypted topics from going back to a release that would store their records in plain text. */
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { HOME } from '../commands/host-layout.ts'
+import type { Node } from '../hosts/node.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { isThere } from './files.ts'
+
+/** Only releases with topic keys have this file. */
+export const SIGN_OF_TOPIC_KEYS = 'broker/encryption/encryption.ts'
+
+/** Throws ProvisionError if a topic has `encryption.key`, and the release on the host does not know that setting. */
+export async function refuseUnknownTopicKeys(
+  { host }: Node,
+  release: string,
+  image: Pick<MetadataImage, 'topics'> | undefined,
+): Promise<void> {
+  const topics = [...(image?.topics.values() ?? [])].filter(({ configs }) => configs.get('encryption.key'))
+  if (topics.length === 0 || (await isThere(host, `${HOME}/releases/${release}/${SIGN_OF_TOPIC_KEYS}`)))
+    return
+  const names = topics
+    .slice(0, 3)
+    .map(({ name }) => name)
+    .join(', ')
+  const more = topics.length > 3 ? ` and ${topics.length - 3} more` : ''
+  throw new ProvisionError(
+    [
+      `release ${release} knows no topic keys, but these topics have encryption.key: ${names}${more}. Nothing was changed.`,
+      'That release cannot read encrypted records, and would store new records in plain text.',
+      'To go back to it, first copy the records to topics without a key, and delete the encrypted topics.',
+    ].join('\n'),
+  )
+}

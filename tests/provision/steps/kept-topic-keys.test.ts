@@ -1,0 +1,17 @@
+import { HOME, READABLE } from '../../../provision/commands/host-layout.ts'
+import { SIGN_OF_TOPIC_KEYS } from '../../../provision/steps/kept-topic-keys.ts'
+import { threeOfFour } from '../../support/growing-cluster.ts'
+
+test('a rollback is refused while a topic has a key, unless the earlier release knows keys', async () => {
+  const trial = await threeOfFour({ orders: [[1, 2, 3]] })
+  await trial.apply({ releaseId: 'r2' })
+  trial.cluster.settings.set('orders', new Map([['encryption.key', 'main']]))
+  const before = trial.state()
+  await expect(trial.rollBack()).rejects.toThrow(
+    'release r1 knows no topic keys, but these topics have encryption.key: orders. Nothing was changed.',
+  )
+  expect(trial.state()).toEqual(before)
+  for (const { entries } of trial.machines)
+    entries.set(`${HOME}/releases/r1/${SIGN_OF_TOPIC_KEYS}`, { kind: 'file', text: '', ...READABLE })
+  expect((await trial.rollBack()).release).toBe('r1')
+})
