@@ -22,7 +22,7 @@ import type { Condition } from './store.ts'
 
 const RETRY_MS = 500
 /** These take one or two milliseconds. */
-const DECISIONS_PER_TURN = 1_000
+const DECISIONS_PER_TURN = 500
 
 export interface ControllerOptions {
   readonly brokerId: number

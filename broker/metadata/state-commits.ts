@@ -5,6 +5,7 @@
  * changed, leaves out the states concerned, and tries the others again. The caller decides about the omitted ones on
  * the new image.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { atOnce } from '../runtime/at-once.ts'
 import type { Decision } from './controller-decisions.ts'
 import { eligibleAfter } from './eligible-replicas.ts'
@@ -48,7 +49,12 @@ export async function commitStates(
   options: StateCommitOptions,
 ): Promise<ReadonlySet<Decision>> {
   const committed = new Set<Decision>()
-  await atOnce(IN_FLIGHT, batchesOf(image, changes), async (batch) => {
+  const batches = batchesOf(image, changes)
+  await atOnce(IN_FLIGHT, batches.entries(), async ([index, batch]) => {
+    // To cut a long list takes milliseconds, and so does each of the first transactions. Each gets its own turn.
+    if (batches.length > IN_FLIGHT && index < IN_FLIGHT) {
+      for (let turn = 0; turn <= index; turn += 1) await nextTurn()
+    }
     for (const change of await commitBatch(image, batch, options)) committed.add(change)
   })
   return committed

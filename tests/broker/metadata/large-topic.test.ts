@@ -37,7 +37,7 @@ test('a deletion has a step for each partition, and only the last step shows any
   expect([fold.image.topics.size, fold.entry(settingsKey)]).toEqual([0, undefined])
 })
 
-test('the controller decides about at most 1,000 partitions in a turn', async () => {
+test('the controller decides about at most 500 partitions in a turn', async () => {
   const options = { clock: systemClock, logger: silentLogger }
   const store = new MemoryQuorum().store()
   const metadata = new ClusterMetadata({ ...options, store })
@@ -53,10 +53,10 @@ test('the controller decides about at most 1,000 partitions in a turn', async ()
   )
 
   let turns = 0
-  let firstCommitInTurn: number | undefined
+  const turnsOfCommits: number[] = []
   const commit = store.commit.bind(store)
   store.commit = (...given) => {
-    firstCommitInTurn ??= turns
+    turnsOfCommits.push(turns)
     return commit(...given)
   }
   while (metadata.image.topics.get('big')!.partitions.some(({ leader }) => leader !== 1)) {
@@ -67,5 +67,5 @@ test('the controller decides about at most 1,000 partitions in a turn', async ()
   await metadata.registration?.close()
   await metadata.close()
 
-  expect(firstCommitInTurn).toBeGreaterThanOrEqual(PARTITIONS / 1_000)
+  expect(turnsOfCommits[0]).toBeGreaterThanOrEqual(PARTITIONS / 500)
 })
