@@ -22,7 +22,8 @@ export function reportSilence({ metadata, clock, logger }: SilenceOptions): () =
   let reportAtMs = SILENT_MS
   return repeat(
     clock,
-    () => CHECK_MS,
+    // A silence that has not begun yet needs no look before it can be long enough.
+    () => Math.max(CHECK_MS, SILENT_MS - longestMs),
     () => {
       const silentMs = Math.round(metadata.silentMs())
       if (silentMs < longestMs && longestMs >= SILENT_MS) {

@@ -107,6 +107,8 @@ interface PeerWatchOptions {
 
 interface Watched {
   readonly registration: BrokerRegistration
+  /** Whether the broker gets a request from time to time. */
+  readonly isQuestioned: boolean
   socket: Duplex | undefined
   cancelRetry: () => void
   wasReached: boolean
@@ -125,6 +127,9 @@ interface Watched {
  *           the cable is unplugged. Reported with every tick while it lasts. It is only a suspicion, which
  *           DeadRegistrations compares with what the quorum knows.
  *
+ * Brokers of the same node do not question each other, which would be most of the work of an idle node. Only a broker
+ * of another node can lead in place of a silent one, and it notices the silence itself.
+ *
  * A broker whose connection broke is in doubt until one of the two is clear. Some answers to clients wait for that
  * (handlers/support/settled-leaders.ts).
  *
@@ -138,7 +143,8 @@ export class PeerWatch {
   /** For each broker id, when the connection to it broke. A broker that was reached since has no entry. */
   readonly #brokenAtMs = new Map<number, number>()
   readonly #question: Buffer
-  #cancelTick = (): void => {}
+  /** Undefined while no broker is questioned. */
+  #cancelTick: (() => void) | undefined
 
   constructor(options: PeerWatchOptions) {
     this.#options = options
@@ -152,18 +158,17 @@ export class PeerWatch {
     }
     for (const registration of brokers.values()) {
       if (registration.id !== this.#options.brokerId && !this.#watched.has(registration.id)) {
-        if (this.#watched.size === 0) this.#tickLater()
         this.#begin(registration)
       }
     }
+    if (this.#cancelTick === undefined) this.#tickLater()
   }
 
   /** Whether there are other nodes, and none of them has sent anything for some time. */
   get hearsNobody(): boolean {
-    const { brokerId, nodeId = brokerId } = this.#options
     let hasOthers = false
     for (const watched of this.#watched.values()) {
-      if (watched.registration.node === nodeId) continue
+      if (this.#isOfThisNode(watched.registration)) continue
       if (!isUnheard(watched)) return false
       hasOthers = true
     }
@@ -183,13 +188,20 @@ export class PeerWatch {
   }
 
   close(): void {
-    this.#cancelTick()
+    this.#cancelTick?.()
     for (const watched of this.#watched.values()) this.#end(watched)
   }
 
+  #isOfThisNode({ node }: BrokerRegistration): boolean {
+    return node === (this.#options.nodeId ?? this.#options.brokerId)
+  }
+
   #begin(registration: BrokerRegistration): void {
+    const protocol = this.#options.endpointOf(registration)?.securityProtocol
     const watched: Watched = {
       registration,
+      // The answers of a SASL listener tell when to replace the connection.
+      isQuestioned: !this.#isOfThisNode(registration) || (protocol !== undefined && usesSasl(protocol)),
       socket: undefined,
       cancelRetry: () => {},
       wasReached: false,
@@ -253,15 +265,16 @@ export class PeerWatch {
   }
 
   #tickLater(): void {
-    this.#cancelTick()
+    this.#cancelTick = undefined
+    if (!this.#watched.values().some(({ isQuestioned }) => isQuestioned)) return
     this.#cancelTick = this.#options.clock.after(TICK_MS, () => {
       for (const watched of this.#watched.values()) this.#tick(watched)
-      if (this.#watched.size > 0) this.#tickLater()
+      this.#tickLater()
     })
   }
 
   #tick(watched: Watched): void {
-    if (!watched.wasReached) return
+    if (!watched.wasReached || !watched.isQuestioned) return
     watched.ticks += 1
     if (!watched.asked) {
       if (watched.ticks >= TICKS_BETWEEN_QUESTIONS) this.#ask(watched)

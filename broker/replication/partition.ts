@@ -71,6 +71,7 @@ export class Partition {
   #changes = 0
   #role: Role = 'none'
   #state: PartitionImage | undefined
+  #isOnlyReplica = false
   /** Set while this broker leads the partition. */
   #leadership: Leadership | undefined
   /** Writes that were handed to the log and are not finished. */
@@ -104,6 +105,11 @@ export class Partition {
 
   get isLeader(): boolean {
     return this.#leadership !== undefined
+  }
+
+  /** Whether the partition has no other replica, and this one is in sync. Then its ISR needs no review. */
+  get isOnlyReplica(): boolean {
+    return this.#isOnlyReplica
   }
 
   /** In-sync followers from which a consumer can read at `offset`. Empty if this broker does not lead. */
@@ -174,6 +180,8 @@ export class Partition {
     const before = this.#state
     const isSameEpoch = before?.leaderEpoch === state.leaderEpoch
     this.#state = state
+    const isAlone = (ids: readonly number[]): boolean => ids.length === 1 && ids[0] === this.#options.brokerId
+    this.#isOnlyReplica = isAlone(state.replicas) && isAlone(state.isr) && !hasEligible(state)
     if (state.leader !== this.#options.brokerId) return this.#follow(state)
     if (isSameEpoch && this.#leadership !== undefined) return this.#stateChanged(this.#leadership, state)
     // Another broker has led in between. So the records that wait here must not be acknowledged in this later

@@ -215,7 +215,8 @@ export class ReplicaManager {
   async #reviewIsrs(): Promise<void> {
     const turns = new Turns(this.#options.clock)
     for (const partition of this.#partitions.values()) {
-      if (partition.isLeader) partition.reviewIsrAndRetry()
+      if (!partition.isLeader || partition.isOnlyReplica) continue
+      partition.reviewIsrAndRetry()
       if (turns.isOver()) await turns.next()
     }
   }

@@ -6,7 +6,7 @@
  *
  * Leases need no common clock. The owner increases a counter. Each other process ends a lease if its counter has not
  * changed for the whole time to live, while that process itself was running. The leases of a process that has ended are
- * removed at once.
+ * removed with the next look. Brokers notice such an end sooner themselves (replication/failure-detector.ts).
  */
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
@@ -19,8 +19,6 @@ import { isGone, mayBeGone } from './process-identity.ts'
 /** How often to look at the database while no other process has a lease, and while watching for notices does not work. */
 const ALONE_MS = 1_000
 const UNWATCHED_MS = 25
-/** How often to check whether the processes with leases still run. */
-const OWNERS_MS = 200
 /** The counters of other processes' leases are read this many times in the shortest time to live, within the limits below. */
 const LOOKS_PER_LEASE = 8
 const MIN_LOOK_MS = 50
@@ -154,11 +152,7 @@ export class SharedTree {
 
   #tickAgain(): void {
     this.#cancelTick()
-    const delayMs = !this.#isWatching
-      ? UNWATCHED_MS
-      : this.#others.size === 0
-        ? ALONE_MS
-        : Math.min(OWNERS_MS, this.#lookEveryMs())
+    const delayMs = this.#isWatching ? this.#lookEveryMs() : UNWATCHED_MS
     this.#cancelTick = this.#options.clock.after(delayMs, () => {
       if (this.#closing.signal.aborted) return
       this.#look(() => this.#tick())
@@ -173,10 +167,9 @@ export class SharedTree {
   }
 
   #tick(): void {
-    const isDue = this.#options.clock.monotonicMs() - (this.#lookedMs ?? -Infinity) >= this.#lookEveryMs()
-    if (isDue) this.#checkLeases()
-    else for (const { row } of this.#others.values()) if (mayBeGone(row.owner)) this.#endIfGone(row)
-    if (isDue || !this.#isWatching) this.#deliver()
+    const sinceMs = this.#options.clock.monotonicMs() - (this.#lookedMs ?? -Infinity)
+    if (this.#isWatching || sinceMs >= this.#lookEveryMs()) this.#checkLeases()
+    this.#deliver()
   }
 
   /** Logs errors instead of throwing them, because there will be another look. */
@@ -209,8 +202,10 @@ export class SharedTree {
     const ids = new Set(rows.map(({ id }) => id))
     for (const id of this.#others.keys()) if (!ids.has(id)) this.#others.delete(id)
     for (const row of rows) {
-      if (this.#endIfGone(row)) continue
       const seen = this.#others.get(row.id)
+      const isBeating =
+        seen !== undefined && (seen.row.beat !== row.beat || now - seen.sinceMs <= row.ttlMs / BEATS)
+      if ((!isBeating || mayBeGone(row.owner)) && this.#endIfGone(row)) continue
       // If this process was suspended or stopped, it cannot know whether the counters changed meanwhile.
       const stoodStill = pausedMs > Math.max(row.ttlMs / BEATS, stillMs)
       if (seen?.row.beat !== row.beat || stoodStill) this.#others.set(row.id, { row, sinceMs: now })

@@ -234,6 +234,22 @@ describe('a broker that', () => {
     sibling.close()
   })
 
+  test('belongs to the same node is not questioned, but is reported when it is gone', async () => {
+    const extra = { ...brokers(await listen()).get(2)!, id: 1001, node: 1 }
+    watch.update(new Map([[1001, extra]]))
+    await waitUntil(() => attempts === 1, 'the watch has connected')
+    for (let tick = 0; tick < 10; tick += 1) {
+      time.advance(TICK_MS)
+      await new Promise((resolve) => setTimeout(resolve, 1))
+    }
+    await die()
+    await waitUntil(() => {
+      time.advance(TICK_MS)
+      return gone.length > 0
+    }, 'the broker is gone')
+    expect({ questions, silent, gone }).toEqual({ questions: 0, silent: [], gone: [12] })
+  })
+
   test('answers again on a new connection is no longer reported as silent', async () => {
     answers = false
     await watched()
