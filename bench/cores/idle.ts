@@ -11,9 +11,9 @@ import { type Server, startServer } from './servers.ts'
 export const IDLE_PARTITIONS = 4000
 const TOPIC = 'idle'
 const TIMEOUT_MS = 120_000
-/** V8 collects the whole heap some seconds after the last work. The time until then does not count. */
-const SPAN = { settleMs: 12_000, measuredMs: 15_000 }
-const QUICK_SPAN = { settleMs: 2000, measuredMs: 4000 }
+/** V8 collects the whole heap up to three times in the half minute after the last work. That time does not count. */
+const SPAN = { settleMs: 40_000, measuredMs: 30_000 }
+const QUICK_SPAN = { settleMs: 40_000, measuredMs: 10_000 }
 
 export interface Idle {
   /** Processor time in % of a core, without a topic and with IDLE_PARTITIONS. */
@@ -22,24 +22,26 @@ export interface Idle {
   readonly residentMiB: number
 }
 
-export async function measureIdle(options: PartOptions): Promise<Idle> {
-  const server = await startServer(4, options)
+/** Starts two nodes, one of them with partitions. They come to rest while `meanwhile` runs, and are measured after it. */
+export async function measureIdleAfter(meanwhile: () => Promise<void>, options: PartOptions): Promise<Idle> {
   const { settleMs, measuredMs } = options.quick ? QUICK_SPAN : SPAN
-  const percent = async (): Promise<number> => {
-    await sleep(settleMs)
-    const before = server.cpuSeconds()
-    await sleep(measuredMs)
-    return (100 * (server.cpuSeconds() - before) * 1000) / measuredMs
-  }
+  const servers: Server[] = []
   try {
-    options.report('idle, without topics')
-    const emptyPercent = await percent()
-    options.report(`idle, with ${IDLE_PARTITIONS} partitions`)
-    await fill(server)
-    const residentMiB = server.residentBytes() / 2 ** 20
-    return { emptyPercent, filledPercent: await percent(), residentMiB }
+    options.report(`creating ${IDLE_PARTITIONS} partitions`)
+    while (servers.length < 2) servers.push(await startServer(4, options))
+    await fill(servers[1]!)
+    const residentMiB = servers[1]!.residentBytes() / 2 ** 20
+    const settledMs = performance.now() + settleMs
+    await meanwhile()
+    options.report('measuring idle brokers')
+    await sleep(Math.max(0, settledMs - performance.now()))
+    const before = servers.map((server) => server.cpuSeconds())
+    await sleep(measuredMs)
+    const percent = (at: number): number =>
+      (100 * (servers[at]!.cpuSeconds() - before[at]!) * 1000) / measuredMs
+    return { emptyPercent: percent(0), filledPercent: percent(1), residentMiB }
   } finally {
-    await server.stop()
+    for (const server of servers) await server.stop()
   }
 }
 

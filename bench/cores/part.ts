@@ -5,7 +5,7 @@
 import os from 'node:os'
 import { touchPages } from '../page-cost.ts'
 import type { ClusterPart, PartOptions } from '../parts.ts'
-import { measureIdle } from './idle.ts'
+import { measureIdleAfter } from './idle.ts'
 import { type Load, LOADS, measure, type Round, WARM_UP_LOADS } from './loads.ts'
 import { type Server, type ServerKind, startServer, titleOf } from './servers.ts'
 import { KINDS, type LoadResult, tablesOf } from './tables.ts'
@@ -27,8 +27,11 @@ export const CORES: ClusterPart = {
       const names = [...LOADS.map(({ name }) => name), IDLE_CASE]
       throw new Error(`--only '${options.only}' names no case of cores; there are: ${names.join('; ')}`)
     }
-    const results = loads.length === 0 ? [] : await runLoads(loads, options)
-    const idle = withIdle ? await measureIdle(options) : undefined
+    let results: LoadResult[] = []
+    const runAll = async (): Promise<void> => {
+      if (loads.length > 0) results = await runLoads(loads, options)
+    }
+    const idle = await (withIdle ? measureIdleAfter(runAll, options) : runAll().then(() => undefined))
     return { ...tablesOf(results, idle, os.availableParallelism()), values: { results, idle } }
   },
 }
