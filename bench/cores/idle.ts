@@ -12,7 +12,7 @@ export const IDLE_PARTITIONS = 4000
 const TOPIC = 'idle'
 const TIMEOUT_MS = 120_000
 /** V8 collects the whole heap up to three times in the half minute after the last work. That time does not count. */
-const SPAN = { settleMs: 40_000, measuredMs: 30_000 }
+const SPAN = { settleMs: 40_000, measuredMs: 20_000 }
 const QUICK_SPAN = { settleMs: 40_000, measuredMs: 10_000 }
 
 export interface Idle {

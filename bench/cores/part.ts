@@ -11,9 +11,9 @@ import { type Server, type ServerKind, startServer, titleOf } from './servers.ts
 import { KINDS, type LoadResult, tablesOf } from './tables.ts'
 
 const IDLE_CASE = 'idle'
-/** The warm-up is that of each of WARM_UP_LOADS. A JVM takes much longer than Node to compile its code. */
-const PACE = { rounds: 3, roundMs: 1000, warmUpMs: { ours: 1000, kafka: 8000 } }
-const QUICK_PACE = { rounds: 1, roundMs: 400, warmUpMs: { ours: 500, kafka: 4000 } }
+/** The warm-up is that of each of WARM_UP_LOADS, for each process. A JVM takes much longer than Node to compile its code. */
+const PACE = { rounds: 3, roundMs: 1000, warmUpMs: { ours: 1200, kafka: 8000 } }
+const QUICK_PACE = { rounds: 1, roundMs: 400, warmUpMs: { ours: 400, kafka: 4000 } }
 
 type Pace = typeof PACE
 
@@ -43,7 +43,7 @@ async function runLoads(loads: readonly Load[], options: PartOptions): Promise<L
     for (const kind of KINDS) servers.push(await startServer(kind, options))
     for (const server of servers) {
       options.report(`warming up ${titleOf(server.kind)}`)
-      const forMs = pace.warmUpMs[server.kind === 'kafka' ? 'kafka' : 'ours']
+      const forMs = server.kind === 'kafka' ? pace.warmUpMs.kafka : server.kind * pace.warmUpMs.ours
       for (const load of WARM_UP_LOADS) await measure(server, load, forMs)
     }
     const results: LoadResult[] = []
