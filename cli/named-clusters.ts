@@ -1,6 +1,6 @@
 /**
  * Finds the client's settings for `--cluster NAME`. The user's clusters.yaml comes first. Then come the clusters of the
- * current folder: those of cluster.yaml, and `local`.
+ * current folder: those of cluster.yaml, and `local`. A release on a host lacks the parts of provisioning that read them.
  */
 import { existsSync } from 'node:fs'
 import os from 'node:os'
@@ -13,6 +13,10 @@ import { readProperties, readText } from './files.ts'
 import type { Streams } from './tool.ts'
 
 type Settings = Iterable<[string, string]>
+
+const IS_ON_HOST = existsSync(path.resolve(import.meta.dirname, '../RELEASE'))
+const ADVICE_ON_HOST =
+  "On a host, the tools do not read cluster.yaml. To ask this host's cluster, leave out --cluster."
 
 export async function settingsOf(name: string, env: Streams['env'], folder = '.'): Promise<Settings> {
   const file = path.join(
@@ -27,7 +31,7 @@ export async function settingsOf(name: string, env: Streams['env'], folder = '.'
   const known = [...listed.keys(), ...here.keys()]
   throw new ToolError(
     `There is no cluster "${name}". ${known.length > 0 ? `Choose one of ${known.join(', ')}, or add` : 'Add'} this line to ${file}:\n` +
-      `${name}: { bootstrap.servers: "HOST:PORT" }`,
+      `${name}: { bootstrap.servers: "HOST:PORT" }${IS_ON_HOST ? `\n${ADVICE_ON_HOST}` : ''}`,
   )
 }
 
@@ -64,6 +68,7 @@ async function settingsOfEntry(file: string, name: string, entry: unknown): Prom
 /** Each cluster with a function that finds its addresses. For AWS, that reads Terraform's state. */
 async function clustersIn(folder: string): Promise<Map<string, () => Promise<string[]>>> {
   const clusters = new Map<string, () => Promise<string[]>>()
+  if (IS_ON_HOST) return clusters
   const [localFolder, clusterFile] = [
     path.resolve(folder, '.brokerkit/local'),
     path.resolve(folder, 'cluster.yaml'),

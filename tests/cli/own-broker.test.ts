@@ -1,5 +1,8 @@
-import { writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import process from 'node:process'
+
+import { execa } from 'execa'
 
 import { settingsBeside } from '../../cli/own-broker.ts'
 import { brokerAddresses } from '../../provision/plan/plan.ts'
@@ -8,6 +11,7 @@ import { startBroker } from '../support/start-broker.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { runOurs } from './harness/in-process.ts'
 
+const ROOT = path.resolve(import.meta.dirname, '../..')
 const newPath = tempFolder()
 const NODES = [1, 2, 3].map((id) => ({ id, address: `10.0.1.1${id}` }))
 const STORES = {
@@ -86,4 +90,28 @@ test('beside a broker, no tool asks for an address', async () => {
     await broker.stop()
   }
   expect(asking).toEqual([])
+})
+
+test('on a host, --cluster does not read the clusters of the current folder, and says what to type', async () => {
+  // A release lacks the parts of provisioning that read them.
+  const release = newPath('release')
+  for (const name of ['broker', 'cli', 'client', 'package.json'])
+    cpSync(path.join(ROOT, name), path.join(release, name), { recursive: true })
+  symlinkSync(path.join(ROOT, 'node_modules'), path.join(release, 'node_modules'))
+  writeFileSync(path.join(release, 'RELEASE'), '{}')
+  const cwd = newPath('project')
+  mkdirSync(path.join(cwd, '.brokerkit/local'), { recursive: true })
+  writeFileSync(path.join(cwd, 'cluster.yaml'), 'name: shop\nnodes:\n  - { id: 1, address: 127.0.0.11 }\n')
+
+  const { exitCode, stderr } = await execa(
+    process.execPath,
+    [path.join(release, 'cli/main.ts'), 'kafka-topics', '--cluster', 'shop', '--list'],
+    { cwd, env: { XDG_CONFIG_HOME: cwd }, reject: false },
+  )
+  expect(stderr.split('\n')).toEqual([
+    `There is no cluster "shop". Add this line to ${cwd}/brokerkit/clusters.yaml:`,
+    'shop: { bootstrap.servers: "HOST:PORT" }',
+    "On a host, the tools do not read cluster.yaml. To ask this host's cluster, leave out --cluster.",
+  ])
+  expect(exitCode).toBe(1)
 })
