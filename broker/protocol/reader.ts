@@ -86,11 +86,11 @@ export class ByteReader {
   }
 
   boolean(): boolean {
-    return this.int8() !== 0
+    return this.#bytes[this.#take(1)] !== 0
   }
 
   int8(): number {
-    return this.#bytes.readInt8(this.#take(1))
+    return (this.#bytes[this.#take(1)]! << 24) >> 24
   }
 
   int16(): number {
@@ -160,7 +160,8 @@ export class ByteReader {
   string(size: number): string {
     if (size === 0) return ''
     const start = this.#take(size)
-    return this.#bytes.toString('utf8', start, start + size)
+    // UTF-8 is the default, and Buffer then skips its search for the encoding.
+    return this.#bytes.toString(undefined, start, start + size)
   }
 
   bytes(size: number): Buffer {

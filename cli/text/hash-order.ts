@@ -10,10 +10,16 @@ export function stringHash(text: string): number {
 
 /** Returns the entries in the order of a HashMap into which they were put one after another. */
 export function inHashOrder<T>(entries: readonly T[], hashOf: (entry: T) => number, firstCapacity = 16): T[] {
-  let capacity = firstCapacity
-  while (entries.length > capacity * 0.75) capacity *= 2
+  const capacity = grownFor(entries.length, firstCapacity)
   const bucketOf = (hash: number): number => (hash ^ (hash >>> 16)) & (capacity - 1)
   return entries.toSorted((a, b) => bucketOf(hashOf(a)) - bucketOf(hashOf(b)))
+}
+
+/** The capacity of a HashMap after `size` entries were put into it. */
+export function grownFor(size: number, firstCapacity = 16): number {
+  let capacity = firstCapacity
+  while (size > capacity * 0.75) capacity *= 2
+  return capacity
 }
 
 /** The first capacity of a HashMap that was made for `size` entries. */

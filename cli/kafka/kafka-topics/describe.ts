@@ -7,7 +7,7 @@ import { describeTopics, type PartitionDescription, type TopicListing } from '..
 import type { Cluster } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { wantsJson } from '../../connect.ts'
-import { capacityFor, inHashOrder, stringHash } from '../../text/hash-order.ts'
+import { capacityFor, grownFor, inHashOrder, stringHash } from '../../text/hash-order.ts'
 import type { Call } from '../kafka-topics.ts'
 
 interface Reassignment {
@@ -73,9 +73,10 @@ async function readTopics(
     ).then(allChecked),
     readReassignments(cluster),
   ])
+  const isOld = given.has('zookeeper')
   // ZooKeeper knew only the topic's own settings.
   const isShown = ({ source }: ConfigEntry): boolean =>
-    given.has('zookeeper') ? source === 'DYNAMIC_TOPIC_CONFIG' : source !== 'DEFAULT_CONFIG'
+    isOld ? source === 'DYNAMIC_TOPIC_CONFIG' : source !== 'DEFAULT_CONFIG'
   return topics.map(({ partitions, ...listing }, index) => {
     const entries = settings[index]!.entries
     const minIsr = Number(entries.find(({ name }) => name === 'min.insync.replicas')?.value ?? 1)
@@ -83,10 +84,9 @@ async function readTopics(
       ...one,
       ...reassignments.get(partitionName({ topic: listing.name, ...one })),
     }))
-    const hashOf = ({ name }: ConfigEntry): number => stringHash(name)
-    const shown = given.has('zookeeper')
-      ? inHashOrder(entries.filter(isShown), hashOf)
-      : inHashOrder(entries, hashOf).filter(isShown)
+    // Kafka's tool has all settings in its HashMap, also those that it does not show.
+    const capacity = grownFor(isOld ? 0 : entries.length)
+    const shown = inHashOrder(entries.filter(isShown), ({ name }) => stringHash(name), capacity)
     return {
       ...listing,
       partitionCount: all.length,
@@ -117,33 +117,32 @@ function replicationFactorOf({ replicas, addingReplicas = [] }: Partition): numb
 }
 
 function topicLine({ name, topicId, partitionCount, replicationFactor, configs }: Topic): string {
-  return fields({
-    Topic: name,
-    TopicId: topicId === ZERO_UUID ? undefined : topicId,
-    PartitionCount: partitionCount,
-    ReplicationFactor: replicationFactor,
-    Configs: Object.entries(configs).map(([key, value]) => `${key}=${value}`),
-  })
+  return (
+    `Topic: ${name}` +
+    field('TopicId', topicId === ZERO_UUID ? undefined : topicId) +
+    `\tPartitionCount: ${partitionCount}\tReplicationFactor: ${replicationFactor}` +
+    field(
+      'Configs',
+      Object.entries(configs)
+        .map(([key, value]) => `${key}=${value}`)
+        .join(),
+    )
+  )
 }
 
-function partitionLine(topic: string, partition: Partition, isOld: boolean): string {
-  return `\t${fields({
-    Topic: topic,
-    Partition: partition.partition,
-    Leader: partition.leader ?? 'none',
-    Replicas: partition.replicas,
-    Isr: partition.isr,
-    ...(!isOld && {
-      'Adding Replicas': partition.addingReplicas,
-      'Removing Replicas': partition.removingReplicas,
-      Elr: partition.elr ?? 'N/A',
-      LastKnownElr: partition.lastKnownElr ?? 'N/A',
-    }),
-  })}`
+function partitionLine(topic: string, one: Partition, isOld: boolean): string {
+  const line =
+    `\tTopic: ${topic}\tPartition: ${one.partition}\tLeader: ${one.leader ?? 'none'}` +
+    `\tReplicas: ${one.replicas.join()}\tIsr: ${one.isr.join()}`
+  if (isOld) return line
+  return (
+    line +
+    field('Adding Replicas', one.addingReplicas?.join()) +
+    field('Removing Replicas', one.removingReplicas?.join()) +
+    `\tElr: ${one.elr?.join() ?? 'N/A'}\tLastKnownElr: ${one.lastKnownElr?.join() ?? 'N/A'}`
+  )
 }
 
-function fields(values: Record<string, string | number | readonly (string | number)[] | undefined>): string {
-  return Object.entries(values)
-    .flatMap(([label, value]) => (value === undefined ? [] : `${label}: ${String(value)}`))
-    .join('\t')
+function field(label: string, value: string | undefined): string {
+  return value === undefined ? '' : `\t${label}: ${value}`
 }
