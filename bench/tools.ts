@@ -182,7 +182,7 @@ async function install(checkout: string, folder: string): Promise<string> {
   return installed
 }
 
-/** The first call does not count, because it fills the compile cache. */
+/** The first call does not count, because it fills the caches of compiled code. */
 async function medianCpuMs(call: () => Promise<Ran>): Promise<number> {
   const times: number[] = []
   for (let count = 0; count <= OUR_CALLS; count += 1) times.push((await call()).cpuMs)

@@ -21,11 +21,16 @@ const PROGRAMS = new Map([
 /** Runs `brokerkit WORDS…`. */
 function launch(words) {
   if (parseInt(process.versions.node, 10) < OLDEST_NODE) return handOver(packagedNode(), words)
-  keepCompiled()
-  // Of a checkout that is linked to, Node takes the sources as they are.
-  if (ROOT.split(path.sep).includes('node_modules')) require('./types.cjs')
+  const cache = keepCompiled()
   const [program, ...args] = programFor(words)
   process.argv.splice(2, Infinity, ...args)
+  const load = bundleLoader(words[0], cache) || importSource
+  return load(program)
+}
+
+function importSource(program) {
+  // Of a checkout that is linked to, Node takes the sources as they are.
+  if (ROOT.split(path.sep).includes('node_modules')) require('./types.cjs')
   void import(require('url').pathToFileURL(path.join(ROOT, program)).href)
 }
 
@@ -39,14 +44,26 @@ function programFor(words) {
 
 /**
  * Node keeps what it has compiled, also for the brokers that this process starts. Packages may belong to root, so the cache lies with
- * the user.
+ * the user. Returns its folder, unless somebody else has chosen the cache: hosts and the image fill theirs beforehand.
  */
 function keepCompiled() {
   const { NODE_COMPILE_CACHE, XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env
-  if (NODE_COMPILE_CACHE) return
+  if (NODE_COMPILE_CACHE) return undefined
   const caches = XDG_CACHE_HOME || LOCALAPPDATA || path.join(HOME || require('os').homedir(), '.cache')
   process.env.NODE_COMPILE_CACHE = path.join(caches, 'brokerkit')
-  require('module').enableCompileCache(process.env.NODE_COMPILE_CACHE)
+  const { enableCompileCache, getCompileCacheDir } = require('module')
+  enableCompileCache(process.env.NODE_COMPILE_CACHE)
+  return getCompileCacheDir()
+}
+
+/**
+ * Returns the faster loader of bundles.cjs, for tools. A broker runs for long, and gains nothing. A stack trace must have the lines of
+ * the sources.
+ */
+function bundleLoader(name, cache) {
+  const isForTool = TOOL.test(name) && !name.startsWith('kafka-server-start')
+  if (!isForTool || cache === undefined || process.env.BROKERKIT_STACK !== undefined) return undefined
+  return require('./bundles.cjs').loaderIn(cache)
 }
 
 /** Of the optional packages, npm has installed the one for this machine. */

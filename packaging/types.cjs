@@ -6,9 +6,11 @@
 'use strict'
 
 const { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } = require('node:fs')
-const { getCompileCacheDir, registerHooks, stripTypeScriptTypes } = require('node:module')
+const { getCompileCacheDir, registerHooks } = require('node:module')
 const path = require('node:path')
 const { pathToFileURL } = require('node:url')
+
+const { withoutTypes } = require('./without-types.cjs')
 
 const ROOT = path.resolve(__dirname, '..')
 const DIST = path.join(ROOT, 'dist')
@@ -53,16 +55,5 @@ function unlessRefused(useCache) {
     return useCache()
   } catch {
     return undefined
-  }
-}
-
-/** Node warns that this function may change. Whoever typed a command can do nothing about it. */
-function withoutTypes(source) {
-  const { emitWarning } = process
-  process.emitWarning = () => {}
-  try {
-    return stripTypeScriptTypes(source)
-  } finally {
-    process.emitWarning = emitWarning
   }
 }
