@@ -90,14 +90,14 @@ class Production {
   readonly context: RequestContext
   readonly #answers: (PartitionResponse | undefined)[] = []
   #missing = 0
-  #onComplete: (() => void) | undefined
+  readonly #complete = Promise.withResolvers<readonly PartitionResponse[]>()
 
   constructor(request: Request, context: RequestContext) {
     this.request = request
     this.context = context
   }
 
-  /** Returns the place of one more answer. */
+  /** Returns the place of one more answer. All places must be taken before the first answer. */
   expect(): number {
     this.#missing += 1
     return this.#answers.push(undefined) - 1
@@ -106,15 +106,12 @@ class Production {
   answer(place: number, response: PartitionResponse): void {
     this.#answers[place] = response
     this.#missing -= 1
-    if (this.#missing === 0) this.#onComplete?.()
+    if (this.#missing === 0) this.#complete.resolve(this.#answers as PartitionResponse[])
   }
 
   /** Resolves when every place has its answer. */
   answers(): Promise<readonly PartitionResponse[]> {
-    return new Promise((resolve) => {
-      this.#onComplete = () => resolve(this.#answers as PartitionResponse[])
-      if (this.#missing === 0) this.#onComplete()
-    })
+    return this.#answers.length === 0 ? Promise.resolve([]) : this.#complete.promise
   }
 }
 
