@@ -4,10 +4,11 @@
  */
 import type { BatchView } from '../../protocol/record-batch.ts'
 import { BatchScanner } from '../segment/batch-scanner.ts'
-import { checkpointNumber, CorruptCheckpointError, readCheckpoint } from '../checkpoint-file.ts'
+import { CorruptCheckpointError } from '../checkpoint-file.ts'
 import { offsetFileName, offsetOfFile } from '../file-names.ts'
 import type { Files } from '../files.ts'
-import { LEADER_EPOCH_FILE } from '../log/leader-epochs.ts'
+import { EpochRecovery } from '../log/epoch-recovery.ts'
+import { LeaderEpochs } from '../log/leader-epochs.ts'
 import { CorruptSnapshotError, decodeSnapshot } from '../log/producer-snapshot.ts'
 import { Segment } from '../segment/segment.ts'
 
@@ -34,8 +35,10 @@ export interface LogEnd {
 }
 
 interface Walk {
+  readonly epochs: EpochRecovery
   endOffset: number
-  lastEpoch: number
+  /** -1 before the first batch. */
+  lastOffset: number
   maxProducerId: number
   problem?: string
 }
@@ -43,17 +46,26 @@ interface Walk {
 export function readLogEnd(o: LogEndOptions): LogEnd {
   const names = o.files.list(o.directory).map(({ name }) => name)
   const bases = offsetsOf(names, '.log')
-  const walk: Walk = { endOffset: bases[0] ?? 0, lastEpoch: -1, maxProducerId: newestProducerId(o, names) }
+  const epochs = checkpointedEpochs(o)
+  const checkpointed = epochs.latest
+  const walk: Walk = {
+    epochs: new EpochRecovery(epochs, o),
+    endOffset: bases[0] ?? 0,
+    lastOffset: -1,
+    maxProducerId: newestProducerId(o, names),
+  }
   const firstUnflushed = bases.findIndex((_, index) => !isFlushed(bases[index + 1], o))
   const flushed = firstUnflushed < 0 ? bases : bases.slice(0, firstUnflushed)
   walkFlushed(flushed, walk, o)
   if (firstUnflushed >= 0) walkUnflushed(bases.slice(firstUnflushed), walk, o)
+  walk.epochs.end()
+  const lastEpoch = epochs.epochAt(walk.lastOffset)
   const startOffset = Math.max(o.logStartOffset, bases[0] ?? 0)
   const { maxProducerId, problem } = walk
   return {
     startOffset,
     endOffset: Math.max(walk.endOffset, startOffset),
-    lastEpoch: walk.lastEpoch >= 0 ? walk.lastEpoch : checkpointedEpoch(o),
+    lastEpoch: lastEpoch >= 0 ? lastEpoch : checkpointed,
     maxProducerId,
     ...(problem !== undefined && { problem }),
   }
@@ -101,6 +113,7 @@ function walkUnflushed(bases: readonly number[], walk: Walk, o: LogEndOptions): 
   for (const [index, base] of bases.entries()) {
     const path = `${o.directory}/${offsetFileName(base, '.log')}`
     walk.endOffset = Math.max(walk.endOffset, base)
+    walk.epochs.beginSegment(base)
     const file = o.files.open(path)
     let problem: string | undefined
     try {
@@ -126,17 +139,16 @@ function walkIntact(scanner: BatchScanner, walk: Walk): string | undefined {
 
 function take(batch: BatchView, walk: Walk): void {
   walk.endOffset = batch.lastOffset + 1
-  walk.lastEpoch = Math.max(walk.lastEpoch, batch.leaderEpoch)
+  walk.lastOffset = batch.lastOffset
+  walk.epochs.take(batch)
   walk.maxProducerId = Math.max(walk.maxProducerId, batch.producerId)
 }
 
-function checkpointedEpoch({ files, directory }: LogEndOptions): number {
-  const path = `${directory}/${LEADER_EPOCH_FILE}`
+function checkpointedEpochs({ files, directory }: LogEndOptions): LeaderEpochs {
   try {
-    const epochs = readCheckpoint(files, path, 2).map(([epoch]) => checkpointNumber(epoch!, path))
-    return Math.max(-1, ...epochs.slice(-1))
+    return new LeaderEpochs(files, directory)
   } catch (error) {
-    if (error instanceof CorruptCheckpointError) return -1
+    if (error instanceof CorruptCheckpointError) return new LeaderEpochs(files, directory, [])
     throw error
   }
 }

@@ -10,7 +10,7 @@ import type { Files } from '../files.ts'
 
 export const LEADER_EPOCH_FILE = 'leader-epoch-checkpoint'
 
-interface EpochStart {
+export interface EpochStart {
   readonly epoch: number
   readonly startOffset: number
 }
@@ -27,12 +27,12 @@ export class LeaderEpochs {
   /** The entries that the file has. */
   #written: readonly EpochStart[]
 
-  /** Reads the file if it exists. Throws CorruptCheckpointError. */
-  constructor(files: Files, directory: string) {
+  /** Reads the file if it exists, unless its `lines` are given. Throws CorruptCheckpointError. */
+  constructor(files: Files, directory: string, lines?: readonly string[][]) {
     this.#files = files
     this.#path = `${directory}/${LEADER_EPOCH_FILE}`
     this.#entries = []
-    for (const [epoch, startOffset] of readCheckpoint(files, this.#path, 2)) {
+    for (const [epoch, startOffset] of lines ?? readCheckpoint(files, this.#path, 2)) {
       this.assign(checkpointNumber(epoch!, this.#path), checkpointNumber(startOffset!, this.#path))
     }
     this.#written = this.#entries

@@ -11,6 +11,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { offsetFileName, offsetOfFile, type OffsetSuffix, SEGMENT_SUFFIXES } from '../file-names.ts'
 import type { Files } from '../files.ts'
+import { EpochRecovery } from './epoch-recovery.ts'
 import { finishInterrupted } from './interrupted-swap.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
@@ -52,6 +53,8 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
   snapshots.found(offsetsOf(names, '.snapshot'))
   const segments: Segment[] = []
   const there = new Set(names)
+  const epochs = new EpochRecovery(options.epochs, options)
+  /** The state at the end of the previous segment, if that one was read. */
   let producers: ProducerState | undefined
   for (const [index, base] of bases.entries()) {
     const segment = openSegment(base, options)
@@ -64,16 +67,17 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
         logger.warn({ file: segment.path, problem }, 'segment is not as it was left, reading all of it')
       }
       producers ??= loadProducers(segments, snapshots, base)
-      const wasCut = rebuildSegment(segment, producers, options)
+      const wasCut = rebuildSegment(segment, producers, epochs, options)
       if (wasCut || (next !== undefined && isLostBefore(next, segment, options))) {
         segments.push(segment)
         dropLater(bases.slice(index + 1), options)
         break
       }
-    }
+    } else producers = undefined
     segments.push(segment)
     segment.close()
   }
+  epochs.end()
   for (const segment of segments.slice(0, -1)) if (segment.isDirty) segment.seal()
   snapshots.removeStray(segments.map(({ baseOffset }) => baseOffset))
   snapshots.removeAfter(segments.at(-1)?.endOffset ?? -1)
@@ -119,11 +123,16 @@ function openSegment(baseOffset: number, options: RecoveryOptions): Segment {
 }
 
 /** Returns whether the segment was truncated. */
-function rebuildSegment(segment: Segment, producers: ProducerState, options: RecoveryOptions): boolean {
-  const { epochs, logger } = options
-  epochs.truncateEnd(segment.baseOffset)
+function rebuildSegment(
+  segment: Segment,
+  producers: ProducerState,
+  epochs: EpochRecovery,
+  options: RecoveryOptions,
+): boolean {
+  const { logger } = options
+  epochs.beginSegment(segment.baseOffset)
   const takeNote = (batch: BatchView): AbortedTransaction | undefined => {
-    if (batch.leaderEpoch > epochs.latest) epochs.assign(batch.leaderEpoch, batch.baseOffset)
+    epochs.take(batch)
     return producers.update(batch)
   }
   const result = segment.rebuild(options.indexIntervalBytes, takeNote)
