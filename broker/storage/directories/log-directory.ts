@@ -62,6 +62,9 @@ export class LogDirectory {
   #nextSync: Promise<void> | undefined
   /** The content of each checkpoint file that this process has written. */
   readonly #written = new Map<string, string>()
+  /** How many partitions `forget` has dropped, and how many of them the checkpoints on disk no longer name. */
+  #forgotten = 0
+  #forgottenOnDisk = 0
   #removals: Promise<void> = Promise.resolve()
   #isOver = false
 
@@ -147,7 +150,11 @@ export class LogDirectory {
    * Creates the directory of a new partition and stores the topic id in it. Rejects with KAFKA_STORAGE_ERROR, and
    * then leaves nothing behind.
    */
-  makePartition(at: TopicPartition, topicId: string): Promise<void> {
+  async makePartition(at: TopicPartition, topicId: string): Promise<void> {
+    const name = partitionDirectoryName(at.topic, at.partition)
+    if (this.#offsetsAtStart().some((offsets) => offsets.has(name))) this.forget(name)
+    // After a crash, the start offset of an earlier log of this name would hide the first records of this one.
+    if (this.#forgottenOnDisk < this.#forgotten) await this.checkpoint()
     return this.makeDirectory(this.partitionPath(at), topicId)
   }
 
@@ -178,14 +185,12 @@ export class LogDirectory {
    * name.
    */
   forget(name: string): void {
-    for (const offsets of [
-      this.recoveryPoints,
-      this.startOffsets,
-      this.highWatermarks,
-      this.compactionEnds,
-    ]) {
-      offsets.delete(name)
-    }
+    for (const offsets of this.#offsetsAtStart()) offsets.delete(name)
+    this.#forgotten += 1
+  }
+
+  #offsetsAtStart(): Map<string, number>[] {
+    return [this.recoveryPoints, this.startOffsets, this.highWatermarks, this.compactionEnds]
   }
 
   /** Returns hex digits that make a directory name unique. */
@@ -225,12 +230,14 @@ export class LogDirectory {
   checkpoint(): Promise<void> {
     this.#queuedCheckpoint ??= this.#checkpoints.run(async () => {
       this.#queuedCheckpoint = undefined
+      const forgotten = this.#forgotten
       const logs = [...this.logs.values(), ...this.futures.values()]
       await this.#writeOffsets(RECOVERY_POINTS, logs, (log) => log.recoveryPoint)
       const raised = logs.filter((log) => log.logStartOffset > log.firstSegmentOffset)
       await this.#writeOffsets(START_OFFSETS, raised, (log) => log.logStartOffset)
       const compacted = logs.filter((log) => log.compactedUpTo > 0)
       await this.#writeOffsets(COMPACTION_ENDS, compacted, (log) => log.compactedUpTo)
+      this.#forgottenOnDisk = forgotten
     })
     return this.#queuedCheckpoint
   }
