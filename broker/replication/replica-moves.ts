@@ -192,7 +192,10 @@ export class ReplicaMoves {
   }
 }
 
-/** Copies the next piece. Returns true when the copy has everything that the log has. */
+/**
+ * Copies the next piece. Returns true when the copy has everything that the log has. Throws if the log gives no
+ * records although it ends later, as during a truncation. Asking again at once would stop the event loop for ever.
+ */
 async function copyPiece(
   log: PartitionLog,
   copy: PartitionLog,
@@ -203,6 +206,12 @@ async function copyPiece(
   const { logEndOffset: upTo } = log
   const read = log.read(copy.logEndOffset, PIECE_BYTES, { upTo, minOneBatch: true })
   const records = Buffer.isBuffer(read.records) ? read.records : Buffer.concat(read.records)
+  if (records.length === 0) {
+    throw new KafkaError(
+      'REPLICA_NOT_AVAILABLE',
+      `the log ends at offset ${upTo}, but has no batch from ${copy.logEndOffset} on: it is probably being truncated`,
+    )
+  }
   throttle.record(records.length)
   await copy.appendAsFollower(records)
   if (log.logStartOffset > copy.logStartOffset) await copy.raiseLogStartOffset(log.logStartOffset)
