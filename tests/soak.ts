@@ -14,7 +14,7 @@ interface Part {
   readonly doc: string
   /** Its share of the whole time. A part that ends by itself has none. */
   readonly share?: number
-  /** The program and its options; `minutes`: how long it may take. */
+  /** The script of package.json, which has Node's options for it, and its own options; `minutes`: how long it may take. */
   readonly words: (minutes: number) => readonly string[]
 }
 
@@ -23,7 +23,7 @@ const PARTS: readonly Part[] = [
     name: 'suites',
     doc: 'the longest request of each kind; every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
     words: () => [
-      'run.ts',
+      'test',
       'tests/broker/longest-requests.test.ts',
       'tests/compat',
       'tests/simulation',
@@ -41,43 +41,43 @@ const PARTS: readonly Part[] = [
     name: 'sim',
     doc: 'whole clusters in simulated time, thousands of seeds',
     share: 0.3,
-    words: (minutes) => ['simulation/main.ts', '--minutes', String(minutes)],
+    words: (minutes) => ['sim', '--minutes', String(minutes)],
   },
   {
     name: 'chaos',
     doc: 'real brokers and a real quorum, broken under real clients',
     share: 0.3,
-    words: (minutes) => ['chaos/main.ts', '--minutes', String(minutes)],
+    words: (minutes) => ['chaos', '--minutes', String(minutes)],
   },
   {
     name: 'double',
     doc: 'the same with two faults at a time',
     share: 0.1,
-    words: (minutes) => ['chaos/main.ts', '--double', '--minutes', String(minutes)],
+    words: (minutes) => ['chaos', '--double', '--minutes', String(minutes)],
   },
   {
     name: 'hosts',
     doc: 'the same on hosts with systemd, with power cuts',
     share: 0.1,
-    words: (minutes) => ['chaos/main.ts', '--hosts', '--minutes', String(minutes)],
+    words: (minutes) => ['chaos', '--hosts', '--minutes', String(minutes)],
   },
   {
     name: 'churn',
     doc: 'members come and go in a group while its coordinator is lost',
     share: 0.05,
-    words: (minutes) => ['churn/main.ts', '--bounces', '5', '--minutes', String(minutes)],
+    words: (minutes) => ['churn', '--bounces', '5', '--minutes', String(minutes)],
   },
   {
     name: 'crash',
     doc: 'power is lost at every write to a log',
     share: 0.1,
-    words: (minutes) => ['crash.ts', '--minutes', String(minutes)],
+    words: (minutes) => ['crash', '--minutes', String(minutes)],
   },
   {
     name: 'fuzz',
     doc: 'random and damaged bytes for every decoder',
     share: 0.05,
-    words: (minutes) => ['fuzz/main.ts', '--minutes', String(minutes)],
+    words: (minutes) => ['fuzz', '--minutes', String(minutes)],
   },
 ]
 
@@ -100,10 +100,11 @@ const { hours, only: parts } = new Command('npm run soak --')
 const whole = parts.reduce((sum, { share = 0 }) => sum + share, 0)
 const verdicts: string[] = []
 for (const { name, share = 0, words } of parts) {
-  const [program, ...options] = words(Math.max(0.1, (hours * 60 * share) / (whole || 1)))
-  console.log(`\n--- ${name}: node tests/${program} ${options.join(' ')}`)
+  const [script, ...options] = words(Math.max(0.1, (hours * 60 * share) / (whole || 1)))
+  console.log(`\n--- ${name}: npm run ${script} -- ${options.join(' ')}`)
   const startedMs = performance.now()
-  const { exitCode } = await execa(process.execPath, [`${import.meta.dirname}/${program}`, ...options], {
+  const { exitCode } = await execa(process.execPath, ['--run', script!, '--', ...options], {
+    cwd: import.meta.dirname,
     env: { [SOAK_VARIABLE]: 'true' },
     stdio: 'inherit',
     reject: false,
