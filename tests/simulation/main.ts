@@ -7,6 +7,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { positiveNumber, wholeNumber } from '../support/whole-number.ts'
 import { PLANTS } from './plants.ts'
 import { Simulation, type SimulationResult } from './simulation.ts'
+import { Watchdog } from './watchdog.ts'
 import { WORK, type Work } from './topics.ts'
 
 interface Options {
@@ -22,6 +23,8 @@ interface Options {
 }
 
 const LINES_OF_A_FAILURE = 120
+/** A run may take this much processor time for each simulated second. That is about 30 times what it needs. */
+const PROCESSOR_MS_PER_SECOND = 1000
 
 function named(text: string): Work[] {
   return text.split(',').map((name) => {
@@ -73,6 +76,9 @@ function report(result: SimulationResult, tookMs: number): void {
 const endMs = performance.now() + (options.minutes ?? 0) * 60_000
 let failed: number[] = []
 let runs = 0
+const watchdog = new Watchdog(
+  PROCESSOR_MS_PER_SECOND * Math.max(60, options.seconds) * Math.max(1, options.partitions / 3),
+)
 for (
   let seed = options.seed;
   options.minutes === undefined ? runs < options.runs : performance.now() < endMs;
@@ -80,6 +86,7 @@ for (
 ) {
   const startedMs = performance.now()
   runs += 1
+  watchdog.begin(seed)
   const { seconds, partitions, work, faults, plant } = options
   const result = await new Simulation({
     seed,
