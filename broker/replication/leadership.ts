@@ -192,12 +192,21 @@ export class Leadership {
   ): boolean {
     const follower = this.#followers.get(replica.id)
     if (follower === undefined) return false
-    const { log, clock } = this.#options
+    const { log, clock, metadata } = this.#options
+    // The broker has registered again while this fetch waited for the disk. It may have lost records since.
+    if (replica.brokerEpoch !== -1 && replica.brokerEpoch < (metadata.epoch(replica.id) ?? -1)) return true
     follower.recordFetch(offset, replica.brokerEpoch, log().logEndOffset, clock.monotonicMs())
     follower.logStartOffset = logStartOffset
     follower.cannotAppend = cannotAppend
     this.#reviewDeletions()
     return true
+  }
+
+  /** Whether the fetch has an earlier offset or broker epoch than the follower's previous one. */
+  setsBack({ id, brokerEpoch }: FetchingReplica, { offset }: FollowerProgress): boolean {
+    const follower = this.#followers.get(id)
+    if (follower === undefined || follower.endOffset === -1) return false
+    return offset < follower.endOffset || brokerEpoch < follower.brokerEpoch
   }
 
   /** In-sync followers from which a consumer can read at `offset`. */

@@ -367,11 +367,15 @@ export class Partition {
   #recordFetch(replica: FetchingReplica, fetch: PartitionFetch): void {
     const leadership = this.#leadership
     if (leadership === undefined) throw notLeader(this, `broker ${this.#options.brokerId} does not lead it`)
+    const setsBack = leadership.setsBack(replica, fetch)
     if (!leadership.recordFetch(replica, fetch)) {
       throw notLeader(this, `broker ${replica.id} is not one of its replicas`)
     }
     this.#advanceHighWatermark()
     if (leadership.concernsIsr(replica.id, fetch, this.highWatermark)) this.reviewIsr()
+    // This may be a late fetch that the follower has given up. Its session does not repeat the offset of an idle
+    // partition, so it would stay out of sync until the next record.
+    if (setsBack) this.#notify()
   }
 
   /**

@@ -258,6 +258,26 @@ describe('a leader', () => {
     expect(scene.partition.highWatermark).toBe(5)
   })
 
+  test('does not count a fetch that a follower sent before it registered again', async () => {
+    const answer = follow(scene.partition.append(batchOf(2), all))
+    await settle()
+    scene.fetchAs(2, 2)
+    scene.quorum.brokers.set(3, 20)
+    scene.fetchAs(3, 2)
+    expect(await answer()).toBe('waits')
+  })
+
+  test('wakes the fetch sessions when a late fetch sets a follower back, so that its present offset counts again', async () => {
+    await scene.partition.append(batchOf(2), one)
+    scene.fetchAs(2, 2)
+    const progressed = { count: 0 }
+    scene.partition.subscribe({ progressed: () => (progressed.count += 1) })
+    scene.fetchAs(2, 2)
+    expect(progressed.count).toBe(0)
+    scene.fetchAs(2, 0)
+    expect(progressed.count).toBe(1)
+  })
+
   test('refuses fetches outside its log, and fetches of brokers without a replica', async () => {
     await scene.partition.append(batchOf(5), one)
     expect(errorOf(() => scene.fetchAs(2, 6))).toBe('OFFSET_OUT_OF_RANGE')
