@@ -15,7 +15,7 @@ import { Fetch } from '../protocol/apis/fetch.ts'
 import { type BatchView, splitBatches } from '../protocol/record-batch.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
-import { type Damage, findDamage, replaceDamaged } from '../storage/log/damage.ts'
+import { type Damage, findDamage, replaceDamaged, restoreEpoch } from '../storage/log/damage.ts'
 import type { Partition } from './partition.ts'
 
 /**
@@ -102,6 +102,11 @@ export class BatchRepairs {
         { ...fields, from: broker.id },
         'mended a damaged batch with what another broker has: the disk may be failing',
       )
+      return true
+    }
+    // The batches of the holders agree with this log's checkpoint of epochs, so it is right.
+    if (holders.length > 0 && (await restoreEpoch(partition.log, damage))) {
+      this.#options.logger.warn(fields, 'mended the damaged leader epoch of a batch: the disk may be failing')
       return true
     }
     const level = look.toldOffset === damage.offset ? 'debug' : 'error'

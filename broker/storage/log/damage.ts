@@ -5,7 +5,7 @@
  * ones, and the indexes and all later batches stay valid. This fails if compaction has left different records on the
  * other broker.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
+import { BatchView, stampBatch } from '../../protocol/record-batch.ts'
 import { segmentFor } from './log-reader.ts'
 import type { PartitionLog } from './partition-log.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -71,6 +71,26 @@ export async function replaceDamaged(
     return true
   }
   return false
+}
+
+/**
+ * Gives an intact batch its leader epoch back, from the checkpoint. Resolves to false and changes nothing unless the
+ * log has never had the epoch of the batch. Otherwise its offset may be the damaged field.
+ */
+export async function restoreEpoch(log: PartitionLog, damage: Damage): Promise<boolean> {
+  if (!log.isUsable) return false
+  const { segment, start } = placeOf(log, damage.offset)
+  const found = segment.scan(start).nextIntact()
+  if (found === undefined || found.leaderEpoch === -1) return false
+  const epoch = log.epochAt(found.baseOffset)
+  if (epoch === -1 || hasHad(log, found.leaderEpoch)) return false
+  const bytes = Buffer.from(found.bytes)
+  stampBatch(bytes, 0, found.baseOffset, epoch)
+  return replaceDamaged(log, damage, [new BatchView(bytes)])
+}
+
+function hasHad(log: PartitionLog, epoch: number): boolean {
+  return log.epochAt(log.endOffsetForEpoch(epoch).endOffset - 1) === epoch
 }
 
 /** Returns the segment that holds `offset`, its end, and the position of the batch there. */

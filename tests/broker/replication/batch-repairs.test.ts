@@ -118,6 +118,17 @@ test('makes the broker with the good batch the leader if that batch does not fit
   expect(written).toEqual([{ leader: 3, leaderEpoch: 6, isr: [1, 2, 3] }])
 })
 
+test('repairs a damaged leader epoch even if the other replica was compacted differently', async () => {
+  const { path } = scene.partition.log.segments()[0]!
+  const whole = readFileSync(path)
+  writeFileSync(path, batchOf(3, { leaderEpoch: 0xff05 }))
+  elsewhere.set(3, batchOf(2, { leaderEpoch: 5 }))
+  repairs.suspect(scene.partition, 0)
+  await waitUntil(() => lines.length > 0, 'the repair ends')
+  expect(readFileSync(path).equals(whole)).toBe(true)
+  expect(written).toEqual([])
+})
+
 test('keeps the log directory online if the quorum does not answer', async () => {
   damage()
   isQuorumThere = false
