@@ -34,14 +34,21 @@ const PARTS: readonly Part[] = [
       'tests/hosts/watching.test.ts',
       'tests/hosts/recovery.test.ts',
       'tests/hosts/certificates.test.ts',
+      'tests/hosts/several-brokers.test.ts',
       '--minutes=180',
     ],
   },
   {
     name: 'sim',
     doc: 'whole clusters in simulated time, thousands of seeds',
-    share: 0.3,
+    share: 0.2,
     words: (minutes) => ['sim', '--minutes', String(minutes)],
+  },
+  {
+    name: 'nodes',
+    doc: 'the same with two brokers on each node',
+    share: 0.1,
+    words: (minutes) => ['sim', '--processes', '2', '--minutes', String(minutes)],
   },
   {
     name: 'chaos',
