@@ -105,7 +105,8 @@ await describeWith(needs, 'several brokers on each of three hosts', ([needed, kc
     await whileWriting(used, async () => {
       await used.trial.onHost(node, `kill -KILL ${(await pidsOn(node)).join(' ')}`)
       await used.trial.waitForNewLife(node, BROKER_UNIT, life)
-      expect((await used.trial.waitUntilHealthy()).problems).toEqual([])
+      const { problems } = await used.trial.waitUntilHealthy()
+      expect(problems).toEqual([`systemd has restarted broker.service on node ${node}, once`])
     })
   })
 
