@@ -28,6 +28,8 @@ const LATEST = -1
 const EARLIEST = -2
 
 const PARTITION_BACKOFF_MS = 200
+/** For this long after a sync, a replica that is being added may report that it has caught up. */
+const SYNC_COUNTS_MS = 10_000
 const FIRST_LEADER_BACKOFF_MS = 50
 /** With these errors a leader refuses to continue the session. */
 const SESSION_ERRORS: ReadonlySet<ErrorName> = new Set([
@@ -96,6 +98,8 @@ class Followed implements Fetchable {
   cannotAppend = false
   /** Whether this follower had all acknowledged records at the leader's last answer. */
   isInSync = false
+  /** When this fetcher last synced the log, because a reassignment adds the replica. */
+  syncedMs = Number.NEGATIVE_INFINITY
   /** Since when the leader has been sending batches with impossible leader epochs. */
   oddEpochSinceMs: number | undefined
 
@@ -168,6 +172,7 @@ export class FollowerFetcher {
     const followed = new Followed(partition)
     this.#paused.delete(followed.key)
     this.#want(followed)
+    this.#syncIfAdded(followed, false)
     this.#hasAdded = true
     this.#lastAddedMs = this.#options.clock.monotonicMs()
     this.#wake()
@@ -194,6 +199,26 @@ export class FollowerFetcher {
     this.#wanted.delete(key)
     this.#paused.set(key, followed)
     this.#session.touch(key)
+  }
+
+  /**
+   * Leaves out a replica that a reassignment adds until its log is on disk. Its next fetch may complete the
+   * reassignment, and the old replicas are then deleted. A power cut would otherwise lose records of any age.
+   */
+  #syncIfAdded(followed: Followed, hasCaughtUp: boolean): void {
+    const { brokerId, clock } = this.#options
+    const { state, log } = followed.partition
+    if (state?.addingReplicas.includes(brokerId) !== true || state.isr.includes(brokerId)) return
+    if (log.recoveryPoint >= log.logEndOffset || clock.monotonicMs() - followed.syncedMs < SYNC_COUNTS_MS)
+      return
+    this.#pausePartition(followed, Infinity)
+    const resume = (): void => {
+      if (hasCaughtUp) followed.syncedMs = clock.monotonicMs()
+      followed.retryAtMs = 0
+      this.#wake()
+    }
+    // A failed sync takes the log directory offline.
+    log.flush().then(resume, resume)
   }
 
   #resumePartitions(): void {
@@ -392,6 +417,7 @@ export class FollowerFetcher {
         }
         await partition.followLeader(answer, leaderEpoch)
         entry.isInSync = partition.log.logEndOffset >= answer.highWatermark
+        if (entry.isInSync) this.#syncIfAdded(entry, true)
       }
       entry.failing = false
       entry.wasDamaged = isDamaged

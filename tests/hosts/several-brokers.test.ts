@@ -10,6 +10,7 @@ import type { Outcome } from '../../provision/operator/outcome.ts'
 import { addNode } from '../../provision/verbs/add-node.ts'
 import { doctor } from '../../provision/verbs/doctor.ts'
 import { plan } from '../../provision/verbs/plan.ts'
+import { recoverQuorum } from '../../provision/verbs/recover-quorum.ts'
 import { removeNode } from '../../provision/verbs/remove-node.ts'
 import { replaceNode } from '../../provision/verbs/replace-node.ts'
 import { setAddress } from '../../provision/verbs/set-address.ts'
@@ -162,6 +163,35 @@ await describeWith(needs, 'several brokers on each of three hosts', ([needed, kc
 })
 
 if (isSoak) {
+  await describeWith(hostsWithEtcd, 'a new secure cluster with four brokers on each node', (needed) => {
+    const used = useHosts(needed, { bare: true, secure: true, topic: { assignment: [[3001, 2002, 1003]] } })
+    const onAll = (text: string) => Promise.all([1, 2, 3].map((node) => used.trial.onHost(node, text)))
+
+    test('one run installs it, with an encrypted topic on all brokers', async () => {
+      const topics = { [ORDERS]: { partitions: 12, settings: { 'encryption.key': 'main' } } }
+      used.trial.keys = { ...used.trial.keys, topics, broker: { processes: 4 } }
+      await used.trial.provision()
+      await used.openLedger()
+      await used.ledger.write(1_000)
+      await expectOrdersOn(
+        used,
+        [0, 1000, 2000, 3000].flatMap((step) => [step + 1, step + 2, step + 3]),
+      )
+      for (let index = 0; index < 12; index += 1) await used.client.write(ORDERS, index, ['a planted text'])
+      expect(await onAll(`grep -rl 'a planted text' ${LOG_FOLDER}/ || true`)).toEqual(['', '', ''])
+      await expectWell(used)
+    })
+
+    test('recover-quorum brings back the records of all brokers', async () => {
+      await onAll('systemctl stop broker; systemctl stop quorum; rm -rf /home/kafka/quorum/member')
+      await recoverQuorum.perform(await used.trial.placeOfFile(), { yes: true })
+      await expectWell(used)
+      expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
+      for (let index = 0; index < 12; index += 1)
+        expect(await used.client.readAll(ORDERS, index)).toEqual(['a planted text'])
+    })
+  })
+
   await describeWith(needs, 'several brokers on hosts of the first release', ([needed, kcat]) => {
     const used = useHosts(needed, { bare: true })
 

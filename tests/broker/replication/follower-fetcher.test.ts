@@ -171,6 +171,36 @@ test('sends its broker epoch, leader epoch and fetch offset, and continues after
   expect(scene.partition.highWatermark).toBe(2)
 })
 
+describe('a replica that a reassignment adds', () => {
+  beforeEach(() =>
+    scene.decide({ leader: 2, replicas: [1, 2], addingReplicas: [1], removingReplicas: [2], isr: [2] }),
+  )
+
+  /** Waits for a fetch from `fetchOffset`. Returns it, and how far the log was on disk when the fetcher sent it. */
+  async function fetchFrom(fetchOffset: number): Promise<[Asked, number]> {
+    const asked = await next(Fetch)
+    expect(partitionsIn(asked)).toMatchObject([{ fetchOffset }])
+    return [asked, scene.partition.log.recoveryPoint]
+  }
+
+  test('is on disk before it reports that it has caught up', async () => {
+    fetcher.follow(scene.partition)
+    ;(await next(Fetch)).answer(fetched({ records: batchOf(3, { leaderEpoch: 5 }), highWatermark: 5 }))
+    const [second, whileBehind] = await fetchFrom(3)
+    second.answer(fetched({ records: batchOf(2, { baseOffset: 3, leaderEpoch: 5 }), highWatermark: 5 }))
+    const [third, caughtUp] = await fetchFrom(5)
+    // It must not wait for the disk again, or it could never catch up with a busy leader.
+    third.answer(fetched({ records: batchOf(1, { baseOffset: 5, leaderEpoch: 5 }), highWatermark: 6 }))
+    expect([whileBehind, caughtUp, (await fetchFrom(6))[1]]).toEqual([0, 5, 5])
+  })
+
+  test('is on disk before its first fetch from a new leader', async () => {
+    await scene.partition.appendFromLeader(batchOf(4, { leaderEpoch: 3 }), 5)
+    fetcher.follow(scene.partition)
+    expect((await fetchFrom(4))[1]).toBe(4)
+  })
+})
+
 test('truncates to the offset where the logs diverge, and fetches from there', async () => {
   await scene.partition.appendFromLeader(batchOf(4, { leaderEpoch: 3 }), 5)
   await scene.partition.appendFromLeader(batchOf(4, { baseOffset: 4, leaderEpoch: 4 }), 5)
