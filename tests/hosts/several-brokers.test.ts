@@ -170,6 +170,7 @@ if (isSoak) {
     test('one run installs it, with an encrypted topic on all brokers', async () => {
       const topics = { [ORDERS]: { partitions: 12, settings: { 'encryption.key': 'main' } } }
       used.trial.keys = { ...used.trial.keys, topics, broker: { processes: 4 } }
+      await used.trial.writeClusterFile()
       await used.trial.provision()
       await used.openLedger()
       await used.ledger.write(1_000)
