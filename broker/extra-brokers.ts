@@ -93,7 +93,7 @@ export class ExtraBroker {
     await this.#present?.ended
   }
 
-  /** For the end of this process. A broker that hangs would not notice that end. */
+  /** Call this when this process ends. A broker that hangs would not notice that end. */
   kill(): void {
     this.#present?.child.kill('SIGKILL')
   }

@@ -90,7 +90,7 @@ export interface Surroundings {
   readonly bootId: string
   /** Returns a new id, used in the member ids of groups. */
   readonly newUuid: () => string
-  /** For data keys and nonces. */
+  /** Makes data keys and nonces. */
   readonly randomBytes?: RandomBytes
 }
 

@@ -105,7 +105,7 @@ export class KeyRing {
     return undefined
   }
 
-  /** A key is also replaced after a rotation, because whoever has the old master key may know it. */
+  /** A key is also replaced after a rotation, because a holder of the old master key may know it. */
   #isDue(key: WrappedKey, master: string): boolean {
     const { clock, config } = this.#options
     const lifetimeMs = config.get('encryption.data.key.lifetime.ms') * this.#lifetimeShare

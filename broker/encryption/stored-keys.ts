@@ -47,7 +47,7 @@ export class StoredKeys {
       .sort((a, b) => b.createdMs - a.createdMs)
   }
 
-  /** The same object until a key changes. */
+  /** Returns one and the same object until a key changes. */
   get copy(): KeysCopy {
     if (this.#copy !== undefined) return this.#copy
     const lines = this.all().map((key) => `${encodeWrappedKey(key)}\n`)

@@ -95,7 +95,7 @@ export async function plannedHosts(
   return withUsableEtcd(hosts, ({ release }) => release, target.inventory.nodes, progress)
 }
 
-/** For verbs that compare only server.properties. The trusted authorities are in a file of their own. */
+/** Some verbs compare only server.properties. The trusted authorities are in a file of their own. */
 export async function settingsWithoutTrust(
   nodes: readonly Node[],
   target: HostsTarget,

@@ -52,7 +52,7 @@ export interface ClusterFile {
     readonly settings: Readonly<Record<string, string>>
     /** How many brokers each node runs. apply/wanted-processes.ts turns `auto` into a number. */
     readonly processes: number | 'auto'
-    /** For all brokers of a node together. */
+    /** All brokers of a node share this memory. */
     readonly memoryMiB: number
   }
   readonly quorum: {

@@ -24,7 +24,7 @@ interface Disk {
 export class DiskRoom {
   readonly #used: readonly DiskUse[]
   readonly #nodes: readonly number[]
-  /** By node. Leaves out nodes that cannot tell their free space. */
+  /** The disk of each node. Leaves out nodes that cannot tell their free space. */
   readonly #disks = new Map<number, Disk>()
 
   /** `used` is by node. It may have nodes beside `hosts`, which only give replicas. */

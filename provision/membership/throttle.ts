@@ -34,7 +34,7 @@ export function throttleChanges(
   return { brokers, topics: Object.fromEntries(ofTopics) }
 }
 
-/** A rate holds for each broker. So the brokers of a node that may send share the node's rate, and so do those that receive. */
+/** A rate holds for each broker. So a node's sending brokers share the node's rate, and so do its receiving brokers. */
 function ratesOf(
   moves: readonly Move[],
   bytesPerSecond: number,

@@ -73,7 +73,7 @@ export class Placement {
     return [...those.slice(first), ...those.slice(0, first)]
   }
 
-  /** For a topic without logs: replaces nodes that have left the cluster with other nodes, if there are any. */
+  /** Replaces nodes that have left the cluster with other nodes, if there are any. The topic must have no logs. */
   withoutAbsent(assigned: readonly number[]): readonly number[] {
     const nodeOf = (id: number): number => nodeOfBroker(id, this.#nodes)
     const others = this.#nodes.filter((node) => !assigned.some((id) => nodeOf(id) === node))

@@ -38,6 +38,7 @@ const NEEDED: Readonly<Record<string, readonly string[]>> = {
   'remove-node': ['--node', '4'],
   'replace-node': ['--node', '3'],
   'recover-meta': ['--node', '3'],
+  'master-key': ['main'],
   'set-brokers': ['2'],
   'set-address': ['3', '10.0.1.23'],
 }

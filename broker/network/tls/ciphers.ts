@@ -17,7 +17,7 @@ const DEFAULT_SUITES = [
 ]
 
 /**
- * The groups for the key exchange: first those that resist quantum computers, then the cheap ones. A client sends keys
+ * The groups for the key exchange: first the post-quantum groups, then the cheap ones. A client sends keys
  * for the groups with a star. A server picks from the first part, between slashes, of which the client knows a group.
  *
  * Node's own list has P-384 before X25519. A Java client then needs a second round trip and three times the processor

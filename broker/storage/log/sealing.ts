@@ -35,7 +35,7 @@ export interface Sealing {
   keepKeysOf(sealed: readonly BatchView[]): Promise<void>
 }
 
-/** For logs that are opened without keys. They keep sealed batches as they are. */
+/** A log that is opened without keys keeps sealed batches as they are. */
 export const NO_SEALING: Sealing = {
   isUsed: false,
   prepare: () => undefined,

@@ -84,7 +84,7 @@ async function readTopics(
       ...one,
       ...reassignments.get(partitionName({ topic: listing.name, ...one })),
     }))
-    // Kafka's tool has all settings in its HashMap, also those that it does not show.
+    // Kafka's tool has all settings in its HashMap, also the hidden ones.
     const capacity = grownFor(isOld ? 0 : entries.length)
     const shown = inHashOrder(entries.filter(isShown), ({ name }) => stringHash(name), capacity)
     return {

@@ -45,7 +45,7 @@ test('nothing is altered if no throttle is set', () => {
   expect(throttleChanges(image(), [], undefined)).toBeUndefined()
 })
 
-test('the brokers of a node that send share its rate, and so do those that receive', () => {
+test('the sending brokers of a node share its rate, and so do the receiving brokers', () => {
   const raising = [1001, 2001, 3001].map((id, partition) => ({ ...MOVE, partition, to: [id, 2, 3] }))
   const lowering = raising.map((move) => ({ ...move, from: move.to, to: move.from }))
   const rates = (moves: readonly Move[], nodes = [1, 2, 3]): unknown[] =>
