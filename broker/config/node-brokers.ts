@@ -25,6 +25,11 @@ export function brokerIdsOf(node: number, processes: number): number[] {
   return Array.from({ length: processes }, (_, index) => node + index * BROKER_STEP)
 }
 
+/** The smallest `broker.processes` with which the node runs this broker. */
+export function processesToRun(node: number, broker: number): number {
+  return (broker - node) / BROKER_STEP + 1
+}
+
 /** Whether the node could run a broker with this id. */
 export function isBrokerOf(node: number, broker: number): boolean {
   const index = (broker - node) / BROKER_STEP

@@ -5,7 +5,7 @@
  */
 import path from 'node:path'
 
-import { BROKER_STEP, brokerOfFolder, isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { brokerOfFolder, isBrokerOf, processesToRun } from '../../broker/config/node-brokers.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { automaticFor, processesProblem, type Limits } from '../cluster-file/processes.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
@@ -86,7 +86,7 @@ function processesOfRecords(surveys: Surveys): number | undefined {
     brokerFolders
       .flatMap((name) => brokerOfFolder(name) ?? [])
       .filter((broker) => isBrokerOf(inventory.id, broker))
-      .map((broker) => (broker - inventory.id) / BROKER_STEP + 1),
+      .map((broker) => processesToRun(inventory.id, broker)),
   )
   return Math.max(1, ...numbers)
 }

@@ -56,6 +56,11 @@ export const CLIENT_CERTIFICATE_FILES = {
 export const BROKERS_PORT = 9091
 export const PORTS = { [BROKER_UNIT]: [9092], [QUORUM_UNIT]: [2379, 2380] } as const
 
+/** The port through which a node's first broker replicates. */
+export function replicationPort(isSecure: boolean): number {
+  return isSecure ? BROKERS_PORT : PORTS[BROKER_UNIT][0]
+}
+
 export type Unit = typeof QUORUM_UNIT | typeof BROKER_UNIT
 export type UnitTexts = Readonly<Record<Unit, string>>
 

@@ -14,6 +14,7 @@ import { systemClock } from '../../broker/runtime/clock.ts'
 import { electLeaders } from '../../client/admin/elections.ts'
 import { alterReassignments } from '../../client/admin/reassignments.ts'
 import { Cluster } from '../../client/cluster.ts'
+import { newBrokers } from '../membership/assignment.ts'
 import { movesWithinNodes } from '../membership/within-nodes.ts'
 import { tellNowAndThen } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -110,7 +111,7 @@ async function spread(
         await settled(cluster, options)
       }
       await electLeaders(client, 'preferred', null)
-      const replicas = moves.flatMap(({ from, to }) => to.filter((id) => !from.includes(id))).length
+      const replicas = moves.flatMap(newBrokers).length
       result(`${replicas} replicas moved`)
       return replicas
     })

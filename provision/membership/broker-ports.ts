@@ -2,7 +2,7 @@
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { advertisedBy, metricsPortOf } from '../cluster-file/listeners.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
-import { BROKERS_PORT } from '../commands/host-layout.ts'
+import { replicationPort } from '../commands/host-layout.ts'
 import { partsOf } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { plannedMode } from '../plan/plan.ts'
@@ -43,7 +43,7 @@ export function portsToReach({ nodes, listeners, broker }: ClusterFile, processe
  * checked these ports too, but a firewall that refuses connections looks like a port without a listener.
  */
 export async function refuseUnreachable(hosts: readonly PlannedHost[], processes: number): Promise<void> {
-  const first = plannedMode(hosts[0]!.plan) === 'none' ? CLIENTS_PORT : BROKERS_PORT
+  const first = replicationPort(plannedMode(hosts[0]!.plan) !== 'none')
   const ports = portsOfBrokers(first, processes).slice(1)
   const blocked = await blockedBetween(hosts, ports, { mustListen: true })
   if (blocked.length === 0) return

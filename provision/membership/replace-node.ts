@@ -5,7 +5,7 @@
  *
  * If a run is interrupted, the next one completes it. The members of the quorum show how far the earlier run came.
  */
-import { BROKER_STEP, nodeOfBroker } from '../../broker/config/node-brokers.ts'
+import { nodeOfBroker, processesToRun } from '../../broker/config/node-brokers.ts'
 import { systemClock } from '../../broker/runtime/clock.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { audited } from '../hosts/audit.ts'
@@ -121,7 +121,7 @@ export function brokersOn(node: number, nodes: readonly number[]): IsThere {
 function refuseTooFewBrokers(host: PlannedHost, isThere: IsThere, image: MetadataImage): void {
   const { id, processes } = nodesOf([host])[0]!
   const last = Math.max(id, ...replicaCounts(image).keys().filter(isThere))
-  const needed = (last - id) / BROKER_STEP + 1
+  const needed = processesToRun(id, last)
   if (needed <= processes) return
   throw new ProvisionError(
     `broker ${last} of node ${id} has replicas, but the new machine would not run it. Nothing was changed. Write broker: ` +

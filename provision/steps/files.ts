@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 
 import * as files from '../commands/files.ts'
 import type { Access } from '../commands/files.ts'
+import { HOME } from '../commands/host-layout.ts'
 import type { Command } from '../commands/shell.ts'
 import type { Pending } from '../plan/difference.ts'
 import { HostError, type Host } from '../ssh/host.ts'
@@ -111,6 +112,11 @@ export function accessOf(
 
 export async function isThere(host: Host, path: string): Promise<boolean> {
   return (await look(host, path)) !== undefined
+}
+
+/** Whether a release on the host has this file. The path is relative to the release's folder. */
+export function releaseHas(host: Host, release: string, file: string): Promise<boolean> {
+  return isThere(host, `${HOME}/releases/${release}/${file}`)
 }
 
 async function look(host: Host, path: string): Promise<files.Found | undefined> {

@@ -5,7 +5,7 @@ import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { brokersOpenedByStack } from '../cluster-file/inventory.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { lookForBlocked } from '../commands/addresses.ts'
-import { BROKERS_PORT } from '../commands/host-layout.ts'
+import { replicationPort } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 
 /**
@@ -46,7 +46,7 @@ export async function closedForExtraBrokers(
     )
   }
   const extra = (port: number): number[] => portsOfBrokers(port, processes).slice(1)
-  const ports = extra(isSecure ? BROKERS_PORT : 9092)
+  const ports = extra(replicationPort(isSecure))
   const blocked = await blockedBetween(nodes, ports)
   if (blocked.length === 0) return undefined
   return [

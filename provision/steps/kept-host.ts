@@ -13,7 +13,7 @@ import { unitFileOf } from './units.ts'
 import { parseProperties } from '../../broker/config/properties-file.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
 import { securityModeOf, withSecurityOf } from '../plan/security.ts'
-import { isThere } from './files.ts'
+import { releaseHas } from './files.ts'
 import { withPresentProcesses } from './kept-processes.ts'
 
 /** Only releases that can run a secure cluster have this file. */
@@ -85,7 +85,6 @@ async function withPresentSecurity(
   present: ReadonlyMap<string, string>,
 ): Promise<string> {
   if (securityModeOf(present) === 'none') return kept
-  if (!(await isThere(node.host, `${HOME}/releases/${release}/${SIGN_OF_SECURITY}`)))
-    throw lacksSecurity(release)
+  if (!(await releaseHas(node.host, release, SIGN_OF_SECURITY))) throw lacksSecurity(release)
   return propertiesText(withSecurityOf(present, parseProperties(kept)))
 }

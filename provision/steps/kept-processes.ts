@@ -7,11 +7,11 @@ import { parseProperties } from '../../broker/config/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
-import { BROKER_UNIT, HOME } from '../commands/host-layout.ts'
+import { BROKER_UNIT } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { PROCESSES, processesOf, propertiesText, type NodePlan } from '../plan/plan.ts'
-import { isThere } from './files.ts'
+import { releaseHas } from './files.ts'
 import { textsOn } from './settings.ts'
 
 /** Only releases that can run several brokers on a node have this file. */
@@ -73,7 +73,7 @@ export function lacksProcesses(release: string): ProvisionError {
 
 /** True if this release on the host can run several brokers on a node. */
 export function knowsProcesses({ host }: Node, release: string): Promise<boolean> {
-  return isThere(host, `${HOME}/releases/${release}/${SIGN_OF_PROCESSES}`)
+  return releaseHas(host, release, SIGN_OF_PROCESSES)
 }
 
 async function demandProcesses(node: Node, release: string): Promise<void> {

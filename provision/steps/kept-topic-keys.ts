@@ -1,9 +1,8 @@
 /** Keeps a cluster with encrypted topics from going back to a release that would store their records in plain text. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { HOME } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { isThere } from './files.ts'
+import { releaseHas } from './files.ts'
 
 /** Only releases with topic keys have this file. */
 export const SIGN_OF_TOPIC_KEYS = 'broker/encryption/encryption.ts'
@@ -15,8 +14,7 @@ export async function refuseUnknownTopicKeys(
   image: Pick<MetadataImage, 'topics'> | undefined,
 ): Promise<void> {
   const topics = [...(image?.topics.values() ?? [])].filter(({ configs }) => configs.get('encryption.key'))
-  if (topics.length === 0 || (await isThere(host, `${HOME}/releases/${release}/${SIGN_OF_TOPIC_KEYS}`)))
-    return
+  if (topics.length === 0 || (await releaseHas(host, release, SIGN_OF_TOPIC_KEYS))) return
   const names = topics
     .slice(0, 3)
     .map(({ name }) => name)

@@ -2,12 +2,12 @@
  * Finds problems of nodes that run several brokers. It looks only at nodes whose first broker serves. Other nodes have one
  * finding for all their brokers.
  */
-import { BROKER_STEP, brokerIdsOf } from '../../broker/config/node-brokers.ts'
-import { BROKER_UNIT } from '../commands/host-layout.ts'
+import { BROKER_STEP, brokerIdsOf, processesToRun } from '../../broker/config/node-brokers.ts'
+import { BROKER_UNIT, replicationPort } from '../commands/host-layout.ts'
 import { parseLine } from '../commands/log-line.ts'
 import { inLine } from '../operator/printable.ts'
 import { saidNow } from '../steps/last-words.ts'
-import { portNames, replicationPort } from './extra-ports.ts'
+import { portNames } from './extra-ports.ts'
 import { isSeen, namesOf, type ClusterFacts, type SeenNode } from './facts.ts'
 import type { Problem } from './known-problems.ts'
 import { brokersOn, type BrokerStatus } from './node-brokers.ts'
@@ -83,7 +83,7 @@ function endedProblem(
       kind: 'extra-broker-missing',
       text: `${name} does not run, but has ${replicas === 1 ? '1 replica' : `${replicas} replicas`}`,
       cause: `broker.processes is ${processes} on this node, which does not include this broker.`,
-      command: `${SET_BROKERS} ${(id - node.id) / BROKER_STEP + 1}; afterwards set-brokers can lower the number again`,
+      command: `${SET_BROKERS} ${processesToRun(node.id, id)}; afterwards set-brokers can lower the number again`,
     },
   ]
 }
@@ -101,7 +101,7 @@ function beyondProblem({ node, brokers }: Serving, { wantedProcesses }: ClusterF
 }
 
 function blockedProblem({ node, brokers }: Serving, { nodes }: ClusterFacts): Problem[] {
-  const first = replicationPort(node.host.security.mode)
+  const first = replicationPort((node.host.security.mode ?? 'none') !== 'none')
   const used = brokers.map(({ id }) => first + id - node.id)
   const found = nodes
     .filter(isSeen)

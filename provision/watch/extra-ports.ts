@@ -2,17 +2,12 @@
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import { lookForBlocked } from '../commands/addresses.ts'
-import { BROKER_UNIT, BROKERS_PORT, PORTS } from '../commands/host-layout.ts'
+import { replicationPort } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 
 export interface BlockedPort {
   readonly address: string
   readonly port: number
-}
-
-/** The port through which a node's first broker replicates. */
-export function replicationPort(mode: SecurityMode | undefined): number {
-  return mode === undefined || mode === 'none' ? PORTS[BROKER_UNIT][0] : BROKERS_PORT
 }
 
 /**
@@ -22,14 +17,14 @@ export function replicationPort(mode: SecurityMode | undefined): number {
 export async function blockedExtraPorts(
   { host }: Node,
   addresses: readonly string[],
-  { mode, processes }: { readonly mode: SecurityMode | undefined; readonly processes: number },
+  { mode = 'none', processes }: { readonly mode: SecurityMode | undefined; readonly processes: number },
 ): Promise<BlockedPort[]> {
   if (processes === 1 || addresses.length === 0) return []
   const blockedAt = async (port: number, those: readonly string[]): Promise<BlockedPort[]> => {
     const { stdout } = await host.run(lookForBlocked(port, those))
     return stdout.split('\n').flatMap((address) => (address === '' ? [] : [{ address, port }]))
   }
-  const [first, ...extras] = portsOfBrokers(replicationPort(mode), processes)
+  const [first, ...extras] = portsOfBrokers(replicationPort(mode !== 'none'), processes)
   const away = await blockedAt(first!, addresses)
   const reached = addresses.filter((address) => !away.some((other) => other.address === address))
   const blocked: BlockedPort[] = []
