@@ -11,7 +11,7 @@ import { MasterKeyLostError } from './master-key.ts'
 const WAIT_MS = 3_000
 /** The pause after a failed attempt. */
 const PAUSE_MS = 1_000
-/** The same failure is logged again after this time. */
+/** The errand logs a repeated failure only once in this time. */
 const LOG_EVERY_MS = 60_000
 
 export class KeyErrand {

@@ -78,7 +78,6 @@ interface ReplicaManagerOptions {
 export class ReplicaManager {
   readonly #options: ReplicaManagerOptions
   readonly #logger: Logger
-  /** By the name of the partition's directory. */
   readonly #partitions = new PartitionTable()
   readonly #tasks: PartitionTasks
   readonly #fetchers: Fetchers

@@ -323,7 +323,7 @@ class BrokerChange {
     this.done.changes.push(...made)
   }
 
-  /** Returns those of these brokers that belong to a node, but are beyond the wanted number. */
+  /** Returns the brokers that belong to a node, but are beyond the wanted number. */
   #going(brokers: Iterable<number>): number[] {
     return [...new Set(brokers)].filter((broker) => {
       const node = nodeOfBroker(broker, this.#ids)

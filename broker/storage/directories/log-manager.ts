@@ -49,7 +49,7 @@ export interface LogManagerOptions {
   readonly measure?: MeasureSpace
   /** Returns a topic's own settings from the cluster metadata. None by default. */
   readonly overridesOf?: (topic: string) => ReadonlyMap<string, string>
-  /** By default no batch is sealed or opened. */
+  /** Without this option, the logs do not encrypt or decrypt batches. */
   readonly sealingOf?: SealingOf
   /** The id of the machine's current boot. By default the system supplies it. */
   readonly bootId?: string | undefined

@@ -97,7 +97,7 @@ export class IndexFile {
         this.#open().read(block.subarray(0, (high - low) * size), low * size)
         blockFrom = low
       }
-      // The entries in memory are told from those in the file first.
+      // The first step decides between the entries in the file and the entries in memory.
       const middle = low < written && written < high ? written : (low + high) >>> 1
       const isBeyond =
         blockFrom === undefined ? beyond(this.entry(middle), 0) : beyond(block, (middle - blockFrom) * size)

@@ -193,7 +193,7 @@ test.each([
   240_000,
 )
 
-test('the ports to reach include those that further listeners advertise, and those of the metrics', () => {
+test('the ports to reach include the advertised ports of further listeners, and the metrics ports', () => {
   const nodes = NODES.map((node) => ({
     ...node,
     listeners: { EXTERNAL: { advertised: `gate.example:${19_000 + node.id}` } },
