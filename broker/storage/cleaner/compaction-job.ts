@@ -5,6 +5,7 @@
 import { BATCH_HEADER_BYTES, BatchView } from '../../protocol/record-batch.ts'
 import { isSealed } from '../../protocol/sealed-batch.ts'
 import type { TimeOfDay } from '../../runtime/broker-clock.ts'
+import { correctEpoch } from '../log/damage.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { withDataKey } from '../log/sealing.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -77,6 +78,7 @@ export class CompactionJob {
     const scanner = segment.scan(position)
     for (let batch = scanner.nextIntact(); batch !== undefined; batch = scanner.nextIntact()) {
       const { sizeBytes } = batch
+      correctEpoch(this.log, batch)
       const visited = isSealed(batch) ? this.#visitSealed(batch, visit) : visit(batch)
       if (typeof visited !== 'boolean') {
         if (!(await visited)) return false

@@ -3,7 +3,7 @@
  *
  * Replicas have the same bytes at the same offsets. So the good batches fit exactly into the place of the damaged
  * ones, and the indexes and all later batches stay valid. This fails if compaction has left different records on the
- * other broker.
+ * other broker. Different batches may have the same size, so the offsets must fit as well.
  */
 import { BatchView, stampBatch } from '../../protocol/record-batch.ts'
 import { segmentFor } from './log-reader.ts'
@@ -65,7 +65,10 @@ export async function replaceDamaged(
   for (const [index, { sizeBytes, lastOffset }] of batches.entries()) {
     if (lastOffset >= endOffset) return false
     end += sizeBytes
-    if (!goesOnAt(segment, end, lastOffset + 1)) continue
+    const goesOn = offsetAt(segment, end, endOffset)
+    if (goesOn === undefined || goesOn <= lastOffset) continue
+    // If the other replica has more batches before that offset, the damaged batch may be any of them.
+    if (goesOn > (batches[index + 1]?.baseOffset ?? lastOffset + 1)) return false
     const parts = batches.slice(0, index + 1).map(({ bytes }) => bytes)
     await segment.overwrite(parts, start)
     return true
@@ -89,6 +92,13 @@ export async function restoreEpoch(log: PartitionLog, damage: Damage): Promise<b
   return replaceDamaged(log, damage, [new BatchView(bytes)])
 }
 
+/** Gives a batch in memory its leader epoch back, from the checkpoint, if it has one that no batch of the log can have. */
+export function correctEpoch(log: PartitionLog, { bytes, baseOffset, leaderEpoch }: BatchView): void {
+  if (leaderEpoch >= -1 && leaderEpoch <= log.latestEpoch) return
+  const epoch = log.epochAt(baseOffset)
+  if (epoch !== -1) stampBatch(bytes, 0, baseOffset, epoch)
+}
+
 function hasHad(log: PartitionLog, epoch: number): boolean {
   return log.epochAt(log.endOffsetForEpoch(epoch).endOffset - 1) === epoch
 }
@@ -101,9 +111,8 @@ function placeOf(log: PartitionLog, offset: number): { segment: Segment; endOffs
   return { segment, endOffset, start: segment.positionOf(offset) }
 }
 
-/** Whether the segment ends at `position`, or continues there with a good batch that begins at `offset` or later. */
-function goesOnAt(segment: Segment, position: number, offset: number): boolean {
-  if (position >= segment.sizeBytes) return position === segment.sizeBytes
-  const next = segment.scan(position).nextIntact()
-  return next !== undefined && next.baseOffset >= offset
+/** The offset with which the log goes on at `position`. Undefined unless a good batch begins there, or the segment ends. */
+function offsetAt(segment: Segment, position: number, endOffset: number): number | undefined {
+  if (position >= segment.sizeBytes) return position === segment.sizeBytes ? endOffset : undefined
+  return segment.scan(position).nextIntact()?.baseOffset
 }

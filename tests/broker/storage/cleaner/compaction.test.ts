@@ -5,6 +5,8 @@ import { type Logger, silentLogger } from '../../../../broker/runtime/logger.ts'
 import { batchesOf, CompactedLog, committedRecords, lastValues } from '../../../support/compacted-log.ts'
 
 const HOUR_MS = 3_600_000
+/** Where a batch has its leader epoch. */
+const EPOCH_AT = 12
 
 /** With so little memory, only five keys fit into the map. */
 const ROOM_FOR_FIVE = {
@@ -43,6 +45,17 @@ test('keeps the newest record of each key, at its offset', async () => {
   expect(await scene.compact()).toBe(1)
   expect(texts().filter((text) => !text.includes('filler'))).toEqual(['2:a=3', '3:c=4', '4:b=5'])
   expect(scene.log.compactedUpTo).toBe(scene.log.segments().at(-1)!.baseOffset)
+})
+
+test.each([0, 1])('does not copy a leader epoch whose byte %d the disk has damaged', async (byte) => {
+  await write('a=1', 'b=2')
+  await fill()
+  const epochs = (): number[] => [...new Set(batchesOf(scene.log).map(({ leaderEpoch }) => leaderEpoch))]
+  const right = epochs()
+  scene.files.open(scene.log.segments()[0]!.path).write([Buffer.of(0xff)], EPOCH_AT + byte)
+  expect(epochs()).not.toEqual(right)
+  await scene.compact()
+  expect(epochs()).toEqual(right)
 })
 
 test('merges segments that have become small', async () => {

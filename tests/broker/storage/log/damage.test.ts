@@ -2,6 +2,7 @@ import { KafkaError } from '../../../../broker/protocol/errors.ts'
 import { BatchView, splitBatches } from '../../../../broker/protocol/record-batch.ts'
 import { type Damage, findDamage, replaceDamaged } from '../../../../broker/storage/log/damage.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'
+import { batchesOf, CompactedLog } from '../../../support/compacted-log.ts'
 import { CrashingFiles } from '../../../support/crashing-files.ts'
 import { clientBatch, openLogs, storageConfig, TOPIC_ID, valuesOf } from '../../../support/log-scene.ts'
 
@@ -112,6 +113,22 @@ test('does not repair a batch that compaction has removed from the other replica
   const found = findDamage(log, 0, MAX_BYTES)!
   expect(await replaceDamaged(log, found, all.slice(4))).toBe(false)
   expect(findDamage(log, 0, MAX_BYTES)).toEqual(found)
+})
+
+test('does not put an older batch of the same size in the place of the one that compaction kept', async () => {
+  const scene = await new CompactedLog().open()
+  while (scene.log.segments().length < 2) await scene.append([{ key: 'k', value: 'v' }])
+  const [first, next] = scene.log.segments()
+  const uncompacted = splitBatches(Buffer.from(first!.read(0, first!.sizeBytes)))
+  await scene.log.flush()
+  await scene.compact()
+  scene.files.open(scene.log.segments()[0]!.path).write([length(100_000)], LENGTH_AT)
+  const found = findDamage(scene.log, 0, MAX_BYTES)!
+  expect(await replaceDamaged(scene.log, found, uncompacted)).toBe(false)
+  // A replica that was compacted in the same way has the right batch.
+  expect(await replaceDamaged(scene.log, found, uncompacted.slice(-1))).toBe(true)
+  expect(batchesOf(scene.log)[0]!.lastOffset).toBe(next!.baseOffset - 1)
+  await scene.close()
 })
 
 test('a read that starts at a batch with an impossible length gets an error', () => {
