@@ -296,25 +296,28 @@ export class LogMoves {
     return logStays
   }
 
-  /** Opens the unfinished copies in `directory`. A copy that cannot be completed is removed. */
+  /** Opens the unfinished copies in `directory`. A copy that cannot be completed is removed, or set aside if its log is gone. */
   async reopenFutures(directory: LogDirectory): Promise<void> {
     for (const { path, ...at } of directory.futurePartitions()) {
       const current = this.#options.current.get(partitionDirectoryName(at.topic, at.partition))
       const isOffline = this.#options.healths().some(({ isOnline }) => !isOnline)
-      const isWanted =
-        current !== undefined &&
+      const hasLog =
+        current !== undefined && readPartitionMetadata(this.#options.files, path) === current.topicId
+      if (
+        hasLog &&
         !this.isIn(current, directory.path) &&
-        this.future(at.topic, at.partition) === undefined &&
-        readPartitionMetadata(this.#options.files, path) === current.topicId
-      if (isWanted) {
+        this.future(at.topic, at.partition) === undefined
+      ) {
         const name = partitionDirectoryName(at.topic, at.partition)
         directory.futures.set(name, await this.#options.open(directory, current, { path }))
+      } else if (hasLog) {
+        this.#options.logger.warn({ directory: path }, 'removed a copy of a log that is no longer needed')
+        this.#options.removeLater(directory, await directory.renameDisused(at, 'delete', path))
       } else if (current !== undefined || !isOffline) {
         this.#options.logger.warn(
-          { directory: path },
-          'removed the copy of a log that this broker does not have',
+          { directory: path, setAside: await directory.renameDisused(at, 'stray', path) },
+          'found the copy of a log that this broker does not have: it is kept, but not served',
         )
-        this.#options.removeLater(directory, await directory.renameDisused(at, 'delete', path))
       }
     }
   }

@@ -255,13 +255,13 @@ describe.each([0, 1])('a broker that crashed while a copy replaced the log in di
   })
 })
 
-test('removes an unfinished copy at startup if its partition no longer exists', async () => {
+test('sets an unfinished copy aside at startup if its log is gone: it may have the only records left', async () => {
   const name = `gone-0.${'0'.repeat(32)}-future`
   await parts.close()
   mkdirSync(path.join(dirs[0], name))
   parts = await open()
   expect(readdirSync(dirs[0]).filter((entry) => entry.startsWith('gone'))).toEqual([
-    expect.stringMatching(/-delete$/),
+    expect.stringMatching(/-stray$/),
   ])
 })
 
