@@ -27,18 +27,18 @@ export interface EligibleOptions {
   readonly replicas: readonly number[]
   /** Whether acks=all is accepted with these in-sync replicas. */
   readonly areEnough: (isr: readonly number[]) => boolean
-  /** A broker came back from a power cut. The other brokers may have lost power too, and only seem to be in sync. */
-  readonly afterPowerCut: boolean
+  /** The brokers that stay in sync may have lost power without anybody's knowledge, and records with it. */
+  readonly mayBeDead: boolean
 }
 
 /** Returns the eligible replicas for `next`, the state that follows `before`. */
 export function eligibleAfter(
   before: PartitionImage,
   next: PartitionState,
-  { replicas, areEnough, afterPowerCut }: EligibleOptions,
+  { replicas, areEnough, mayBeDead }: EligibleOptions,
 ): EligibleReplicas {
   const left = [...holdersOf(before)].filter(([id]) => !next.isr.includes(id) && replicas.includes(id))
   if (left.length === 0) return NONE_ELIGIBLE
   const mayGoOn = next.leader !== -1 && areEnough(next.isr)
-  return mayGoOn && !afterPowerCut ? NONE_ELIGIBLE : new Map(left)
+  return mayGoOn && !mayBeDead ? NONE_ELIGIBLE : new Map(left)
 }

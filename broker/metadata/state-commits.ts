@@ -124,9 +124,22 @@ function withEligible(
       countNodes(isr, image.brokers) >=
       Math.min(minInSyncReplicas(image.topics.get(name)!), replicas.length - addingReplicas.length),
     // A leader that writes the state is alive, and has every record that is acknowledged from now on.
-    afterPowerCut: !isOfLeader && image.brokers.values().some(({ logEnds }) => logEnds !== undefined),
+    mayBeDead: !isOfLeader && (isAfterPowerCut(image) || leadsAlone(next, image)),
   })
   return { eligible, ...next }
+}
+
+/** A broker came back from a power cut. The other brokers may have lost power too. */
+function isAfterPowerCut({ brokers }: MetadataImage): boolean {
+  return brokers.values().some(({ logEnds }) => logEnds !== undefined)
+}
+
+/**
+ * One node will have the only log that counts, so its leader must flush that log first (leadership.ts). A leader of a
+ * release without topic keys may not know eligible replicas, and would acknowledge records that they lack.
+ */
+function leadsAlone({ leader, isr }: PartitionState, { brokers }: MetadataImage): boolean {
+  return countNodes(isr, brokers) === 1 && brokers.get(leader)?.hasTopicKeys === true
 }
 
 /** Whether `now` still has everything that `change`, decided on `image`, depends on. */

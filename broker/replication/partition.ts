@@ -262,6 +262,7 @@ export class Partition {
     )
     this.#advanceHighWatermark()
     this.#notify()
+    if (hasEligible(state)) this.reviewIsr()
   }
 
   async #follow({ leader, leaderEpoch }: PartitionImage): Promise<void> {

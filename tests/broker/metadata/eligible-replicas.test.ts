@@ -14,10 +14,10 @@ const state = (isr: readonly number[], eligible: readonly [number, number][] = [
   eligible: new Map(eligible),
 })
 
-const options = (min: number, afterPowerCut = false): EligibleOptions => ({
+const options = (min: number, mayBeDead = false): EligibleOptions => ({
   replicas: [1, 2, 3],
   areEnough: (isr) => isr.length >= min,
-  afterPowerCut,
+  mayBeDead,
 })
 
 test.each([

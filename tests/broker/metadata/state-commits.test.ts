@@ -88,6 +88,15 @@ test('skips a state that another broker has changed, and commits the rest with o
   expect(a.metadata.image.topics.get('t')!.partitions[3]).toMatchObject({ leader: 2, leaderEpoch: 1 })
 })
 
+test('a replica that the controller removes is eligible until the lone leader has written the state', async () => {
+  const { a, partitions } = await scene()
+  const state = (): PartitionImage => a.metadata.image.topics.get('t')!.partitions[0]!
+  await commitStates(a.metadata.image, [shrunk(partitions[0]!)], a)
+  expect(state()).toMatchObject({ isr: [1], eligible: new Map([[2, partitions[0]!.isrRevision]]) })
+  await commitStates(a.metadata.image, [{ ...shrunk(state()), isOfLeader: true }], a)
+  expect(state().eligible).toBeUndefined()
+})
+
 test('a replica that leaves the ISR is eligible while too few are in sync for acks=all', async () => {
   const { a, partitions } = await scene()
   const metadata = {

@@ -319,6 +319,19 @@ describe('the in-sync replicas of a leader', () => {
     expect(await proposed).toEqual({ isr: [1], flushedUpTo: 6 })
   })
 
+  test('a new leader that is alone flushes its log before it drops the eligible replicas', async () => {
+    const { partition, quorum } = scene
+    await partition.append(batchOf(5), one)
+    const proposed = new Promise((resolve) => {
+      quorum.changeIsr = async (_topic, _expected, isr) => {
+        resolve({ isr, flushedUpTo: partition.log.recoveryPoint })
+        return true
+      }
+    })
+    await scene.decide({ leaderEpoch: 6, replicas: [1, 2], isr: [1], eligible: new Map([[2, 100]]) })
+    expect(await proposed).toEqual({ isr: [1], flushedUpTo: 5 })
+  })
+
   test('a lagging follower counts until the quorum has removed it from the ISR', async () => {
     await broker2Lags()
     const { partition, quorum } = scene
