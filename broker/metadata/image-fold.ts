@@ -31,6 +31,7 @@ import {
   type ValueKind,
   ValueReader,
 } from './readable-values.ts'
+import { withNamedReplicas } from './reassignment.ts'
 import { type ForgottenStates, forgottenKey, forgottenStates, isRemembered } from './rewound.ts'
 import { NO_SECURITY, SecurityChanges } from './security-fold.ts'
 import type { Entry, TreeChange, TreeUpdate } from './store.ts'
@@ -340,7 +341,7 @@ export class ImageFold {
       const id = forgottenKey(topic.id, found.index)
       const forgotten = this.#forgotten.get(id)
       if (forgotten === undefined) return found
-      if (!isRemembered(forgotten, found)) return { ...found, ...forgotten }
+      if (!isRemembered(forgotten, found)) return withNamedReplicas({ ...found, ...forgotten })
       this.#forgotten.delete(id)
       return found
     })
@@ -457,7 +458,7 @@ function topicImage(
     if (known?.stateRevision === stateRevision && known.unreadableAt === unreadableAt) return known
     const { addingReplicas, removingReplicas } = value.reassignments?.get(index) ?? NO_REASSIGNMENT
     const { leader, leaderEpoch, isr, isrRevision = stateRevision, eligible } = state?.value ?? UNWRITTEN
-    return {
+    return withNamedReplicas({
       index,
       // The last readable assignment may be older than the state, and a state names only replicas.
       replicas: unreadable ? [...new Set([...replicas, ...isr, ...(eligible?.keys() ?? [])])] : replicas,
@@ -470,7 +471,7 @@ function topicImage(
       isrRevision,
       ...(eligible !== undefined && { eligible }),
       ...(unreadableAt !== undefined && { unreadableAt }),
-    }
+    })
   }
   const partitions = kept?.slice() ?? value.assignment.map(partitionOf)
   for (const index of kept === undefined ? [] : changedStates) {

@@ -134,6 +134,22 @@ function stateOn(
   return { ...withLeader(expected, next, isr), isrRevision }
 }
 
+/**
+ * The state may name brokers that the assignment lacks: the quorum was restored, or a leader could not read the
+ * assignment. They may be the only ones with all records. So they are replicas that a reassignment removes.
+ */
+export function withNamedReplicas(partition: PartitionImage): PartitionImage {
+  const { replicas, removingReplicas, isr, eligible } = partition
+  const named = eligible === undefined ? isr : [...new Set([...isr, ...eligible.keys()])]
+  if (named.every((id) => replicas.includes(id))) return partition
+  const others = named.filter((id) => !replicas.includes(id))
+  return {
+    ...partition,
+    replicas: [...replicas, ...others],
+    removingReplicas: [...removingReplicas, ...others],
+  }
+}
+
 export function isSameAssignment(a: PartitionAssignment, b: PartitionAssignment): boolean {
   const text = ({ replicas, addingReplicas, removingReplicas }: PartitionAssignment): string =>
     [replicas, addingReplicas, removingReplicas].join(';')

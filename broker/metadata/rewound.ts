@@ -7,7 +7,8 @@
  * replicas. The broker writes this state into the quorum, and the controller elects a leader in a new epoch.
  *
  * Topics, settings, quotas, users and ACLs are people's decisions, so the backup's version counts. A topic that is
- * missing in the backup is not restored. Its logs are renamed and kept (replica-manager.ts).
+ * missing in the backup is not restored. Its logs are renamed and kept (replica-manager.ts). A partition that was moved
+ * since the backup moves back (`withNamedReplicas`).
  */
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
@@ -32,21 +33,15 @@ export function forgottenStates(before: MetadataImage, restored: MetadataImage):
     for (const known of partitions) {
       const found = topic.partitions[known.index]
       if (found === undefined || known.stateRevision === 0 || !isLater(known, found)) continue
-      // The replicas may have been moved since the backup.
-      const isReplica = (id: number): boolean => found.replicas.includes(id)
-      const isr = known.isr.filter(isReplica)
       forgotten.set(forgottenKey(id, known.index), {
         leader: NO_LEADER,
         leaderEpoch: known.leaderEpoch,
-        // If no present replica was in sync last, nobody may lead.
-        isr: isr.length > 0 ? isr : known.isr,
+        isr: known.isr,
         // The quorum gives out the forgotten revisions again, for other changes. Only revisions up to the restored
         // state's still mean what they did.
         isrRevision: Math.min(known.isrRevision, found.stateRevision),
         eligible: new Map(
-          [...(known.eligible ?? [])]
-            .filter(([id]) => isReplica(id))
-            .map(([id, revision]) => [id, Math.min(revision, found.stateRevision)]),
+          [...(known.eligible ?? [])].map(([id, revision]) => [id, Math.min(revision, found.stateRevision)]),
         ),
       })
     }

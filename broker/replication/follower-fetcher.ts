@@ -6,6 +6,7 @@
  * A partition with an error is left out for a while, or until the quorum changes its state.
  */
 import type { BrokerRegistration } from '../metadata/image.ts'
+import { isReassigned } from '../metadata/reassignment.ts'
 import type { Peer } from '../network/peer.ts'
 import { Fetch } from '../protocol/apis/fetch.ts'
 import { ListOffsets } from '../protocol/apis/list-offsets.ts'
@@ -98,7 +99,7 @@ class Followed implements Fetchable {
   cannotAppend = false
   /** Whether this follower had all acknowledged records at the leader's last answer. */
   isInSync = false
-  /** When this fetcher last synced the log, because a reassignment adds the replica. */
+  /** When this fetcher last synced the log, because a reassignment waits for the replica. */
   syncedMs = Number.NEGATIVE_INFINITY
   /** Since when the leader has been sending batches with impossible leader epochs. */
   oddEpochSinceMs: number | undefined
@@ -202,13 +203,13 @@ export class FollowerFetcher {
   }
 
   /**
-   * Leaves out a replica that a reassignment adds until its log is on disk. Its next fetch may complete the
+   * Leaves out a replica that a reassignment waits for until its log is on disk. Its next fetch may complete the
    * reassignment, and the old replicas are then deleted. A power cut would otherwise lose records of any age.
    */
   #syncIfAdded(followed: Followed, hasCaughtUp: boolean): void {
     const { brokerId, clock } = this.#options
     const { state, log } = followed.partition
-    if (state?.addingReplicas.includes(brokerId) !== true || state.isr.includes(brokerId)) return
+    if (state === undefined || !isReassigned(state) || state.isr.includes(brokerId)) return
     if (log.recoveryPoint >= log.logEndOffset || clock.monotonicMs() - followed.syncedMs < SYNC_COUNTS_MS)
       return
     this.#pausePartition(followed, Infinity)
@@ -217,8 +218,12 @@ export class FollowerFetcher {
       followed.retryAtMs = 0
       this.#wake()
     }
-    // A failed sync takes the log directory offline.
-    log.flush().then(resume, resume)
+    // A full disk refuses the sync until it has room. Other errors take the log offline, which ends the attempts.
+    const sync = (): void => {
+      if (this.#paused.get(followed.key) !== followed) return
+      followed.partition.log.flush().then(resume, () => clock.after(PARTITION_BACKOFF_MS, sync))
+    }
+    sync()
   }
 
   #resumePartitions(): void {

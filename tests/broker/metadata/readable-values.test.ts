@@ -84,6 +84,15 @@ describe('a topic', () => {
     expect(first.partition().replicas).toEqual([1, 2, 3, 4])
   })
 
+  test('whose value is repaired removes a replica that joined meanwhile by a reassignment', async () => {
+    const right = quorum.value(TOPIC)!
+    const { replicas } = first.partition()
+    const state = keys.encodePartitionState({ leader: 4, leaderEpoch: 1, isr: [4] }, 1)
+    await write(torn(TOPIC), { key: STATE, value: state })
+    await write({ key: TOPIC, value: right })
+    expect(first.partition()).toMatchObject({ replicas: [...replicas, 4], removingReplicas: [4] })
+  })
+
   test('whose value cannot be read is missing on a new broker, but does not count as deleted', async () => {
     const right = quorum.value(TOPIC)!
     await write(torn(TOPIC))

@@ -3,6 +3,12 @@ import { ClusterMetadata } from '../../../broker/metadata/cluster-metadata.ts'
 import { Controller } from '../../../broker/metadata/controller.ts'
 import { EMPTY_IMAGE } from '../../../broker/metadata/image-fold.ts'
 import type { ImageDelta, MetadataImage, PartitionImage } from '../../../broker/metadata/image.ts'
+import {
+  encodePartitionState,
+  encodeTopic,
+  partitionStateKey,
+  topicKey,
+} from '../../../broker/metadata/keys.ts'
 import { forgottenStates } from '../../../broker/metadata/rewound.ts'
 import { silentLogger } from '../../../broker/runtime/logger.ts'
 import { topicImage } from '../../support/image-source.ts'
@@ -14,11 +20,11 @@ const endpoint = { listener: 'PLAINTEXT', securityProtocol: 'PLAINTEXT', host: '
 const configs = new Map<string, string>()
 
 /** "leader@epoch [isr] at revision". */
-function imageOf(state: string, replicas: readonly number[] = [1, 2, 3]): MetadataImage {
+function imageOf(state: string): MetadataImage {
   const [, leader, leaderEpoch, isr, revision] = /^(-?\d)@(\d+) \[(.*)\] at (\d+)$/.exec(state)!
   const partition: PartitionImage = {
     ...topicImage('t', 'id', 1).partitions[0]!,
-    replicas,
+    replicas: [1, 2, 3],
     leader: Number(leader),
     leaderEpoch: Number(leaderEpoch),
     isr: isr!.split(' ').map(Number),
@@ -44,14 +50,6 @@ test.each([
       ? 'nothing'
       : `${state.leader}@${state.leaderEpoch} [${state.isr.join(' ')}] since ${state.isrRevision}`,
   ).toBe(expected)
-})
-
-test.each([
-  ['some of the replicas of the backup were in sync last', [2, 3], [2, 3]],
-  ['none of them was', [4], [1, 2, 3]],
-])('replicas that were moved since the backup: %s', (_what, replicas, isr) => {
-  const forgotten = forgottenStates(imageOf('1@5 [1 2 3] at 90'), imageOf('2@4 [2 3] at 50', replicas))
-  expect([...forgotten.values()].map((state) => state.isr)).toEqual([isr])
 })
 
 async function startBroker(quorum: MemoryQuorum, id: number) {
@@ -108,6 +106,36 @@ test('brokers write back states that are later than the backup, and the controll
     'the controller has elected',
   )
   expect(b.metadata.image.topics.get('t')?.partitions[0]).toMatchObject({ leaderEpoch: 5, isr: [2] })
+  await controller.close()
+})
+
+test('a partition that was moved since the backup stays available, and moves back', async () => {
+  const quorum = new MemoryQuorum()
+  const [a] = [await startBroker(quorum, 1), await startBroker(quorum, 2)]
+  const { id } = await a.metadata.createTopic({ name: 't', assignment: [[1]], configs })
+  const backup = quorum.backup()
+  await a.metadata.commit(
+    [],
+    [
+      { key: topicKey('t'), value: encodeTopic({ id, assignment: [[2]] }) },
+      {
+        key: partitionStateKey('t', 0),
+        value: encodePartitionState({ leader: 2, leaderEpoch: 1, isr: [2] }, 1),
+      },
+    ],
+  )
+  quorum.restore(backup)
+  const partition = (): PartitionImage => a.metadata.image.topics.get('t')!.partitions[0]!
+  expect(partition()).toMatchObject({ replicas: [1, 2], removingReplicas: [2], isr: [2] })
+
+  const config = { get: () => false as never }
+  const controller = new Controller({ brokerId: 1, ...a, logger: silentLogger, config })
+  controller.start()
+  await waitUntil(() => partition().leader === 2, 'the broker with the records leads')
+  const { leaderEpoch } = partition()
+  await a.metadata.changePartition('t', partition(), { leader: 2, leaderEpoch, isr: [1, 2] })
+  await waitUntil(() => partition().leader === 1, 'the replica of the backup leads')
+  expect(partition()).toMatchObject({ replicas: [1], removingReplicas: [], isr: [1] })
   await controller.close()
 })
 

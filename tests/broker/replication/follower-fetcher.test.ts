@@ -194,6 +194,20 @@ describe('a replica that a reassignment adds', () => {
     expect([whileBehind, caughtUp, (await fetchFrom(6))[1]]).toEqual([0, 5, 5])
   })
 
+  test('does not fetch while its full disk refuses the sync', async () => {
+    const { log } = scene.partition
+    await scene.partition.appendFromLeader(batchOf(4, { leaderEpoch: 3 }), 5)
+    const flush = log.flush.bind(log)
+    let attempts = 0
+    log.flush = () => (++attempts < 3 ? Promise.reject(new Error('ENOSPC')) : flush())
+    fetcher.follow(scene.partition)
+    await waitUntil(() => {
+      scene.clock.advance(100)
+      return leader.asked.length > 0
+    }, 'it fetches')
+    expect([attempts, (await fetchFrom(4))[1]]).toEqual([3, 4])
+  })
+
   test('is on disk before its first fetch from a new leader', async () => {
     await scene.partition.appendFromLeader(batchOf(4, { leaderEpoch: 3 }), 5)
     fetcher.follow(scene.partition)
