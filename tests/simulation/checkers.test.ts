@@ -243,6 +243,17 @@ describe('the partition state checker', () => {
     written(next)
     expect(found()).toEqual([expect.stringContaining(violation)])
   })
+
+  test('a former replica may be in sync only after its assignment was unreadable', () => {
+    put(topicKey('t'), encodeTopic({ id: 'i'.repeat(22), assignment: [[1, 2]] }))
+    written('1@4 [1 3]')
+    expect(found()).toHaveLength(1)
+    rules.damaged(topicKey('t'))
+    written('1@4 [1 3]')
+    expect(found()).toHaveLength(1)
+    written('1@4 [1 4]')
+    expect(found()).toHaveLength(2)
+  })
 })
 
 describe('the replica comparison', () => {

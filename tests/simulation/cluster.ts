@@ -1,9 +1,12 @@
 /** Three nodes with a metadata quorum and a client, in one simulated world. */
 import { isCurrent } from '../../broker/metadata/controller-decisions.ts'
+import type { PartitionImage } from '../../broker/metadata/image.ts'
+import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import { Client } from './client.ts'
 import { SimulatedBroker } from './simulated-broker.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
 import { SimulatedQuorum } from './simulated-quorum.ts'
+import { segmentsOn, wholeEnd } from './logs-on-disk.ts'
 import { StateRules } from './state-rules.ts'
 import { checkMemory } from './memory-check.ts'
 import { Story } from './story.ts'
@@ -69,6 +72,7 @@ export class Cluster {
     checkMemory(story)
     const rules = new StateRules(story)
     quorum.onWrite = (update) => rules.check(update)
+    quorum.onDamage = (key) => rules.damaged(key)
     quorum.onRestore = () => rules.restart(quorum.wholeTree())
     const truncations = new Truncations(story)
     const cluster = { world, story, network, quorum, settings, truncations }
@@ -106,24 +110,38 @@ export class Cluster {
     return this.brokers.every(({ isServing, hasOfflineDirectory }) => isServing && !hasOfflineDirectory)
   }
 
-  /**
-   * Whether all replicas are in sync. A replica does not count if its broker has restarted and the controller has not
-   * noticed yet.
-   */
+  /** Whether all replicas are in sync, on brokers that serve. */
   isWhole(): boolean {
-    const { topics, brokers } = this.quorum.image
-    const isInSync = [...topics.values()].every(({ partitions }) =>
-      partitions.every((partition) => {
-        const { isr, leader, replicas, addingReplicas, removingReplicas } = partition
-        const isSettled = addingReplicas.length + removingReplicas.length === 0 && leader !== -1
-        return (
-          isSettled &&
-          isr.length === replicas.length &&
-          isr.every((id) => isCurrent(brokers.get(id), partition))
-        )
-      }),
+    const topics = [...this.quorum.image.topics.values()]
+    return (
+      topics.every(({ partitions }) => partitions.every((each) => this.#isInSync(each))) && this.allServe()
     )
-    return isInSync && this.allServe()
+  }
+
+  /** A replica does not count if its broker has restarted and the controller has not noticed yet. */
+  #isInSync(partition: PartitionImage): boolean {
+    const { isr, leader, replicas } = partition
+    return (
+      !isReassigned(partition) &&
+      leader !== -1 &&
+      isr.length === replicas.length &&
+      isr.every((id) => isCurrent(this.quorum.image.brokers.get(id), partition))
+    )
+  }
+
+  /** Adds each partition that is not in sync to the story, with the ends of its logs. */
+  tellUnwell(): void {
+    for (const { name, id, partitions } of this.quorum.image.topics.values()) {
+      for (const { index, leader, isr, replicas } of partitions.filter((each) => !this.#isInSync(each))) {
+        const endOf = (broker: number): string =>
+          `${broker} at ${wholeEnd(segmentsOn(this.broker(broker), `${name}-${index}`, id)).offset}`
+        const ends = replicas.map(endOf).join(', ')
+        this.story.tell(
+          'CHECK',
+          `${name}-${index}: leader ${leader}, in sync [${isr.join()}], logs end: ${ends}`,
+        )
+      }
+    }
   }
 
   /** The ids of the brokers, node by node. */

@@ -91,15 +91,16 @@ function loseDisk(ground: Ground, broker: SimulatedBroker, lost: readonly string
   }
 }
 
-/** Damages a record of a leader while another replica must be copied from that leader. The third replica is intact. */
+/** Damages a record of a leader while another replica must be copied from that leader. The third replica is intact, and stays. */
 function damage(ground: Ground): Begun | undefined {
   const { world, quorum, brokers } = ground
   const { topics } = quorum.image
   const { name, partitions } = pick(world.random, [...topics.values()])
-  const { index, leader, isr } = pick(world.random, partitions)
+  const { index, leader, isr, removingReplicas } = pick(world.random, partitions)
   const damaged = brokers.find(({ id }) => id === leader)
   const other = brokers.find(({ id }) => id !== leader && isr.includes(id))
-  const nodes = new Set(brokers.filter(({ id }) => isr.includes(id)).map(({ node }) => node))
+  const staying = isr.filter((id) => !removingReplicas.includes(id))
+  const nodes = new Set(brokers.filter(({ id }) => staying.includes(id)).map(({ node }) => node))
   if (nodes.size < REPLICATION_FACTOR || damaged === undefined || other === undefined) return undefined
   const file = damaged.disk.damageBelow(LOG_DIRECTORIES.map((directory) => `${directory}/${name}-${index}`))
   if (file === undefined) return undefined

@@ -78,6 +78,8 @@ export class SimulatedQuorum {
   restores = 0
   /** Called at each restore. */
   onRestore: () => void = () => {}
+  /** Called when the value of a key is made unreadable. */
+  onDamage: (key: string) => void = () => {}
   /** Called for each transaction that was carried out. */
   onWrite: (update: TreeUpdate) => void = () => {}
 
@@ -167,6 +169,7 @@ export class SimulatedQuorum {
     const right = this.#damaged.get(key) ?? present
     this.#write([{ key, value }], true)
     this.#damaged.set(key, right)
+    this.onDamage(key)
     return () => {
       // Meanwhile a broker may have written the key, and the key may have been damaged again.
       const value = this.#damaged.get(key)

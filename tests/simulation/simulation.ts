@@ -113,7 +113,10 @@ export class Simulation extends Cluster {
     try {
       await this.#play(faults)
     } catch (error) {
-      if (story.violations.length === 0) story.violation((error as Error).message)
+      if (story.violations.length === 0) {
+        this.tellUnwell()
+        story.violation((error as Error).message)
+      }
     } finally {
       for (const broker of brokers) broker.kill()
       process.off('unhandledRejection', onStray)

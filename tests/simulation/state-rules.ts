@@ -3,7 +3,8 @@
  *
  *   - One broker leads in each leader epoch.
  *   - Leader epochs never go back.
- *   - The in-sync replicas are replicas, and the leader is one of them.
+ *   - The in-sync replicas are replicas, and the leader is one of them. Former replicas count too if the quorum was
+ *     restored or the assignment was unreadable, until brokers next write the assignment with the partition's state.
  *   - No broker that is short of disk space is elected while another in-sync replica has room.
  */
 import {
@@ -12,6 +13,7 @@ import {
   decodePartitionState,
   decodeTopic,
   type PartitionState,
+  partitionStateKey,
 } from '../../broker/metadata/keys.ts'
 import type { TreeUpdate } from '../../broker/metadata/store.ts'
 import type { Story } from './story.ts'
@@ -30,6 +32,10 @@ export class StateRules {
   readonly #story: Story
   readonly #states = new Map<string, PartitionState>()
   readonly #assignments = new Map<string, readonly (readonly number[])[]>()
+  /** Every broker that has been a replica, by the key of the partition's state. */
+  readonly #everReplicas = new Map<string, Set<number>>()
+  /** Keys of the states whose brokers may know another assignment than the quorum has. */
+  readonly #inDoubt = new Set<string>()
   readonly #brokers = new Map<number, BrokerValue>()
 
   constructor(story: Story) {
@@ -41,15 +47,23 @@ export class StateRules {
     this.#states.clear()
     this.#assignments.clear()
     this.#brokers.clear()
+    for (const key of this.#everReplicas.keys()) this.#inDoubt.add(key)
     this.check(tree)
   }
 
-  check({ changes }: TreeUpdate): void {
+  /** The value of `key` cannot be read for a while. */
+  damaged(key: string): void {
+    for (const state of this.#everReplicas.keys()) if (state.startsWith(`${key}/`)) this.#inDoubt.add(state)
+  }
+
+  check({ changes, reset }: TreeUpdate): void {
+    const assigned = new Set<string>()
     for (const { key, entry } of changes) {
       const topic = TOPIC.exec(key)?.[1]
       if (topic === undefined) continue
       if (entry === undefined) this.#assignments.delete(topic)
-      else this.#assignments.set(topic, decodeTopic(entry.value).assignment)
+      else this.#assign(topic, decodeTopic(entry.value).assignment)
+      if (!reset) assigned.add(topic)
     }
     for (const { key, entry } of changes) {
       const id = Number(BROKER.exec(key)?.[1] ?? Number.NaN)
@@ -59,13 +73,20 @@ export class StateRules {
     for (const { key, entry } of changes) {
       const [, topic, index] = STATE.exec(key) ?? []
       if (topic === undefined || index === undefined) continue
+      if (assigned.has(topic)) this.#inDoubt.delete(key)
+      const replicas = this.#inDoubt.has(key)
+        ? [...this.#everReplicas.get(key)!]
+        : this.#assignments.get(topic)?.[Number(index)]
       if (entry === undefined) this.#states.delete(key)
-      else
-        this.#checkState(
-          key,
-          decodePartitionState(entry.value),
-          this.#assignments.get(topic)?.[Number(index)],
-        )
+      else this.#checkState(key, decodePartitionState(entry.value), replicas)
+    }
+  }
+
+  #assign(topic: string, assignment: readonly (readonly number[])[]): void {
+    this.#assignments.set(topic, assignment)
+    for (const [index, replicas] of assignment.entries()) {
+      const key = partitionStateKey(topic, index)
+      this.#everReplicas.set(key, new Set([...(this.#everReplicas.get(key) ?? []), ...replicas]))
     }
   }
 
