@@ -5,6 +5,8 @@ import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.
 
 /** Vault answers this for a key that does not exist, for a version that it no longer accepts, and for a wrong key. */
 const BAD_REQUEST = 400
+/** To encrypt with a key that does not exist would create it, so Vault answers that with a lack of rights. */
+const FORBIDDEN = 403
 
 export class VaultTransit implements MasterKey {
   readonly #name: string
@@ -40,7 +42,11 @@ export class VaultTransit implements MasterKey {
     const errors = JSON.stringify(body['errors'] ?? [])
       .replaceAll(token, '(hidden)')
       .slice(0, 200)
-    const message = `Vault answers ${url.pathname} with status ${status} ${errors}`
+    const advice =
+      status === FORBIDDEN
+        ? `. Check that the key ${this.#name} exists, and that the token is valid and may update this path`
+        : ''
+    const message = `Vault answers ${url.pathname} with status ${status} ${errors}${advice}`
     throw status === BAD_REQUEST ? new MasterKeyLostError(message) : new Error(message)
   }
 

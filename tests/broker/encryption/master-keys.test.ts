@@ -144,7 +144,9 @@ test('a silent service ends the call, and no error or support bundle shows a cre
     403,
     { errors: [`bad ${VAULT_TOKEN}`], __type: 'x#InvalidSignatureException', message: 'session' },
   ]
-  await expect(mastersWith({}, { VAULT_TOKEN }).versionOf('vault:a')).rejects.toThrow(/\["bad \(hidden\)"\]$/)
+  await expect(mastersWith({}, { VAULT_TOKEN }).versionOf('vault:a')).rejects.toThrow(
+    /\["bad \(hidden\)"\]\. Check that the key a exists/,
+  )
   await expect(mastersWith({}, AWS).versionOf('aws-kms:a')).rejects.toThrow(/with InvalidSignatureException$/)
   const secrets = secretsIn([['encryption.vault.auth.token', VAULT_TOKEN]])
   expect(scrub(`seen: ${VAULT_TOKEN}`, secrets)).not.toContain(VAULT_TOKEN)
