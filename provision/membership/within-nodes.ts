@@ -99,7 +99,8 @@ function evenOut(shares: readonly Share[], brokers: readonly number[]): void {
     const sumOf = (broker: number): number => sums.get(broker)![count]
     const gainOf = (broker: number): number => total(shares, (share) => share.gain(broker))
     const mean = total(brokers, sumOf) / brokers.length
-    for (;;) {
+    // Each round shifts at least one replica towards the mean.
+    for (let left = total(brokers, sumOf); left > 0; left -= 1) {
       const ranked = brokers.toSorted((a, b) => sumOf(a) - sumOf(b) || gainOf(a) - gainOf(b))
       const [from, to] = [ranked.at(-1)!, ranked[0]!]
       if (gap(count, from, to) < 2) return

@@ -1,7 +1,7 @@
 /** `master-key` makes and rotates the keys with which brokers encrypt topics. */
 import { Argument, InvalidArgumentError, Option } from 'commander'
 
-import { KEY_FILE_NAME } from '../../broker/config/keys/broker-encryption.ts'
+import { isKeyFile } from '../../broker/encryption/key-file.ts'
 import type { KeptKey, KeyWish } from '../certificates/master-keys.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { clusterNameOption, verb } from './verb.ts'
@@ -31,7 +31,7 @@ export const masterKey = verb<KeyWish>({
 })
 
 function parseName(text: string): string {
-  if (new RegExp(`^${KEY_FILE_NAME}$`).test(text)) return text
+  if (isKeyFile(text)) return text
   throw new InvalidArgumentError(
     'A name has up to 100 letters, digits, _ and -. Keys in Vault or AWS KMS are made and rotated there.',
   )
