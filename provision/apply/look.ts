@@ -14,6 +14,7 @@ import { lookAtCertificates } from '../steps/certificates.ts'
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
+import { refuseEncryptedTopics } from '../steps/kept-topic-keys.ts'
 import { lookAtKernel } from '../steps/kernel.ts'
 import { lookAtMasterKeys } from '../steps/master-keys.ts'
 import { lookAtMembers } from '../steps/members.ts'
@@ -84,6 +85,7 @@ export async function lookAtCluster(
     firstView(hosts),
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
+  for (const { release } of hosts) if (release.lacksTopicKeys) refuseEncryptedTopics(release.id, view?.image)
   const { services, withheld } = servicesOf(looks, view)
   const runsOnWith = (host: PlannedHost): ReadonlyMap<string, string> | undefined => {
     const starts = services.some(({ node, unit }) => node === host.inventory.id && unit === BROKER_UNIT)

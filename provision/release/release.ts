@@ -33,6 +33,8 @@ export interface Release {
   readonly unpackedBytes: number
   /** Undefined if only the hosts know it. */
   readonly etcdVersion?: string | undefined
+  /** Set for an earlier release that does not know `encryption.key`. */
+  readonly lacksTopicKeys?: true
 }
 
 export interface BuiltRelease extends Release {

@@ -1,5 +1,5 @@
 /** Keeps a cluster with encrypted topics from going back to a release that would store their records in plain text. */
-import type { MetadataImage } from '../../broker/metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../../broker/metadata/image.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { releaseHas } from './files.ts'
@@ -13,8 +13,21 @@ export async function refuseUnknownTopicKeys(
   release: string,
   image: Pick<MetadataImage, 'topics'> | undefined,
 ): Promise<void> {
-  const topics = [...(image?.topics.values() ?? [])].filter(({ configs }) => configs.get('encryption.key'))
-  if (topics.length === 0 || (await releaseHas(host, release, SIGN_OF_TOPIC_KEYS))) return
+  if (encryptedIn(image).length > 0 && !(await releaseHas(host, release, SIGN_OF_TOPIC_KEYS)))
+    refuseEncryptedTopics(release, image)
+}
+
+function encryptedIn(image: Pick<MetadataImage, 'topics'> | undefined): TopicImage[] {
+  return [...(image?.topics.values() ?? [])].filter(({ configs }) => configs.get('encryption.key'))
+}
+
+/** Throws ProvisionError if a topic has `encryption.key`. `release` is one that does not know that setting. */
+export function refuseEncryptedTopics(
+  release: string,
+  image: Pick<MetadataImage, 'topics'> | undefined,
+): void {
+  const topics = encryptedIn(image)
+  if (topics.length === 0) return
   const names = topics
     .slice(0, 3)
     .map(({ name }) => name)

@@ -15,6 +15,8 @@ import { planProgram } from '../commands/on-host.ts'
 import { lookAtRelease, packRelease, parseRelease } from '../commands/release.ts'
 import type { Output } from '../ssh/host.ts'
 import { keptHost, lacksSecurity, usedBy } from './kept-host.ts'
+import { SIGN_OF_TOPIC_KEYS } from './kept-topic-keys.ts'
+import { releaseHas } from './files.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { planFromTexts, plannedMode, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
 import type { Answer } from '../on-host/plan-program.ts'
@@ -55,8 +57,17 @@ export async function namedRelease(
     first === undefined
       ? whileUnpacked(archive.file, id, async (folder) => answerOf(id, await askHere(folder, settings)))
       : plannedBy(first, id, settings)
+  const hasTopicKeys =
+    first === undefined
+      ? await whileUnpacked(archive.file, id, (folder) => exists(path.join(folder, SIGN_OF_TOPIC_KEYS)))
+      : await releaseHas(first.host, id, SIGN_OF_TOPIC_KEYS)
   return {
-    release: { id, architecture: options.architecture, ...archive },
+    release: {
+      id,
+      architecture: options.architecture,
+      ...archive,
+      ...(!hasTopicKeys && { lacksTopicKeys: true }),
+    },
     async plan(those, settings) {
       const answer = await ask(settings)
       const isSecure = answer?.every((texts) => plannedMode(texts) !== 'none') === true

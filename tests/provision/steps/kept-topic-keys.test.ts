@@ -15,3 +15,14 @@ test('a rollback is refused while a topic has a key, unless the earlier release 
     entries.set(`${HOME}/releases/r1/${SIGN_OF_TOPIC_KEYS}`, { kind: 'file', text: '', ...READABLE })
   expect((await trial.rollBack()).release).toBe('r1')
 })
+
+test('a release without topic keys that cluster.yaml names is refused while a topic has a key', async () => {
+  const trial = await threeOfFour({ orders: [[1, 2, 3]] })
+  trial.cluster.settings.set('orders', new Map([['encryption.key', 'main']]))
+  const hosts = trial
+    .hosts({ releaseId: 'r0' })
+    .map((host) => ({ ...host, release: { ...host.release, lacksTopicKeys: true as const } }))
+  const before = trial.state()
+  await expect(trial.apply({}, false, hosts)).rejects.toThrow('release r0 knows no topic keys')
+  expect(trial.state()).toEqual(before)
+})

@@ -6,6 +6,7 @@ import path from 'node:path'
 
 import { writeArchive, type ArchiveEntry } from '../../../provision/release/archive.ts'
 import { namedRelease, type ChosenRelease } from '../../../provision/steps/named-release.ts'
+import { SIGN_OF_TOPIC_KEYS } from '../../../provision/steps/kept-topic-keys.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
 import { planNode, type ClusterSettings } from '../../../provision/plan/plan.ts'
 import type { Answer } from '../../../provision/on-host/plan-program.ts'
@@ -35,7 +36,7 @@ type Answers = readonly (readonly [RegExp, string])[]
 
 function nodeThat(answers: Answers): Node & { readonly host: ScriptedHost } {
   const inventory = { ...NODE, name: 'b-1', sshHost: NODE.address, sshPort: 22, sshUser: 'u', hostKeys: [] }
-  return { host: new ScriptedHost(answers), inventory }
+  return { host: new ScriptedHost([[/encryption\.ts/, 'absent'], ...answers]), inventory }
 }
 
 const lacks = (): Node => nodeThat([[/VERIFIED/, 'r2 absent 1000']])
@@ -100,6 +101,14 @@ test('a release that no host has is taken from the archive on this machine', asy
   const id = await archived(cache, { 'provision/on-host/plan-program.ts': PROGRAM })
   const chosen = await namedRelease(id, [lacks()], options(cache))
   expect(await planOf(chosen, lacks())).toMatchObject({ node: NODE, ...THEIRS[0] })
+})
+
+test('a release says whether it lacks topic keys', async () => {
+  const cache = newPath('ours')
+  const lacksKeys = async (file: string): Promise<true | undefined> =>
+    (await namedRelease(await archived(cache, { [file]: '' }), [lacks()], options(cache))).release
+      .lacksTopicKeys
+  expect([await lacksKeys('broker/main.ts'), await lacksKeys(SIGN_OF_TOPIC_KEYS)]).toEqual([true, undefined])
 })
 
 test('a release that exists nowhere is refused, with the command to type', async () => {
