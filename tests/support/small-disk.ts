@@ -3,7 +3,7 @@
  * room.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, rmSync, statfsSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, statfsSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
 import { waitUntil } from './wait-until.ts'
@@ -85,6 +85,9 @@ export class SmallDisk {
   /** Unmounts, repairs and mounts the disk. For ext4 only. */
   async repair(): Promise<void> {
     await this.unmount()
+    // The hosts of other suites have copies of all mounts. These keep the failed file system of the former image alive.
+    copyFileSync(this.#image!, `${this.#image}.copy`)
+    renameSync(`${this.#image}.copy`, this.#image!)
     // The exit code says what was repaired.
     await execa('e2fsck', ['-f', '-y', this.#image!], { reject: false })
     await this.mount()
