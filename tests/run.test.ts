@@ -1,10 +1,12 @@
 /** Tests `npm test` itself: how it reads the results of jest, and which prerequisites it installs for which tests. */
+import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
 
 import { concernedBy } from './runner/concerned.ts'
 import { prerequisitesOf, weightOf } from './runner/needs.ts'
 import { NOT_FINISHED, readResults } from './runner/results.ts'
+import { notDueAt, SLOW_GROUPS } from './runner/slow-suites.ts'
 import { readWords } from './runner/words.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
@@ -117,4 +119,13 @@ test('distinguishes suites with hosts, long suites, suites with clusters and lig
   expect(weight('compat/kcat.test.ts')).toBe('clusters')
   expect(weight('provision/local/lifecycle.test.ts')).toBe('clusters')
   expect(weight('layers.test.ts')).toBe('light')
+})
+
+test('each slow suite exists, and runs on one of four days in a row', () => {
+  const slow = SLOW_GROUPS.flat()
+  expect(slow.filter((file) => !existsSync(file))).toEqual([])
+  const days = [0, 1, 2, 3].map((day) => notDueAt(Date.UTC(2030, 0, 30 + day)))
+  const run = days.flatMap((notDue) => slow.filter((file) => !notDue.includes(file)))
+  expect(run.toSorted()).toEqual(slow.toSorted())
+  expect(readWords(['--all', '-i'])).toMatchObject({ all: true, options: ['-i'] })
 })

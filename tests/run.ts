@@ -1,5 +1,5 @@
 /**
- * `npm test [-- paths] [--changed[=commit]] [--minutes=n] [jest's options]`: runs the tests. Tests that concern
+ * `npm test [-- paths] [--all] [--changed[=commit]] [--minutes=n] [jest's options]`: runs the tests. Tests that concern
  * uncommitted changes run first. Prerequisites beyond npm's packages are installed as far as this machine allows. The
  * output ends with the slowest suites, the skipped tests with reasons, the failures, and the counts alone on the last
  * line.
@@ -16,6 +16,7 @@ import { changedFiles, concernedBy } from './runner/concerned.ts'
 import { MINUTES_VARIABLE } from './runner/lanes.ts'
 import { prerequisitesOf, weightOf } from './runner/needs.ts'
 import { readResults, type TestResults } from './runner/results.ts'
+import { notDueAt } from './runner/slow-suites.ts'
 import { readWords, type Words } from './runner/words.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
@@ -32,12 +33,14 @@ const WORKERS = Math.max(2, os.availableParallelism())
 
 async function main(): Promise<number> {
   const words = readWords(process.argv.slice(2))
-  const files = await chooseTests(words)
+  const isEverydayRun = words.all !== true && words.patterns.length === 0 && words.changedSince === undefined
+  const notDue = isEverydayRun ? notDueAt(Date.now()) : []
+  const files = (await chooseTests(words)).filter((file) => !notDue.includes(file))
   if (files.length === 0) {
     console.log(`no test matches ${process.argv.slice(2).join(' ')}`)
     return 1
   }
-  return reportResults(await runJest(files, words), words)
+  return reportResults(await runJest(files, words), words, notDue)
 }
 
 /** Returns the test files in the order in which they will run. */
@@ -118,7 +121,7 @@ async function runJest(files: readonly string[], { options, minutes }: Words): P
   }
 }
 
-function reportResults(results: TestResults, { options }: Words): number {
+function reportResults(results: TestResults, { options }: Words, notDue: readonly string[]): number {
   const list = (title: string, lines: readonly string[]): void => {
     if (lines.length > 0) console.log(`\n${title}:\n${lines.map((line) => `  ${line}`).join('\n')}`)
   }
@@ -126,6 +129,10 @@ function reportResults(results: TestResults, { options }: Words): number {
   list(
     'Slowest',
     slowest.map(({ suite, seconds }) => `${seconds.toFixed(1).padStart(6)} s  ${suite}`),
+  )
+  list(
+    'Slow suites that run on other days, or with --all',
+    notDue.map((file) => path.relative(ROOT, file)),
   )
   // With a name pattern, jest reports all other tests as skipped. A list of them would be useless.
   const isByName = options.some((argument) => /^(-t|--testNamePattern)/.test(argument))

@@ -21,20 +21,18 @@ interface Part {
 const PARTS: readonly Part[] = [
   {
     name: 'suites',
-    doc: 'the longest request of each kind; every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
+    doc: 'all slow suites; the longest request of each kind; every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
     words: () => [
       'test',
       'tests/broker/longest-requests.test.ts',
+      'tests/broker/worst-clients.test.ts',
       'tests/compat',
       'tests/simulation',
       'tests/provision',
       'tests/packaging',
       'tests/broker/security',
       'tests/broker/network/tls',
-      'tests/hosts/watching.test.ts',
-      'tests/hosts/recovery.test.ts',
-      'tests/hosts/certificates.test.ts',
-      'tests/hosts/several-brokers.test.ts',
+      'tests/hosts',
       '--minutes=180',
     ],
   },

@@ -5,6 +5,8 @@ export interface Words {
   readonly patterns: readonly string[]
   /** A commit. Only tests that are concerned by changes since this commit will run. */
   readonly changedSince?: string
+  /** Set if the slow suites of other days shall run too. */
+  readonly all?: true
   /** The time limit of the whole run. */
   readonly minutes: number
   /** For jest, with their values. */
@@ -24,9 +26,15 @@ export function readWords(words: readonly string[]): Words {
     const [name, value] = word.split('=', 2)
     if (name === '--changed') changedSince = value ?? 'HEAD'
     else if (name === '--minutes') minutes = positive(value)
-    else options.push(word)
+    else if (word !== '--all') options.push(word)
   }
-  return { patterns, minutes, options, ...(changedSince !== undefined && { changedSince }) }
+  return {
+    patterns,
+    minutes,
+    options,
+    ...(words.includes('--all') && { all: true }),
+    ...(changedSince !== undefined && { changedSince }),
+  }
 }
 
 function positive(text = ''): number {
