@@ -85,7 +85,10 @@ export class ClusterChanges {
 
   #countElections(changes: readonly Change[]): void {
     const decided = changes.filter(({ before, after }) => after.leaderEpoch > before.leaderEpoch)
-    const elected = decided.filter(({ after }) => after.leader !== NO_LEADER)
+    // The removal of a replica begins a new epoch, too.
+    const isRemoval = ({ before, after }: Change): boolean =>
+      after.leader === before.leader && before.replicas.some((id) => !after.replicas.includes(id))
+    const elected = decided.filter((change) => change.after.leader !== NO_LEADER && !isRemoval(change))
     const unclean = elected.filter(({ before, after }) => !holdersOf(before).has(after.leader))
     const offline = changes.filter(
       ({ before, after }) => before.leader !== NO_LEADER && after.leader === NO_LEADER,

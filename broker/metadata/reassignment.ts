@@ -44,7 +44,7 @@ export function decideReassignments(image: MetadataImage, topics?: Iterable<stri
       decisions.push({
         topic: topic.name,
         expected,
-        next: withLeader(expected, leader, replicas),
+        next: fencing(expected, replicas, withLeader(expected, leader, replicas)),
         assignment: { replicas, addingReplicas: [], removingReplicas: [] },
       })
       if (decisions.length === MAX_REASSIGNED_AT_ONCE) return decisions
@@ -131,7 +131,20 @@ function stateOn(
     )
   }
   const next = leader === -1 || replicas.includes(leader) ? leader : firstToLead(candidates, broker)
-  return { ...withLeader(expected, next, isr), isrRevision }
+  return fencing(expected, replicas, { ...withLeader(expected, next, isr), isrRevision })
+}
+
+/**
+ * Begins a new leader epoch if a replica goes. Until its broker hears of that, it still fetches with the log that it is
+ * about to delete. If the next reassignment adds it again, these fetches must not make it an in-sync replica.
+ */
+function fencing(
+  expected: PartitionImage,
+  replicas: readonly number[],
+  next: PartitionState,
+): PartitionState {
+  const isRemoving = expected.replicas.some((id) => !replicas.includes(id))
+  return isRemoving ? { ...next, leaderEpoch: expected.leaderEpoch + 1 } : next
 }
 
 /**

@@ -81,7 +81,7 @@ test.each([
   // what is there                                        alive        before                                      after
   ['no reassignment', '1 2 3', '1@5 [1 2 3] of [1 2 3]', 'no change'],
   ['one whose new replica has everything', '1 2 3', '1@5 [1 2 3] of [2 3 1] +[3] -[1]', '2@6 [2 3] of [2 3]'],
-  ['one whose leader stays', '1 2 3', '2@5 [3 2 1] of [2 3 1] +[3] -[1]', '2@5 [2 3] of [2 3]'],
+  ['one whose leader stays', '1 2 3', '2@5 [3 2 1] of [2 3 1] +[3] -[1]', '2@6 [2 3] of [2 3]'],
   ['a new replica that is not in sync', '1 2 3', '1@5 [1 2] of [2 3 1] +[3] -[1]', 'no change'],
   [
     'a former replica that is to stay and is not in sync',
@@ -92,7 +92,7 @@ test.each([
   ['a new replica whose broker has gone', '1 2', '1@5 [1 2 3] of [2 3 1] +[3] -[1]', 'no change'],
   ['a new replica in another life', "1 2 3'", '1@5 [1 2 3] of [2 3 1] +[3] -[1]', 'no change'],
   ['more replicas', '1 2 3', '1@5 [1 2 3] of [1 2 3] +[2 3]', '1@5 [1 2 3] of [1 2 3]'],
-  ['fewer replicas', '1 2 3', '1@5 [1 2 3] of [1 2 3] -[3]', '1@5 [1 2] of [1 2]'],
+  ['fewer replicas', '1 2 3', '1@5 [1 2 3] of [1 2 3] -[3]', '1@6 [1 2] of [1 2]'],
   ['fewer replicas, of which one is not in sync', '1 2 3', '3@5 [1 3] of [1 2 3] -[3]', 'no change'],
   ['the first new one on its way out', '1 2! 3', '1@5 [1 2 3] of [2 3 1] +[2 3] -[1]', '3@6 [2 3] of [2 3]'],
   ['the first new one short of space', '1 2_ 3', '1@5 [1 2 3] of [2 3 1] +[2 3] -[1]', '3@6 [2 3] of [2 3]'],
@@ -111,13 +111,13 @@ test.each([
   ['fewer replicas', '1 2 3', '1@5 [1 2 3] of [1 2 3]', '1 2', '1@5 [1 2 3] of [1 2 3] -[3]'],
   ['what is there', '1 2 3', '1@5 [1 2 3] of [1 2 3]', '1 2 3', 'no change'],
   ['what is under way', '1 2 3', '1@5 [1 2] of [2 3 1] +[3] -[1]', '2 3', 'no change'],
-  ['to take it back', '1 2 3', '1@5 [1 2] of [2 3 1] +[3] -[1]', null, '1@5 [1 2] of [2 1]'],
+  ['to take it back', '1 2 3', '1@5 [1 2] of [2 3 1] +[3] -[1]', null, '1@6 [1 2] of [2 1]'],
   [
     'to take it back when it is nearly done',
     '1 2 3',
     '1@5 [1 2 3] of [2 3 1] +[3] -[1]',
     null,
-    '1@5 [1 2] of [2 1]',
+    '1@6 [1 2] of [2 1]',
   ],
   [
     'to take it back from a new leader',
@@ -138,9 +138,9 @@ test.each([
     '1 2 3 4',
     '1@5 [1 2] of [2 3 1] +[3] -[1]',
     '2 4',
-    '1@5 [1 2] of [2 4 1] +[4] -[1]',
+    '1@6 [1 2] of [2 4 1] +[4] -[1]',
   ],
-  ['the former ones, named', '1 2 3', '1@5 [1 2] of [2 3 1] +[3] -[1]', '1 2', '1@5 [1 2] of [1 2]'],
+  ['the former ones, named', '1 2 3', '1@5 [1 2] of [2 3 1] +[3] -[1]', '1 2', '1@6 [1 2] of [1 2]'],
   [
     'a replica that is down to stay',
     '1 2 4',
