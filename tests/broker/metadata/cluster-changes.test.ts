@@ -67,6 +67,15 @@ test('the election of an eligible replica does not count as unclean', () => {
   expect([changes.elections, changes.uncleanElections, lines]).toEqual([1, 0, []])
 })
 
+test('the new epoch after the removal of a replica does not count as an election', () => {
+  const { metadata, changes } = scene(BROKER)
+  const publish = (state: PartitionImage): void =>
+    metadata.setTopics({ ...topicImage('t', 'id', 1), partitions: [state] })
+  publish({ ...partition(0, '1@0 [1 2]'), replicas: [1, 2] })
+  publish({ ...partition(0, '1@1 [1]'), replicas: [1] })
+  expect(changes.elections).toBe(0)
+})
+
 test('ignores elections by other controllers, and the first leaders of a topic that was created again', () => {
   const { metadata, changes, publish } = scene(2)
   publish('1@0 [1 2]')
