@@ -62,6 +62,17 @@ export function isRemembered(forgotten: PartitionState, found: PartitionState): 
   return found.leader === NO_LEADER && hasSameMembers(found.isr, forgotten.isr)
 }
 
+/** The revision alone does not tell, because a restored quorum gives out revisions again. */
+export function isSameState(a: PartitionImage, b: PartitionImage): boolean {
+  return (
+    a.stateRevision === b.stateRevision &&
+    a.leaderEpoch === b.leaderEpoch &&
+    a.leader === b.leader &&
+    hasSameMembers(a.isr, b.isr) &&
+    (a.eligible?.size ?? 0) === (b.eligible?.size ?? 0)
+  )
+}
+
 function hasSameMembers(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((id) => b.includes(id))
 }

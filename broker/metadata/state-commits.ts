@@ -13,6 +13,7 @@ import type { MetadataImage, TopicImage } from './image.ts'
 import { brokerKey, encodePartitionState, type PartitionState, partitionStateKey } from './keys.ts'
 import { countNodes } from './nodes.ts'
 import { topicChanges } from './reassignment.ts'
+import { isSameState } from './rewound.ts'
 import { MAX_OPERATIONS, type Change, type Condition } from './store.ts'
 
 /** Transactions of one call at the same time. Other callers need the store as well. */
@@ -149,9 +150,11 @@ export function isAsDecided(
   now: MetadataImage,
 ): boolean {
   const topic = now.topics.get(name)
+  const found = topic?.partitions[expected.index]
   return (
-    topic?.partitions[expected.index]?.stateRevision === expected.stateRevision &&
-    (assignment === undefined || topic.revision === image.topics.get(name)?.revision) &&
+    found !== undefined &&
+    isSameState(found, expected) &&
+    (assignment === undefined || topic!.revision === image.topics.get(name)?.revision) &&
     next.isr.every((id) => now.brokers.get(id)?.revision === image.brokers.get(id)?.revision)
   )
 }

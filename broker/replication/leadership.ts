@@ -3,6 +3,7 @@
  * replica set (ISR), and the changes to it that are under way. Each epoch gets a new instance.
  */
 import type { PartitionImage } from '../metadata/image.ts'
+import { isSameState } from '../metadata/rewound.ts'
 import { StoreUnavailableError } from '../metadata/store.ts'
 import { KafkaError } from '../protocol/errors.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -128,7 +129,7 @@ export class Leadership {
   /** The quorum has changed the partition within this epoch. Proposals for earlier states are void. */
   stateChanged(state: PartitionImage): void {
     // If only the assignment has changed, the quorum may still carry out a proposal.
-    if (state.stateRevision !== this.#state.stateRevision) this.#maximalIsr = new Set(state.isr)
+    if (!isSameState(state, this.#state)) this.#maximalIsr = new Set(state.isr)
     this.#state = state
     this.#updateFollowers(state)
     this.#reviewDeletions()

@@ -19,6 +19,7 @@ import type {
 } from '../metadata/image.ts'
 import { type ReplicaSet, hasReplica } from '../metadata/unavailable-replicas.ts'
 import { isSameAssignment } from '../metadata/reassignment.ts'
+import { isSameState } from '../metadata/rewound.ts'
 import { peerEndpointOf } from '../metadata/endpoints.ts'
 import type { Network } from '../network/network.ts'
 import type { Peer } from '../network/peer.ts'
@@ -398,7 +399,8 @@ export class ReplicaManager {
       return wanted !== undefined || partition !== undefined || isStray
     }
     const { topicId, state } = partition
-    if (topicId !== wanted.topic.id || state?.stateRevision !== wanted.state.stateRevision) return true
+    if (topicId !== wanted.topic.id || state === undefined) return true
+    if (!isSameState(state, this.#asOfThisLife(wanted.state))) return true
     // The assignment changes without the state when an unreadable topic is repaired.
     return !isSameAssignment(state, wanted.state)
   }

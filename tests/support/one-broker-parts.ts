@@ -23,6 +23,7 @@ import { followDynamicSettings } from '../../broker/metadata/follow-settings.ts'
 import { Controller } from '../../broker/metadata/controller.ts'
 import type { TopicImage } from '../../broker/metadata/image.ts'
 import { openStore } from '../../broker/metadata/open-store.ts'
+import type { MetadataStore } from '../../broker/metadata/store.ts'
 import type { Partition } from '../../broker/replication/partition.ts'
 import { ReplicaManager } from '../../broker/replication/replica-manager.ts'
 import { replicationThrottles } from '../../broker/replication/replication-throttle.ts'
@@ -46,6 +47,8 @@ const PATIENCE_MS = 60_000
 const CLUSTER_ID = 'Y2x1c3Rlcm9mdGhlc2V0cw'
 
 export interface PartsOptions {
+  /** Default: the embedded store, in the directory. */
+  readonly store?: MetadataStore
   readonly settings?: Readonly<Record<string, string>>
   /** The directory of an earlier run. Default: a new one, which `close` removes. */
   readonly directory?: string
@@ -84,7 +87,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
     ...options.settings,
   })
   const common = { clock: new BrokerClock(systemClock), logger: silentLogger }
-  const metadata = new ClusterMetadata({ store: openStore(quorum, common), ...common })
+  const metadata = new ClusterMetadata({ store: options.store ?? openStore(quorum, common), ...common })
   await metadata.open(PATIENCE_MS)
   followDynamicSettings(metadata, config, silentLogger)
   const endpoint = { listener: 'PLAINTEXT', securityProtocol: 'PLAINTEXT', host: '127.0.0.1', port: 9092 }

@@ -204,6 +204,7 @@ test('after all replicas have stopped, only the last in-sync one can lead again'
     stop 1
     stop 2
     t-0: 3@2 [3]
+    isr t-0 3
     stop 3
     start 1
     t-0: -@3 [3]

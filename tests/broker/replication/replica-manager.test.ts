@@ -12,6 +12,7 @@ import {
 } from '../../../broker/metadata/keys.ts'
 import { newUuid } from '../../../broker/metadata/new-uuid.ts'
 import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { MemoryQuorum } from '../../support/memory-quorum.ts'
 import { type OneBrokerParts, openParts, type PartsOptions } from '../../support/one-broker-parts.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -70,6 +71,19 @@ test('leads the partitions that the quorum assigns to it, and checks the leader 
   expect(errorOf(() => parts.replicas.leader('orders', 0, leaderEpoch))).toBe('FENCED_LEADER_EPOCH')
 })
 
+test('notices a new state to which a restored quorum has given the revision of the old one', async () => {
+  const quorum = new MemoryQuorum()
+  await parts.close()
+  parts = await openParts({ directory: path.join(directory, 'restored'), store: quorum.store() })
+  const old = (await parts.createTopic('orders')).partitions[0]!
+  const { revision, tree } = quorum.backup()
+  const key = partitionStateKey('orders', 0)
+  const value = encodePartitionState({ leader: 1, leaderEpoch: 1, isr: [1] }, 1)
+  quorum.restore({ revision, tree: new Map(tree).set(key, { ...tree.get(key)!, value }) })
+  expect(await parts.metadata.changePartition('orders', old, old)).toBe(false)
+  await waitUntil(() => parts.partition('orders').leaderEpoch === 1, 'the new epoch is taken over')
+})
+
 test('reports every change of its role in a partition', async () => {
   const changes: string[] = []
   const stop = parts.replicas.onLeadership(({ topic, role, leaderEpoch }) =>
@@ -121,7 +135,6 @@ describe('sets a log aside instead of deleting it if', () => {
   test.each([
     ['its topic has another id', (id: string) => ({ id: `${id.slice(1)}A`, assignment: [[1]] })],
     ['its topic has fewer partitions', (id: string) => ({ id, assignment: [] })],
-    ['others are to have the only replica in sync', (id: string) => ({ id, assignment: [[2]] })],
   ])('%s', async (_why, written) => {
     const { id } = await parts.createTopic('orders')
     await append('orders', ['precious'])
@@ -130,6 +143,18 @@ describe('sets a log aside instead of deleting it if', () => {
     const kept = path.join(directory, 'logs', strays()[0]!, '00000000000000000000.log')
     expect(readFileSync(kept).includes('precious')).toBe(true)
   })
+})
+
+test('goes on serving the only in-sync replica if the assignment names other brokers', async () => {
+  const { id } = await parts.createTopic('orders')
+  await append('orders', ['precious'])
+  await parts.metadata.commit(
+    [],
+    [{ key: topicKey('orders'), value: encodeTopic({ id, assignment: [[2]] }) }],
+  )
+  await waitUntil(() => parts.partition('orders').state!.replicas.includes(2), 'the assignment is applied')
+  await append('orders', ['more'])
+  expect([parts.replicas.leader('orders', 0).highWatermark, strays()]).toEqual([2, []])
 })
 
 describe('a topic whose metadata cannot be read', () => {
