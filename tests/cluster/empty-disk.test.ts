@@ -81,7 +81,8 @@ async function loseTheLastInSync(topic: string): Promise<void> {
   await createWithRecords(topic)
   await Promise.all([cluster.kill(2), cluster.kill(3)])
   await client.waitForIsr(topic, 1)
-  await client.write(topic, 0, ['only there'])
+  // Until broker 1 has acknowledged a record alone, the others may still be eligible to lead.
+  for (const index of [0, 1, 2, 3]) await client.write(topic, index, ['only there'])
   await cluster.kill(1)
   for (const dir of dirsOf(1)) rmSync(dir, { recursive: true })
   await Promise.all([1, 2, 3].map(start))
