@@ -1,5 +1,5 @@
 /**
- * The slowest suites take turns, so that a whole `npm test` ends within half an hour on two cores. Each day has one group.
+ * The slowest suites take turns, so that `npm test` stays short enough for CI. Each day has one group.
  * `--all`, `--changed` and a path choose without regard to the day.
  */
 import path from 'node:path'
