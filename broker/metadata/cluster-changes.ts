@@ -10,6 +10,7 @@ import type { Logger } from '../runtime/logger.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { holdersOf } from './eligible-replicas.ts'
 import type { ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'
+import { losesReplica } from './reassignment.ts'
 
 const NAMED_PARTITIONS = 10
 const NO_LEADER = -1
@@ -87,7 +88,7 @@ export class ClusterChanges {
     const decided = changes.filter(({ before, after }) => after.leaderEpoch > before.leaderEpoch)
     // The removal of a replica begins a new epoch, too.
     const isRemoval = ({ before, after }: Change): boolean =>
-      after.leader === before.leader && before.replicas.some((id) => !after.replicas.includes(id))
+      after.leader === before.leader && losesReplica(before, after.replicas)
     const elected = decided.filter((change) => change.after.leader !== NO_LEADER && !isRemoval(change))
     const unclean = elected.filter(({ before, after }) => !holdersOf(before).has(after.leader))
     const offline = changes.filter(

@@ -143,8 +143,12 @@ function fencing(
   replicas: readonly number[],
   next: PartitionState,
 ): PartitionState {
-  const isRemoving = expected.replicas.some((id) => !replicas.includes(id))
-  return isRemoving ? { ...next, leaderEpoch: expected.leaderEpoch + 1 } : next
+  return losesReplica(expected, replicas) ? { ...next, leaderEpoch: expected.leaderEpoch + 1 } : next
+}
+
+/** Whether `replicas` lack one of the replicas that the partition had before. */
+export function losesReplica(before: PartitionAssignment, replicas: readonly number[]): boolean {
+  return before.replicas.some((id) => !replicas.includes(id))
 }
 
 /**
