@@ -6,10 +6,10 @@
  * compacted, the cleaner sleeps for `log.cleaner.backoff.ms`. Each round also applies retention to the compacted
  * logs.
  *
- * A log that cannot be compacted, for example because it is damaged, is skipped until the next start or until a
- * `log.cleaner.*` setting changes. Skipped logs get no retention either. The other logs are still compacted. A log
- * that was truncated or moved during its compaction is not skipped: a later round may choose it again. A log whose
- * data key is missing is not compacted for a minute.
+ * A log that cannot be compacted, for example because it is damaged, is skipped for an hour or until a
+ * `log.cleaner.*` setting changes. Replication may have repaired it by then. Skipped logs get no retention either.
+ * The other logs are still compacted. A log that was truncated or moved during its compaction is not skipped: a later
+ * round may choose it again. A log whose data key is missing is not compacted for a minute.
  */
 import type { Config } from '../../config/config.ts'
 import { KafkaError } from '../../protocol/errors.ts'
@@ -27,6 +27,7 @@ import { type DirtyRange, dirtyRangeOf } from './dirty-range.ts'
 import { WorkSlices } from './work-slices.ts'
 
 const WITHOUT_KEY_PAUSE_MS = 60_000
+const SET_ASIDE_MS = 3_600_000
 
 export interface LogCleanerOptions {
   readonly logs: () => Iterable<PartitionLog>
@@ -63,7 +64,8 @@ export class LogCleaner {
   readonly #options: LogCleanerOptions
   readonly #logger: Logger
   readonly #stop = new AbortController()
-  readonly #setAside = new Set<PartitionLog>()
+  /** Logs that could not be compacted, with the time of the next attempt. */
+  readonly #setAside = new Map<PartitionLog, number>()
   /** Logs that lacked a data key, with the time of their next compaction. */
   readonly #pausedUntilMs = new WeakMap<PartitionLog, number>()
   readonly #unsubscribe: () => void
@@ -105,7 +107,9 @@ export class LogCleaner {
   /** Compacts one log if any qualifies. Resolves to whether it did. Never rejects. */
   async round(): Promise<boolean> {
     const logs = [...this.#options.logs()].filter((log) => isCompacted(log) && log.isUsable)
-    for (const log of this.#setAside) if (!logs.includes(log)) this.#setAside.delete(log)
+    const nowMs = this.#options.clock.monotonicMs()
+    for (const [log, untilMs] of this.#setAside)
+      if (untilMs <= nowMs || !logs.includes(log)) this.#setAside.delete(log)
     const cleanable = logs.filter((log) => !this.#setAside.has(log))
     await this.#rollOverdue(cleanable)
     const candidate = this.#dirtiest(cleanable)
@@ -246,8 +250,8 @@ export class LogCleaner {
     } else if (isFileError(error)) {
       log.failure(error)
     } else {
-      this.#setAside.add(log)
-      this.#logger.error({ ...place, reason, err: error }, 'log cannot be compacted, set aside')
+      this.#setAside.set(log, this.#options.clock.monotonicMs() + SET_ASIDE_MS)
+      this.#logger.error({ ...place, reason, err: error }, 'log cannot be compacted, set aside for an hour')
     }
   }
 

@@ -123,6 +123,21 @@ test('stops compacting a damaged log, logs where the damage is, and compacts the
   expect(scene.cleaner.uncleanableLogs).toBe(0)
 })
 
+test('compacts a damaged log within an hour of its repair', async () => {
+  await begin()
+  await write(scene.log, 40)
+  const file = scene.files.open('/logs/t-0/00000000000000000000.log')
+  const whole = Buffer.alloc(6)
+  file.read(whole, 100)
+  file.write([Buffer.from('damage')], 100)
+  expect(await scene.compact()).toBe(0)
+  file.write([whole], 100)
+  expect(await scene.compact()).toBe(0)
+  scene.clock.advance(DAY_MS / 24)
+  expect(await scene.compact()).toBe(1)
+  expect(scene.cleaner.uncleanableLogs).toBe(0)
+})
+
 test('postpones compaction if the disk is full, and keeps the log directory online', async () => {
   const files = new FullFiles(new CrashingFiles())
   await begin({ files })
