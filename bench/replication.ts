@@ -53,7 +53,8 @@ async function run(options: PartOptions): Promise<PartResults> {
       const title = `1000 B, acks=all, ${partitions} partition${partitions === 1 ? '' : 's'}`
       if (!title.includes(only)) continue
       for (let round = 1; round <= rounds; round += 1) {
-        for (const cluster of clusters) {
+        // A cluster may still be deleting its last topic while the other one is measured. So they take turns at being first.
+        for (const cluster of round % 2 === 1 ? clusters : clusters.toReversed()) {
           const load = { topic: `replicated-${partitions}-${round}`, partitions, records }
           const done = await produce(cluster, load, options)
           report(`${title}, round ${round}, ${cluster.name}: ${describeMeasured(done.measured)}`)
