@@ -1,7 +1,7 @@
 /** kafka-e2e-latency: measures the time from a producer to a consumer, with one record under way at a time. */
 import { isDeepStrictEqual } from 'node:util'
 
-import { createTopics } from '../../client/admin/topics.ts'
+import { createTopics } from '../../client/admin/topic-changes.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import type { ConsumedRecord, Consumer } from '../../client/consumer/consumer.ts'
 import { Producer, producerOptionsOf } from '../../client/producer/producer.ts'

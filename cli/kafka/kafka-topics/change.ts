@@ -1,10 +1,6 @@
 /** kafka-topics --create, --alter and --delete. */
-import {
-  createPartitions,
-  createTopics,
-  deleteTopics,
-  type TopicListing,
-} from '../../../client/admin/topics.ts'
+import { createPartitions, createTopics, deleteTopics } from '../../../client/admin/topic-changes.ts'
+import type { TopicListing } from '../../../client/admin/topics.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { ToolError } from '../../failures.ts'
 import type { Call } from '../kafka-topics.ts'

@@ -11,7 +11,7 @@ import {
 } from '../../../broker/protocol/records/transaction-records.ts'
 import type { Encodable, Fields, Message } from '../../../broker/protocol/schema.ts'
 import { ByteWriter } from '../../../broker/protocol/writer.ts'
-import { createTopics } from '../../../client/admin/topics.ts'
+import { createTopics } from '../../../client/admin/topic-changes.ts'
 import { Producer, type ProducerRecord } from '../../../client/producer/producer.ts'
 import type { Scene, Script } from '../harness/script.ts'
 

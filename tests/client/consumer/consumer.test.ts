@@ -3,7 +3,7 @@ import path from 'node:path'
 
 import { CODECS } from '../../../broker/protocol/compression.ts'
 import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
-import { createPartitions } from '../../../client/admin/topics.ts'
+import { createPartitions } from '../../../client/admin/topic-changes.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { Consumer } from '../../../client/consumer/consumer.ts'
 import { ClosedError } from '../../../client/errors.ts'

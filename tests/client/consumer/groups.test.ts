@@ -1,4 +1,4 @@
-import { createPartitions } from '../../../client/admin/topics.ts'
+import { createPartitions } from '../../../client/admin/topic-changes.ts'
 import type { ConsumerOptions } from '../../../client/consumer/consumer.ts'
 import { cooperativeStickyAssignor, roundRobinAssignor } from '../../../client/consumer/group/assignors.ts'
 import { CommitFailedError } from '../../../client/consumer/group/offsets.ts'

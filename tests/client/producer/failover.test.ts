@@ -1,5 +1,5 @@
 /** The producer while the leaders of its partitions die. */
-import { createTopics } from '../../../client/admin/topics.ts'
+import { createTopics } from '../../../client/admin/topic-changes.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { Producer } from '../../../client/producer/producer.ts'
 import { useCluster } from '../../support/use-cluster.ts'

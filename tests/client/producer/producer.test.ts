@@ -1,6 +1,7 @@
 /** The producer without transactions, against a real broker. A proxy in between loses and refuses requests. */
 import { CODECS } from '../../../broker/protocol/compression.ts'
-import { createPartitions, deleteTopics, listTopics } from '../../../client/admin/topics.ts'
+import { createPartitions, deleteTopics } from '../../../client/admin/topic-changes.ts'
+import { listTopics } from '../../../client/admin/topics.ts'
 import { partitionOfKey, roundRobin } from '../../../client/producer/partitioner.ts'
 import type { DeliveryCallback, Producer, ProducerRecord } from '../../../client/producer/producer.ts'
 import { freePorts } from '../../support/free-ports.ts'

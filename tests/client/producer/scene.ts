@@ -4,7 +4,7 @@
  */
 import process from 'node:process'
 
-import { createTopics, type NewTopic } from '../../../client/admin/topics.ts'
+import { createTopics, type NewTopic } from '../../../client/admin/topic-changes.ts'
 import { Cluster, type ClusterOptions } from '../../../client/cluster.ts'
 import { Producer, type ProducerOptions } from '../../../client/producer/producer.ts'
 import { kafkaTools } from '../../setup/kafka-tools.ts'
