@@ -47,6 +47,7 @@ import { type Network, tcp } from './network/network.ts'
 import { Peer } from './network/peer.ts'
 import { RequestMemory } from './network/request-memory.ts'
 import type { BrokerTls } from './network/tls/broker-tls.ts'
+import { hasCrcInstruction } from './protocol/crc32c.ts'
 import { logEnds } from './replication/log-ends.ts'
 import { ReplicaManager } from './replication/replica-manager.ts'
 import { replicationThrottles } from './replication/replication-throttle.ts'
@@ -80,6 +81,8 @@ const IN_FLIGHT_GRACE_MS = 1_000
 
 /** Limit on the unused buffers that are kept for later responses. */
 const MAX_UNUSED_BUFFER_BYTES = 64 * 1024 * 1024
+const SLOW_CHECKSUMS =
+  'checksums are slow, because the processor has no CRC-32C instruction (SSE 4.2). Give the virtual machine the processor type "host"'
 
 export interface Surroundings {
   readonly network: Network
@@ -186,6 +189,7 @@ export class BrokerServer {
     const startedMs = this.#options.clock.monotonicMs()
     for (const warning of checkSecuritySettings(config))
       this.#logger.warn({ warning }, 'check this security setting')
+    if (!hasCrcInstruction) this.#logger.warn({}, SLOW_CHECKSUMS)
     if (config.listeners.some(({ securityProtocol }) => usesTls(securityProtocol))) await this.#openTls()
     const { metadata, clusterId } = await this.#openMetadata()
     this.#metadata = metadata
