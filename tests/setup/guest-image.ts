@@ -13,7 +13,7 @@ import { aptInstall } from './apt.ts'
 import { TOOLS_FOLDER, type Availability, type Prerequisite } from './prerequisite.ts'
 
 export const QEMU = 'qemu-system-x86_64'
-const FOLDER = path.join(TOOLS_FOLDER, 'guest-bookworm-1')
+const FOLDER = path.join(TOOLS_FOLDER, 'guest-bookworm-2')
 const FILES = {
   kernel: path.join(FOLDER, 'kernel'),
   /** It must not be written to. */
@@ -28,7 +28,7 @@ const TOOLS = ['qemu-system-x86', 'mmdebstrap', 'debian-archive-keyring', 'e2fsp
 /** The cloud kernel mounts ext4 on NVMe by itself. Its package asks for an initramfs anyway, and gets the smallest. */
 const BUILD = String.raw`
 mmdebstrap --variant=minbase --include=linux-image-cloud-amd64,tiny-initramfs \
-  --include=systemd-sysv,udev,dbus,openssh-server,sudo,cryptsetup-bin,dmsetup,e2fsprogs bookworm root
+  --include=systemd-sysv,udev,dbus,openssh-server,sudo,cryptsetup-bin,dmsetup,e2fsprogs,iproute2 bookworm root
 chroot root useradd --create-home ubuntu
 echo 'ubuntu ALL=(ALL) NOPASSWD:ALL' > root/etc/sudoers.d/90-ubuntu
 ssh-keygen -q -t ed25519 -N '' -f identity
@@ -39,7 +39,7 @@ printf '[Match]\nType=ether\n[Network]\nAddress=10.0.2.15/24\nLinkLocalAddressin
 chroot root systemctl enable systemd-networkd
 chroot root systemctl mask timers.target getty.target e2scrub_reap.service systemd-logind.service
 cp root/boot/vmlinuz-* kernel
-mkfs.ext4 -q -d root system 700M
+mkfs.ext4 -q -d root system 3G
 rm -rf --one-file-system root`
 
 async function find(): Promise<Availability<GuestImage>> {

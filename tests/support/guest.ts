@@ -19,8 +19,14 @@ import { waitUntil } from './wait-until.ts'
 
 export const GUEST_DEVICE = '/dev/disk/by-id/virtio-data'
 const VOLUME = 'virtio-blk-pci,drive=data,serial=data'
-const VOLUME_MIB = 64
-const TIMEOUT_MS = 300_000
+const TIMEOUT_MS = 600_000
+
+export interface GuestOptions {
+  readonly memoryMiB?: number
+  readonly volumeMiB?: number
+  /** Further keys of cluster.yaml. */
+  readonly keys?: Readonly<Record<string, unknown>>
+}
 
 export class Guest {
   /** A cluster with the guest as its only node. */
@@ -30,31 +36,38 @@ export class Guest {
   readonly volumeFile: string
   readonly #image: GuestImage
   readonly #folder: string
+  readonly #memoryMiB: number
   #qemu: (Pick<Subprocess, 'stdin' | 'kill'> & Promise<unknown>) | undefined
   #node: Node | undefined
 
-  private constructor(image: GuestImage, folder: string, port: number) {
+  private constructor(
+    image: GuestImage,
+    folder: string,
+    port: number,
+    { memoryMiB = 384, keys }: GuestOptions,
+  ) {
     const hostKeys = [readFileSync(image.hostKeyFile, 'utf8').trim()]
     const nodes = [
       { id: 1, address: '10.0.2.15', sshAddress: '127.0.0.1', hostKeys, dataDevice: GUEST_DEVICE },
     ]
     const ssh = { user: 'ubuntu', port, identityFile: image.identityFile }
     this.file = parseClusterFile(
-      JSON.stringify({ name: 'guest', nodes, ssh }),
+      JSON.stringify({ name: 'guest', nodes, ssh, ...keys }),
       path.join(folder, 'cluster.yaml'),
     )
     this.target = { inventory: inventoryFromClusterFile(this.file)!, clusterFile: this.file }
     this.volumeFile = path.join(folder, 'data')
     this.#image = image
     this.#folder = folder
+    this.#memoryMiB = memoryMiB
   }
 
   /** Makes a guest with a blank volume in a new folder. It does not run yet. */
-  static async make(image: GuestImage, folder: string): Promise<Guest> {
+  static async make(image: GuestImage, folder: string, options: GuestOptions = {}): Promise<Guest> {
     mkdirSync(folder)
-    const guest = new Guest(image, folder, await freePorts(1))
+    const guest = new Guest(image, folder, await freePorts(1), options)
     writeFileSync(guest.volumeFile, '')
-    truncateSync(guest.volumeFile, VOLUME_MIB * 2 ** 20)
+    truncateSync(guest.volumeFile, (options.volumeMiB ?? 64) * 2 ** 20)
     await guest.replaceMachine()
     return guest
   }
@@ -77,7 +90,7 @@ export class Guest {
     const options = [
       // The guest's clock counts instructions. Otherwise a busy machine lets the time limits of its boot run out.
       '-accel tcg -icount shift=1',
-      '-m 384 -nodefaults -display none -monitor stdio -serial file:console -device virtio-rng-pci',
+      `-m ${this.#memoryMiB} -nodefaults -display none -monitor stdio -serial file:console -device virtio-rng-pci`,
       '-drive id=system,file=system,format=raw,if=none -device nvme,drive=system,serial=system',
       '-drive id=data,file=data,format=raw,if=none',
       `-nic user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`,

@@ -10,6 +10,7 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 
+import { provisionHosts } from '../../../provision/apply/apply-hosts.ts'
 import { destroyHosts } from '../../../provision/apply/destroy-hosts.ts'
 import { parseClusterFile, type ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { KEY_FILE, MAPPED_DEVICE, crypttabLine, whyLocked } from '../../../provision/commands/encryption.ts'
@@ -25,9 +26,10 @@ import { ENCRYPTION_PAGE, encryptionOf, lookForErasure } from '../../../provisio
 import { lookAtKernel } from '../../../provision/steps/kernel.ts'
 import { RecoveryKeys } from '../../../provision/steps/recovery-keys.ts'
 import { lookAtUser } from '../../../provision/steps/user.ts'
+import { etcd, type EtcdProgram } from '../../setup/etcd.ts'
 import { guestImage, type GuestImage } from '../../setup/guest-image.ts'
 import { GUEST_DEVICE, Guest } from '../../support/guest.ts'
-import { describeWith } from '../../support/requires.ts'
+import { both, describeWith } from '../../support/requires.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 import { isSoak } from '../../support/soak.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
@@ -419,4 +421,43 @@ function onGuest(image: GuestImage): void {
   )
 }
 
-if (isSoak) await describeWith(guestImage, 'on a virtual machine', onGuest)
+/** QEMU's default processor has no instruction for checksums, so this also tests a broker without it. */
+function withBroker([image, { path: etcdFile }]: readonly [GuestImage, EtcdProgram]): void {
+  const RECORD = 'a record that nobody else may read'
+  let guest: Guest
+
+  const tool = (line: string, stdin = ''): Promise<string> =>
+    guest.run(`runuser --login kafka --command '${line} --topic secrets'`, stdin)
+
+  afterAll(() => guest.cutPower())
+
+  test('a provisioned broker keeps a record through a power cut, and the raw device does not show it', async () => {
+    const keys = {
+      accept: ['os', 'cores', 'memory', 'disk'],
+      quorum: { etcd: { file: etcdFile } },
+      broker: { settings: { 'log.flush.interval.messages': 1 } },
+    }
+    guest = await Guest.make(image, newPath('guest'), { memoryMiB: 1536, volumeMiB: 1024, keys })
+    await guest.boot()
+    const options = { progress: silentProgress, cache: newPath('cache') }
+    // The emulated processor may start the broker more slowly than a run waits. The next run does the rest.
+    await provisionHosts(guest.target, options).catch(async (error: unknown) => {
+      expect(String(error)).toContain('broker 1 is not registered')
+      await guest.run('systemctl start broker')
+      await provisionHosts(guest.target, options)
+    })
+    await tool('kafka-topics --create')
+    await tool('kafka-console-producer --sync', `${RECORD}\n`)
+    expect(await guest.run(`grep -rl '${RECORD}' ${LOG_FOLDER}`)).toMatch(/secrets-0\/0+\.log$/)
+    expect(await guest.run('cat /home/kafka/kafka/kafka.log')).toContain('checksums are slow')
+    await guest.boot()
+    expect(readFileSync(guest.volumeFile).includes(RECORD)).toBe(false)
+    await guest.run('systemctl is-system-running --wait > /dev/null || true')
+    expect(await tool('kafka-console-consumer --partition 0 --offset earliest --max-messages 1')).toBe(RECORD)
+  }, 3_600_000)
+}
+
+if (isSoak) {
+  await describeWith(guestImage, 'on a virtual machine', onGuest)
+  await describeWith(both(guestImage, etcd), 'with a broker on a virtual machine', withBroker)
+}
