@@ -237,14 +237,15 @@ async function diesAfter(
   return left < 0
 }
 
+const RECORD = 'a record that nobody else may read'
+const AFTER_BOOT = 'systemctl is-system-running --wait > /dev/null || true'
+
 /** The tests build on each other, in this order. The guest boots four times. */
 function onGuest(image: GuestImage): void {
   const TIMEOUT_MS = 900_000
-  const RECORD = 'a record that nobody else may read'
   const WRITE = `echo ${RECORD} > ${LOG_FOLDER}/record; sync ${LOG_FOLDER}/record`
   const READ = `cat ${LOG_FOLDER}/record || journalctl --boot --priority=warning`
   const READ_AHEAD = `lsblk -dno RA ${MAPPED_DEVICE}`
-  const AFTER_BOOT = 'systemctl is-system-running --wait > /dev/null || true'
   let guest: Guest
 
   const isReadable = (): boolean => readFileSync(guest.volumeFile).includes(RECORD)
@@ -423,7 +424,6 @@ function onGuest(image: GuestImage): void {
 
 /** QEMU's default processor has no instruction for checksums, so this also tests a broker without it. */
 function withBroker([image, { path: etcdFile }]: readonly [GuestImage, EtcdProgram]): void {
-  const RECORD = 'a record that nobody else may read'
   let guest: Guest
 
   const tool = (line: string, stdin = ''): Promise<string> =>
@@ -452,7 +452,7 @@ function withBroker([image, { path: etcdFile }]: readonly [GuestImage, EtcdProgr
     expect(await guest.run('cat /home/kafka/kafka/kafka.log')).toContain('checksums are slow')
     await guest.boot()
     expect(readFileSync(guest.volumeFile).includes(RECORD)).toBe(false)
-    await guest.run('systemctl is-system-running --wait > /dev/null || true')
+    await guest.run(AFTER_BOOT)
     expect(await tool('kafka-console-consumer --partition 0 --offset earliest --max-messages 1')).toBe(RECORD)
   }, 3_600_000)
 }
