@@ -233,6 +233,7 @@ export class ClusterMetadata {
       logger: this.#logger,
       image: () => this.image,
       waitFor: (condition, timeoutMs, signal) => this.waitFor(condition, timeoutMs, signal),
+      remove: (former) => this.removeBroker(former),
     })
     await registration.start()
     this.#registration = registration
@@ -476,7 +477,7 @@ export class ClusterMetadata {
     const delta = yield* this.#fold.applyInSteps(update)
     const { image } = this
     this.#lastProducerId = Math.max(this.#lastProducerId, lastProducerId)
-    if (update.reset) this.#registration?.review()
+    if (update.reset) this.#registration?.review(delta.rewound === true)
     if (delta.rewound) void this.#remind(previous)
     // Listeners that are added during this loop have already got this image.
     const listeners = [...this.#listeners]

@@ -6,7 +6,7 @@
 import { setMaxListeners } from 'node:events'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
-import type { Endpoint, LogEnd, LogEnds, MetadataImage } from './image.ts'
+import type { BrokerRegistration, Endpoint, LogEnd, LogEnds, MetadataImage } from './image.ts'
 import { brokerKey, encodeBroker } from './keys.ts'
 import { NO_REPLICAS, type ReplicaSet } from './unavailable-replicas.ts'
 import { StoreUnavailableError, type Lease, type MetadataStore } from './store.ts'
@@ -45,6 +45,8 @@ export interface RegistrationOptions {
     timeoutMs: number,
     signal?: AbortSignal,
   ) => Promise<boolean>
+  /** Removes a registration, and the controller's key if that broker holds it. */
+  readonly remove: (broker: BrokerRegistration) => Promise<boolean>
 }
 
 export class Registration {
@@ -54,6 +56,8 @@ export class Registration {
   #epoch = -1
   /** Revision at which this broker last wrote its registration. */
   #writtenAt = -1
+  /** What a restored quorum had under this broker's id. */
+  #restored: BrokerRegistration | undefined
   #shuttingDown = false
   #isShortOfSpace = false
   #offlineReplicas: ReplicaSet
@@ -141,8 +145,9 @@ export class Registration {
   }
 
   /** Called when the whole tree was read again. A restored quorum may have an earlier value of the registration. */
-  review(): void {
+  review(isRestored: boolean): void {
     const held = this.#options.image().brokers.get(this.brokerId)
+    if (isRestored) this.#restored = held
     if (held?.epoch === this.#epoch && held.revision !== this.#writtenAt) void this.#publish()
   }
 
@@ -201,9 +206,10 @@ export class Registration {
   }
 
   async #tryRegister(): Promise<boolean> {
-    const { broker, sessionTimeoutMs, store } = this.#options
+    const { broker, sessionTimeoutMs, store, image } = this.#options
     const key = brokerKey(broker.id)
     const lease = await store.lease(sessionTimeoutMs, CALL_TIMEOUT_MS)
+    const before = image()
     const result = await store
       .commit(
         { conditions: [{ key, modRevision: 0 }], changes: [{ key, value: this.#value(), lease }] },
@@ -221,22 +227,26 @@ export class Registration {
     this.#epoch = result.revision
     this.#writtenAt = result.revision
     this.#completeSince ??= result.revision
-    void this.#whenLost(lease, result.revision).then((reason) => {
+    void this.#whenLost(lease, result.revision, before).then((reason) => {
       this.#registering = this.#registerAgain(lease, reason)
     })
     return true
   }
 
-  /** Resolves, with the reason, when the lease is lost or another broker has removed the registration. */
-  #whenLost(lease: Lease, epoch: number): Promise<string> {
+  /**
+   * Resolves, with the reason, when the lease is lost or another broker has removed the registration. `before` is the
+   * image from before the registration.
+   */
+  #whenLost(lease: Lease, epoch: number, before: MetadataImage): Promise<string> {
     return new Promise((resolve) => {
       const onLost = (): void => resolve(String(lease.lost.reason))
       if (lease.lost.aborted) return onLost()
       lease.lost.addEventListener('abort', onLost, { once: true })
       // Revisions may go back after a restore. So a registration that the image has shown once counts as removed when
-      // it is missing, whatever the revision is.
+      // it is missing, whatever the revision is. And `before` says nothing, even if its revision is higher.
       let wasShown = false
       const isRemoved = (image: MetadataImage): boolean => {
+        if (image === before) return false
         const isShown = image.brokers.get(this.brokerId)?.epoch === epoch
         wasShown ||= isShown
         return !isShown && (wasShown || image.revision >= epoch)
@@ -266,11 +276,12 @@ export class Registration {
       try {
         // The quorum may still have the lease, although this process has given it up.
         await lost.revoke()
+        await this.#removeRestored()
         if (await this.#tryRegister()) {
           logger.info({ brokerId: broker.id, epoch: this.#epoch }, 'registered again')
           return
         }
-        await this.#vanished(delayMs)
+        if (await this.#vanished(delayMs)) delayMs = FIRST_RETRY_MS
       } catch (error) {
         const level = error instanceof StoreUnavailableError ? 'warn' : 'error'
         if (!signal.aborted) logger[level]({ error, brokerId: broker.id }, 'cannot register again yet')
@@ -278,6 +289,16 @@ export class Registration {
       await clock.sleep(delayMs, signal).catch(() => {})
       delayMs = Math.min(delayMs * 2, MAX_RETRY_MS)
     }
+  }
+
+  /**
+   * A backup may have this broker's registration under a lease that nobody renews. It would last for a whole session,
+   * and so would the controller's key under the same lease.
+   */
+  async #removeRestored(): Promise<void> {
+    const { image, remove } = this.#options
+    const held = image().brokers.get(this.brokerId)
+    if (held !== undefined && held.epoch === this.#restored?.epoch) await remove(held)
   }
 
   #vanished(timeoutMs: number): Promise<boolean> {

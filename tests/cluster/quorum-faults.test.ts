@@ -192,6 +192,13 @@ await describeWith(etcd, 'brokers on an etcd quorum', (program) => {
         ),
       'the logs of the topic that the backup does not have are set aside',
     )
-    await createTopic()
+    // A broker learns at its next renewal that the backup lacks its lease. It is gone for a moment while it registers again.
+    const isCreated = (): Promise<boolean> =>
+      createTopic().then(
+        () => true,
+        (error: unknown) =>
+          /INVALID_REPLICATION_FACTOR/.test(String(error)) ? false : Promise.reject(error),
+      )
+    await waitUntil(isCreated, 'a topic with three replicas is created')
   }, 120_000)
 })

@@ -31,7 +31,7 @@ export interface Backup {
 export class MemoryQuorum {
   readonly #tree = new Map<string, LeasedEntry>()
   readonly #stores = new Set<MemoryStore>()
-  #leases = 0
+  readonly #leases = new Map<string, AbortController>()
   revision = 1
   /** The transactions of all stores. */
   readonly transactions: Transaction[] = []
@@ -61,13 +61,19 @@ export class MemoryQuorum {
   }
 
   lease(ttlMs: number): Lease {
-    const id = `lease-${(this.#leases += 1)}`
+    const id = `lease-${this.#leases.size + 1}`
     const lost = new AbortController()
+    this.#leases.set(id, lost)
     const revoke = async (): Promise<void> => {
       const held = [...this.#tree.values()].filter(({ lease }) => lease === id)
       this.#write(held.map(({ key }) => ({ key, value: null })))
     }
     return { id, ttlMs, lost: lost.signal, revoke }
+  }
+
+  /** Tells the holder that the quorum does not know its lease. */
+  lose({ id }: Lease): void {
+    this.#leases.get(id)!.abort(new Error(`the lease ${id} is lost`))
   }
 
   join(store: MemoryStore): TreeUpdate {

@@ -1,4 +1,6 @@
 /** A quorum is restored from a backup while brokers run. They write back later partition states and accept the rest. */
+import { setImmediate } from 'node:timers/promises'
+
 import { ClusterMetadata } from '../../../broker/metadata/cluster-metadata.ts'
 import { Controller } from '../../../broker/metadata/controller.ts'
 import { EMPTY_IMAGE } from '../../../broker/metadata/image-fold.ts'
@@ -152,6 +154,59 @@ test.each([true, false])(
     expect(metadata.image.brokers.get(1)!.shortOfSpace === true).toBe(isShort)
   },
 )
+
+test('a broker that was restarted since the backup replaces its former registration at once', async () => {
+  const quorum = new MemoryQuorum()
+  const config = { get: () => false as never }
+  const former = await startBroker(quorum, 1)
+  const controller = new Controller({ brokerId: 1, ...former, logger: silentLogger, config })
+  controller.start()
+  await waitUntil(() => controller.isActive, 'the broker is the controller')
+  const backup = quorum.backup()
+  await controller.close()
+  await former.metadata.registration!.close()
+  await former.metadata.close()
+  const { metadata } = await startBroker(quorum, 1)
+
+  // No lease expires here, and the broker's clock stands still.
+  quorum.restore(backup)
+  await waitUntil(
+    () => metadata.image.brokers.get(1)?.epoch === metadata.registration!.epoch,
+    'the broker is registered again',
+  )
+  expect(metadata.image.controller).toBeUndefined()
+})
+
+test('a broker does not replace the registration of another process with its id', async () => {
+  const quorum = new MemoryQuorum()
+  const frozen = await startBroker(quorum, 1)
+  quorum.restore(quorum.backup())
+  frozen.store.hold()
+  await frozen.metadata.registration!.lease!.revoke()
+  const { metadata } = await startBroker(quorum, 1)
+  const { epoch } = metadata.registration!
+  const commits = quorum.transactions.length
+
+  frozen.store.resume()
+  await waitUntil(() => quorum.transactions.length > commits, 'the first process tries to register again')
+  await setImmediate()
+  expect(metadata.image.brokers.get(1)?.epoch).toBe(epoch)
+})
+
+test('a broker that registers in a restored quorum before it has read the tree again registers once', async () => {
+  const quorum = new MemoryQuorum()
+  const backup = quorum.backup()
+  for (const key of ['/a', '/b']) quorum.commit({ conditions: [], changes: [{ key, value: '' }] })
+  const { metadata, store } = await startBroker(quorum, 1)
+  store.hold()
+  quorum.restore(backup)
+  const commits = quorum.transactions.length
+
+  quorum.lose(metadata.registration!.lease!)
+  await waitUntil(() => quorum.value('/brokers/ids/1') !== undefined, 'the broker is registered again')
+  await setImmediate()
+  expect(quorum.transactions).toHaveLength(commits + 1)
+})
 
 test('a broker that starts later finds the states that the others have written back', async () => {
   const quorum = new MemoryQuorum()
