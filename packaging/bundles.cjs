@@ -95,12 +95,15 @@ function newScript(file, first, isLoaded) {
   return script
 }
 
-/** V8 otherwise compiles a function at its first call, and the kept bytecode would lack it. */
-function compiledWhole(text, filename) {
+/**
+ * V8 otherwise compiles a function at its first call, and the kept bytecode would lack it. The name differs from that in `keptScript`,
+ * or V8 would return the script whose bytecode it has just rejected.
+ */
+function compiledWhole(text, file) {
   const { setFlagsFromString } = require('node:v8')
   setFlagsFromString('--no-lazy')
   try {
-    return new Script(text, { filename })
+    return new Script(text, { filename: `${file} (new)` })
   } finally {
     setFlagsFromString('--lazy')
   }

@@ -111,10 +111,12 @@ console.log(said, 'from', new Error().stack!.includes('cli/main.ts:2') ? 'the so
     ['is cut short', (file: string) => truncateSync(file, statSync(file).size - 20)],
     ['other users can write', (file: string) => chmodSync(file, 0o666)],
   ])('replaces a bundle that %s', async (_what, spoil) => {
-    const { ino } = statSync(kept())
+    const { ino, size } = statSync(kept())
     spoil(kept())
     expect(await call()).toMatch(/^\S+ from a bundle$/)
     expect(statSync(kept()).ino).not.toBe(ino)
+    // A smaller bundle lacks the bytecode of functions.
+    expect(statSync(kept()).size).toBeGreaterThan(size * 0.95)
   })
 
   test.each([
