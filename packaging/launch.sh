@@ -9,9 +9,12 @@ launch() {
     settings="${root%/releases/*}/config/server.properties"
     if [ -r "$settings" ]; then export BROKERKIT_SERVER_PROPERTIES="$settings"; fi
   fi
+  # Both flags spare a short call the work of other threads. Most other flags of V8 make Node reject its own bytecode.
+  flags='--no-concurrent-sparkplug --min-semi-space-size=4'
+  if [ "$1" = kafka-server-start ]; then flags=; fi
   # A release has Node in bin/. A checkout and a global package have it among their packages, and a project has it beside brokerkit.
   for node in "$root/bin/node" "$root/node_modules/.bin/node" "$root/../.bin/node"; do
-    if [ -x "$node" ]; then exec "$node" "$root/packaging/brokerkit.cjs" "$@"; fi
+    if [ -x "$node" ]; then exec "$node" $flags "$root/packaging/brokerkit.cjs" "$@"; fi
   done
   if command -v node > /dev/null; then exec node "$root/packaging/brokerkit.cjs" "$@"; fi
   echo "$1 finds no Node. Install Node 24 or newer, or type this in $root: npm install --omit=dev --include=optional" >&2
