@@ -6,9 +6,11 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:f
 import os from 'node:os'
 import path from 'node:path'
 import { execa } from 'execa'
+import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import { startBroker } from '../tests/support/start-broker.ts'
 import { toolCommand } from './clients.ts'
 import type { ContenderName } from './contenders.ts'
+import { withLog4j } from './kafka-logger.ts'
 import { type Measured, median } from './measures.ts'
 import type { ClusterPart, PartOptions, PartResults } from './parts.ts'
 import { isReached, markdownTable, summaryOf, table } from './report.ts'
@@ -59,13 +61,17 @@ async function run({ quick, trials, only, against, tools, report }: PartOptions)
     const script = (root: string): RunTool => {
       return (tool, ...args) => timed([path.join(root, `bin/${tool}.sh`), ...args], folder)
     }
+    const java = (jars: KafkaTools): RunTool => {
+      return (tool, ...args) => timed([...toolCommand(jars, CLASSES[tool]), ...args], folder)
+    }
     const runners: Record<ContenderName, RunTool> = {
       ours: script(await install(ROOT, path.join(folder, 'ours'))),
       kafka:
         against === undefined
-          ? (tool, ...args) => timed([...toolCommand(tools, CLASSES[tool]), ...args], folder)
+          ? java(await withLog4j(tools, path.join(folder, 'log4j')))
           : script(await install(path.resolve(against), path.join(folder, 'other'))),
     }
+    const lightRunners = against === undefined ? { ...runners, kafka: java(tools) } : runners
     await withTopics(broker.address, async (client) => {
       for (let index = 0; index < TOPICS; index += 1)
         await client.createTopic(`topic-${index}`, { partitions: PARTITIONS, replicationFactor: 1 })
@@ -74,9 +80,10 @@ async function run({ quick, trials, only, against, tools, report }: PartOptions)
     const results = new ResultList()
     const bareMs: number[] = []
     for (let round = 1; round <= (trials ?? (quick ? 1 : ROUNDS)); round += 1) {
-      for (const { name, measure } of cases)
+      for (const { name, measure, isLight } of cases)
         for (const contender of ['ours', 'kafka'] as const) {
-          const measured = await measure(runners[contender], contender === 'ours' || against !== undefined)
+          const runTool = (isLight ? lightRunners : runners)[contender]
+          const measured = await measure(runTool, contender === 'ours' || against !== undefined)
           report(`round ${round}, ${name}, ${contender}: ${describeMeasured(measured)}`)
           results.add(PART, name, contender, measured)
         }
@@ -91,18 +98,24 @@ async function run({ quick, trials, only, against, tools, report }: PartOptions)
 
 interface Case {
   readonly name: string
+  /** Kafka's tool has a small logger in place of Log4j. */
+  readonly isLight?: boolean
   readonly measure: (runTool: RunTool, isShort: boolean) => Promise<Measured>
 }
 
 function casesFor(address: string, scale: number): Case[] {
-  const calls = CALLS.map(({ option }): Case => ({
+  const callOf = (option: string, measure: 'listCpu' | 'toolCpu'): Case => ({
     name: `kafka-topics ${option}`,
     async measure(runTool, isShort) {
       const call = (): Promise<Ran> => runTool('kafka-topics', '--bootstrap-server', address, option)
-      const cpuMs = isShort ? await medianCpuMs(call) : (await call()).cpuMs
-      return option === '--list' ? { listCpu: cpuMs } : { toolCpu: cpuMs }
+      return { [measure]: isShort ? await medianCpuMs(call) : (await call()).cpuMs }
     },
-  }))
+  })
+  const calls = [
+    callOf('--list', 'listCpu'),
+    { ...callOf('--list', 'toolCpu'), name: 'kafka-topics --list, Kafka without Log4j', isLight: true },
+    callOf('--describe', 'toolCpu'),
+  ]
   const loads = LOADS.map(({ recordBytes, records }): Case => ({
     name: `perf tests, ${recordBytes} B`,
     measure: (runTool) => perfTests(runTool, address, recordBytes, records * scale),
@@ -163,7 +176,8 @@ function resultsOf({ all }: ResultList, bareMs: number): PartResults {
   const method =
     `All tools talk to one broker of ours with ${TOPICS} topics. Ours run from the tarball of \`npm run package\`, by their \`.sh\` names, with a\n` +
     `filled compile cache. Processor time is that of the tool, with all its threads. \`node -e 0\` alone takes ${bareMs.toFixed(0)} ms. The perf tests\n` +
-    `have their default settings and ${PARTITIONS} partitions, and report their own rates.`
+    `have their default settings and ${PARTITIONS} partitions, and report their own rates. Kafka's tools log through Log4j 2, as in Kafka's\n` +
+    `tarball; one row has slf4j-simple instead. Their time does not include Kafka's shell scripts and the JMX agent that these scripts start.`
   return {
     summary: summaryOf([...all.map(isReached), ...own.map(({ reached }) => reached)]),
     tables: [table(all), ...limits, method].join('\n\n'),
