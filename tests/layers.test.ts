@@ -162,7 +162,7 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@node-rs/xxhash': ['broker/coordinator/groups/consumer/topic-hash.ts'],
   jose: ['broker/security/sasl/oauth-bearer.ts'],
   pino: ['broker/runtime/logger.ts'],
-  koffi: ['broker/runtime/notify-socket.ts'],
+  koffi: ['broker/runtime/notify-socket.ts', 'broker/network/file-sender.ts'],
   'node:sqlite': [
     'broker/metadata/drivers/embedded-database.ts',
     'broker/storage/directories/directory-lock.ts',

@@ -8,7 +8,8 @@
  *   fast sender then has to keep its data in its own buffers.
  * - request-memory.ts counts the memory that the connection takes up. It may delay reading, or close a connection
  *   that is too slow.
- * - Records that lie in a log are read piece by piece. Each piece is read when the system has taken the previous one.
+ * - Records that lie in a log are sent piece by piece, each when the system has taken the previous one. Without TLS they
+ *   go straight from the file to the socket (file-sender.ts).
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Duplex } from 'node:stream'
@@ -21,6 +22,7 @@ import type { ClientConnection, ConnectionInfo, TlsInfo } from '../protocol/conn
 import { MalformedFrameError } from '../protocol/reader.ts'
 import type { Part, StoredBytes } from '../protocol/writer.ts'
 import type { AcceptFairness } from './accept-fairness.ts'
+import { FileSender } from './file-sender.ts'
 import { FrameReader } from '../protocol/frame-reader.ts'
 import { countGarbage } from '../runtime/minor-gc.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
@@ -50,6 +52,8 @@ const neverOverlaps: Overlaps = () => false
 
 /** Records are read from a log in pieces of this size, which stay in the processor's cache until they are written. */
 const PIECE_BYTES = 512 * 1024
+/** Only a write of Node can wait until a full socket has room again. So this much is copied, even without TLS. */
+const WAITING_PIECE_BYTES = 16 * 1024
 
 /** Limit on the requests of one connection that are in process together. */
 const MAX_OVERLAPPING_BYTES = 256 * 1024
@@ -94,6 +98,7 @@ export interface ConnectionOptions {
 export class Connection {
   readonly #options: ConnectionOptions
   readonly #socket: Duplex
+  readonly #fileSender: FileSender | undefined
   readonly #reader: FrameReader
   readonly #account: MemoryAccount
   readonly #logger: Logger
@@ -121,6 +126,7 @@ export class Connection {
     const { socket, clientHost, listener } = options
     this.#options = options
     this.#socket = socket
+    this.#fileSender = FileSender.of(socket)
     this.#reader = new FrameReader(options.maxFrameBytes, countGarbage)
     this.#account = options.memory.open({
       readOn: () => this.#readOn(),
@@ -150,6 +156,11 @@ export class Connection {
     } catch (error) {
       this.#refuse(error)
     }
+  }
+
+  /** The bytes that went straight from files to the system, which the socket does not count. */
+  get bytesFromFiles(): number {
+    return this.#fileSender?.bytesWritten ?? 0
   }
 
   /** Takes no more requests. Lets the requests in process finish, sends their responses, and closes. */
@@ -297,18 +308,34 @@ export class Connection {
 
   /** Sends one piece per turn, so that other connections are served in between. Throws if reading the log fails. */
   async #sendStored(stored: StoredBytes): Promise<void> {
-    const { buffers } = this.#options
-    const piece = buffers.take(Math.min(PIECE_BYTES, stored.sizeBytes))
-    for (let from = 0; from < stored.sizeBytes; from += piece.length) {
-      // The system may still hold the piece, so it must not be reused. The garbage collector frees it.
-      if (this.#gone.signal.aborted) return
-      const bytes = piece.subarray(0, Math.min(piece.length, stored.sizeBytes - from))
-      stored.read(bytes, from)
-      this.#socket.write(bytes)
-      await this.#drained()
+    for (let from = 0; from < stored.sizeBytes && !this.#gone.signal.aborted;) {
+      const wanted = Math.min(PIECE_BYTES, stored.sizeBytes - from)
+      const sent = this.#sendFromFile(stored, from, wanted)
+      const copied = sent === undefined ? wanted : Math.min(wanted - sent, WAITING_PIECE_BYTES)
+      from += sent ?? 0
+      if (copied > 0) await this.#sendCopy(stored, from, copied)
+      from += copied
       await nextTurn()
     }
-    buffers.give(piece)
+  }
+
+  /** Returns how many bytes the system took. Undefined if they must be copied. */
+  #sendFromFile(stored: StoredBytes, from: number, sizeBytes: number): number | undefined {
+    if (this.#fileSender === undefined) return undefined
+    this.#socket.uncork()
+    const place = stored.placeOf?.(from)
+    return place && this.#fileSender.send(place, sizeBytes)
+  }
+
+  async #sendCopy(stored: StoredBytes, from: number, sizeBytes: number): Promise<void> {
+    const { buffers } = this.#options
+    const piece = buffers.take(sizeBytes)
+    const bytes = piece.subarray(0, sizeBytes)
+    stored.read(bytes, from)
+    this.#socket.write(bytes)
+    await this.#drained()
+    // The system may still hold the piece of a closed socket, so it must not be reused. The garbage collector frees it.
+    if (!this.#socket.destroyed) buffers.give(piece)
   }
 
   /** Resolves when the system has taken everything that was written, or when the connection is closed. */

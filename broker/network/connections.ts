@@ -123,7 +123,7 @@ export class Connections {
   remove(connection: Connection): void {
     const traffic = this.#open.get(connection)
     this.#gone.bytesRead += traffic?.bytesRead ?? 0
-    this.#gone.bytesWritten += traffic?.bytesWritten ?? 0
+    this.#gone.bytesWritten += traffic === undefined ? 0 : traffic.bytesWritten + connection.bytesFromFiles
     this.#open.delete(connection)
     if (this.#open.size === 0) this.#onEmpty()
   }
@@ -131,9 +131,9 @@ export class Connections {
   /** Bytes of all connections, open and closed. */
   get traffic(): Traffic {
     const sum = { ...this.#gone }
-    for (const { bytesRead, bytesWritten } of this.#open.values()) {
+    for (const [{ bytesFromFiles }, { bytesRead, bytesWritten }] of this.#open) {
       sum.bytesRead += bytesRead
-      sum.bytesWritten += bytesWritten
+      sum.bytesWritten += bytesWritten + bytesFromFiles
     }
     return sum
   }

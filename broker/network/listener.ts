@@ -8,7 +8,7 @@ import type { Logger } from '../runtime/logger.ts'
 import { Connection, type OnOpen, type Overlaps, type Serve } from './connection.ts'
 import type { Connections, Refusal } from './connections.ts'
 import { ListenError, whyNotListening } from './listen-error.ts'
-import { type AcceptedSocket, type Network, type NetworkServer, tcp } from './network.ts'
+import { type AcceptedSocket, type Network, type NetworkServer, descriptorOf, tcp } from './network.ts'
 import { RepeatedLines } from './repeated-lines.ts'
 import type { RequestMemory } from './request-memory.ts'
 import type { Handshakes } from './tls/handshakes.ts'
@@ -149,8 +149,7 @@ export class Listener {
 
 /** Whether the socket uses a file descriptor that is reserved for the broker. Simulated sockets have no descriptor. */
 function takesKeptBack(socket: AcceptedSocket): boolean {
-  const { _handle: handle } = socket as { _handle?: { fd?: number } }
-  return (handle?.fd ?? 0) >= FIRST_KEPT_BACK
+  return (descriptorOf(socket) ?? 0) >= FIRST_KEPT_BACK
 }
 
 function listenError(config: ListenerConfig, error: NodeJS.ErrnoException): ListenError {

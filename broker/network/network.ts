@@ -27,6 +27,13 @@ export interface Network {
   createServer(accept: (socket: AcceptedSocket) => void): NetworkServer
 }
 
+/** The system's number of a socket. Undefined if the socket is closed, or belongs to a simulation. */
+export function descriptorOf(socket: Duplex): number | undefined {
+  // Node has no public way to it.
+  const { _handle: handle } = socket as { _handle?: { fd?: number } | null }
+  return handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd
+}
+
 export const tcp: Network = {
   connect: (address) => connect({ ...address, noDelay: true, keepAlive: true }),
   createServer: (accept) => createServer({ noDelay: true, keepAlive: true }, accept),

@@ -13,6 +13,14 @@ export interface StoredBytes {
   readonly sizeBytes: number
   /** Fills `target` with the bytes from `from` on. Throws if they are no longer in the file. */
   read(target: Buffer, from: number): void
+  /** Where the bytes from `from` on lie. Throws like `read`. Undefined if the file is not one of the system. */
+  placeOf?(from: number): FilePlace | undefined
+}
+
+/** Valid only until storage is used again, because storage closes files that it has not used for a while. */
+export interface FilePlace {
+  readonly descriptor: number
+  readonly position: number
 }
 
 /** A part of an encoded message. */

@@ -116,6 +116,10 @@ class PooledFile implements OpenFile {
     return isIdle
   }
 
+  get descriptor(): number | undefined {
+    return this.use().descriptor
+  }
+
   size(): number {
     return this.use().size()
   }

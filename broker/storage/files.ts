@@ -42,6 +42,8 @@ const MAX_VECTOR = 1024
 
 export interface OpenFile {
   readonly path: string
+  /** The system's number of the open file. Simulated files have none. */
+  readonly descriptor?: number | undefined
   size(): number
   /** Fills `target` with the bytes from `position`, up to the end of the file. Returns the number of bytes read. */
   read(target: Buffer, position: number): number
@@ -87,21 +89,21 @@ export interface Files {
 
 class NodeFile implements OpenFile {
   readonly path: string
-  readonly #descriptor: number
+  readonly descriptor: number
 
   constructor(path: string, descriptor: number) {
     this.path = path
-    this.#descriptor = descriptor
+    this.descriptor = descriptor
   }
 
   size(): number {
-    return fstatSync(this.#descriptor).size
+    return fstatSync(this.descriptor).size
   }
 
   read(target: Buffer, position: number): number {
     let done = 0
     while (done < target.length) {
-      const count = readSync(this.#descriptor, target, done, target.length - done, position + done)
+      const count = readSync(this.descriptor, target, done, target.length - done, position + done)
       if (count === 0) break
       done += count
     }
@@ -111,7 +113,7 @@ class NodeFile implements OpenFile {
   async readAhead(position: number, sizeBytes: number): Promise<void> {
     for (let done = 0; done < sizeBytes;) {
       const length = Math.min(unread.length, sizeBytes - done)
-      const { bytesRead } = await readAsync(this.#descriptor, unread, 0, length, position + done)
+      const { bytesRead } = await readAsync(this.descriptor, unread, 0, length, position + done)
       if (bytesRead === 0) return
       done += bytesRead
     }
@@ -122,7 +124,7 @@ class NodeFile implements OpenFile {
     let at = position
     while (rest.length > 0) {
       const written = writevSync(
-        this.#descriptor,
+        this.descriptor,
         rest.length > MAX_VECTOR ? rest.slice(0, MAX_VECTOR) : rest,
         at,
       )
@@ -132,15 +134,15 @@ class NodeFile implements OpenFile {
   }
 
   truncate(sizeBytes: number): void {
-    ftruncateSync(this.#descriptor, sizeBytes)
+    ftruncateSync(this.descriptor, sizeBytes)
   }
 
   sync(): Promise<void> {
-    return fdatasyncAsync(this.#descriptor)
+    return fdatasyncAsync(this.descriptor)
   }
 
   close(): void {
-    closeSync(this.#descriptor)
+    closeSync(this.descriptor)
   }
 }
 

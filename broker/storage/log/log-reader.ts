@@ -5,7 +5,7 @@
 import { KafkaError } from '../../protocol/errors.ts'
 import { readInt32, readInt64 } from '../../protocol/int64.ts'
 import { BATCH_HEADER_BYTES, BATCH_OVERHEAD_BYTES, BatchView } from '../../protocol/record-batch.ts'
-import type { StoredBytes } from '../../protocol/writer.ts'
+import type { FilePlace, StoredBytes } from '../../protocol/writer.ts'
 import type { Lend, Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 
@@ -15,7 +15,7 @@ export interface ReadResult {
 }
 
 /** Whole batches that stay in the log and are read while the response is sent. */
-export interface StoredRecords extends StoredBytes {
+export interface StoredRecords extends Required<StoredBytes> {
   /** At least the end of the last batch, and lower than the end of the batch after it. */
   readonly endOffset: number
 }
@@ -137,7 +137,8 @@ function leaveBatch(segment: Segment, start: number): LeftRecords | undefined {
 
 function leftIn(segment: Segment, start: number, sizeBytes: number, endOffset: number): LeftRecords {
   const read = (target: Buffer, from: number): void => segment.readInto(target, start + from)
-  return { sizeBytes, records: { sizeBytes, endOffset, read } }
+  const placeOf = (from: number): FilePlace | undefined => segment.placeOf(start + from, start + sizeBytes)
+  return { sizeBytes, records: { sizeBytes, endOffset, read, placeOf } }
 }
 
 function batchSizeAt(segment: Segment, position: number): number {

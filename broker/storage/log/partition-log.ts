@@ -406,11 +406,18 @@ export class PartitionLog {
       readOrLeaveBatches(this.#segments.all, { offset, end, maxBytes, minOneBatch, lend }),
     )
     if (Buffer.isBuffer(records)) return { records, sizeBytes }
-    const read = (target: Buffer, from: number): void => {
+    const later = <T>(use: () => T): T => {
       this.#guard.mustBeUsable()
-      this.#guard.run(() => records.read(target, from))
+      return this.#guard.run(use)
     }
-    return { records: { ...records, read }, sizeBytes }
+    return {
+      sizeBytes,
+      records: {
+        ...records,
+        read: (target, from) => later(() => records.read(target, from)),
+        placeOf: (from) => later(() => records.placeOf(from)),
+      },
+    }
   }
 
   /** Loads from disk into memory what `read` needs. Returns undefined if that is not necessary. */

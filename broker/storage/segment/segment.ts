@@ -9,6 +9,7 @@
  */
 import { KafkaError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/record-batch.ts'
+import type { FilePlace } from '../../protocol/writer.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { BatchScanner, CHUNK_BYTES } from './batch-scanner.ts'
 import type { SegmentState } from '../file-names.ts'
@@ -339,8 +340,18 @@ export class Segment {
   /** Fills `target` with the bytes from `position` on. Throws OFFSET_OUT_OF_RANGE if they no longer exist. */
   readInto(target: Buffer, position: number): void {
     const count = position + target.length <= this.#sizeBytes ? this.#open().read(target, position) : 0
-    if (count === target.length) return
-    throw new KafkaError('OFFSET_OUT_OF_RANGE', `${this.path} was cut while it was read`)
+    if (count !== target.length) throw this.#cutError()
+  }
+
+  /** Where the bytes from `position` to `end` lie. Throws like `readInto`. */
+  placeOf(position: number, end: number): FilePlace | undefined {
+    if (end > this.#sizeBytes) throw this.#cutError()
+    const { descriptor } = this.#open()
+    return descriptor === undefined ? undefined : { descriptor, position }
+  }
+
+  #cutError(): KafkaError {
+    return new KafkaError('OFFSET_OUT_OF_RANGE', `${this.path} was cut while it was read`)
   }
 
   /** Replaces damaged batches by `parts`, which have the same size, and syncs the file. */
