@@ -122,10 +122,19 @@ function comparedTables(compared: readonly (Ratios & { readonly load: string })[
     `### Computed for ${largeCores} cores`,
     `These rates are not measured. They are cores divided by the processor time of a request, so they assume that this time stays the same,
 and that neither disk nor network is the limit. Ours has ${processes} cores, one for each of the ${processes} processes that \`broker.processes=auto\` starts
-on such a machine. Apache Kafka has all ${largeCores}.`,
+on such a machine. Apache Kafka has all ${largeCores}. The last column is for \`broker.processes=${largeCores}\`, with the processor time of ${processes} processes.`,
     markdownTable([
-      ['load', 'ours, requests/s', 'Apache Kafka', `ratio, goal ≥ ${GOALS.large}`],
-      ...compared.map(({ load, largeRates, large }) => [load, ...largeRates.map(whole), large.text]),
+      [
+        'load',
+        'ours, requests/s',
+        'Apache Kafka',
+        `ratio, goal ≥ ${GOALS.large}`,
+        `ratio with ${largeCores} processes`,
+      ],
+      ...compared.map(({ load, largeRates: [ours, kafka], large }) => {
+        const withAllCores = (ours * largeCores) / processes / kafka
+        return [load, whole(ours), whole(kafka), large.text, withAllCores.toFixed(2)]
+      }),
     ]),
   ]
 }
