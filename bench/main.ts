@@ -10,6 +10,7 @@ import {
 } from '../tests/chaos/namespaces.ts'
 import { etcd } from '../tests/setup/etcd.ts'
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
+import { kcat } from '../tests/setup/kcat.ts'
 import { CASES, type Part } from './cases.ts'
 import { type BenchCommand, type BenchOptions, readCommandLine, UsageError } from './command-line.ts'
 import { requireKafkaTools } from './contenders.ts'
@@ -39,6 +40,8 @@ async function compare({
   options,
 }: Extract<BenchCommand, { kind: 'compare' }>): Promise<void> {
   const tools = await requireKafkaTools(report)
+  const client = await kcat.ensure(report)
+  if (!client.available) report(`Cases with kcat will fail. Missing: ${client.missing}`)
   // etcd may have to be built, which must happen before the process enters its own network namespaces.
   if (clusterParts.length > 0) await etcd.ensure(report)
   if (clusterParts.some(({ isolated }) => isolated)) {
