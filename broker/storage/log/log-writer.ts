@@ -14,6 +14,7 @@ import { encodeSnapshot } from './producer-snapshot.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { SegmentLimits } from '../segment/segment.ts'
+import type { AbortedTransaction } from '../segment/transaction-index.ts'
 
 /** Most bytes that are written in one turn of the event loop. */
 const MAX_BYTES_AT_ONCE = 4 * 1024 * 1024
@@ -83,16 +84,15 @@ export class LogWriter {
    * this throws, `written` is not called.
    */
   stage(batches: readonly BatchView[], nowMs: number, written: Outcome<void>): void {
-    const { segments } = this.#options
     for (const batch of batches) {
-      if (segments.active.isFullFor(batch, this.#stagedBytes, nowMs, this.#options.limits())) {
+      if (this.#needsNewSegment(batch, nowMs)) {
         const failure = this.write()
         if (failure !== undefined) throw failure
         this.roll()
       }
       this.#options.epochs.assign(batch.leaderEpoch, batch.baseOffset)
       const aborted = this.#producers.update(batch)
-      if (aborted !== undefined) segments.addAborted(aborted)
+      if (aborted !== undefined) this.#addAborted(aborted)
       this.#staged.push(batch)
       this.#stagedBytes += batch.sizeBytes
       this.#nextOffset = batch.lastOffset + 1
@@ -100,6 +100,31 @@ export class LogWriter {
     if (this.#turn !== undefined) return void this.#turn.push(written)
     this.#turn = [written]
     setImmediate(this.#endTurn, this.#turn)
+  }
+
+  /** The first call for a segment that was opened reads its files. */
+  #needsNewSegment(batch: BatchView, nowMs: number): boolean {
+    const { segments, health, limits } = this.#options
+    try {
+      return segments.active.isFullFor(batch, this.#stagedBytes, nowMs, limits())
+    } catch (error) {
+      throw health.failure(segments.active.path, error)
+    }
+  }
+
+  /**
+   * The producer state has ended the transaction already. So a failure undoes the whole turn. Otherwise a repeated
+   * marker would find no transaction to abort, and its records would count as committed.
+   */
+  #addAborted(aborted: AbortedTransaction): void {
+    try {
+      this.#options.segments.addAborted(aborted)
+    } catch (error) {
+      const turn = this.#turn
+      const failure = this.#fail(error)
+      settleLater(turn, failure)
+      throw failure
+    }
   }
 
   /** Writes the staged batches. If they are large, writes one part now and the rest in the next turns. */
@@ -124,8 +149,7 @@ export class LogWriter {
   write(): Error | undefined {
     const turn = this.#turn
     const failure = this.#writeStaged()
-    // The caller is in the middle of a change of the log, which the appends must not see.
-    if (turn !== undefined) queueMicrotask(() => settle(turn, failure))
+    settleLater(turn, failure)
     return failure
   }
 
@@ -176,6 +200,11 @@ export class LogWriter {
     }
     this.#options.onRoll()
   }
+}
+
+/** For callers that are in the middle of a change of the log, which the appends must not see. */
+function settleLater(turn: Turn | undefined, failure: Error | undefined): void {
+  if (turn !== undefined) queueMicrotask(() => settle(turn, failure))
 }
 
 function settle(turn: Turn, failure: Error | undefined): void {

@@ -17,6 +17,7 @@ import {
 import { ManualClock } from '../../support/manual-clock.ts'
 import { settle } from '../../support/replication-scene.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
+import { marker, producerBatch } from '../../support/transactions.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
 const newPath = tempFolder()
@@ -106,6 +107,39 @@ test('retries a flush that failed for lack of file descriptors', async () => {
   await expect(log.flush()).rejects.toEqual(STORAGE_ERROR)
   expect(losses).toHaveLength(1)
 })
+
+test.each([
+  ['EIO', 1],
+  ['EMFILE', 0],
+])('the first append after a start reads the log, and %s there is a storage error', async (code, lost) => {
+  await append(await create(0), 'kept')
+  await logs.close()
+  logs = await open()
+  const log = logs.get('t', 0)!
+  files.fail(log.directory, code, ['read'])
+  await expect(append(log, 'refused')).rejects.toEqual(STORAGE_ERROR)
+  expect(losses).toHaveLength(lost)
+})
+
+test.each(['ENOSPC', 'EMFILE'])(
+  'an abort marker that cannot create the transaction index (%s) aborts the transaction when it is sent again',
+  async (code) => {
+    const log = await create(0)
+    const producer = { producerId: 7, epoch: 0 }
+    await log.appendAsLeader(
+      producerBatch(['aborted'], { ...producer, sequence: 0, isTransactional: true }),
+      0,
+    )
+    const abort = () => log.appendAsLeader(marker('abort', producer), 0, { origin: 'coordinator' })
+    files.fail(path.join(log.directory, '00000000000000000000.txnindex'), code, ['open'])
+    const sameTurn = await Promise.allSettled([append(log, 'refused'), abort()])
+    await spaceReturns()
+    await abort()
+    expect(log.abortedTransactions(0, log.logEndOffset)).toMatchObject([{ producerId: 7, firstOffset: 0 }])
+    expect(sameTurn).toMatchObject([{ reason: STORAGE_ERROR }, { reason: STORAGE_ERROR }])
+    expect([log.logEndOffset, losses]).toEqual([2, []])
+  },
+)
 
 test('the start fails if file descriptors run out before all logs are open', async () => {
   await append(await create(0), 'kept')
