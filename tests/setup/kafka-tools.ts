@@ -26,7 +26,7 @@ export interface KafkaTools {
 
 const POM = path.resolve(import.meta.dirname, '../compat/pom.xml')
 export const DEPENDENCY_PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1'
-const COPY_JARS = `${DEPENDENCY_PLUGIN}:copy-dependencies`
+export const COPY_JARS = `${DEPENDENCY_PLUGIN}:copy-dependencies`
 const MAVEN_TIMEOUT_MS = 600_000
 
 /** Named after the pom, so that a changed pom is resolved again. */

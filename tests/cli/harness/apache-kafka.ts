@@ -6,7 +6,7 @@ import path from 'node:path'
 import { execa } from 'execa'
 
 import { Cluster } from '../../../client/cluster.ts'
-import { type KafkaTools, kafkaTools } from '../../setup/kafka-tools.ts'
+import { COPY_JARS, type KafkaTools, kafkaTools } from '../../setup/kafka-tools.ts'
 import { TOOLS_FOLDER } from '../../setup/prerequisite.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { startKafkaServer } from '../../support/kafka-server.ts'
@@ -39,10 +39,9 @@ async function oldClassPath(): Promise<string> {
   if (!existsSync(folder)) {
     await presentTools()
     const partial = `${folder}.${process.pid}`
-    const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'
     const pom = path.join(import.meta.dirname, 'kafka-2.8.pom.xml')
     mkdirSync(partial)
-    await execa('mvn', ['--batch-mode', '--quiet', '--file', pom, goal, `-DoutputDirectory=${partial}`])
+    await execa('mvn', ['--batch-mode', '--quiet', '--file', pom, COPY_JARS, `-DoutputDirectory=${partial}`])
     renameSync(partial, folder)
   }
   return `${folder}/*`
