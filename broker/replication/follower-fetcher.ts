@@ -406,7 +406,7 @@ export class FollowerFetcher {
     try {
       if (answer.errorCode !== 0) await this.#partitionFailed(entry, answer)
       else if (answer.divergingEpoch.epoch !== -1) {
-        if (answer.removedUpTo > 0) this.#tellMissedRemovals(partition, answer)
+        if (answer.removedUpTo > 0 && !entry.failing) this.#tellMissedRemovals(partition, answer)
         await partition.truncateToDivergence(answer.divergingEpoch, leaderEpoch)
         // The leader refuses what it sent in this epoch itself: a damaged offset, which no checksum covers.
         isDamaged = entry.hasAppended

@@ -470,13 +470,14 @@ export class Partition {
       await this.#options.metadata.logIsCut?.(this.topicId, this.index)
     if (this.#takeOver !== undefined) await this.#takenOver()
     if (!this.#isFollowerIn(leaderEpoch)) return
-    const { logEndOffset } = this.log
+    const { logEndOffset, highWatermark } = this.log
     const offset = Math.min(wantedOffset, logEndOffset)
-    const fields = { offset, logEndOffset, highWatermark: this.highWatermark, leaderEpoch }
-    if (offset < this.highWatermark) this.#logger.warn(fields, 'truncates below the high watermark')
-    else this.#logger.info(fields, 'truncates to the leader')
-    this.log.updateHighWatermark(Math.min(this.highWatermark, offset))
+    this.log.updateHighWatermark(Math.min(highWatermark, offset))
     await this.#writes.track(this.log.truncateTo(offset))
+    // A full disk may refuse the truncation several times a second, so only a finished one is logged.
+    const fields = { offset, logEndOffset, highWatermark, leaderEpoch }
+    if (offset < highWatermark) this.#logger.warn(fields, 'truncates below the high watermark')
+    else this.#logger.info(fields, 'truncates to the leader')
     this.#notify()
   }
 
@@ -484,12 +485,10 @@ export class Partition {
   async restartAt(offset: number, leaderEpoch: number): Promise<void> {
     if (this.#takeOver !== undefined) await this.#takenOver()
     if (!this.#isFollowerIn(leaderEpoch)) return
-    this.#logger.warn(
-      { offset, logEndOffset: this.log.logEndOffset },
-      'drops its log, which ends before the start of the leader',
-    )
+    const { logEndOffset } = this.log
     this.log.updateHighWatermark(offset)
     await this.#writes.track(this.log.truncateFullyAndStartAt(offset))
+    this.#logger.warn({ offset, logEndOffset }, 'drops its log, which ends before the start of the leader')
   }
 
   #isFollowerIn(leaderEpoch: number): boolean {

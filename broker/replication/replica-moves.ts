@@ -194,7 +194,7 @@ export class ReplicaMoves {
 
 /**
  * Copies the next piece. Returns true when the copy has everything that the log has. Throws if the log gives no
- * records although it ends later, as during a truncation. Asking again at once would stop the event loop for ever.
+ * records although it ends later. Asking again at once would stop the event loop for ever.
  */
 async function copyPiece(
   log: PartitionLog,
@@ -209,7 +209,7 @@ async function copyPiece(
   if (records.length === 0) {
     throw new KafkaError(
       'REPLICA_NOT_AVAILABLE',
-      `the log ends at offset ${upTo}, but has no batch from ${copy.logEndOffset} on: it is probably being truncated`,
+      `the log ends at offset ${upTo}, but has no batch from ${copy.logEndOffset} on`,
     )
   }
   throttle.record(records.length)

@@ -88,10 +88,11 @@ export class DirectoryHealth {
    * others take the directory offline.
    */
   failure(file: string, error: unknown): Error {
-    return isOutOfDescriptors(error) ? withoutDescriptors(file, error) : this.#broken(file, error)
+    return isOutOfDescriptors(error) ? withoutDescriptors(file, error) : this.broken(file, error)
   }
 
-  #broken(file: string, error: unknown): Error {
+  /** Like `failure`, for a change that stopped halfway. Too many open files then take the directory offline, too. */
+  broken(file: string, error: unknown): Error {
     if (error instanceof KafkaError) return error
     const cause = error instanceof Error ? error : new Error(String(error))
     if (this.#failure === undefined) {
@@ -114,11 +115,20 @@ export class DirectoryHealth {
     try {
       undo()
     } catch (failure) {
-      return this.#broken(file, failure)
+      return this.broken(file, failure)
     }
     if (lacksDescriptors) return withoutDescriptors(file, error)
     this.#full ??= `${this.path} is full: ${file}: ${(error as Error).message}; nothing was appended`
     return new KafkaError('KAFKA_STORAGE_ERROR', this.#full)
+  }
+
+  /** Runs writes that may stop at any point and be repeated. Their errors go through `failedWrite`. */
+  async repeatable(file: string, write: () => Promise<void>): Promise<void> {
+    try {
+      await write()
+    } catch (error) {
+      throw this.failedWrite(file, error)
+    }
   }
 }
 

@@ -280,7 +280,7 @@ export class LogManager {
   async #openLog(
     directory: LogDirectory,
     { topic, partition, topicId, topicConfig }: LogToOpen,
-    { path, closedWithStart }: OpenAt = {},
+    { path, closedWithStart, isNew }: OpenAt = {},
   ): Promise<PartitionLog> {
     const at = { topic, partition }
     const name = partitionDirectoryName(topic, partition)
@@ -301,6 +301,7 @@ export class LogManager {
       logStartOffset: closedWithStart ?? directory.startOffsets.get(name) ?? 0,
       compactedUpTo: closedWithStart === undefined ? (directory.compactionEnds.get(name) ?? 0) : 0,
       stoppedCleanly: closedWithStart === undefined ? directory.stoppedCleanly : true,
+      isNew,
       checkpoint: () => directory.checkpoint(),
     })
     if (!directory.health.isOnline) {
@@ -410,7 +411,9 @@ export class LogManager {
     try {
       await directory.makePartition({ topic, partition }, topicId)
       const made = { topic, partition, topicId, topicConfig }
-      const log = await this.#pieces.run(() => this.#openLog(directory, made, { closedWithStart: 0 }))
+      const log = await this.#pieces.run(() =>
+        this.#openLog(directory, made, { closedWithStart: 0, isNew: true }),
+      )
       return this.#addLog(directory, log)
     } finally {
       directory.beingMade -= 1

@@ -39,6 +39,8 @@ export interface OpenAt {
   readonly path?: string
   /** The log was closed cleanly just now, and this is its start offset. */
   readonly closedWithStart?: number
+  /** The log is being created. */
+  readonly isNew?: boolean
 }
 
 export interface LogMovesOptions {
@@ -135,7 +137,7 @@ export class LogMoves {
     await target.makeDirectory(path, topicId)
     const name = partitionDirectoryName(topic, partition)
     target.forget(name)
-    const future = await this.#options.open(target, log, { path, closedWithStart: 0 })
+    const future = await this.#options.open(target, log, { path, closedWithStart: 0, isNew: true })
     if (this.#directoryOf(log) === undefined) {
       // Otherwise the next log of this name would continue this copy.
       await this.#discard(target, future)

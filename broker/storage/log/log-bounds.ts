@@ -7,6 +7,7 @@
  */
 import { KafkaError } from '../../protocol/errors.ts'
 import type { Logger } from '../../runtime/logger.ts'
+import type { DirectoryHealth } from '../directory-health.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogCopies } from './log-copies.ts'
 import type { LogFlusher } from './log-flusher.ts'
@@ -18,6 +19,8 @@ import type { RemovalCheckpoint } from './removal-checkpoint.ts'
 import type { Segment } from '../segment/segment.ts'
 
 export interface LogBoundsOptions {
+  readonly directory: string
+  readonly health: DirectoryHealth
   readonly segments: LogSegments
   readonly writer: LogWriter
   readonly flusher: LogFlusher
@@ -58,43 +61,62 @@ export class LogBounds {
       // Remove an epoch in which this broker led without writing a record. Otherwise this log would always seem to
       // differ from the others.
       epochs.truncateEnd(writer.logEndOffset)
-      return epochs.flush(writer.logEndOffset)
+      return this.#flushEpochs()
     }
     if (offset <= this.#logStartOffset) return this.restartAt(Math.min(offset, this.#logStartOffset))
     // Lower the recovery point to the start of the segment, not just to `offset`. A batch that spans `offset` is
     // removed, too, and the records that replace it are not flushed.
     await flusher.lowerTo(segments.baseBelow(offset))
-    writer.write()
-    segments.cutTo(offset)
-    // The log may have begun inside the batch that was removed.
-    if (segments.active.endOffset < this.#logStartOffset) return this.restartAt(this.#logStartOffset)
-    await segments.active.flush()
-    return this.#afterCut()
+    await this.#cut(() => {
+      segments.cutTo(offset)
+      // The log may have begun inside the batch that was removed.
+      if (segments.active.endOffset < this.#logStartOffset) this.#emptyAt(this.#logStartOffset)
+    })
+    return this.#flushEpochs()
   }
 
   /** Removes all records. The next record gets `offset`. */
   async restartAt(offset: number): Promise<void> {
-    const { segments, writer, flusher, epochs, snapshots } = this.#options
+    const { writer, flusher } = this.#options
     writer.write()
     await flusher.lowerTo(Math.min(offset, this.#logStartOffset))
-    writer.write()
+    await this.#cut(() => this.#emptyAt(offset))
+    this.#options.startMoved()
+    await this.#flushEpochs()
+    await this.#options.checkpoint()
+  }
+
+  #emptyAt(offset: number): void {
+    const { segments, epochs, snapshots } = this.#options
     segments.restartAt(offset)
     snapshots.removeAll()
     this.#logStartOffset = offset
     epochs.truncateEnd(0)
-    await this.#afterCut()
-    this.#options.startMoved()
-    await this.#options.checkpoint()
   }
 
-  async #afterCut(): Promise<void> {
-    const { segments, writer, epochs, snapshots } = this.#options
-    const end = segments.active.endOffset
-    epochs.truncateEnd(end)
-    snapshots.removeAfter(end)
-    writer.restartAt(end, this.#options.loadProducers())
-    await segments.syncNames()
-    await epochs.flush(writer.logEndOffset)
+  /**
+   * Removes the end of the segments with `remove`, and makes the rest of the log end there, too. If this stops halfway,
+   * the log disagrees with its files. So every error takes the directory offline, and the next start recovers the log.
+   */
+  async #cut(remove: () => void): Promise<void> {
+    const { segments, writer, epochs, snapshots, health, directory } = this.#options
+    writer.write()
+    try {
+      remove()
+      const end = segments.active.endOffset
+      epochs.truncateEnd(end)
+      snapshots.removeAfter(end)
+      writer.restartAt(end, this.#options.loadProducers())
+      await segments.active.flush()
+      await segments.syncNames()
+    } catch (error) {
+      throw health.broken(directory, error)
+    }
+  }
+
+  #flushEpochs(): Promise<void> {
+    const { epochs, writer, health, directory } = this.#options
+    return health.repeatable(directory, () => epochs.flush(writer.logEndOffset))
   }
 
   /** Makes the records before `offset` unreadable, and removes the segments that hold no others. */
@@ -110,7 +132,7 @@ export class LogBounds {
     this.#options.startMoved()
     await this.#options.checkpoint()
     this.#removeSegmentsBelow(offset)
-    await epochs.flush(writer.logEndOffset)
+    await this.#flushEpochs()
   }
 
   /**
@@ -151,7 +173,7 @@ export class LogBounds {
    * segments and rejects with SegmentsChangedError.
    */
   async replace(old: readonly Segment[], cleaned: readonly Segment[], removedUpTo: number): Promise<void> {
-    const { segments, snapshots, flusher, removals, copies } = this.#options
+    const { segments, snapshots, flusher, removals, copies, health, directory } = this.#options
     const position = segments.all.indexOf(old[0]!)
     const isRun = position >= 0 && old.every((segment, index) => segments.all[position + index] === segment)
     if (!isRun || position + old.length >= segments.all.length || cleaned.length === 0) {
@@ -160,13 +182,15 @@ export class LogBounds {
         `${old.length} segments from ${old[0]?.path} on are not there to be replaced`,
       )
     }
-    for (const segment of cleaned) {
-      segment.seal()
-      await segment.flush()
-    }
-    // First make a higher recovery point durable. A cleaned segment may end before the next one begins, and recovery
-    // would take that gap for a loss.
-    await flusher.flushNow()
+    await health.repeatable(directory, async () => {
+      for (const segment of cleaned) {
+        segment.seal()
+        await segment.flush()
+      }
+      // First make a higher recovery point durable. A cleaned segment may end before the next one begins, and recovery
+      // would take that gap for a loss.
+      await flusher.flushNow()
+    })
     await this.#options.checkpoint()
     removals.raiseTo(removedUpTo)
     await removals.save()

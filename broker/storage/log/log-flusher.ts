@@ -43,21 +43,24 @@ export class LogFlusher {
 
   /** Call this inside a task, before records from `offset` on are removed. */
   async lowerTo(offset: number): Promise<void> {
-    if (this.#recoveryPoint <= offset) return
+    const before = this.#recoveryPoint
+    if (before <= offset) return
     this.#recoveryPoint = offset
-    await this.#options.checkpoint()
+    try {
+      await this.#options.checkpoint()
+    } catch (error) {
+      // The disk may still have the higher value, so the next call must write again.
+      this.#recoveryPoint = before
+      throw error
+    }
   }
 
   /** Flushes everything that was appended so far. Calls that arrive before the flush begins share it. */
   flush(): Promise<void> {
-    this.#queued ??= this.#options.exclusive(async () => {
+    this.#queued ??= this.#options.exclusive(() => {
       this.#queued = undefined
-      try {
-        await this.flushNow()
-      } catch (error) {
-        // If there was no space for an index or a checkpoint, the next flush writes it.
-        throw this.#options.health.failedWrite(this.#options.directory, error)
-      }
+      // If there was no space for an index or a checkpoint, the next flush writes it.
+      return this.#options.health.repeatable(this.#options.directory, () => this.flushNow())
     })
     return this.#queued
   }

@@ -102,10 +102,11 @@ export class LogWriter {
     setImmediate(this.#endTurn, this.#turn)
   }
 
-  /** The first call for a segment that was opened reads its files. */
+  /** May have to open and read the files of the active segment. */
   #needsNewSegment(batch: BatchView, nowMs: number): boolean {
     const { segments, health, limits } = this.#options
     try {
+      segments.active.mustBeOpen()
       return segments.active.isFullFor(batch, this.#stagedBytes, nowMs, limits())
     } catch (error) {
       throw health.failure(segments.active.path, error)

@@ -73,6 +73,8 @@ export interface PartitionLogOptions {
   readonly logStartOffset: number
   readonly compactedUpTo: number
   readonly stoppedCleanly: boolean
+  /** Whether the log is being created. A full disk then only refuses it. A log with records must not seem lost. */
+  readonly isNew?: boolean | undefined
   /** Makes the recovery points, start offsets and compaction ends of the log directory durable. */
   readonly checkpoint: () => Promise<void>
 }
@@ -138,7 +140,8 @@ export class PartitionLog {
       await log.#flusher.flushNow()
       return log
     } catch (error) {
-      throw options.health.failure(options.directory, error)
+      const { health, directory, isNew = false } = options
+      throw isNew ? health.failedWrite(directory, error) : health.failure(directory, error)
     }
   }
 
@@ -366,9 +369,7 @@ export class PartitionLog {
     const path = `${this.directory}/${DATA_KEYS_FILE}`
     this.#guard.mustBeUsable()
     await this.#guard.exclusive(() =>
-      replaceFile(files, path, text, { mode: 0o600 }).catch((error: unknown) => {
-        throw health.failedWrite(path, error)
-      }),
+      health.repeatable(path, () => replaceFile(files, path, text, { mode: 0o600 })),
     )
   }
 
@@ -515,10 +516,9 @@ export class PartitionLog {
    * before `offset`.
    */
   truncateTo(offset: number): Promise<void> {
-    return this.#cut(async () => {
-      await this.#bounds.truncateTo(offset)
-      this.#removals.lowerTo(this.logEndOffset)
-    })
+    return this.#cut(() =>
+      this.#bounds.truncateTo(offset).finally(() => this.#removals.lowerTo(this.logEndOffset)),
+    )
   }
 
   /** Removes all records. The next record gets `offset`. */
@@ -526,14 +526,16 @@ export class PartitionLog {
     return this.#cut(() => this.#bounds.restartAt(offset))
   }
 
+  /** The records may be gone even if the task fails, because a full disk can refuse a checkpoint afterwards. */
   #cut(task: () => Promise<void>): Promise<void> {
-    return this.#guard.exclusive(async () => {
-      await task()
-      this.#options.recent.forget(this)
-      this.#compactedUpTo = Math.min(this.#compactedUpTo, this.logEndOffset)
-      if (this.sizeBytes === 0) this.#copy = undefined
-      this.updateHighWatermark(Math.min(this.#highWatermark, this.logEndOffset))
-    })
+    return this.#guard.exclusive(() =>
+      task().finally(() => {
+        this.#options.recent.forget(this)
+        this.#compactedUpTo = Math.min(this.#compactedUpTo, this.logEndOffset)
+        if (this.sizeBytes === 0) this.#copy = undefined
+        this.updateHighWatermark(Math.min(this.#highWatermark, this.logEndOffset))
+      }),
+    )
   }
 
   /** Makes the records before `offset` unreadable, and removes the segments that hold no others. */
@@ -568,7 +570,11 @@ export class PartitionLog {
   /** Creates an empty segment for `replaceSegments`. Readers do not see it. */
   newCleanedSegment(baseOffset: number): Segment {
     this.#guard.mustBeUsable()
-    return this.#guard.run(() => this.#segments.newCleaned(baseOffset))
+    try {
+      return this.#segments.newCleaned(baseOffset)
+    } catch (error) {
+      throw this.#options.health.failedWrite(this.directory, error)
+    }
   }
 
   /**
@@ -636,13 +642,15 @@ export class PartitionLog {
   async close(): Promise<void> {
     if (this.#guard.isClosed) return
     await this.#guard
-      .exclusive(async () => {
-        this.#writer.write()
-        this.#segments.active.seal()
-        this.#snapshots.write(this.logEndOffset, encodeSnapshot(this.#writer.producers))
-        await this.#flusher.flushNow()
-      })
+      .exclusive(() => this.#options.health.repeatable(this.directory, () => this.#writeAll()))
       .finally(() => this.abandon())
+  }
+
+  async #writeAll(): Promise<void> {
+    this.#writer.write()
+    this.#segments.active.seal()
+    this.#snapshots.write(this.logEndOffset, encodeSnapshot(this.#writer.producers))
+    await this.#flusher.flushNow()
   }
 
   /** Closes the files without writing anything, because the log was deleted or has failed. */

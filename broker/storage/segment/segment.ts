@@ -156,6 +156,11 @@ export class Segment {
     return this.#file
   }
 
+  /** Opens the file now if the pool has closed it. So too many open files refuse an append before it changes anything. */
+  mustBeOpen(): void {
+    void this.#open().descriptor
+  }
+
   get sizeBytes(): number {
     return this.#sizeBytes
   }

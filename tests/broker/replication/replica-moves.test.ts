@@ -14,7 +14,7 @@ const MAX_LOOKS = 1000
 
 const newPath = tempFolder()
 
-test('a move waits while a truncation of its log waits for the disk, and then copies what is left', async () => {
+test('a move copies what is left while a truncation of its log waits for the disk', async () => {
   const [from, to] = [newPath('from'), newPath('to')]
   const files = new FaultyFiles()
   const logs = await openLogs(from, files, { dirs: [from, to] })
@@ -40,12 +40,12 @@ test('a move waits while a truncation of its log waits for the disk, and then co
   const truncated = log.truncateTo(2)
   await waitUntil(() => log.segments()[0]!.endOffset === 2, 'the segment is cut')
   await moves.order('events', 0, to)
-  await waitUntil(() => clock.pending > 0 || looks > MAX_LOOKS, 'the move pauses or ends')
+  const isCopied = (): boolean => logs.moves.future('events', 0)?.log.logEndOffset === 2
+  await waitUntil(() => isCopied() || looks > MAX_LOOKS, 'the copy has what is left, or the move ends')
   files.heal()
   await truncated
   expect(looks).toBeLessThan(MAX_LOOKS)
 
-  clock.advance(1000)
   await waitUntil(() => partition.log.directory.startsWith(to), 'the replica is moved')
   expect(partition.log.logEndOffset).toBe(2)
   await moves.close()

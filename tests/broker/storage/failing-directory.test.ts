@@ -141,6 +141,84 @@ test.each(['ENOSPC', 'EMFILE'])(
   },
 )
 
+/** A flushed log with one record in each of the leader epochs 0 to 19, in several segments. */
+async function logOfEpochs(): Promise<PartitionLog> {
+  const log = await create(0, smallSegments)
+  for (let epoch = 0; epoch < 20; epoch += 1) await log.appendAsLeader(clientBatch([`${epoch}`]), epoch)
+  log.updateHighWatermark(20)
+  await log.flush()
+  return log
+}
+
+const CUTS: [string, (log: PartitionLog) => Promise<void>][] = [
+  ['a truncation', (log) => log.truncateTo(2)],
+  ['a new beginning', (log) => log.truncateFullyAndStartAt(2)],
+]
+
+test.each(CUTS)('%s that stops halfway takes the directory offline', async (_what, cut) => {
+  const log = await logOfEpochs()
+  for (const segment of log.segments()) segment.close()
+  files.fail(log.directory, 'EMFILE', ['open'])
+  await expect(cut(log)).rejects.toEqual(STORAGE_ERROR)
+  expect(losses).toHaveLength(1)
+})
+
+test.each(CUTS)('%s stores the lower recovery point when it is repeated', async (_what, cut) => {
+  const log = await logOfEpochs()
+  const checkpoint = path.join(path.dirname(log.directory), 'recovery-point-offset-checkpoint')
+  await log.markCompacted(0)
+  files.fail(checkpoint, 'ENOSPC', ['write'])
+  await expect(cut(log)).rejects.toEqual(STORAGE_ERROR)
+  await expect(cut(log)).rejects.toEqual(STORAGE_ERROR)
+  expect(log.logEndOffset).toBe(20)
+  await spaceReturns()
+  await cut(log)
+  expect(readFileSync(checkpoint, 'utf8')).toContain('t 0 0\n')
+})
+
+test.each(CUTS)('%s counts even if the leader epochs find no space', async (_what, cut) => {
+  const log = await logOfEpochs()
+  files.fail(path.join(log.directory, 'leader-epoch-checkpoint'), 'ENOSPC', ['open'])
+  await expect(cut(log)).rejects.toEqual(STORAGE_ERROR)
+  expect([log.logEndOffset, log.highWatermark, losses]).toEqual([2, 2, []])
+  await spaceReturns()
+  await log.appendAsLeader(clientBatch(['later']), 20)
+  await logs.close()
+  logs = await open()
+  expect([logs.get('t', 0)!.logEndOffset, logs.get('t', 0)!.epochAt(2)]).toEqual([3, 20])
+})
+
+test.each<[string, string, (log: PartitionLog) => unknown]>([
+  ['retention', 't-0/leader-epoch-checkpoint', (log) => log.removeSegmentsBefore(10, 'test')],
+  ['the start of a compaction', 't-0/', (log) => log.newCleanedSegment(0)],
+  [
+    'the end of a compaction',
+    't-0/leader-epoch-checkpoint',
+    (log) => log.replaceSegments(log.segments().slice(0, 1), [log.newCleanedSegment(0)]),
+  ],
+  ['closing a log', 't-0/', (log) => log.close()],
+  ['a new log', 't-2/0', () => create(2)],
+])('%s on a full disk leaves the directory online', async (_what, refused, act) => {
+  const log = await logOfEpochs()
+  await create(1)
+  await log.appendAsLeader(clientBatch(['in a new epoch']), 20)
+  files.fail(path.join(path.dirname(log.directory), refused), 'ENOSPC', ['open'])
+  await expect(async () => act(log)).rejects.toEqual(STORAGE_ERROR)
+  expect(losses).toEqual([])
+})
+
+test('an append to a file that cannot be opened again leaves the directory online', async () => {
+  const log = await logOfEpochs()
+  await append(log, 'in a segment with room')
+  await log.flush()
+  log.segments().at(-1)!.close()
+  log.updateConfig(topicConfig)
+  files.fail(log.directory, 'EMFILE', ['open'])
+  await expect(append(log, 'refused')).rejects.toEqual(STORAGE_ERROR)
+  files.heal()
+  expect(await append(log, 'later')).toMatchObject({ baseOffset: 21 })
+})
+
 test('the start fails if file descriptors run out before all logs are open', async () => {
   await append(await create(0), 'kept')
   await logs.close()
