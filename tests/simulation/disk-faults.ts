@@ -1,4 +1,4 @@
-/** Disks that are full, slow or replaced by empty ones, log directories that fail, and bytes that change. */
+/** Disks that are full, slow or replaced by empty ones, files that cannot be opened, log directories that fail, and bytes that change. */
 import { type Begun, durationMs, type Fault, type Ground, runningOne } from './fault.ts'
 import { between, pick } from './random.ts'
 import { LOG_DIRECTORIES, type SimulatedBroker } from './simulated-broker.ts'
@@ -14,6 +14,12 @@ export function diskFaults(ground: Ground): readonly Fault[] {
     { name: 'full disk', weight: 2, harm: 'process', begin: (victims) => fill(ground, victims, 'full') },
     { name: 'short disk', weight: 1, harm: 'process', begin: (victims) => fill(ground, victims, 'short') },
     { name: 'slow disk', weight: 2, harm: 'process', begin: (victims) => slowDown(ground, victims) },
+    {
+      name: 'too many open files',
+      weight: 2,
+      harm: 'process',
+      begin: (victims) => takeDescriptors(ground, victims),
+    },
     {
       name: 'failing directory',
       weight: 2,
@@ -49,6 +55,22 @@ function slowDown(ground: Ground, victims: Victims): Begun {
     forMs: durationMs(ground),
     mend: () => {
       disk.slowMs = undefined
+    },
+  }
+}
+
+/** Connections come and go, so some calls still get a descriptor. */
+function takeDescriptors(ground: Ground, victims: Victims): Begun {
+  const { random } = ground.world
+  const broker = pick(random, victims)
+  const share = pick(random, [0.1, 0.5, 1])
+  broker.disk.descriptorShortage = share
+  return {
+    what: `broker ${broker.id} cannot open ${100 * share} % of its files`,
+    forMs: durationMs(ground),
+    mend: () => {
+      broker.disk.descriptorShortage = 0
+      broker.restartIfOffline()
     },
   }
 }

@@ -1,5 +1,6 @@
 /** Followers get the latest batch of a log from memory. This check compares each such batch with the log file. */
-import { readBatches } from '../../broker/storage/log/log-reader.ts'
+import { isOutOfDescriptors } from '../../broker/storage/files.ts'
+import { type ReadBounds, readBatches } from '../../broker/storage/log/log-reader.ts'
 import { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { RecentBatches } from '../../broker/storage/log/recent-batches.ts'
 import { replace } from './replace.ts'
@@ -18,10 +19,19 @@ function checked(find: RecentBatches['find']): RecentBatches['find'] {
     const batch = find.call(this, log, offset, end)
     if (batch === undefined || !(log instanceof PartitionLog)) return batch
     const bounds = { offset, end, maxBytes: batch.sizeBytes, minOneBatch: true }
-    const { records } = readBatches(log.segments(), bounds)
-    if (!records.equals(batch.bytes)) {
+    if (fromFile(log, bounds)?.equals(batch.bytes) === false) {
       present?.violation(`${log.directory}: memory has another batch at offset ${offset} than the file`)
     }
     return batch
+  }
+}
+
+/** Undefined if the file cannot be opened now. */
+function fromFile(log: PartitionLog, bounds: ReadBounds): Buffer | undefined {
+  try {
+    return readBatches(log.segments(), bounds).records
+  } catch (error) {
+    if (isOutOfDescriptors(error)) return undefined
+    throw error
   }
 }

@@ -5,7 +5,8 @@
  * - If the machine loses power, each file keeps its synced content and some of the later writes. These are either the
  *   first ones, with the last of them perhaps torn, or any of them, with zeros in the holes. Each directory keeps the
  *   names of its last sync, or its present names.
- * - If a disk is full, only a part of a write may reach it.
+ * - If a disk is full, only a part of a write may reach it, and a new file or directory may be refused.
+ * - If too many files are open, calls that need a descriptor fail.
  * - If a directory fails, every use of its files fails. After the repair unsynced writes may be gone, as after a loss of
  *   power.
  */
@@ -174,6 +175,8 @@ export class SimulatedDisk {
   /** The directory that fails, with everything below it. */
   #failed: string | undefined
   space: Space = 'ample'
+  /** The share of the calls that get no descriptor, from 0 to 1. */
+  descriptorShortage = 0
   /** Whether a write of records reports success without happening. Real disks do not do this. */
   losesWrite: () => boolean = () => false
   /** How long a sync or a read may take. Undefined for the usual time. */
@@ -242,13 +245,18 @@ export class SimulatedDisk {
       process.mustLive()
       if (this.#failed !== undefined && isWithin(name, this.#failed)) throw failure('EIO', name)
     }
+    const openable = (name: string): void => {
+      usable(name)
+      if (this.descriptorShortage > 0 && this.#random() < this.descriptorShortage)
+        throw failure('EMFILE', name)
+    }
     return {
       open: (file, options = { create: false }) => {
-        usable(file)
+        openable(file)
         return this.#handle(file, this.#opened(file, options.create), process, usable)
       },
       readFile: (file) => {
-        usable(file)
+        openable(file)
         const content = this.contentOf(file)
         return content && Buffer.from(content)
       },
@@ -262,11 +270,12 @@ export class SimulatedDisk {
         return content && { sizeBytes: content.live.size, modifiedMs: content.modifiedMs }
       },
       list: (directory) => {
-        usable(directory)
+        openable(directory)
         return this.#list(directory)
       },
       makeDirectory: (directory) => {
         usable(directory)
+        if (!this.#directories.has(directory)) this.#mustHaveRoomFor(directory)
         for (let at = directory; at !== '/' && at !== '.'; at = path.dirname(at)) this.#directories.add(at)
       },
       rename: (from, to) => {
@@ -282,7 +291,7 @@ export class SimulatedDisk {
         this.#remove(name)
       },
       syncDirectory: async (directory) => {
-        usable(directory)
+        openable(directory)
         await process.clock.sleep(this.#syncMs())
         usable(directory)
         this.#durableNames.copy(directory, this.#names)
@@ -294,10 +303,16 @@ export class SimulatedDisk {
     return between(this.#random, SYNC_MS.least, this.slowMs ?? SYNC_MS.most)
   }
 
+  /** A full disk has room for a new name as long as the directory does not have to grow. */
+  #mustHaveRoomFor(name: string): void {
+    if (this.space === 'full' && this.#random() < 0.5) throw failure('ENOSPC', name)
+  }
+
   #opened(file: string, create: boolean): Content {
     const found = this.#names.get(file)
     if (found !== undefined) return found
     if (!create) throw failure('ENOENT', file)
+    this.#mustHaveRoomFor(file)
     const content = new Content()
     this.#names.set(file, content)
     return content
