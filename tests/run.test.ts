@@ -121,10 +121,10 @@ test('distinguishes suites with hosts, long suites, suites with clusters and lig
   expect(weight('layers.test.ts')).toBe('light')
 })
 
-test('each slow suite exists, and runs on one of four days in a row', () => {
+test('each slow suite exists, and runs once before the groups repeat', () => {
   const slow = SLOW_GROUPS.flat()
   expect(slow.filter((file) => !existsSync(file))).toEqual([])
-  const days = [0, 1, 2, 3].map((day) => notDueAt(Date.UTC(2030, 0, 30 + day)))
+  const days = SLOW_GROUPS.map((_group, day) => notDueAt(Date.UTC(2030, 0, 30 + day)))
   const run = days.flatMap((notDue) => slow.filter((file) => !notDue.includes(file)))
   expect(run.toSorted()).toEqual(slow.toSorted())
   expect(readWords(['--all', '-i'])).toMatchObject({ all: true, options: ['-i'] })

@@ -13,6 +13,7 @@ export const SLOW_GROUPS: readonly (readonly string[])[] = [
   ['hosts/recovery', 'hosts/set-address', 'provision/lost-words'],
   ['hosts/killed', 'hosts/certificates', 'broker/worst-clients'],
   ['hosts/membership', 'hosts/several-brokers', 'hosts/one-host-away'],
+  ['infra/deploy', 'chaos/chaos'],
 ].map((names) => names.map((name) => path.join(TESTS, `${name}.test.ts`)))
 
 /** The files of the slow suites whose turn is on another day. */
