@@ -24,11 +24,10 @@ const TOLERATED_MS = 5 * 60_000
 /** How long a jump stays in doubt: a weekend, and time to notice the problem. */
 export const DOUBTED_FOR_MS = 3 * 24 * 3_600_000
 
-/**
- * Sent by new brokers, and by brokers of older releases. A broker that doubts its clock sends the time that is
- * certain, as a negative number.
- */
+/** In messages without a time: from older releases, with an error, or to a broker that the sender does not know yet. */
 const UNTOLD = -1
+/** Sent by new brokers. A broker that doubts its clock sends the time that is certain, as a negative number. */
+const NEW = 0
 
 export interface TimeOfDay {
   readonly nowMs: number
@@ -71,6 +70,7 @@ export class BrokerClock implements Clock {
   #aheadMs = 0
   /** True until the broker hears from another broker. */
   #isNew: boolean
+  #onFirstHeard: (() => void) | undefined
 
   constructor(clock: Clock, memory?: ClockMemory, nodes = EACH_ALONE) {
     const monotonicMs = clock.monotonicMs()
@@ -130,19 +130,27 @@ export class BrokerClock implements Clock {
   /** The value that this broker sends to other brokers. */
   tell(): number {
     const timeMs = this.#ask()
-    if (this.#isNew) return UNTOLD
+    if (this.#isNew) return NEW
     return this.#jumps.length === 0 ? timeMs : -Math.round(timeMs - this.#doubtedMs)
   }
 
   /** Takes the value that another broker has just sent. */
   hear(brokerId: number, timeMs: number): void {
-    const wasNew = this.#isNew
+    if (timeMs === UNTOLD) return
+    if (timeMs > NEW) this.#note(brokerId, timeMs)
+    if (!this.#isNew) return
     this.#isNew = false
-    if (timeMs < 0) {
-      const aheadMs = this.#ask() + timeMs
-      if (wasNew && timeMs !== UNTOLD && aheadMs > TOLERATED_MS) this.#jumped(aheadMs)
-      return
-    }
+    const aheadMs = this.#ask() + timeMs
+    if (timeMs < NEW && aheadMs > TOLERATED_MS) this.#jumped(aheadMs)
+    this.#onFirstHeard?.()
+  }
+
+  /** Calls `listener` when a new broker has heard from another one. Replaces the previous listener. */
+  onFirstHeard(listener: (() => void) | undefined): void {
+    this.#onFirstHeard = listener
+  }
+
+  #note(brokerId: number, timeMs: number): void {
     const node = this.#nodes.of(brokerId)
     if (node === this.#nodes.own) return
     const isFar = Math.abs(this.#ask() - timeMs) > TOLERATED_MS
@@ -150,13 +158,15 @@ export class BrokerClock implements Clock {
     if (isFar || this.#aheadMs !== 0) this.#compare()
   }
 
+  /** The times of the others are not stored. So if only they show that this clock is ahead, that is stored as a jump. */
   memory(): ClockMemory {
-    const timeMs = this.#ask()
+    const unexplainedMs = this.aheadMs - this.#doubtedMs
     const jumps = this.#jumps.map(({ aheadMs, untilMs }) => ({
       aheadMs,
       leftMs: untilMs - this.#lastMonotonicMs,
     }))
-    return { timeMs, jumps, ...(this.#isNew && { isNew: true }) }
+    if (unexplainedMs > TOLERATED_MS) jumps.push({ aheadMs: unexplainedMs, leftMs: DOUBTED_FOR_MS })
+    return { timeMs: this.#lastMs, jumps, ...(this.#isNew && { isNew: true }) }
   }
 
   /** Reads the machine's time, and looks for a jump by comparing it with the monotonic clock. */

@@ -35,7 +35,10 @@ export interface RememberingOptions extends Place {
   readonly logger: Logger
 }
 
-/** Writes the clock's memory at once and then every minute. The returned function writes it one last time and stops. */
+/**
+ * Writes the clock's memory at once, when a new broker first hears from another, and every minute. The returned function
+ * writes it one last time and stops.
+ */
 export function rememberClock({
   clock,
   logs,
@@ -56,9 +59,11 @@ export function rememberClock({
   const next = (): Promise<void> => (last = last.then(keep))
   // The first write is immediate, so that even a broker that dies within its first minute leaves a memory.
   void next()
+  clock.onFirstHeard(() => void next())
   const stop = repeat(clock, () => KEPT_EVERY_MS, next)
   return () => {
     stop()
+    clock.onFirstHeard(undefined)
     return next()
   }
 }

@@ -205,6 +205,27 @@ describe('three brokers', () => {
     expect(aheadMs()).toEqual([8 * DAY_MS, 8 * DAY_MS, 8 * DAY_MS])
   })
 
+  test('a broker with new disks takes over the doubt even if it first gets a response without a time', () => {
+    pass(SECOND_MS)
+    for (const { clock } of machines) clock.jump(8 * DAY_MS)
+    machines[0]!.forget()
+    machines[0]!.broker.hear(2, -1)
+    machines[1]!.broker.hear(0, machines[0]!.broker.tell())
+    pass(SECOND_MS)
+    expect(aheadMs()).toEqual([8 * DAY_MS, 8 * DAY_MS, 8 * DAY_MS])
+  })
+
+  test('a broker that only the others have shown to be ahead still knows that after a restart', () => {
+    pass(SECOND_MS)
+    machines[0]!.clock.jump(8 * DAY_MS)
+    machines[0]!.forget()
+    pass(SECOND_MS)
+    machines[0]!.restart()
+    expect(aheadMs()).toEqual([8 * DAY_MS, 0, 0])
+    machines[0]!.clock.jump(-8 * DAY_MS)
+    expect(aheadMs()).toEqual([0, 0, 0])
+  })
+
   test('two brokers that were off accept the time of the third', () => {
     for (const machine of machines.slice(1)) {
       machine.clock.jump(DAY_MS)

@@ -34,7 +34,7 @@ test('saves the state of the clock at once, every minute, and when the broker st
   const stop = remember(['/a', '/b'])
   await waitUntil(() => recall() !== undefined, 'the time is kept')
   expect(recall()).toEqual({ timeMs: machine.now(), jumps: [], isNew: true })
-  clock.hear(2, -1)
+  clock.hear(2, machine.now())
   machine.advance(60_000)
   await waitUntil(() => recall()?.timeMs === machine.now(), 'the time is kept again')
   expect(recall()).toEqual({ timeMs: machine.now(), jumps: [] })
@@ -42,6 +42,15 @@ test('saves the state of the clock at once, every minute, and when the broker st
   await stop()
   expect(recall()).toEqual(clock.memory())
   expect(recall()?.jumps).toMatchObject([{ aheadMs: DAY_MS }])
+})
+
+test('saves at once what a new broker hears first, because it may be killed within the minute', async () => {
+  const stop = remember(['/a'])
+  await waitUntil(() => recall() !== undefined, 'the time is kept')
+  clock.hear(2, machine.now() - DAY_MS)
+  await waitUntil(() => recall()?.isNew === undefined, 'the time is kept again')
+  expect(recall()?.jumps).toMatchObject([{ aheadMs: DAY_MS }])
+  await stop()
 })
 
 test('saves the clock in every online log directory, in case a disk is replaced', async () => {
