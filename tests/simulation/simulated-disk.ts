@@ -74,10 +74,14 @@ class Content {
     return { at: position, right }
   }
 
+  /** False once a process has overwritten the damage. */
+  isDamaged(at: number, right: Buffer): boolean {
+    return this.live.view.subarray(at, at + right.length).equals(damagedFrom(right))
+  }
+
   /** Restores the bytes, unless a process has overwritten them. */
   mend(at: number, right: Buffer): void {
-    const isThere = this.live.view.subarray(at, at + right.length).equals(damagedFrom(right))
-    if (isThere) this.#put(at, right)
+    if (this.isDamaged(at, right)) this.#put(at, right)
   }
 
   #put(at: number, bytes: Buffer): void {
@@ -383,6 +387,12 @@ export class SimulatedDisk {
     const { at, right } = content.damage(Math.floor(this.#random() * content.live.size))
     this.#damages.push({ content, at, right })
     return file
+  }
+
+  /** Whether a file in the folder has a damage that no broker has found yet. */
+  isDamagedIn(folder: string): boolean {
+    const held = new Set(this.#names.in(folder).values())
+    return this.#damages.some(({ content, at, right }) => held.has(content) && content.isDamaged(at, right))
   }
 
   /** Mends all damages that no broker has found yet. */

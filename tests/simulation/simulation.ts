@@ -10,7 +10,7 @@ import { Faults } from './faults.ts'
 import { GroupReaders } from './groups/group-readers.ts'
 import { Operator } from './operator.ts'
 import { furthest, segmentsOn, wholeEnd } from './logs-on-disk.ts'
-import type { SimulatedBroker } from './simulated-broker.ts'
+import { LOG_DIRECTORIES, type SimulatedBroker } from './simulated-broker.ts'
 import { DeadProcessError } from './simulated-process.ts'
 import type { PartitionContent, Seen } from './history.ts'
 import { compareReplicas, type Replica } from './replica-comparison.ts'
@@ -330,7 +330,10 @@ export class Simulation extends Cluster {
     })
   }
 
-  /** Checks that each in-sync replica has all records below the high watermark. Replicas whose machine lost data are skipped. */
+  /**
+   * Checks that each in-sync replica has all records below the high watermark. It skips replicas whose machine lost data, and
+   * replicas with a damaged byte that nobody has had to copy yet.
+   */
   #compareInSync(): void {
     const { topics } = this.quorum.image
     for (const incarnation of this.#present()) {
@@ -339,9 +342,11 @@ export class Simulation extends Cluster {
       if (topic?.id !== incarnation.topicId || incarnation.plan.isCompacted === true) continue
       for (const [index, history] of incarnation.histories.entries()) {
         const isr = topic.partitions[index]?.isr ?? []
-        const replicas = this.#replicas(incarnation, index).filter(
-          ({ brokerId }) => isr.includes(brokerId) && !this.broker(brokerId).isHarmed,
-        )
+        const folders = LOG_DIRECTORIES.map((directory) => `${directory}/${topic.name}-${index}`)
+        const replicas = this.#replicas(incarnation, index).filter(({ brokerId }) => {
+          const { isHarmed, disk } = this.broker(brokerId)
+          return isr.includes(brokerId) && !isHarmed && !folders.some((folder) => disk.isDamagedIn(folder))
+        })
         const { highestStart: start, highWatermark } = history
         compareReplicas(this.story, history.name, replicas, { start, highWatermark })
       }
