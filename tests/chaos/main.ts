@@ -78,6 +78,11 @@ function newSeed(): number {
 
 async function main(): Promise<number> {
   const options = program.parse().opts<Options>()
+  // The namespaces have no way out, so everything is installed before.
+  if (!isInsideNamespaces()) {
+    const needed = [etcd, kcat, kafkaTools, ...(options.hosts === true ? [hostsImage] : [])]
+    for (const prerequisite of needed) await prerequisite.ensure(console.log)
+  }
   if (options.hosts === true) return runOnHosts(options)
   const unusable = options.loopback === true ? 'it was asked not to' : await namespacesUnusable()
   if (unusable === undefined && !isInsideNamespaces()) return enterOwnNamespaces()
