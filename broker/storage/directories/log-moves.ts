@@ -158,12 +158,18 @@ export class LogMoves {
     await this.#discard(found.directory, found.log)
   }
 
-  async #discard(directory: LogDirectory, log: PartitionLog, disuse: Disuse = 'delete'): Promise<void> {
+  /** `from` is where the files of the log are now. */
+  async #discard(
+    directory: LogDirectory,
+    log: PartitionLog,
+    disuse: Disuse = 'delete',
+    from = log.directory,
+  ): Promise<void> {
     await log.settle()
     log.abandon()
     if (!directory.health.isOnline) return
     try {
-      const path = await directory.renameDisused(log, disuse, log.directory)
+      const path = await directory.renameDisused(log, disuse, from)
       if (disuse === 'delete') return this.#options.removeLater(directory, path)
       this.#options.logger.warn(
         { directory: log.directory, topicId: log.topicId, setAside: path },
@@ -199,8 +205,13 @@ export class LogMoves {
       log = await this.#options.open(to, current, { closedWithStart })
     } catch (error) {
       const failure = to.health.failure(future.directory, error)
-      await this.#unmark(from, current)
-      await this.#discard(to, future)
+      // The copy goes first. If it has the name of the log already, the mark would make it count after a crash.
+      const path = this.#options.files.exists(future.directory) ? future.directory : to.partitionPath(current)
+      try {
+        await this.#discard(to, future, 'delete', path)
+      } finally {
+        await this.#unmark(from, current)
+      }
       throw failure
     }
     from.logs.delete(name)

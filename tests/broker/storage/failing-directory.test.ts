@@ -219,6 +219,18 @@ test('an append to a file that cannot be opened again leaves the directory onlin
   expect(await append(log, 'later')).toMatchObject({ baseOffset: 21 })
 })
 
+test('a move that fails after its copy has got the name of the log leaves no second log', async () => {
+  const log = await create(0)
+  await append(log, 'kept')
+  const other = dirs.find((dir) => !log.directory.startsWith(dir))!
+  await logs.moves.createFuture(log, logs.moves.target(other))
+  files.fail(path.join(other, 't-0/'), 'EMFILE')
+  await expect(logs.moves.promote(log)).rejects.toEqual(STORAGE_ERROR)
+  expect([existsSync(path.join(other, 't-0')), losses]).toEqual([false, []])
+  expect(existsSync(path.join(log.directory, 'moving-to'))).toBe(false)
+  expect(texts(log)).toEqual(['kept'])
+})
+
 test('the start fails if file descriptors run out before all logs are open', async () => {
   await append(await create(0), 'kept')
   await logs.close()
