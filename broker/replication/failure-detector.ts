@@ -32,6 +32,8 @@ interface FailureDetectorOptions {
 export class FailureDetector {
   readonly #options: FailureDetectorOptions
   readonly #watch: PeerWatch
+  /** When this broker was last seen to be cut off. */
+  #cutOffAtMs = -Infinity
 
   constructor(options: FailureDetectorOptions) {
     this.#options = options
@@ -41,7 +43,9 @@ export class FailureDetector {
       gone: (broker) => void gone.remove(broker),
       silent: (broker) => {
         void gone.removeIfNeglected(broker)
-        if (this.areOutOfReach) options.onCutOff()
+        if (!this.areOutOfReach) return
+        this.#cutOffAtMs = options.clock.monotonicMs()
+        options.onCutOff()
       },
     })
   }
@@ -63,6 +67,16 @@ export class FailureDetector {
   get areOutOfReach(): boolean {
     const { metadata, sessionTimeoutMs } = this.#options
     return this.#watch.hearsNobody && metadata.silentMs() > neglectedAfterMs(sessionTimeoutMs)
+  }
+
+  /**
+   * Whether the others may have gone on without this broker, and its metadata do not show that yet. After a cut, the
+   * other brokers and the quorum answer again before the watch has caught up. So the doubt lasts one more session.
+   */
+  get mayBeBehind(): boolean {
+    const { metadata, sessionTimeoutMs, clock } = this.#options
+    const wasCutOff = clock.monotonicMs() - this.#cutOffAtMs < sessionTimeoutMs
+    return wasCutOff || metadata.silentMs() > neglectedAfterMs(sessionTimeoutMs)
   }
 
   close(): void {

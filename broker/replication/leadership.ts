@@ -20,6 +20,8 @@ export interface PartitionMetadata extends BrokerLiveness {
   hasReplica(brokerId: number, topicId: string, index: number): boolean
   /** Whether this broker hears neither from the quorum nor from any other broker, so that others may lead by now. */
   isCutOff(): boolean
+  /** Whether the other replicas may have gone on without this broker, and it has not heard of that yet. */
+  mayBeBehind(): boolean
   /** On how many nodes these brokers run. */
   countNodes(brokerIds: readonly number[]): number
   /**

@@ -399,14 +399,22 @@ export class Partition {
   }
 
   /**
-   * If this broker is cut off, the new leader may know a position that is unknown here. So the reader must
-   * look for it.
+   * If this broker is cut off, or may have missed a change of leader, another replica may know a position that is
+   * unknown here. So the reader must look for it.
    */
   #checkPosition(request: PartitionFetch): ReturnType<typeof checkPosition> {
     try {
       return checkPosition(this.log, request)
     } catch (error) {
-      throw this.#acks.isCutOff ? this.#acks.cutOff() : error
+      if (this.#acks.isCutOff) throw this.#acks.cutOff()
+      const mayBeElsewhere =
+        request.offset >= this.log.logStartOffset && (this.#state?.replicas.length ?? 0) > 1
+      if (request.replica !== undefined || !mayBeElsewhere || !this.#options.metadata.mayBeBehind())
+        throw error
+      throw notLeader(
+        this,
+        `broker ${this.#options.brokerId} has lost touch with the metadata quorum, and another replica may have offset ${request.offset}`,
+      )
     }
   }
 

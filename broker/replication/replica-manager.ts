@@ -158,7 +158,7 @@ export class ReplicaManager {
       logger: this.#logger,
     })
     this.#stopListening = logs.onOffline((loss) => this.#directoryFailed(loss))
-    this.#partitionMetadata = partitionMetadata(metadata, () => this.isCutOff)
+    this.#partitionMetadata = partitionMetadata(metadata, () => this.#failureDetector)
   }
 
   /**
@@ -598,9 +598,10 @@ function strayLogs(
 const QUORUM_SILENT_MS = 3000
 
 /** Gives partitions what they need from the cluster's metadata, always from the latest image. */
-function partitionMetadata(metadata: ClusterMetadata, isCutOff: () => boolean): PartitionMetadata {
+function partitionMetadata(metadata: ClusterMetadata, detector: () => FailureDetector): PartitionMetadata {
   return {
-    isCutOff,
+    isCutOff: () => detector().areOutOfReach,
+    mayBeBehind: () => detector().mayBeBehind,
     countNodes: (ids) => countNodes(ids, metadata.image.brokers),
     epoch: (id) => metadata.image.brokers.get(id)?.epoch,
     hasReplica: (id, topicId, index) => hasReplica(metadata.image.brokers.get(id), topicId, index),

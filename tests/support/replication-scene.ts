@@ -55,6 +55,10 @@ export class TestQuorum implements PartitionMetadata {
     return this.isAway
   }
 
+  mayBeBehind(): boolean {
+    return this.isAway
+  }
+
   epoch(brokerId: number): number | undefined {
     return this.brokers.get(brokerId)
   }
