@@ -262,13 +262,9 @@ export class LogDirectory {
     const text = checkpointText(logs.map((log) => `${log.topic} ${log.partition} ${offsetOf(log)}`))
     if (this.#written.get(name) === text) return
     this.#written.delete(name)
-    try {
-      await replaceFile(this.#files, path, text)
-      this.#written.set(name, text)
-    } catch (error) {
-      // Nothing to undo: the old file stays until the new one is complete.
-      throw this.health.failedWrite(path, error)
-    }
+    // Nothing to undo: the old file stays until the new one is complete.
+    await this.health.repeatable(path, () => replaceFile(this.#files, path, text))
+    this.#written.set(name, text)
   }
 
   /**

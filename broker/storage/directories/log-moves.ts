@@ -227,11 +227,8 @@ export class LogMoves {
   }
 
   async #mark(directory: LogDirectory, log: PartitionLog, path: string): Promise<void> {
-    try {
-      await replaceFile(this.#options.files, `${log.directory}/${MOVING_TO}`, path)
-    } catch (error) {
-      throw directory.health.failedWrite(log.directory, error)
-    }
+    const mark = `${log.directory}/${MOVING_TO}`
+    await directory.health.repeatable(log.directory, () => replaceFile(this.#options.files, mark, path))
   }
 
   async #unmark(directory: LogDirectory, log: Pick<PartitionLog, 'directory'>): Promise<void> {

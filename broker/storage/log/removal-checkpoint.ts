@@ -77,11 +77,8 @@ export class RemovalCheckpoint {
   async save(): Promise<void> {
     if (this.isSaved) return
     const offset = this.#offset
-    try {
-      await writeCheckpoint(this.#options.files, this.#path, [[offset]])
-    } catch (error) {
-      throw this.#options.health.failedWrite(this.#path, error)
-    }
+    const { files, health } = this.#options
+    await health.repeatable(this.#path, () => writeCheckpoint(files, this.#path, [[offset]]))
     this.#saved = offset
   }
 }
