@@ -242,10 +242,10 @@ export class LogCleaner {
         { ...place, reason },
         'the log cannot be compacted without its key; the broker tries again later',
       )
-    } else if (isNoSpace(error)) {
+    } else if (isShortage(error)) {
       this.#logger.warn(
         { ...place, reason },
-        'the disk has no space to compact the log; the broker tries again later',
+        'the disk has no space to compact the log, or too many files are open; the broker tries again later',
       )
     } else if (isFileError(error)) {
       log.failure(error)
@@ -276,8 +276,8 @@ function isBrokenOff(error: unknown): boolean {
   )
 }
 
-/** Whether the disk is full. A log that stays online reports this as KAFKA_STORAGE_ERROR. */
-function isNoSpace(error: unknown): boolean {
+/** Whether space or file descriptors ran out. A log that stays online reports both as KAFKA_STORAGE_ERROR. */
+function isShortage(error: unknown): boolean {
   if (error instanceof KafkaError) return error.error === 'KAFKA_STORAGE_ERROR'
   return isFileError(error) && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }
