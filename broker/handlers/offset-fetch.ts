@@ -11,7 +11,7 @@
 import type { OffsetReader } from '../coordinator/groups/consumer/commit-rules.ts'
 import type { CommittedOffset, CommittedOffsets } from '../coordinator/groups/offsets.ts'
 import type { OffsetFetch } from '../protocol/apis/offset-fetch.ts'
-import { type ErrorName, errorCode } from '../protocol/errors.ts'
+import { type ErrorName, errorCode, KafkaError } from '../protocol/errors.ts'
 import { lazyMap } from '../protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
@@ -87,6 +87,12 @@ function answerGroup(
   try {
     demand(context, 'describe', 'Group', groupId)
     const offsets = context.groups.offsetsOf(groupId, reader)
+    if (context.replicas.wasCutOff) {
+      throw new KafkaError(
+        'COORDINATOR_LOAD_IN_PROGRESS',
+        'this broker was cut off, and another may have newer offsets',
+      )
+    }
     const topics = (asked ?? everything(offsets, context)).map((topic) =>
       answerTopic(topic, offsets, requireStable, context),
     )

@@ -70,13 +70,18 @@ export class FailureDetector {
   }
 
   /**
-   * Whether the others may have gone on without this broker, and its metadata do not show that yet. After a cut, the
-   * other brokers and the quorum answer again before the watch has caught up. So the doubt lasts one more session.
+   * Whether this broker was cut off within the last session. After a cut, the other brokers and the quorum answer
+   * again before the watch has caught up.
    */
+  get wasCutOff(): boolean {
+    const { sessionTimeoutMs, clock } = this.#options
+    return clock.monotonicMs() - this.#cutOffAtMs < sessionTimeoutMs
+  }
+
+  /** Whether the others may have gone on without this broker, and its metadata do not show that yet. */
   get mayBeBehind(): boolean {
-    const { metadata, sessionTimeoutMs, clock } = this.#options
-    const wasCutOff = clock.monotonicMs() - this.#cutOffAtMs < sessionTimeoutMs
-    return wasCutOff || metadata.silentMs() > neglectedAfterMs(sessionTimeoutMs)
+    const { metadata, sessionTimeoutMs } = this.#options
+    return this.wasCutOff || metadata.silentMs() > neglectedAfterMs(sessionTimeoutMs)
   }
 
   close(): void {

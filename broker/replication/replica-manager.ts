@@ -199,6 +199,11 @@ export class ReplicaManager {
     return this.#failureDetector.areOutOfReach
   }
 
+  /** Whether this broker was cut off a moment ago, and may not have heard yet that others lead in its place. */
+  get wasCutOff(): boolean {
+    return this.#failureDetector.wasCutOff
+  }
+
   /**
    * Brokers that died a moment ago, or seem to have, so that others are about to lead in their place: by
    * broker id, the milliseconds until the doubt ends.

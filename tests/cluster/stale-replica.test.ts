@@ -1,17 +1,22 @@
 /**
  * A broker was cut off and reaches the others again, but has not yet heard that they went on without it. A consumer
- * must not hear from it that its offset does not exist: the consumer would start over. Machines, network and time are
- * those of the simulation.
+ * must not hear from it that its offset does not exist, nor get an old committed offset: the consumer would read
+ * records again. Machines, network and time are those of the simulation.
  */
 import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
+import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
 import { Produce } from '../../broker/protocol/apis/produce.ts'
+import { errorName } from '../../broker/protocol/errors.ts'
 import { encodeBatch } from '../../broker/protocol/record-codec.ts'
 import { Cluster } from '../simulation/cluster.ts'
+import { Coordinator } from '../simulation/coordinators.ts'
 import { fetchBatches } from '../simulation/reads.ts'
 import { QUORUM_HOST } from '../simulation/simulated-quorum.ts'
 
 const NAME = 'events'
 const STALE_MS = 3_000
+const RETRY_MS = 50
 const LIMIT_MS = 600_000
 
 let cluster: Cluster
@@ -47,39 +52,88 @@ async function errorAt(brokerId: number, offset: number): Promise<string | undef
     ?.error
 }
 
-/** Returns the errors that consumers get from the broker while it is behind, and later at and beyond the log end. */
-async function play(role: 'leader' | 'follower') {
+const coordinator = () => new Coordinator({ ...cluster.ground, kind: 'group', key: NAME, lane: 'group' })
+
+async function commit(committedOffset: number): Promise<void> {
+  const topics = [{ name: NAME, partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }]
+  for (;;) {
+    const answer = await coordinator().ask(OffsetCommit, 9, { groupId: NAME, memberId: '', topics })
+    if (answer?.topics[0]?.partitions[0]?.errorCode === 0) return
+    await cluster.world.sleep(RETRY_MS)
+  }
+}
+
+/** The committed offset that the broker gives, or its error. */
+async function committedAt(brokerId: number): Promise<number | string | undefined> {
+  const groups = [{ groupId: NAME, topics: [{ name: NAME, partitionIndexes: [0] }] }]
+  const group = (await cluster.client.send('offsets', brokerId, OffsetFetch, 8, { groups }))?.groups[0]
+  if (group === undefined) return undefined
+  return group.errorCode === 0 ? group.topics[0]?.partitions[0]?.committedOffset : errorName(group.errorCode)
+}
+
+/** Cuts the broker off while the others do `meanwhile`. Returns its answers to `ask` between the cut and its watch's news. */
+async function answersWhileBehind<T>(
+  id: number,
+  meanwhile: () => Promise<void>,
+  ask: () => Promise<T>,
+): Promise<Set<T>> {
   const { world, network, quorum, brokers } = cluster
-  await create()
-  const { id, host } = brokers.find((broker) => (broker.id === state().leader) === (role === 'leader'))!
+  const { host } = brokers.find((broker) => broker.id === id)!
   const others = [QUORUM_HOST, ...brokers.filter((other) => other.id !== id).map((other) => other.host)]
   const links = others.flatMap((other) => [[host, other] as const, [other, host] as const])
 
   for (const link of links) network.cut(...link)
   await cluster.poll(() => !state().isr.includes(id))
   await world.sleep(STALE_MS)
-  await write()
-  await write()
+  await meanwhile()
   quorum.stallWatch(host)
   for (const link of links) network.heal(...link)
   quorum.pumpAll()
-  const errors = new Set<string | undefined>()
-  for (const endMs = world.nowMs + STALE_MS; world.nowMs < endMs; await world.sleep(50)) {
-    errors.add(await errorAt(id, 2))
+  const answers = new Set<T>()
+  for (const endMs = world.nowMs + STALE_MS; world.nowMs < endMs; await world.sleep(RETRY_MS)) {
+    answers.add(await ask())
   }
 
   quorum.resumeWatch(host)
   await cluster.recovered()
   await world.sleep(30_000)
-  return { errors, later: [await errorAt(id, 2), await errorAt(id, 3)] }
+  return answers
 }
 
 test.each(['leader', 'follower'] as const)(
   'a %s that was cut off sends a consumer on, rather than say that its offset is out of range',
   async (role) => {
-    const { errors, later } = await cluster.world.until(play(role), LIMIT_MS, 'the broker is back')
+    const play = async () => {
+      await create()
+      const { id } = cluster.brokers.find((broker) => (broker.id === state().leader) === (role === 'leader'))!
+      const errors = await answersWhileBehind(
+        id,
+        () => write().then(write),
+        () => errorAt(id, 2),
+      )
+      return { errors, later: [await errorAt(id, 2), await errorAt(id, 3)] }
+    }
+    const { errors, later } = await cluster.world.until(play(), LIMIT_MS, 'the broker is back')
     expect(errors).toContain('NOT_LEADER_OR_FOLLOWER')
     expect(errors).not.toContain('OFFSET_OUT_OF_RANGE')
     expect(later).toEqual(['NONE', 'OFFSET_OUT_OF_RANGE'])
   },
 )
+
+test('a coordinator that was cut off does not give the offsets that it had before the cut', async () => {
+  const play = async () => {
+    await create()
+    await commit(1)
+    const id = (await coordinator().find())!
+    const answers = await answersWhileBehind(
+      id,
+      () => commit(2),
+      () => committedAt(id),
+    )
+    return { answers, later: await committedAt((await coordinator().find())!) }
+  }
+  const { answers, later } = await cluster.world.until(play(), LIMIT_MS, 'the broker is back')
+  expect(answers).not.toContain(1)
+  expect(answers).toContain('COORDINATOR_LOAD_IN_PROGRESS')
+  expect(later).toBe(2)
+})
