@@ -24,6 +24,8 @@ export interface Codec {
   }
   /** The method of ByteReader and ByteWriter that does the same as this codec, if there is one. */
   readonly method?: Primitive
+  /** Set if every value is written as the same number of bytes. */
+  readonly sizeBytes?: number
 }
 
 /** Values of a fixed size. ByteReader and ByteWriter have methods with these names. */
@@ -88,6 +90,7 @@ export type StructTable = Readonly<Record<string, FieldTable>>
 export function fixedKind(method: Primitive, initial: unknown): Kind {
   const codec: Codec = {
     method,
+    sizeBytes: PRIMITIVE_BYTES[method],
     read: (reader) => reader[method](),
     write: (writer, value) => (writer[method] as (value: unknown) => void)(value),
   }
@@ -282,12 +285,14 @@ function defaultOf(field: FieldTable, version: number): unknown {
 
 function isDefault(value: unknown, defaultValue: unknown): boolean {
   if (value === defaultValue || value === undefined) return true
+  if (value === null || defaultValue === null || typeof value !== 'object') return false
   if (Array.isArray(value) && Array.isArray(defaultValue))
     return value.length === 0 && defaultValue.length === 0
   if (Buffer.isBuffer(value) && Buffer.isBuffer(defaultValue)) return value.equals(defaultValue)
-  if (value === null || defaultValue === null || typeof value !== 'object') return false
+  const given = value as Record<string, unknown>
   const expected = defaultValue as Record<string, unknown>
-  return Object.entries(value).every(([name, part]) => isDefault(part, expected[name]))
+  for (const name in given) if (!isDefault(given[name], expected[name])) return false
+  return true
 }
 
 function fieldCodec({ kind, options }: FieldTable, version: number, flexible: boolean): Codec {
@@ -326,7 +331,6 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
     if (isTagged) tagged.set(options.tag, bound)
     else untagged.push(bound)
   }
-  const tags = [...tagged.keys()].toSorted((a, b) => a - b)
 
   const readTagged = (reader: ByteReader, out: Record<string, unknown>, count: number): void => {
     for (let left = count; left > 0; left -= 1) {
@@ -347,30 +351,20 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
     }
   }
 
-  const taggedFields = tags.map((tag) => ({ tag, ...tagged.get(tag)! }))
-  const writeTagged = (writer: ByteWriter, value: Record<string, unknown>): void => {
-    const present = taggedFields.filter(({ name, defaultValue }) => !isDefault(value[name], defaultValue))
-    writer.unsignedVarint(present.length)
-    for (const { tag, name, codec } of present) {
-      writer.unsignedVarint(tag)
-      if (codec.method === undefined) {
-        const body = new ByteWriter(64)
-        codec.write(body, value[name])
-        writer.unsignedVarint(body.size)
-        writer.append(body)
-      } else {
-        writer.unsignedVarint(PRIMITIVE_BYTES[codec.method])
-        codec.write(writer, value[name])
-      }
-    }
-  }
-
   const others = [
     ...[...tagged.values()].map(({ name, defaultValue }) => ({ name, value: () => defaultValue })),
     ...absent.map(({ name, field }) => ({ name, value: () => defaultOf(field, version) })),
   ]
-  const block = { names: taggedFields.map(({ name }) => name), read: readTagged, write: writeTagged }
-  const codec = compileFields(untagged, others, flexible ? block : undefined)
+  const writeTagged = tagged.size === 0 ? writeNoTagged : compileTagged(tagged)
+  const codec = compileFields(
+    untagged,
+    others,
+    flexible ? { read: readTagged, write: writeTagged } : undefined,
+  )
+  if (tagged.size === 0 && untagged.every((field) => field.codec.sizeBytes !== undefined)) {
+    const fieldBytes = untagged.reduce((sum, field) => sum + field.codec.sizeBytes!, 0)
+    return { ...codec, sizeBytes: fieldBytes + (flexible ? 1 : 0) }
+  }
   if (untagged.every((field) => field.codec.steps === undefined)) return codec
   return {
     ...codec,
@@ -399,10 +393,46 @@ export function structCodec(fields: StructTable, version: number, flexible: bool
 
 /** The tagged fields at the end of a struct. */
 interface TaggedBlock {
-  readonly names: readonly string[]
   /** Reads what follows the number of fields. */
   read(reader: ByteReader, out: Record<string, unknown>, count: number): void
   write(writer: ByteWriter, value: Record<string, unknown>): void
+}
+
+/**
+ * Returns a function that writes the block of tagged fields, without the fields that have their default. It is
+ * compiled like the codec in `compileFields`, because every fetch between brokers has tagged fields.
+ */
+function compileTagged(tagged: ReadonlyMap<number, BoundField>): TaggedBlock['write'] {
+  const fields = [...tagged].toSorted(([a], [b]) => a - b)
+  const checks = fields.map(
+    ([, { name }], index) =>
+      `const has${index} = value.${name} !== undefined && !isDefault(value.${name}, field${index}.defaultValue);`,
+  )
+  const count = ['0', ...fields.map((_field, index) => `+has${index}`)].join(' + ')
+  const writes = fields.map(([tag, { name, codec }], index) => {
+    const body =
+      codec.sizeBytes === undefined
+        ? `writeWithSize(writer, field${index}.codec, value.${name})`
+        : `writer.unsignedVarint(${codec.sizeBytes}); field${index}.codec.write(writer, value.${name})`
+    return `if (has${index}) { writer.unsignedVarint(${tag}); ${body} }`
+  })
+  // oxlint-disable-next-line typescript/no-implied-eval -- from our own tables only
+  const make = new Function(
+    ...fields.map((_field, index) => `field${index}`),
+    'isDefault',
+    'writeWithSize',
+    `return (writer, value) => { ${checks.join(' ')} writer.unsignedVarint(${count}); ${writes.join(' ')} }`,
+  ) as (...parts: unknown[]) => TaggedBlock['write']
+  return make(...fields.map(([, field]) => field), isDefault, writeWithSize)
+}
+
+const writeNoTagged: TaggedBlock['write'] = (writer) => writer.unsignedVarint(0)
+
+function writeWithSize(writer: ByteWriter, codec: Codec, value: unknown): void {
+  const body = new ByteWriter(64)
+  codec.write(body, value)
+  writer.unsignedVarint(body.size)
+  writer.append(body)
 }
 
 /**
@@ -434,10 +464,7 @@ function compileFields(
   // Most blocks are empty, which needs no call.
   const readBlock =
     block && 'const count = reader.unsignedVarint(); if (count > 0) block.read(reader, out, count);'
-  if (block !== undefined) {
-    const isEmpty = ['true', ...block.names.map((name) => `value.${name} === undefined`)].join(' && ')
-    write.push(`if (${isEmpty}) writer.unsignedVarint(0); else block.write(writer, value)`)
-  }
+  if (block !== undefined) write.push('block.write(writer, value)')
   // oxlint-disable-next-line typescript/no-implied-eval -- from our own tables only
   const make = new Function(
     ...fields.map((_field, index) => `field${index}`),

@@ -127,9 +127,9 @@ export class ByteReader {
     const first = this.#bytes[this.#take(1)]!
     if (first < 0x80) return first
     let value = first & 0x7f
-    for (let shift = 7; shift < 35; shift += 7) {
+    for (let factor = 0x80; factor <= 0x1000_0000; factor *= 0x80) {
       const byte = this.#bytes[this.#take(1)]!
-      value += (byte & 0x7f) * 2 ** shift
+      value += (byte & 0x7f) * factor
       if (byte < 0x80) {
         if (value > 0xffff_ffff) break
         return value
