@@ -23,6 +23,8 @@ import type { Clock } from './clock.ts'
 const TOLERATED_MS = 5 * 60_000
 /** How long a jump stays in doubt: a weekend, and time to notice the problem. */
 export const DOUBTED_FOR_MS = 3 * 24 * 3_600_000
+/** A busy broker hears the time thousands of times a second. It notes the time of a node only if it differs by this much. */
+const NOTED_EVERY_MS = 1000
 
 /** In messages without a time: from older releases, with an error, or to a broker that the sender does not know yet. */
 const UNTOLD = -1
@@ -153,6 +155,8 @@ export class BrokerClock implements Clock {
   #note(brokerId: number, timeMs: number): void {
     const node = this.#nodes.of(brokerId)
     if (node === this.#nodes.own) return
+    const noted = this.#others.get(node)
+    if (noted !== undefined && Math.abs(timeMs - noted.timeMs) < NOTED_EVERY_MS) return
     const isFar = Math.abs(this.#ask() - timeMs) > TOLERATED_MS
     this.#others.set(node, { timeMs, heardMs: this.#lastMonotonicMs })
     if (isFar || this.#aheadMs !== 0) this.#compare()
