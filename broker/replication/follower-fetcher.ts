@@ -82,6 +82,7 @@ export interface FetcherOptions {
 
 class Followed implements Fetchable {
   readonly partition: Partition
+  readonly key: string
   /** Leader epoch in which this broker follows the partition. Answers for another epoch are ignored. */
   readonly leaderEpoch: number
   /** When a partition that is left out is fetched again. */
@@ -106,6 +107,7 @@ class Followed implements Fetchable {
 
   constructor(partition: Partition) {
     this.partition = partition
+    this.key = keyOf(partition.topicId, partition.index)
     this.leaderEpoch = partition.leaderEpoch
   }
 
@@ -117,13 +119,11 @@ class Followed implements Fetchable {
     return this.partition.index
   }
 
-  get key(): string {
-    return keyOf(this.topicId, this.index)
-  }
-
-  position(): Position {
-    const { log } = this.partition
+  position(partitionMaxBytes: number): Position {
+    const { index, log } = this.partition
     return {
+      partition: index,
+      partitionMaxBytes,
       currentLeaderEpoch: this.leaderEpoch,
       fetchOffset: log.logEndOffset,
       lastFetchedEpoch: log.latestEpoch,
@@ -374,13 +374,20 @@ export class FollowerFetcher {
 
   #request(): RequestToSend<typeof Fetch> {
     const { brokerId, brokerEpoch, settings, clock } = this.#options
+    const { sessionId, sessionEpoch, topics, forgottenTopicsData } = this.#session.next(
+      this.#wanted,
+      settings.partitionMaxBytes,
+    )
     return {
       replicaState: { replicaId: brokerId, replicaEpoch: brokerEpoch() },
       maxWaitMs: this.#pollMs,
       minBytes: settings.minBytes,
       maxBytes: settings.responseMaxBytes,
       senderTimeMs: clock.tell(),
-      ...this.#session.next(this.#wanted, settings.partitionMaxBytes),
+      sessionId,
+      sessionEpoch,
+      topics,
+      forgottenTopicsData,
     }
   }
 

@@ -10,8 +10,10 @@ import type { Fetch } from '../protocol/apis/fetch.ts'
 import { epochAfter, FULL, NO_SESSION } from '../protocol/fetch-session-epochs.ts'
 import type { DecodedResponse, RequestToSend } from '../protocol/schema.ts'
 
-/** Where a follower is in a partition. */
+/** Where a follower is in a partition, as a request says it. */
 export interface Position {
+  readonly partition: number
+  readonly partitionMaxBytes: number
   readonly currentLeaderEpoch: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
@@ -26,12 +28,11 @@ export interface Position {
 export interface Fetchable {
   readonly topicId: string
   readonly index: number
-  position(): Position
+  position(partitionMaxBytes: number): Position
 }
 
 type Request = RequestToSend<typeof Fetch>
-type AskedPart = Pick<Request, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>
-type AskedPartition = NonNullable<Request['topics']>[number]['partitions'][number]
+type AskedPart = Required<Pick<Request, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>>
 
 interface Known<P> {
   readonly partition: P
@@ -71,7 +72,7 @@ export class FollowerSession<P extends Fetchable> {
    */
   next(wanted: ReadonlyMap<string, P>, partitionMaxBytes: number): AskedPart {
     const keys = this.isFull ? wanted.keys() : this.#touched
-    const named = new Map<string, AskedPartition[]>()
+    const named = new Map<string, Position[]>()
     const forgotten = new Map<string, number[]>()
     for (const key of keys) {
       const partition = wanted.get(key)
@@ -87,13 +88,12 @@ export class FollowerSession<P extends Fetchable> {
     }
   }
 
-  #name(key: string, partition: P, partitionMaxBytes: number, named: Map<string, AskedPartition[]>): void {
-    const position = partition.position()
+  #name(key: string, partition: P, partitionMaxBytes: number, named: Map<string, Position[]>): void {
+    const position = partition.position(partitionMaxBytes)
     const known = this.#known.get(key)
     this.#known.set(key, { partition, position })
     if (known !== undefined && isSame(known.position, position)) return
-    const asked = { partition: partition.index, ...position, partitionMaxBytes }
-    push(named, partition.topicId, asked)
+    push(named, partition.topicId, position)
   }
 
   #forget(key: string, forgotten: Map<string, number[]>): void {
