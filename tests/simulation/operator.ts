@@ -186,13 +186,14 @@ export class Operator {
     }
   }
 
-  /** Elects any live replica, whatever records it has. */
+  /** Elects any live replica, whatever records it has. Asks until a broker answers, because old connections may be dead. */
   async electUncleanly(topic: string, index: number): Promise<void> {
     const { world, client, story } = this.#o
     story.tell(LANE, `has anybody elected for ${topic}-${index}`)
     const topicPartitions = [{ topic, partitions: [index] }]
     const request = { electionType: UNCLEAN, topicPartitions, timeoutMs: 1_000 }
-    await client.send(LANE, pick(world.random, client.brokerIds), ElectLeaders, 2, request)
+    const ask = () => client.send(LANE, pick(world.random, client.brokerIds), ElectLeaders, 2, request)
+    while ((await ask()) === undefined) await world.sleep(RETRY_MS)
   }
 
   /** Ends early after `stop`. */
