@@ -113,4 +113,5 @@ if (failed.length > 0) {
     `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${several}${busy}${only} --story`,
   )
 }
-process.exit(failed.length > 0 ? 1 : 0)
+// A pipe may not have taken all of a long story yet.
+process.stdout.write('', () => process.exit(failed.length > 0 ? 1 : 0))
