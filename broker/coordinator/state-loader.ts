@@ -5,6 +5,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { readEndMarker } from '../protocol/control-records.ts'
+import { KafkaError } from '../protocol/errors.ts'
 import type { PlainRecord } from '../protocol/plain-batch.ts'
 import { type BatchView, eachBatch } from '../protocol/record-batch.ts'
 import { recordsOf } from '../protocol/record-cursor.ts'
@@ -12,7 +13,10 @@ import type { Clock } from '../runtime/clock.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 
 /** The parts of a log that a replay needs. */
-export type StateLog = Pick<PartitionLog, 'logStartOffset' | 'logEndOffset' | 'read' | 'readAhead'>
+export type StateLog = Pick<
+  PartitionLog,
+  'logStartOffset' | 'logEndOffset' | 'read' | 'readAhead' | 'isInPlace'
+>
 
 /** Receives the records and markers of a log in log order. */
 export interface ReplayTarget {
@@ -26,6 +30,26 @@ export interface StateLoaderOptions {
   /** Bytes to read from the log at a time. */
   readonly bufferBytes: number
   readonly clock: Clock
+}
+
+export interface ReplayOptions {
+  /** Whether to look for damage. Otherwise a damaged batch is replayed as it is, if it can be decoded. */
+  readonly checksBatches: boolean
+  /** The replay stops early when this returns true. */
+  readonly isOver: () => boolean
+  /** Called synchronously as soon as the end of the log is reached. */
+  readonly reached: () => void
+}
+
+/** The disk has damaged the batch at `offset`, or one soon after it. The target may have got wrong records. */
+export class DamagedStateError extends Error {
+  override readonly name = 'DamagedStateError'
+  readonly offset: number
+
+  constructor(offset: number, options?: ErrorOptions) {
+    super(`a batch at offset ${offset} or soon after it is damaged on the disk`, options)
+    this.offset = offset
+  }
 }
 
 const SLICE_MS = 8
@@ -43,14 +67,13 @@ export class StateLoader {
   }
 
   /**
-   * Replays a log to its end, which may move meanwhile. Calls `reached` synchronously as soon as the end is reached,
-   * then resolves with the number of records. Stops early, without calling `reached`, when `isOver` returns true.
-   * Rejects if a record cannot be decoded, because skipping it would lose state silently.
+   * Replays a log to its end, which may move meanwhile. Resolves with the number of records. Rejects if a batch is
+   * damaged or a record cannot be decoded, because skipping it would lose state silently.
    */
   async run(
     log: StateLog,
     target: ReplayTarget,
-    { isOver, reached }: { readonly isOver: () => boolean; readonly reached: () => void },
+    { checksBatches, isOver, reached }: ReplayOptions,
   ): Promise<number> {
     const { clock, bufferBytes } = this.#options
     let offset = log.logStartOffset
@@ -60,9 +83,14 @@ export class StateLoader {
       await this.#turn()
       if (isOver()) return count
       const from = offset
-      for (const { records, endOffset } of replaying(this.#read(log, from), target)) {
+      const batches = this.#read(log, from)
+      for (const { records, endOffset } of replaying(
+        checksBatches ? checking(batches, log, from) : batches,
+        target,
+      )) {
         count += records
-        offset = endOffset
+        // A damaged offset in an unchecked batch must not lead back.
+        offset = Math.max(from + 1, endOffset)
         if (clock.monotonicMs() >= this.#sliceEndMs) await this.#turn()
         if (isOver()) return count
       }
@@ -74,9 +102,9 @@ export class StateLoader {
     return count
   }
 
-  #read(log: StateLog, offset: number): Iterable<BatchView> {
+  *#read(log: StateLog, offset: number): Generator<BatchView> {
     const options = { upTo: log.logEndOffset, minOneBatch: true }
-    return eachBatch(log.read(offset, this.#options.bufferBytes, options).records)
+    yield* eachBatch(log.read(offset, this.#options.bufferBytes, options).records)
   }
 
   /** Waits for a turn of the event loop in which no other replay works. */
@@ -85,6 +113,32 @@ export class StateLoader {
     await this.#lastTurn
     this.#sliceEndMs = this.#options.clock.monotonicMs() + SLICE_MS
   }
+}
+
+/**
+ * Passes on the batches of one read from `offset` on, and throws DamagedStateError at a damaged one. No checksum covers
+ * the offset of a batch. An offset that damage has raised shows only at the next batch.
+ */
+function* checking(batches: Iterable<BatchView>, log: StateLog, offset: number): Generator<BatchView> {
+  /** Where the batch before the last one ended, and where the last one ended. */
+  let [soundEnd, end] = [offset, offset]
+  let followsGap = false
+  try {
+    for (const batch of batches) {
+      const { baseOffset, lastOffset } = batch
+      // The log may begin inside its first batch.
+      const isInOrder = (end === log.logStartOffset ? lastOffset : baseOffset) >= end
+      if (!isInOrder || !batch.isIntact()) throw new DamagedStateError(soundEnd)
+      followsGap = baseOffset > end
+      soundEnd = end
+      end = lastOffset + 1
+      yield batch
+    }
+  } catch (cause) {
+    const isDamage = cause instanceof KafkaError && cause.error === 'CORRUPT_MESSAGE'
+    throw isDamage ? new DamagedStateError(soundEnd, { cause }) : cause
+  }
+  if (followsGap && !log.isInPlace(soundEnd)) throw new DamagedStateError(soundEnd)
 }
 
 interface Replayed {
@@ -98,7 +152,7 @@ interface Replayed {
 function* replaying(batches: Iterable<BatchView>, target: ReplayTarget): Generator<Replayed> {
   let records = 0
   let steps = 0
-  let endOffset = -1
+  let endOffset: number | undefined
   for (const batch of batches) {
     endOffset = batch.lastOffset + 1
     for (const replayed of batch.isControl ? replayMarker(batch, target) : replayRecords(batch, target)) {
@@ -110,7 +164,7 @@ function* replaying(batches: Iterable<BatchView>, target: ReplayTarget): Generat
       steps = 0
     }
   }
-  if (endOffset >= 0) yield { records, endOffset }
+  if (endOffset !== undefined) yield { records, endOffset }
 }
 
 /** Yields 1 after each record. */

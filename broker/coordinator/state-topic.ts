@@ -12,7 +12,7 @@ import type { LeadershipChange } from '../replication/replica-manager.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'
 import { type AppendedPartition, type AppendState, StateWriter } from './state-writer.ts'
-import { type ReplayTarget, type StateLog, StateLoader } from './state-loader.ts'
+import { DamagedStateError, type ReplayTarget, type StateLog, StateLoader } from './state-loader.ts'
 
 /** The state of one partition while this broker leads it. All `replay` calls come before `start`. */
 export interface StateOwner extends ReplayTarget {
@@ -31,12 +31,15 @@ export interface StatePartition
       'leaderEpoch' | 'isLeader' | 'isCutOff' | 'highWatermarkIsCurrent' | 'subscribe' | 'unsubscribe'
     > {
   readonly log: StateLog & AppendedPartition['log']
+  readonly state: { readonly replicas: readonly number[] } | undefined
 }
 
 /** The parts of the replica manager that state topics need. */
 export interface StateReplicas {
   partition(topic: string, index: number): StatePartition | undefined
   onLeadership(listener: (change: LeadershipChange) => void): () => void
+  /** Starts to repair the log from `offset` on, or to hand the partition to a replica that is intact. */
+  suspectDamage(topic: string, index: number, offset: number): void
 }
 
 export interface StateTopicOptions<Owner> {
@@ -213,7 +216,7 @@ export class StateTopic<Owner extends StateOwner> {
   }
 
   async #load(term: Term<Owner>, index: number, partition: StatePartition): Promise<void> {
-    const { topic, clock, logger } = this.#options
+    const { topic, replicas, clock, logger } = this.#options
     const startedMs = clock.monotonicMs()
     const fields = { topic, partition: index, leaderEpoch: term.leaderEpoch }
     try {
@@ -226,6 +229,7 @@ export class StateTopic<Owner extends StateOwner> {
     } catch (error) {
       if (term.ended) return
       logger.error({ ...fields, err: error, retryMs: LOAD_RETRY_MS }, 'state cannot be loaded')
+      if (error instanceof DamagedStateError) replicas.suspectDamage(topic, index, error.offset)
       clock.after(LOAD_RETRY_MS, () => {
         if (!term.ended) this.#begin(index, partition)
       })
@@ -239,6 +243,8 @@ export class StateTopic<Owner extends StateOwner> {
    */
   #loadLog(term: Term<Owner>, partition: StatePartition): Promise<number> {
     return this.#loader.run(partition.log, term.owner, {
+      // Nothing can repair the only replica, so its groups or transactions would wait forever.
+      checksBatches: partition.state?.replicas.length !== 1,
       isOver: () => term.ended || !partition.isLeader,
       reached: () => {
         term.loaded = true

@@ -1,7 +1,7 @@
 /**
  * Repairs batches that this broker's disk has damaged, with the bytes of another replica (docs/design/storage.md).
  *
- * The broker does not scan for damage. Damage shows when a follower reports that it got a damaged batch, or when a
+ * The broker does not scan for damage. Damage shows when a follower or a coordinator reports a damaged batch, or when a
  * read finds no batch where one must be. The log is checked first, because the bytes may also have changed on the
  * network. This broker stays leader during the repair, and the next reader gets the good batch. If the bytes of the
  * other replica do not fit, its broker becomes the leader.

@@ -230,6 +230,11 @@ export class ReplicaManager {
     return this.#partitions.get(topic, index)
   }
 
+  suspectDamage(topic: string, index: number, offset: number): void {
+    const partition = this.partition(topic, index)
+    if (partition !== undefined) this.repairs.suspect(partition, offset)
+  }
+
   partitions(): Iterable<Partition> {
     return this.#partitions.values()
   }

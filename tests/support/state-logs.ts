@@ -76,6 +76,7 @@ export class StateLogs {
     return {
       index,
       leaderEpoch,
+      state: undefined,
       get isCutOff() {
         return isCutOff()
       },
@@ -94,6 +95,7 @@ export class StateLogs {
           return log.endOffset
         },
         readAhead: () => undefined,
+        isInPlace: () => true,
         read: (offset: number) => {
           const records = log.read(offset)
           return { records, sizeBytes: records.length }
@@ -133,6 +135,10 @@ export class BrokerView implements StateReplicas {
   onLeadership(listener: (change: LeadershipChange) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
+  }
+
+  suspectDamage(topic: string, index: number, offset: number): void {
+    throw new Error(`${topic}-${index} is in memory, and cannot be damaged at offset ${offset}`)
   }
 
   /** Makes this broker lead every partition from now on, or none. */

@@ -38,6 +38,14 @@ export function findDamage(log: PartitionLog, offset: number, maxBytes: number):
   return undefined
 }
 
+/** Whether the batch that holds `offset`, or the next one, is intact and ends before the batch after it begins. */
+export function isInPlace(log: PartitionLog, offset: number): boolean {
+  const { segment, endOffset, start } = placeOf(log, offset)
+  const scanner = segment.scan(start)
+  const batch = scanner.nextIntact()
+  return batch === undefined ? scanner.problem === undefined : batch.lastOffset < endOffset
+}
+
 /** Checks the offsets and the leader epoch of a batch, because its checksum does not cover them. */
 function headerMismatch(
   log: PartitionLog,

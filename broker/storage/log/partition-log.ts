@@ -16,6 +16,7 @@ import { checkReplicated } from './append-rules.ts'
 import { type EpochEnd, LeaderEpochs } from './leader-epochs.ts'
 import { LogBounds, SegmentsChangedError } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
+import { isInPlace } from './damage.ts'
 import { LogFlusher } from './log-flusher.ts'
 import {
   abortedTransactionsIn,
@@ -490,6 +491,11 @@ export class PartitionLog {
    */
   endOffsetForEpoch(epoch: number): EpochEnd {
     return this.#epochs.endOf(epoch, this.logEndOffset)
+  }
+
+  /** For readers that find a gap before a batch: compaction leaves gaps, but so does a damaged offset. */
+  isInPlace(offset: number): boolean {
+    return this.#guard.run(() => isInPlace(this, offset))
   }
 
   /** Returns the epoch of the record at `offset`, or -1 if it is not known. */

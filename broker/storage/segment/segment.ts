@@ -319,6 +319,8 @@ export class Segment {
    */
   positionOf(offset: number): number {
     if (offset >= this.endOffset) return this.#sizeBytes
+    // A search would skip the first batch if damage has lowered its offset.
+    if (offset <= this.baseOffset) return 0
     const known = this.#readEnds?.find(offset) ?? this.#tail.find(offset)
     if (known !== undefined) return known
     const scanner = this.scan(this.#indexes.offsets.lookup(offset).position, SEARCH_CHUNK_BYTES)

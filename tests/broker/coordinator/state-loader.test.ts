@@ -1,9 +1,18 @@
 /** Coordinators read the logs of their state topics to the end, a few records in each turn of the event loop. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type ReplayTarget, type StateLog, StateLoader } from '../../../broker/coordinator/state-loader.ts'
+import { inspect } from 'node:util'
+import {
+  DamagedStateError,
+  type ReplayTarget,
+  type StateLog,
+  StateLoader,
+} from '../../../broker/coordinator/state-loader.ts'
 import { encodeEndMarker } from '../../../broker/protocol/control-records.ts'
 import { splitBatches, stampBatch } from '../../../broker/protocol/record-batch.ts'
 import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { findDamage } from '../../../broker/storage/log/damage.ts'
+import { CrashingFiles } from '../../support/crashing-files.ts'
+import { openLogs, storageConfig, TOPIC_ID } from '../../support/log-scene.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 
 /** A log that may grow while it is read. */
@@ -32,6 +41,10 @@ class GrowingLog implements StateLog {
 
   readAhead(): undefined {}
 
+  isInPlace(): boolean {
+    return true
+  }
+
   read(offset: number, maxBytes: number) {
     const rest = this.#batches.filter((batch) => splitBatches(batch)[0]!.lastOffset >= offset)
     let size = 0
@@ -44,7 +57,7 @@ class GrowingLog implements StateLog {
   }
 }
 
-function scene(bufferBytes = 1000) {
+function scene(bufferBytes = 1000, checksBatches = true) {
   const clock = new ManualClock()
   const replays = new StateLoader({ bufferBytes, clock })
   const seen: string[] = []
@@ -60,7 +73,11 @@ function scene(bufferBytes = 1000) {
     },
   }
   const run = (log: StateLog) =>
-    replays.run(log, target, { isOver: () => isOver, reached: () => void seen.push('reached') })
+    replays.run(log, target, {
+      checksBatches,
+      isOver: () => isOver,
+      reached: () => void seen.push('reached'),
+    })
   return { seen, target, run, stop: () => (isOver = true) }
 }
 
@@ -148,4 +165,67 @@ test('fails with the offset of a record that cannot be read', async () => {
     if (offset === 1) throw new RangeError('no such version')
   }
   await expect(run(log)).rejects.toThrow('the record at offset 1 cannot be read: RangeError: no such version')
+})
+
+describe('in a log that the disk has damaged', () => {
+  const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
+  const EVERYTHING = [...KEYS.map((key, offset) => `${key}@${offset}`), 'reached']
+
+  /** Two segments with three batches each, and a function that flips bits of a byte. */
+  async function written() {
+    const files = new CrashingFiles()
+    const log = await (
+      await openLogs('/logs', files)
+    ).create('t', 0, TOPIC_ID, storageConfig.topic(new Map()))
+    for (const key of KEYS) {
+      // A year later, the log begins a new segment.
+      const timestamp = key < 'd' ? 1 : 365 * 24 * 3_600_000
+      const batch = encodeBatch([{ timestamp, key: Buffer.from(key), value: null }])
+      stampBatch(batch, 0, log.logEndOffset, 0)
+      await log.appendAsFollower(batch)
+    }
+    const flip = (file: string, position: number, bits: number): void => {
+      const byte = Buffer.alloc(1)
+      files.open(file).read(byte, position)
+      files.open(file).write([Buffer.of(byte[0]! ^ bits)], position)
+    }
+    return { log, flip }
+  }
+
+  test.each([1, 150, 1000])(
+    'a replay that reads %i bytes at a time gives all records, or says where a repair finds the damage',
+    async (bufferBytes) => {
+      const { log, flip } = await written()
+      const unnoticed: string[] = []
+      for (const { path, sizeBytes } of log.segments()) {
+        for (let position = 0; position < sizeBytes; position += 1) {
+          for (const bits of [0x01, 0x02, 0x04, 0x80]) {
+            flip(path, position, bits)
+            const { seen, run } = scene(bufferBytes)
+            const error = await run(log).then(
+              () => undefined,
+              (failure: unknown) => failure,
+            )
+            const isFine =
+              error instanceof DamagedStateError
+                ? findDamage(log, error.offset, Infinity) !== undefined
+                : String(seen) === String(EVERYTHING)
+            if (!isFine) unnoticed.push(`${path} at ${position} ^ ${bits}: ${inspect(error ?? seen)}`)
+            flip(path, position, bits)
+          }
+        }
+      }
+      expect(unnoticed).toEqual([])
+    },
+  )
+
+  test('a replay without checks takes the records as they are, and reaches the end', async () => {
+    const { log, flip } = await written()
+    const { path, sizeBytes } = log.segments()[1]!
+    flip(path, sizeBytes - 3, 0x01)
+    flip(path, 7, 0x02)
+    const { seen, run } = scene(1, false)
+    await run(log)
+    expect(seen).toEqual(['a@0', 'b@1', 'c@2', 'd@1', 'e@4', 'g@5', 'reached'])
+  })
 })

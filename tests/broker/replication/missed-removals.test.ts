@@ -104,7 +104,7 @@ async function offsetsIn(log: PartitionLog): Promise<CommittedOffsets> {
       },
       endTransaction: (producerId, committed) => store.endTransaction(producerId, committed),
     },
-    { isOver: () => false, reached: () => {} },
+    { checksBatches: true, isOver: () => false, reached: () => {} },
   )
   return store.of(GROUP)
 }
