@@ -102,6 +102,7 @@ export class StateLoader {
     return count
   }
 
+  /** Reads only when the first batch is taken, so that `checking` also catches the errors of the read. */
   *#read(log: StateLog, offset: number): Generator<BatchView> {
     const options = { upTo: log.logEndOffset, minOneBatch: true }
     yield* eachBatch(log.read(offset, this.#options.bufferBytes, options).records)

@@ -374,6 +374,7 @@ export class FollowerFetcher {
 
   #request(): RequestToSend<typeof Fetch> {
     const { brokerId, brokerEpoch, settings, clock } = this.#options
+    // A spread would copy these fields on a slow path, in every fetch.
     const { sessionId, sessionEpoch, topics, forgottenTopicsData } = this.#session.next(
       this.#wanted,
       settings.partitionMaxBytes,

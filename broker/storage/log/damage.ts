@@ -38,7 +38,10 @@ export function findDamage(log: PartitionLog, offset: number, maxBytes: number):
   return undefined
 }
 
-/** Whether the batch that holds `offset`, or the next one, is intact and ends before the batch after it begins. */
+/**
+ * Whether the batch that holds `offset`, or the next one, is intact and ends before the batch after it begins. Unlike
+ * `findDamage`, this ignores the leader epoch, which does not change the records.
+ */
 export function isInPlace(log: PartitionLog, offset: number): boolean {
   const { segment, endOffset, start } = placeOf(log, offset)
   const scanner = segment.scan(start)
