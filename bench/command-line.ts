@@ -12,6 +12,8 @@ export interface BenchOptions {
   readonly rounds: number
   /** undefined: as often as the part does by default. */
   readonly trials: number | undefined
+  /** How often the comparison is made, each time with newly started servers. */
+  readonly starts: number
   /** Runs only the cases whose names contain this text. Empty: all cases. */
   readonly only: string
   /** Folder of another checkout of this project, which then takes the place of Apache Kafka's server. */
@@ -19,7 +21,7 @@ export interface BenchOptions {
 }
 
 /** The options as they are parsed. Some have no default, because the help would show it. */
-type GivenOptions = Pick<BenchOptions, 'rounds' | 'trials' | 'against'> & Partial<BenchOptions>
+type GivenOptions = Pick<BenchOptions, 'rounds' | 'trials' | 'starts' | 'against'> & Partial<BenchOptions>
 
 export type BenchCommand =
   | {
@@ -48,9 +50,11 @@ export function readCommandLine(args: readonly string[]): BenchCommand {
   }
   const names = program.args
   if (names[0] === 'profile') return { kind: 'profile', load: profileLoad(names.slice(1)) }
-  const { rounds, trials, against, ...given } = program.opts<GivenOptions>()
+  const { rounds, trials, starts, against, ...given } = program.opts<GivenOptions>()
   const { quick = false, json = false, only = '' } = given
-  return { kind: 'compare', ...namedParts(names), options: { quick, json, rounds, trials, only, against } }
+  const named = namedParts(names)
+  if (starts > 1) mustTakeStarts(named.clusterParts)
+  return { kind: 'compare', ...named, options: { quick, json, rounds, trials, starts, only, against } }
 }
 
 function describeCommand(): Command {
@@ -63,6 +67,7 @@ function describeCommand(): Command {
     .option('--quick', 'smaller cases, fewer trials')
     .option('--rounds <n>', 'how often each case of the first parts is run', count, DEFAULT_ROUNDS)
     .option('--trials <n>', 'how often each case of the parts run by name is run', count)
+    .option('--starts <n>', 'how often the servers are started anew; adds the error of each ratio', count, 1)
     .option('--only <text>', 'cases whose names hold the text; BENCHMARKS.md stays as it is')
     .option(
       '--against <folder>',
@@ -96,6 +101,13 @@ function namedParts(names: readonly string[]): { parts: readonly Part[]; cluster
     parts: names.length === 0 ? PARTS : PARTS.filter((part) => names.includes(part)),
     clusterParts: CLUSTER_PARTS.filter(({ name }) => names.includes(name)),
   }
+}
+
+function mustTakeStarts(clusterParts: readonly ClusterPart[]): void {
+  const other = clusterParts.find(({ takesStarts }) => !takesStarts)
+  if (other === undefined) return
+  const able = [...PARTS, ...CLUSTER_PARTS.filter(({ takesStarts }) => takesStarts).map(({ name }) => name)]
+  throw new UsageError(`error: --starts does not work with '${other.name}'; it works with ${able.join(', ')}`)
 }
 
 function profileLoad(names: readonly string[]): string {

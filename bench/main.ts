@@ -20,6 +20,7 @@ import type { ClusterPart } from './parts.ts'
 import { profile } from './profile.ts'
 import { sectionsOf, table } from './report.ts'
 import { runAll } from './run.ts'
+import { overStarts } from './starts.ts'
 
 const QUICK_SCALE = 0.25
 
@@ -59,23 +60,27 @@ async function compare({
 
 async function runServerParts(
   parts: readonly Part[],
-  { rounds, only, against, quick, json }: BenchOptions,
+  { rounds, starts, only, against, quick, json }: BenchOptions,
   tools: KafkaTools,
 ): Promise<void> {
   const cases = CASES.filter(({ part, name }) => parts.includes(part) && name.includes(only))
-  const results = await runAll({
-    cases,
-    withResources: parts.includes('resources'),
-    rounds,
-    scale: quick ? QUICK_SCALE : 1,
-    tools,
-    against,
-    report,
-  })
+  const results = await overStarts(starts, report, (order) =>
+    runAll({
+      order,
+      cases,
+      withResources: parts.includes('resources'),
+      rounds,
+      scale: quick ? QUICK_SCALE : 1,
+      tools,
+      against,
+      report,
+    }),
+  )
   if (json) console.log(JSON.stringify(results, undefined, 2))
   else console.log(named(table(results), against))
   if (json || only !== '' || against !== undefined) return
-  await keepSections(sectionsOf(results), { command, times: `${rounds} rounds`, classPath: tools.classPath })
+  const times = `${rounds * starts} rounds`
+  await keepSections(sectionsOf(results), { command, times, classPath: tools.classPath })
 }
 
 /** Adapts the tables if another checkout took the place of Apache Kafka's server. */
@@ -85,10 +90,10 @@ function named(tables: string, against: string | undefined): string {
 
 async function runClusterPart(
   part: ClusterPart,
-  { trials, only, against, quick, json }: BenchOptions,
+  { trials, starts, only, against, quick, json }: BenchOptions,
   tools: KafkaTools,
 ): Promise<void> {
-  const results = await part.run({ quick, trials, only, against, tools, report })
+  const results = await part.run({ quick, trials, starts, only, against, tools, report })
   console.log(json ? JSON.stringify(results.values, undefined, 2) : named(results.tables, against))
   if (json || only !== '' || against !== undefined) return
   const section = `${results.summary}\n\n${results.tables}`

@@ -18,6 +18,8 @@ export interface PartOptions {
   readonly quick: boolean
   /** How often to run each case; undefined: as often as the part does by default. */
   readonly trials: number | undefined
+  /** How often to start the servers. It is 1 unless the part `takesStarts`. */
+  readonly starts: number
   /** Runs only the cases whose names contain this text. Empty: all cases. */
   readonly only: string
   /** See `BenchOptions`. */
@@ -41,6 +43,8 @@ export interface ClusterPart {
   readonly doc: string
   /** The part needs its own network namespaces. If the machine allows them, the whole command runs in them. */
   readonly isolated?: true
+  /** The part can repeat its comparison with newly started servers (starts.ts). */
+  readonly takesStarts?: true
   run(options: PartOptions): Promise<PartResults>
 }
 

@@ -10,12 +10,12 @@ import type { ContenderName } from './contenders.ts'
 import { type BenchCluster, NODES, startBenchCluster } from './kafka-cluster.ts'
 import { type Measured, median } from './measures.ts'
 import type { ClusterPart, PartOptions, PartResults } from './parts.ts'
-import { isReached, summaryOf, table } from './report.ts'
+import { isReached, type Result, summaryOf, table } from './report.ts'
 import { describeMeasured, ResultList } from './result-list.ts'
+import { overStarts } from './starts.ts'
 import { withTopics } from './topics.ts'
 
 const PART = 'replication'
-const NAMES: readonly ContenderName[] = ['ours', 'kafka']
 const PARTITIONS = [1, 12, 100] as const
 const RECORD_BYTES = 1000
 const RECORDS = 300_000
@@ -27,6 +27,7 @@ const GB = 1e9
 export const REPLICATION: ClusterPart = {
   name: PART,
   doc: 'throughput and processor time with replication factor 3 and acks=all, of both clusters in turn',
+  takesStarts: true,
   run,
 }
 
@@ -37,14 +38,29 @@ interface Round {
 }
 
 async function run(options: PartOptions): Promise<PartResults> {
+  const quorumCpu: number[] = []
+  const all = await overStarts(options.starts, options.report, (order) => compare(order, options, quorumCpu))
+  const etcd = `Of ours, the three etcds took ${median(quorumCpu).toFixed(2)} CPU-s/GB (median of all runs).`
+  return {
+    summary: `${summaryOf(all.map(isReached))} ${etcd}`,
+    tables: table(all),
+    values: { all, quorumCpu },
+  }
+}
+
+/** Adds the processor time of our quorum in each round to `quorumCpu`. */
+async function compare(
+  order: readonly ContenderName[],
+  options: PartOptions,
+  quorumCpu: number[],
+): Promise<Result[]> {
   const { quick, only, report } = options
   const rounds = options.trials ?? (quick ? 1 : ROUNDS)
   const records = quick ? QUICK_RECORDS : RECORDS
   const results = new ResultList()
-  const quorumCpu: number[] = []
   const clusters: BenchCluster[] = []
   try {
-    for (const name of NAMES) clusters.push(await startBenchCluster(name, options))
+    for (const name of order) clusters.push(await startBenchCluster(name, options))
     for (const cluster of clusters) {
       report(`warming up ${cluster.name}`)
       await produce(cluster, { topic: 'warm-up', partitions: 12, records: WARM_UP_RECORDS }, options)
@@ -66,13 +82,7 @@ async function run(options: PartOptions): Promise<PartResults> {
   } finally {
     for (const cluster of clusters) await cluster.stop()
   }
-  const { all } = results
-  const etcd = `Of ours, the three etcds took ${median(quorumCpu).toFixed(2)} CPU-s/GB (median of all runs).`
-  return {
-    summary: `${summaryOf(all.map(isReached))} ${etcd}`,
-    tables: table(all),
-    values: { all, quorumCpu },
-  }
+  return results.all
 }
 
 interface Load {

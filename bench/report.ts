@@ -1,6 +1,6 @@
 /** Formats the results as tables of medians and ratios. */
 import { PARTS } from './cases.ts'
-import { MEASURES, median, type Measure, type MeasureName } from './measures.ts'
+import { mean, MEASURES, median, type Measure, type MeasureName, standardError } from './measures.ts'
 
 /** One line of a table: one measure of one case, with the value of each round. */
 export interface Result {
@@ -9,11 +9,23 @@ export interface Result {
   readonly measure: MeasureName
   readonly ours: readonly number[]
   readonly kafka: readonly number[]
+  /** Set if the servers were started more than once. */
+  readonly ratioByStart?: readonly number[]
 }
 
-/** The ratio of the medians, ours / Apache Kafka. */
-export function ratioOf({ ours, kafka }: Result): number {
-  return median(ours) / median(kafka)
+/** The ratio of the medians, ours / Apache Kafka. For several starts, it is the geometric mean of their ratios. */
+export function ratioOf({ ours, kafka, ratioByStart }: Result): number {
+  return ratioByStart === undefined
+    ? median(ours) / median(kafka)
+    : Math.exp(mean(ratioByStart.map(Math.log)))
+}
+
+/** For several starts, the ratio is followed by its standard error. */
+function describeRatio(result: Result): string {
+  const ratio = ratioOf(result)
+  if (result.ratioByStart === undefined) return ratio.toFixed(2)
+  const error = ratio * standardError(result.ratioByStart.map(Math.log))
+  return `${ratio.toFixed(2)} ± ${error.toFixed(2)}`
 }
 
 /** Whether the goal is reached; undefined if there is none. */
@@ -62,7 +74,7 @@ function row(result: Result): string[] {
     `${title}, ${unit}`,
     median(result.ours).toFixed(digits),
     median(result.kafka).toFixed(digits),
-    ratioOf(result).toFixed(2),
+    describeRatio(result),
     goal === undefined ? '' : 'atLeast' in goal ? `≥ ${goal.atLeast}` : `≤ ${goal.atMost}`,
     reached === undefined ? '' : reached ? 'reached' : 'missed',
   ]

@@ -11,7 +11,6 @@ import { describeMeasured, ResultList } from './result-list.ts'
 import type { Result } from './report.ts'
 
 const MEBIBYTE = 2 ** 20
-const NAMES: readonly ContenderName[] = ['ours', 'kafka']
 const SETTLE_MS = 5_000
 const IDLE_MS = 10_000
 const WARM_UP_RECORDS = 300_000
@@ -19,6 +18,8 @@ const WARM_UP_RECORDS = 300_000
 export interface RunOptions {
   readonly cases: readonly Case[]
   readonly withResources: boolean
+  /** The order in which the servers are started. */
+  readonly order: readonly ContenderName[]
   readonly rounds: number
   readonly scale: number
   readonly tools: KafkaTools
@@ -32,7 +33,7 @@ export async function runAll(options: RunOptions): Promise<Result[]> {
   if (options.withResources) await measureStarts(options, results)
   const contenders: Contender[] = []
   try {
-    for (const name of NAMES)
+    for (const name of options.order)
       contenders.push(await startContender(name, options.tools, { against: options.against }))
     if (options.withResources) await measureIdle(contenders, options, results)
     for (const contender of contenders) await warmUp(contender, options)
@@ -51,11 +52,11 @@ export async function runAll(options: RunOptions): Promise<Result[]> {
 }
 
 async function measureStarts(
-  { rounds, tools, against, report }: RunOptions,
+  { order, rounds, tools, against, report }: RunOptions,
   results: ResultList,
 ): Promise<void> {
   for (let round = 1; round <= rounds; round += 1) {
-    for (const name of NAMES) {
+    for (const name of order) {
       const contender = await startContender(name, tools, { against })
       await contender.stop()
       results.add('resources', 'one server', name, { startSeconds: contender.startSeconds })

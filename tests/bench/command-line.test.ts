@@ -15,7 +15,7 @@ test('--help describes every part and names every option', async () => {
   const { stdout, stderr, exitCode } = await bench('--help')
   expect({ stderr, exitCode }).toEqual({ stderr: '', exitCode: 0 })
   for (const part of ALL_PARTS) expect(stdout).toMatch(new RegExp(`^  ${part} +\\w`, 'm'))
-  for (const option of ['--quick', '--rounds', '--trials', '--only', '--json'])
+  for (const option of ['--quick', '--rounds', '--trials', '--starts', '--only', '--json'])
     expect(stdout).toContain(option)
 })
 
@@ -24,6 +24,11 @@ test.each([
   ['an option nearly right', ['--quik'], "error: unknown option '--quik'; there are --quick, --rounds,"],
   ['an unknown part', ['produce', 'speed'], `error: unknown part 'speed'; there are ${ALL_PARTS.join(', ')}`],
   ['no number', ['--rounds', '0'], 'must be a whole number, 1 or more'],
+  [
+    'starts of a part without them',
+    ['failover', '--starts', '2'],
+    `--starts does not work with 'failover'; it works with ${PARTS.join(', ')}, replication`,
+  ],
   ['nothing to profile', ['profile', 'latency'], "cannot profile 'latency'; there are produce, consume"],
 ])('answers %s in one line with what is allowed', (_what, args, message) => {
   let said = ''
@@ -47,7 +52,7 @@ test('uses the defaults of options that are not given', () => {
     kind: 'compare',
     parts: PARTS,
     clusterParts: [],
-    options: { quick: false, json: false, rounds: 3, trials: undefined, only: '' },
+    options: { quick: false, json: false, rounds: 3, trials: undefined, starts: 1, only: '' },
   })
 })
 
