@@ -1,7 +1,7 @@
 /**
  * Repeats a comparison with newly started servers. Two processes with the same code can differ by 5 % for as long as
- * they run, because each one compiles its code and places its memory in its own way. More rounds do not remove that
- * difference. More starts do.
+ * they run, and the one that was started first can be the slower one. More rounds do not remove that difference. More
+ * starts in both orders do.
  */
 import type { ContenderName } from './contenders.ts'
 import { ratioOf, type Result } from './report.ts'
