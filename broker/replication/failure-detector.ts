@@ -320,7 +320,9 @@ export class PeerWatch {
   #lost(watched: Watched, refused: boolean): void {
     if (this.#watched.get(watched.registration.id) !== watched) return
     watched.refusals = refused ? watched.refusals + 1 : 0
-    watched.cancelRetry = this.#options.clock.after(watched.retryMs, () => this.#connect(watched))
+    // Clients wait for the attempt that confirms a death, so it does not back off.
+    const delayMs = watched.wasReached && watched.refusals === 1 ? FIRST_RETRY_MS : watched.retryMs
+    watched.cancelRetry = this.#options.clock.after(delayMs, () => this.#connect(watched))
     watched.retryMs = Math.min(watched.retryMs * 2, MAX_RETRY_MS)
     if (watched.wasReached && watched.refusals === REFUSALS_OF_THE_GONE) {
       this.#options.gone(watched.registration)

@@ -95,6 +95,26 @@ test('reports a broker as gone, once, if it refuses connections after it was rea
   expect(gone).toEqual([12])
 })
 
+test('confirms a death 20 ms after the first refusal, and backs off only then', async () => {
+  const delays: number[] = []
+  const TICK_MS = 500
+  watch.close()
+  start({
+    now: () => systemClock.now(),
+    monotonicMs: () => systemClock.monotonicMs(),
+    sleep: (delayMs, signal) => systemClock.sleep(delayMs, signal),
+    after: (delayMs, action) => {
+      if (delayMs !== TICK_MS) delays.push(delayMs)
+      return systemClock.after(delayMs, action)
+    },
+  })
+  watch.update(brokers(await listen()))
+  await waitUntil(() => questions > 0, 'it is asked')
+  await die()
+  await waitUntil(() => delays.length >= 4, 'it was refused three times')
+  expect({ gone, delays: delays.slice(0, 4) }).toEqual({ gone: [12], delays: [20, 20, 80, 160] })
+})
+
 test('reconnects after a broken connection, and does not report the broker as gone', async () => {
   const port = await listen()
   watch.update(brokers(port))
