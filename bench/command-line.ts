@@ -67,7 +67,12 @@ function describeCommand(): Command {
     .option('--quick', 'smaller cases, fewer trials')
     .option('--rounds <n>', 'how often each case of the first parts is run', count, DEFAULT_ROUNDS)
     .option('--trials <n>', 'how often each case of the parts run by name is run', count)
-    .option('--starts <n>', 'how often the servers are started anew; adds the error of each ratio', count, 1)
+    .option(
+      '--starts <n>',
+      'repeat the comparison n times with new servers, and show each standard error',
+      count,
+      1,
+    )
     .option('--only <text>', 'cases whose names hold the text; BENCHMARKS.md stays as it is')
     .option(
       '--against <folder>',

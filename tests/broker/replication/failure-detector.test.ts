@@ -5,6 +5,8 @@ import { type Clock, systemClock } from '../../../broker/runtime/clock.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
+const TICK_MS = 500
+
 let server: Server
 let sockets: Socket[]
 let attempts: number
@@ -95,9 +97,8 @@ test('reports a broker as gone, once, if it refuses connections after it was rea
   expect(gone).toEqual([12])
 })
 
-test('confirms a death 20 ms after the first refusal, and backs off only then', async () => {
+test('confirms a death 20 ms after the first refusal, and backs off after that', async () => {
   const delays: number[] = []
-  const TICK_MS = 500
   watch.close()
   start({
     now: () => systemClock.now(),
@@ -142,7 +143,6 @@ test('does not report a broker as gone if it was never reached under its current
 })
 
 describe('a broker that', () => {
-  const TICK_MS = 500
   let time: ManualClock
 
   beforeEach(() => {
