@@ -69,7 +69,6 @@ export class Cluster {
     this.network = new SimulatedNetwork(this.world)
     this.quorum = new SimulatedQuorum(this.world, this.network)
     const { world, story, network, quorum, settings } = this
-    checkMemory(story)
     const rules = new StateRules(story)
     quorum.onWrite = (update) => rules.check(update)
     quorum.onDamage = (key) => rules.damaged(key)
@@ -77,6 +76,7 @@ export class Cluster {
     const truncations = new Truncations(story)
     const cluster = { world, story, network, quorum, settings, truncations }
     this.brokers = NODES.flatMap((node) => SimulatedBroker.ofNode(node, processes, cluster))
+    checkMemory({ story, disks: this.brokers.map(({ disk }) => disk) })
     const addresses = new Map(this.brokers.map(({ id, address }) => [id, address]))
     this.client = new Client(world, network, addresses)
   }

@@ -4,14 +4,20 @@ import { type ReadBounds, readBatches } from '../../broker/storage/log/log-reade
 import { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { RecentBatches } from '../../broker/storage/log/recent-batches.ts'
 import { replace } from './replace.ts'
+import type { SimulatedDisk } from './simulated-disk.ts'
 import type { Story } from './story.ts'
 
-let present: Story | undefined
+interface Watched {
+  readonly story: Story
+  readonly disks: readonly SimulatedDisk[]
+}
 
-/** Reports violations to `story` from now on. A process runs one simulation at a time. */
-export function checkMemory(story: Story): void {
+let present: Watched | undefined
+
+/** Reports violations to the story from now on. A process runs one simulation at a time. */
+export function checkMemory(watched: Watched): void {
   if (present === undefined) replace(RecentBatches.prototype, 'find', checked)
-  present = story
+  present = watched
 }
 
 function checked(find: RecentBatches['find']): RecentBatches['find'] {
@@ -20,18 +26,21 @@ function checked(find: RecentBatches['find']): RecentBatches['find'] {
     if (batch === undefined || !(log instanceof PartitionLog)) return batch
     const bounds = { offset, end, maxBytes: batch.sizeBytes, minOneBatch: true }
     if (fromFile(log, bounds)?.equals(batch.bytes) === false) {
-      present?.violation(`${log.directory}: memory has another batch at offset ${offset} than the file`)
+      present?.story.violation(`${log.directory}: memory has another batch at offset ${offset} than the file`)
     }
     return batch
   }
 }
 
-/** Undefined if the file cannot be opened now. */
+/** Reads the bytes as they were before a fault damaged them. Undefined if the file cannot be opened now. */
 function fromFile(log: PartitionLog, bounds: ReadBounds): Buffer | undefined {
+  const restorers = present?.disks.map((disk) => disk.hideDamages()) ?? []
   try {
     return readBatches(log.segments(), bounds).records
   } catch (error) {
     if (isOutOfDescriptors(error)) return undefined
     throw error
+  } finally {
+    for (const restore of restorers) restore()
   }
 }

@@ -395,6 +395,19 @@ export class SimulatedDisk {
     return this.#damages.some(({ content, at, right }) => held.has(content) && content.isDamaged(at, right))
   }
 
+  /** Lets a check read the right bytes. Returns a function that brings the damages back. */
+  hideDamages(): () => void {
+    const hidden: { readonly content: Content; readonly at: number; readonly bytes: Buffer }[] = []
+    for (const { content, at, right } of this.#damages.toReversed()) {
+      if (!content.isDamaged(at, right)) continue
+      content.live.apply({ at, bytes: right })
+      hidden.unshift({ content, at, bytes: damagedFrom(right) })
+    }
+    return () => {
+      for (const { content, ...change } of hidden) content.live.apply(change)
+    }
+  }
+
   /** Mends all damages that no broker has found yet. */
   forgetDamages(): void {
     for (const { content, at, right } of this.#damages.splice(0)) content.mend(at, right)
