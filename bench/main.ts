@@ -18,7 +18,7 @@ import { NODES } from './kafka-cluster.ts'
 import { keepSections } from './keep.ts'
 import type { ClusterPart } from './parts.ts'
 import { profile } from './profile.ts'
-import { sectionsOf, table } from './report.ts'
+import { named, sectionsOf, table } from './report.ts'
 import { runAll } from './run.ts'
 import { overStarts } from './starts.ts'
 
@@ -81,11 +81,6 @@ async function runServerParts(
   if (json || only !== '' || against !== undefined) return
   const times = `${rounds * starts} rounds`
   await keepSections(sectionsOf(results), { command, times, classPath: tools.classPath })
-}
-
-/** Adapts the tables if another checkout took the place of Apache Kafka's server. */
-function named(tables: string, against: string | undefined): string {
-  return against === undefined ? tables : tables.replaceAll('Apache Kafka', 'the other   ')
 }
 
 async function runClusterPart(

@@ -4,21 +4,23 @@
  * starts in both orders do.
  */
 import type { ContenderName } from './contenders.ts'
-import { ratioOf, type Result } from './report.ts'
+import { mean } from './measures.ts'
+import { type Line, ratioOf } from './report.ts'
 
 const ORDER: readonly ContenderName[] = ['ours', 'kafka']
 
 /** Starts both servers in this order, measures them, and stops them. */
-export type Comparison = (order: readonly ContenderName[]) => Promise<Result[]>
+export type Comparison<L extends Line> = (order: readonly ContenderName[]) => Promise<L[]>
 
 /** Returns the rounds of all starts together. The servers take turns at being started first. */
-export async function overStarts(
+export async function overStarts<L extends Line>(
   starts: number,
   report: (line: string) => void,
-  compare: Comparison,
-): Promise<Result[]> {
+  compare: Comparison<L>,
+  ratioOfStart: (line: Line) => number = ratioOf,
+): Promise<L[]> {
   if (starts === 1) return compare(ORDER)
-  const results: Result[] = []
+  const results: L[] = []
   for (let start = 1; start <= starts; start += 1) {
     report(`start ${start} of ${starts}`)
     results.push(...(await compare(start % 2 === 1 ? ORDER : ORDER.toReversed())))
@@ -28,6 +30,11 @@ export async function overStarts(
     ...line[0]!,
     ours: line.flatMap(({ ours }) => ours),
     kafka: line.flatMap(({ kafka }) => kafka),
-    ratioByStart: line.map(ratioOf),
+    ratioByStart: line.map(ratioOfStart),
   }))
+}
+
+/** For values that fall into two groups, such as 3 s and 4 s. Their median jumps from one group to the other. */
+export function ratioOfMeans({ ours, kafka }: Line): number {
+  return mean(ours) / mean(kafka)
 }

@@ -11,7 +11,8 @@ import type { ContenderName } from '../contenders.ts'
 import { NODES, startBenchCluster } from '../kafka-cluster.ts'
 import { median } from '../measures.ts'
 import type { ClusterPart, PartOptions, PartResults } from '../parts.ts'
-import { markdownTable, summaryOf } from '../report.ts'
+import { describeRatio, type Line, markdownTable, summaryOf } from '../report.ts'
+import { overStarts, ratioOfMeans } from '../starts.ts'
 import { type Fault, FAULTS } from './faults.ts'
 import { Trials } from './trials.ts'
 
@@ -29,6 +30,7 @@ const HEADINGS = [
   'Apache Kafka: median',
   'worst',
   'trials',
+  'ratio of means',
   'goal: worst',
   '',
 ]
@@ -40,9 +42,7 @@ each with its default retries and timeouts, from SIGTERM until the node's replic
 namespaces; one is a broker and a member of etcd, or Apache Kafka's server in combined mode, with its default settings.`
 
 /** One line of the table, with the values of all trials by cluster. */
-interface Row {
-  readonly case: string
-  readonly measure: string
+interface Row extends Line {
   readonly digits: number
   /** The worst trial must be below this value. If it is 0, the worst trial must be 0. */
   readonly goal: number | undefined
@@ -54,11 +54,15 @@ export const FAILOVER: ClusterPart = {
   name: 'failover',
   doc: 'how long producers wait when a leader is killed, frozen, unplugged or restarted',
   isolated: true,
+  takesStarts: true,
   async run(options) {
-    const rows = new Rows()
     const failures: string[] = []
-    for (const name of ['ours', 'kafka'] as const) await runCluster(name, options, rows, failures)
-    return resultsOf(rows.all, failures)
+    const compare = async (order: readonly ContenderName[]): Promise<Row[]> => {
+      const rows = new Rows()
+      for (const name of order) await runCluster(name, options, rows, failures)
+      return rows.all
+    }
+    return resultsOf(await overStarts(options.starts, options.report, compare, ratioOfMeans), failures)
   },
 }
 
@@ -105,7 +109,7 @@ async function runCluster(
   } catch (error) {
     // The values measured so far are worth keeping. The failure is reported together with them.
     failures.push(
-      `${name === 'ours' ? 'Ours' : 'Apache Kafka'} was given up: ${String(error).split('\n')[0]}`,
+      `${name === 'ours' ? 'Ours' : (options.against ?? 'Apache Kafka')} was given up: ${String(error).split('\n')[0]}`,
     )
     report(`${name}: ${String(error)}`)
   } finally {
@@ -178,7 +182,15 @@ function cells(row: Row): string[] {
     row.measure,
     ...of(row.ours),
     ...of(row.kafka),
+    ratioCell(row),
     row.goal === undefined ? '' : row.goal === 0 ? '0' : `< ${row.goal}`,
     reached === undefined ? '' : reached ? 'reached' : 'missed',
   ]
+}
+
+/** Empty if there is no ratio: a cluster had no trial, or no send failed. */
+function ratioCell(row: Row): string {
+  const ratios = row.ratioByStart ?? [ratioOfMeans(row)]
+  if (!ratios.every((ratio) => ratio > 0 && ratio < Infinity)) return ''
+  return row.ratioByStart === undefined ? ratios[0]!.toFixed(2) : describeRatio(row)
 }

@@ -26,8 +26,8 @@ test.each([
   ['no number', ['--rounds', '0'], 'must be a whole number, 1 or more'],
   [
     'starts of a part without them',
-    ['failover', '--starts', '2'],
-    `--starts does not work with 'failover'; it works with ${PARTS.join(', ')}, replication`,
+    ['scale', '--starts', '2'],
+    `--starts does not work with 'scale'; it works with ${PARTS.join(', ')}, replication, failover`,
   ],
   ['nothing to profile', ['profile', 'latency'], "cannot profile 'latency'; there are produce, consume"],
 ])('answers %s in one line with what is allowed', (_what, args, message) => {

@@ -1,5 +1,5 @@
 import { median } from '../../bench/measures.ts'
-import { isReached, ratioOf, type Result, table } from '../../bench/report.ts'
+import { isReached, named, ratioOf, type Result, table } from '../../bench/report.ts'
 
 function result(more: Partial<Result>): Result {
   return { part: 'produce', case: 'a case', measure: 'produceRate', ours: [1], kafka: [1], ...more }
@@ -46,5 +46,15 @@ test('the table shows the case, medians, ratio, goal and result', () => {
     '≤ 1',
     'reached',
     '',
+  ])
+})
+
+test('another checkout is named above the tables, and only their cells are renamed', () => {
+  const tables = "Apache Kafka's tool sends.\n\n| ours | Apache Kafka: median |"
+  expect(named(tables, undefined)).toBe(tables)
+  expect(named(tables, '../old').split('\n\n')).toEqual([
+    "The checkout in ../old took the place of Apache Kafka's server.",
+    "Apache Kafka's tool sends.",
+    '| ours | other server: median |',
   ])
 })

@@ -1,5 +1,5 @@
 import { ratioOf, type Result, table } from '../../bench/report.ts'
-import { overStarts } from '../../bench/starts.ts'
+import { overStarts, ratioOfMeans } from '../../bench/starts.ts'
 
 const silent = (): void => {}
 
@@ -40,4 +40,12 @@ test('a start at half the speed and a start at twice the speed cancel out', asyn
 test('the table gives the standard error of several starts, and none for one start', async () => {
   expect(table(await runStarts([result([90], [100])], [result([110], [100])]))).toContain('| 0.99 ± 0.10 |')
   expect(table(await runStarts([result([90], [100])]))).toContain('| 0.90  |')
+})
+
+test('the ratio of means moves a little with one more long trial, where the ratio of medians jumps', async () => {
+  const start = (): Promise<Result[]> => Promise.resolve([result([3, 3, 4, 4, 4], [3, 3, 3, 4, 4])])
+  const [byMedians] = await overStarts(2, silent, start)
+  const [byMeans] = await overStarts(2, silent, start, ratioOfMeans)
+  expect(ratioOf(byMedians!)).toBeCloseTo(4 / 3)
+  expect(ratioOf(byMeans!)).toBeCloseTo(18 / 17)
 })
