@@ -12,6 +12,7 @@ const BATCHES = 32 * 1024
 export function checksumCost(): number {
   const before = process.cpuUsage()
   for (let count = 0; count < BATCHES; count += 1) crc32c(BATCH)
-  const { user } = process.cpuUsage(before)
-  return user / 1e6 / ((BATCHES * BATCH.length) / 1e9)
+  // The kernel only estimates how the time divides between the two. Their sum is exact.
+  const { user, system } = process.cpuUsage(before)
+  return (user + system) / 1e6 / ((BATCHES * BATCH.length) / 1e9)
 }
