@@ -1,7 +1,7 @@
 /** Measures for how long each load of loop-loads.ts blocks the event loop of one broker. */
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Turn } from '../broker/runtime/loop-turns.ts'
+import { turnsIn } from '../tests/support/longest-turn.ts'
 import { type BrokerProcess, startBroker } from '../tests/support/start-broker.ts'
 import { type Load, LoadClient, LOADS } from './loop-loads.ts'
 import type { ClusterPart } from './parts.ts'
@@ -80,9 +80,7 @@ async function measure(load: Load, client: LoadClient, broker: BrokerProcess): P
   await load.run(client)
   const seconds = (performance.now() - startedMs) / 1000
   await delay(SETTLE_MS)
-  const turns = [...broker.stderr.slice(from).matchAll(/^turn (.*)$/gm)].map(
-    ([, json]) => JSON.parse(json!) as Turn,
-  )
+  const turns = turnsIn(broker.stderr.slice(from))
   return {
     load: load.name,
     wallMs: Math.max(0, ...turns.map(({ wallMs }) => wallMs)),

@@ -1,8 +1,8 @@
 /** Three brokers and three etcd members with thousands of partitions, which are created and checked as by clients. */
 import path from 'node:path'
-import type { Turn } from '../../broker/runtime/loop-turns.ts'
 import { etcd } from '../../tests/setup/etcd.ts'
 import { startEtcd, type EtcdCluster } from '../../tests/support/etcd.ts'
+import { turnsIn } from '../../tests/support/longest-turn.ts'
 import { startCluster, type TestCluster } from '../../tests/support/start-cluster.ts'
 import { TestClient } from '../../tests/support/test-client.ts'
 import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
@@ -82,13 +82,8 @@ export class ScaleCluster {
   turns(ids: readonly number[]): () => number {
     const from = new Map(ids.map((id) => [id, this.brokers.broker(id).stderr.length]))
     return () => {
-      const lines = ids.flatMap((id) => [
-        ...this.brokers
-          .broker(id)
-          .stderr.slice(from.get(id))
-          .matchAll(/^turn (.*)$/gm),
-      ])
-      return Math.max(0, ...lines.map(([, json]) => (JSON.parse(json!) as Turn).cpuMs))
+      const turns = ids.flatMap((id) => turnsIn(this.brokers.broker(id).stderr.slice(from.get(id))))
+      return Math.max(0, ...turns.map(({ cpuMs }) => cpuMs))
     }
   }
 

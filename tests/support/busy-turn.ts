@@ -2,11 +2,9 @@
  * Loaded into a broker with `node --import`. On SIGUSR2 it writes the line `busy` to stderr, and then keeps the event loop
  * busy for 20 ms of processor time.
  */
-import { writeSync } from 'node:fs'
 import process from 'node:process'
 
 const BUSY_MICROSECONDS = 20_000
-const STDERR = 2
 
 function usedMicroseconds(): number {
   const { user, system } = process.threadCpuUsage()
@@ -14,7 +12,7 @@ function usedMicroseconds(): number {
 }
 
 process.on('SIGUSR2', () => {
-  writeSync(STDERR, 'busy\n')
+  process.stderr.write('busy\n')
   const end = usedMicroseconds() + BUSY_MICROSECONDS
   while (usedMicroseconds() < end);
 })
