@@ -1,11 +1,5 @@
-/**
- * Starts `npm run provision` (command-line.ts) with Node's compile cache, like broker/main.ts. It makes a command start
- * an eighth faster.
- */
-import { enableCompileCache } from 'node:module'
-import path from 'node:path'
+/** Starts `npm run provision` (see command-line.ts). */
+import { speedUpImports } from '../broker/runtime/fast-imports.ts'
 
-if (process.env['NODE_COMPILE_CACHE'] === undefined) {
-  enableCompileCache(path.join(import.meta.dirname, '../node_modules/.cache/brokerkit'))
-}
+speedUpImports()
 await import('./command-line.ts')

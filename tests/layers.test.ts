@@ -66,7 +66,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/security',
     'broker/handlers',
   ],
-  'broker/main.ts': ['broker/run.ts'],
+  'broker/main.ts': ['broker/runtime', 'broker/run.ts'],
   'broker/extra-brokers.ts': ['broker/config', 'broker/runtime', 'broker/storage/**'],
   'broker/run.ts': [
     'broker/extra-brokers.ts',

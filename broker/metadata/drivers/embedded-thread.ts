@@ -99,7 +99,7 @@ export class EmbeddedThread {
 }
 
 /**
- * Starts the thread with the compile cache of this process (main.ts). A thread has to enable the cache before it loads
+ * Starts the thread with the compile cache of this process (runtime/fast-imports.ts). A thread has to enable the cache before it loads
  * any source.
  */
 function startWorker(file: string): Worker {
