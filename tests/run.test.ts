@@ -88,6 +88,13 @@ test('reads test patterns and its own options, and leaves other options to jest'
   expect(() => readWords(['--minutes=soon'])).toThrow('--minutes=soon: must be a number above 0')
 })
 
+test.each(['--minutes=5', '--all', '--changed'])('reads a pattern after %s', (option) => {
+  expect(readWords([option, 'tests/hosts', '-t', 'a name'])).toMatchObject({
+    patterns: ['tests/hosts'],
+    options: ['-t', 'a name'],
+  })
+})
+
 test('a change concerns the suites that import the file or start it as a program', () => {
   const suite = (name: string): string => path.join(import.meta.dirname, name)
   const suites = [

@@ -17,15 +17,16 @@ export interface Words {
 const DEFAULT_MINUTES = 75
 
 export function readWords(words: readonly string[]): Words {
-  const firstOption = words.findIndex((word) => word.startsWith('-'))
-  const patterns = firstOption < 0 ? words : words.slice(0, firstOption)
+  const patterns: string[] = []
   const options: string[] = []
   let changedSince: string | undefined
   let minutes = DEFAULT_MINUTES
-  for (const word of words.slice(patterns.length)) {
+  for (const word of words) {
     const [name, value] = word.split('=', 2)
     if (name === '--changed') changedSince = value ?? 'HEAD'
     else if (name === '--minutes') minutes = positive(value)
+    // After an option of jest, a word may be the value of that option.
+    else if (options.length === 0 && !word.startsWith('-')) patterns.push(word)
     else if (word !== '--all') options.push(word)
   }
   return {
