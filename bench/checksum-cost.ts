@@ -2,7 +2,7 @@
  * Measures the processor time for checking the batches of a GB. Releases of the checksum library differ by a factor
  * of four (docs/design/event-loop.md).
  */
-import { crc32c } from '../broker/protocol/crc32c.ts'
+import { crc32c } from '../common/protocol/crc32c.ts'
 
 /** As large as the batches of producers with default settings. */
 const BATCH = Buffer.alloc(16 * 1024, 'x')

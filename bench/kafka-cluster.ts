@@ -9,7 +9,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { Metadata } from '../broker/protocol/apis/metadata.ts'
+import { Metadata } from '../common/protocol/apis/metadata.ts'
 import { etcd } from '../tests/setup/etcd.ts'
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import { type EtcdCluster, startEtcd } from '../tests/support/etcd.ts'

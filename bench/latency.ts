@@ -8,10 +8,10 @@
  * The official tool, kafka-e2e-latency, sends the next record only after the last one has come back, and measures
  * only whole milliseconds.
  */
-import { Fetch } from '../broker/protocol/apis/fetch.ts'
-import { Produce } from '../broker/protocol/apis/produce.ts'
-import { errorName } from '../broker/protocol/errors.ts'
-import { splitBatches } from '../broker/protocol/record-batch.ts'
+import { Fetch } from '../common/protocol/apis/fetch.ts'
+import { Produce } from '../common/protocol/apis/produce.ts'
+import { errorName } from '../common/protocol/errors.ts'
+import { splitBatches } from '../common/protocol/record-batch.ts'
 import { batchOfTexts } from '../tests/support/records.ts'
 import { withTopics } from './topics.ts'
 import { TestClient } from '../tests/support/test-client.ts'

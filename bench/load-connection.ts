@@ -5,11 +5,11 @@
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { FrameReader } from '../broker/protocol/frame-reader.ts'
-import { finishFrame, startFrame } from '../broker/protocol/frame.ts'
-import { decodeResponseHeader, encodeRequestHeader } from '../broker/protocol/headers.ts'
-import { ByteReader } from '../broker/protocol/reader.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/schema.ts'
+import { FrameReader } from '../common/protocol/frame-reader.ts'
+import { finishFrame, startFrame } from '../common/protocol/frame.ts'
+import { decodeResponseHeader, encodeRequestHeader } from '../common/protocol/headers.ts'
+import { ByteReader } from '../common/protocol/reader.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../common/protocol/schema.ts'
 
 const MAX_FRAME_BYTES = 100_000_000
 /** If a server does not answer for this long, it has failed, and the run fails too. */

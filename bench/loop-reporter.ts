@@ -1,6 +1,6 @@
 /** Writes a line to stderr for each long turn of a broker's event loop. The broker loads this file with `--import`. */
 import { performance } from 'node:perf_hooks'
-import { watchTurns } from '../broker/runtime/loop-turns.ts'
+import { watchTurns } from '../common/runtime/loop-turns.ts'
 
 const TOLD_FROM_MS = 4
 

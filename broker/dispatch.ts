@@ -7,28 +7,28 @@
  *
  * The connection's session must admit a request before its body is decoded.
  */
-import { ApiVersions } from './protocol/apis/api-versions.ts'
-import type { ConnectionInfo } from './protocol/connection-info.ts'
-import { KafkaError } from './protocol/errors.ts'
-import { finishFrameParts, startFrame } from './protocol/frame.ts'
+import { ApiVersions } from '../common/protocol/apis/api-versions.ts'
+import type { ConnectionInfo } from '../common/protocol/connection-info.ts'
+import { KafkaError } from '../common/protocol/errors.ts'
+import { finishFrameParts, startFrame } from '../common/protocol/frame.ts'
 import {
   decodeClientId,
   decodeRequestPrefix,
   encodeResponseHeader,
   type RequestHeader,
-} from './protocol/headers.ts'
-import { ByteReader, MalformedFrameError } from './protocol/reader.ts'
-import { type AnyApi, type ResponseOf } from './protocol/schema.ts'
-import { inPortions, LongMessageError, ownTurn } from './protocol/steps.ts'
-import { includesVersion } from './protocol/versions.ts'
-import type { ByteWriter, Part } from './protocol/writer.ts'
+} from '../common/protocol/headers.ts'
+import { ByteReader, MalformedFrameError } from '../common/protocol/reader.ts'
+import { type AnyApi, type ResponseOf } from '../common/protocol/schema.ts'
+import { inPortions, LongMessageError, ownTurn } from '../common/protocol/steps.ts'
+import { includesVersion } from '../common/protocol/versions.ts'
+import type { ByteWriter, Part } from '../common/protocol/writer.ts'
 import { unsupportedVersion } from './handlers/api-versions.ts'
 import type { BrokerParts, RequestContext } from './handlers/context.ts'
 import { type Route, ROUTES } from './handlers/registry.ts'
 import { auditChanges } from './handlers/support/audit-summaries.ts'
 import { RequestBudget, TooCostlyError } from './handlers/support/request-budget.ts'
 import { throttled } from './handlers/support/throttling.ts'
-import type { Metrics, RequestOutcome } from './runtime/metrics.ts'
+import type { Metrics, RequestOutcome } from '../common/runtime/metrics.ts'
 import type { Login } from './security/sasl/login.ts'
 import type { Session } from './security/sessions.ts'
 

@@ -12,9 +12,9 @@ import path from 'node:path'
 import type { Config } from './config/config.ts'
 import { brokerIdsOf } from './config/node-brokers.ts'
 import { type BrokerSettings, configOf, processesOf, settingsOfBrokers } from './config/node-config.ts'
-import type { Clock } from './runtime/clock.ts'
-import type { Logger } from './runtime/logger.ts'
-import { NODE_ARGUMENTS } from './runtime/node-arguments.ts'
+import type { Clock } from '../common/runtime/clock.ts'
+import type { Logger } from '../common/runtime/logger.ts'
+import { NODE_ARGUMENTS } from '../common/runtime/node-arguments.ts'
 import { extraBrokersWithPartitions } from './storage/directories/broker-folders.ts'
 
 /** The first argument of an extra broker's process. The second is its id, for people who read the list of processes. */

@@ -1,5 +1,5 @@
 /** Starts one broker: `node broker/main.ts server.properties [--override key=value]…` (see run.ts). */
-import { speedUpImports } from './runtime/fast-imports.ts'
+import { speedUpImports } from '../common/runtime/fast-imports.ts'
 
 speedUpImports()
 const { runCommandLine } = await import('./run.ts')

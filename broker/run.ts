@@ -20,12 +20,12 @@ import {
   type ExtraReport,
   ExtraStartError,
 } from './extra-brokers.ts'
-import { asTyped } from './runtime/as-typed.ts'
-import { systemClock } from './runtime/clock.ts'
-import { createLogger, LOG_LEVELS, type Logger, type LogLevel } from './runtime/logger.ts'
-import { openNotifySocket } from './runtime/notify-socket.ts'
-import { FAILED_START_MS, ServiceManager, silenceAllowedMs } from './runtime/service-manager.ts'
-import { decodeText } from './runtime/text-file.ts'
+import { asTyped } from '../common/runtime/as-typed.ts'
+import { systemClock } from '../common/runtime/clock.ts'
+import { createLogger, LOG_LEVELS, type Logger, type LogLevel } from '../common/runtime/logger.ts'
+import { openNotifySocket } from '../common/runtime/notify-socket.ts'
+import { FAILED_START_MS, ServiceManager, silenceAllowedMs } from '../common/runtime/service-manager.ts'
+import { decodeText } from '../common/runtime/text-file.ts'
 import { openStore } from './metadata/open-store.ts'
 import { quorumCertificates } from './metadata/quorum-certificates.ts'
 import type { MetadataStore } from './metadata/store.ts'

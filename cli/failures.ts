@@ -2,7 +2,7 @@
  * How tools fail. Scripts look for the class names and sentences of Kafka's Java tools, so this file has them. No failure
  * prints a stack trace, unless BROKERKIT_STACK is set.
  */
-import { type ErrorName, KafkaError } from '../broker/protocol/errors.ts'
+import { type ErrorName, KafkaError } from '../common/protocol/errors.ts'
 import { TlsError } from '../client/errors.ts'
 
 /** The command line is wrong. The message is the first line on stderr, and `advice` the second. */

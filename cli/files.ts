@@ -3,13 +3,13 @@ import { ToolError } from './failures.ts'
 
 /** Reads a file in the format of Java's properties. */
 export async function readProperties(file: string): Promise<Map<string, string>> {
-  const { parseProperties } = await import('../broker/config/properties-file.ts')
+  const { parseProperties } = await import('../common/properties/properties-file.ts')
   return parseProperties(await readText(file))
 }
 
 /** Reads a text file that the user has named, in any encoding. */
 export async function readText(file: string): Promise<string> {
-  const { decodeText } = await import('../broker/runtime/text-file.ts')
+  const { decodeText } = await import('../common/runtime/text-file.ts')
   const { readFileSync } = await import('node:fs')
   try {
     return decodeText(readFileSync(file))

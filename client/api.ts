@@ -1,5 +1,5 @@
 /** What applications get from `brokerkit/client`. After a change, run `npm run launchers`. */
-export { KafkaError, type ErrorName } from '../broker/protocol/errors.ts'
+export { KafkaError, type ErrorName } from '../common/protocol/errors.ts'
 export type { Address } from './address.ts'
 export { Cluster } from './cluster.ts'
 export type {

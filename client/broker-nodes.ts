@@ -1,5 +1,5 @@
 /** Finds in a Metadata response which brokers share a node (`broker.processes`). Kafka's protocol has no field for that. */
-import { isBrokerOf, portOfBroker } from '../broker/config/node-brokers.ts'
+import { isBrokerOf, portOfBroker } from '../common/broker-ids.ts'
 import type { Broker } from './cluster.ts'
 
 type Listed = Pick<Broker, 'nodeId' | 'host' | 'port'>

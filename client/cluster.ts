@@ -4,10 +4,10 @@
  *
  * Nothing here refreshes in the background. A caller that gets a retriable error asks again, usually inside `retry`.
  */
-import { FindCoordinator } from '../broker/protocol/apis/find-coordinator.ts'
-import { Metadata } from '../broker/protocol/apis/metadata.ts'
-import { KafkaError } from '../broker/protocol/errors.ts'
-import type { AnyApi, DecodedResponse } from '../broker/protocol/schema.ts'
+import { FindCoordinator } from '../common/protocol/apis/find-coordinator.ts'
+import { Metadata } from '../common/protocol/apis/metadata.ts'
+import { KafkaError } from '../common/protocol/errors.ts'
+import type { AnyApi, DecodedResponse } from '../common/protocol/schema.ts'
 import { type Address, addressText, parseAddress } from './address.ts'
 import { type Body, Connection, type ConnectionSettings, type RequestOptions } from './connection.ts'
 import { checked, ClosedError } from './errors.ts'

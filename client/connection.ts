@@ -7,13 +7,13 @@
 import { connect, isIP, type Socket } from 'node:net'
 import type { ConnectionOptions as TlsOptions } from 'node:tls'
 
-import { ApiVersions } from '../broker/protocol/apis/api-versions.ts'
-import { errorCode, KafkaError } from '../broker/protocol/errors.ts'
-import { finishFrame, startFrame } from '../broker/protocol/frame.ts'
-import { decodeResponseHeader, encodeRequestHeader } from '../broker/protocol/headers.ts'
-import { ByteReader } from '../broker/protocol/reader.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../broker/protocol/schema.ts'
-import type { ClientLogin } from '../broker/security/sasl/client.ts'
+import { ApiVersions } from '../common/protocol/apis/api-versions.ts'
+import { errorCode, KafkaError } from '../common/protocol/errors.ts'
+import { finishFrame, startFrame } from '../common/protocol/frame.ts'
+import { decodeResponseHeader, encodeRequestHeader } from '../common/protocol/headers.ts'
+import { ByteReader } from '../common/protocol/reader.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../common/protocol/schema.ts'
+import type { ClientLogin } from '../common/security/log-in.ts'
 import { type Address, addressText } from './address.ts'
 import { checked, ClosedError, TlsError } from './errors.ts'
 import { ResponseReader } from './response-reader.ts'
@@ -189,7 +189,7 @@ export class Connection {
   async #logIn(): Promise<void> {
     const { login } = this.#settings
     if (login === undefined) return
-    const { logIn } = await import('../broker/security/sasl/client.ts')
+    const { logIn } = await import('../common/security/log-in.ts')
     const credentials = typeof login === 'function' ? await login() : login
     const startedMs = nowMs()
     const lifetimeMs = await logIn((...request) => this.#exchange(...request), credentials).catch(

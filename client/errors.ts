@@ -1,5 +1,5 @@
 /** Every failure of the client is a KafkaError. Its `retriable` says whether another try may help. */
-import { errorName, KafkaError } from '../broker/protocol/errors.ts'
+import { errorName, KafkaError } from '../common/protocol/errors.ts'
 
 /** The part of a response, or of one of its entries, that reports an error. */
 export interface Outcome {

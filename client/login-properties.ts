@@ -1,7 +1,7 @@
 /** Turns Java's `sasl.*` settings into the client's login. */
-import { ConfigError } from '../broker/config/config-error.ts'
-import type { Environment } from '../broker/config/config-providers.ts'
-import { type LoginModule, modulesInFile, parseJaas } from '../broker/security/sasl/jaas.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
+import type { Environment } from '../common/properties/config-providers.ts'
+import { type LoginModule, modulesInFile, parseJaas } from '../common/security/jaas.ts'
 import type { ConnectionSettings } from './connection.ts'
 import type { ClientProperties } from './properties.ts'
 

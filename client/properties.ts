@@ -2,8 +2,8 @@
  * Reads the settings of Kafka's Java clients, by their names and with their formats. As in Java, a key that nobody asks
  * for is ignored.
  */
-import { ConfigError } from '../broker/config/config-error.ts'
-import type { Environment, Resolvable } from '../broker/config/config-providers.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
+import type { Environment, Resolvable } from '../common/properties/config-providers.ts'
 import type { ClusterOptions } from './cluster.ts'
 
 export class ClientProperties {
@@ -20,7 +20,7 @@ export class ClientProperties {
    */
   async resolve(environment: Environment): Promise<this> {
     if (this.#values.has('config.providers'))
-      (await import('../broker/config/config-providers.ts')).resolveReferences(this.#values, environment)
+      (await import('../common/properties/config-providers.ts')).resolveReferences(this.#values, environment)
     return this
   }
 

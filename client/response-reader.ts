@@ -2,7 +2,7 @@
  * Gives a socket the memory for its next read, and cuts what it has read into frames. The rest of a large frame is read
  * straight into that frame. This spares a consumer one copy of each record, and half of its garbage.
  */
-import { FRAME_PREFIX_BYTES } from '../broker/protocol/frame.ts'
+import { FRAME_PREFIX_BYTES } from '../common/protocol/frame.ts'
 
 const MAX_FRAME_BYTES = 1024 * 1024 * 1024
 const SHARED_READ_BYTES = 16 * 1024

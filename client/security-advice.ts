@@ -1,6 +1,6 @@
 /** What to change when TLS or a login fails. The advice names the settings of Kafka's Java clients. */
-import { KafkaError } from '../broker/protocol/errors.ts'
-import type { ClientLogin } from '../broker/security/sasl/client.ts'
+import { KafkaError } from '../common/protocol/errors.ts'
+import type { ClientLogin } from '../common/security/log-in.ts'
 import { TlsError } from './errors.ts'
 
 /** A broker that expects something else just closes the connection. These are the likely reasons at each step. */

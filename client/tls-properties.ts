@@ -6,11 +6,10 @@ import {
   type SecureContextOptions,
 } from 'node:tls'
 
-import { ConfigError } from '../broker/config/config-error.ts'
-import type { Environment } from '../broker/config/config-providers.ts'
-import type { SettingsOfListener } from '../broker/config/listener-keys.ts'
-import { KEY_EXCHANGE, openSslName } from '../broker/network/tls/ciphers.ts'
-import { readKeystore, readTruststore } from '../broker/network/tls/keystores.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
+import type { Environment } from '../common/properties/config-providers.ts'
+import { KEY_EXCHANGE, openSslName } from '../common/security/ciphers.ts'
+import { readKeystore, readTruststore, type StoreSettings } from '../common/security/keystores.ts'
 import type { ClientProperties } from './properties.ts'
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
@@ -30,10 +29,10 @@ export async function tlsOf(
     properties.text('ssl.truststore.location') || properties.text('ssl.truststore.certificates')
   const ofJvm = (key: string): string | undefined =>
     hasTruststore ? undefined : JVM_OPTIONS[key]?.exec(environment['KAFKA_OPTS'] ?? '')?.[1]
-  const settings = {
-    get: (key) => ofJvm(key) ?? properties.text(key) ?? (key.endsWith('.type') ? 'JKS' : null),
+  const settings: StoreSettings = {
+    get: (key) => ofJvm(key) ?? properties.text(key) ?? null,
     nameOf: (key) => key,
-  } as SettingsOfListener
+  }
   const [own, trusted] = await Promise.all([readKeystore(settings), readTruststore(settings)])
   const checksName = properties.text('ssl.endpoint.identification.algorithm') !== ''
   // All connections share one context, because building it takes milliseconds.

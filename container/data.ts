@@ -1,11 +1,11 @@
 /** Prepares the container's folders before the broker starts. */
 import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
 
-import { ConfigError } from '../broker/config/config-error.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
 import type { Config } from '../broker/config/config.ts'
 import { rowOfSetting } from '../broker/config/listener-keys.ts'
-import { formatProperties } from '../broker/config/properties-file.ts'
-import type { Logger } from '../broker/runtime/logger.ts'
+import { formatProperties } from '../common/properties/properties-file.ts'
+import type { Logger } from '../common/runtime/logger.ts'
 import { firstUsers } from '../broker/security/first-users.ts'
 import { formatDirectory, isUnused } from '../broker/storage/directories/formatting.ts'
 import { readMetaProperties } from '../broker/storage/directories/meta-properties.ts'

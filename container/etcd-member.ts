@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ETCD_SETTINGS } from '../broker/metadata/drivers/etcd-settings.ts'
 import { EtcdTransport } from '../broker/metadata/drivers/etcd-transport.ts'
 import type { Companion } from '../broker/run.ts'
-import type { Logger } from '../broker/runtime/logger.ts'
+import type { Logger } from '../common/runtime/logger.ts'
 import { type Address, addressText } from '../client/address.ts'
 import { type MemberPlan, PEER_PORT_OFFSET, type Voter } from './quorum.ts'
 

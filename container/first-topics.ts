@@ -1,11 +1,11 @@
 /** The topics of KAFKA_CREATE_TOPICS: `NAME:PARTITIONS:REPLICAS[:CLEANUP_POLICY],…`. */
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { ConfigError } from '../broker/config/config-error.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
 import type { NewTopic, TopicCreator } from '../broker/metadata/topic-creator.ts'
 import { checkNewTopicName } from '../broker/metadata/topic-names.ts'
-import { KafkaError } from '../broker/protocol/errors.ts'
-import type { Logger } from '../broker/runtime/logger.ts'
+import { KafkaError } from '../common/protocol/errors.ts'
+import type { Logger } from '../common/runtime/logger.ts'
 import type { Settings } from './variables.ts'
 
 const TOPIC = /^([^:]+):([1-9]\d*):([1-9]\d*)(?::((?:compact|delete)(?:,(?:compact|delete))?))?$/

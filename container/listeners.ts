@@ -1,5 +1,5 @@
 /** Completes the listeners of a container. */
-import { ConfigError } from '../broker/config/config-error.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
 import { listOf } from '../broker/config/kafka-node.ts'
 import { prefixedKey, splitKey } from '../broker/config/listener-keys.ts'
 import { type Address, addressText } from '../client/address.ts'

@@ -3,7 +3,7 @@ import { execSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import os from 'node:os'
 
-import { decodeText } from '../broker/runtime/text-file.ts'
+import { decodeText } from '../common/runtime/text-file.ts'
 
 const COMMAND_TIMEOUT_MS = 60_000
 

@@ -1,5 +1,5 @@
 /** Computes what a container must run from its variables. It changes nothing, and asks only the `Machine`. */
-import { ConfigError } from '../broker/config/config-error.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
 import { isOnlyController, listOf, nodeIdOf } from '../broker/config/kafka-node.ts'
 import type { NewTopic } from '../broker/metadata/topic-creator.ts'
 import type { FirstPassword } from '../broker/security/first-users.ts'

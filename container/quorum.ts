@@ -3,7 +3,7 @@
  * controllers becomes a member of etcd: brokers reach it at the controller's port, and members reach each other at
  * PEER_PORT_OFFSET above it.
  */
-import { ConfigError } from '../broker/config/config-error.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
 import { type Controller, controllersOf, parseControllers, rolesOf } from '../broker/config/kafka-node.ts'
 import { QUORUM_FOLDER } from '../broker/storage/directories/log-directory.ts'
 import { addressText } from '../client/address.ts'

@@ -2,7 +2,7 @@
  * Turns the images' own variables for TLS and logins into settings. It throws a ConfigError if the broker would start
  * open although the variables have users or keys. It never makes up a password, as Bitnami's image does.
  */
-import { ConfigError } from '../broker/config/config-error.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
 import { type Config, loadConfig } from '../broker/config/config.ts'
 import { listOf } from '../broker/config/kafka-node.ts'
 import { prefixedKey } from '../broker/config/listener-keys.ts'

@@ -3,9 +3,9 @@
  * Bitnami and wurstmeister name variables after settings, so one rule gives each variable a key. Keys that only an image
  * knows, such as `client.users`, are taken out later by the part that understands them.
  */
-import { ConfigError } from '../broker/config/config-error.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
 import { rowOfSetting } from '../broker/config/listener-keys.ts'
-import { parseProperties } from '../broker/config/properties-file.ts'
+import { parseProperties } from '../common/properties/properties-file.ts'
 import type { Machine } from './machine.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>

@@ -1,5 +1,5 @@
 /** docs/metrics.md, made from the table of metrics: `npm run docs` writes it, a test holds the page to the table. */
-import { METRICS, type MetricRow } from '../broker/runtime/metric-table.ts'
+import { METRICS, type MetricRow } from '../common/runtime/metric-table.ts'
 
 const INTRODUCTION = `# Metrics
 
@@ -20,7 +20,7 @@ With \`broker.processes\` above 1, each broker of a node serves its own metrics,
 9404, 10404, 11404. Scrape all of them. Add up counts and rates to get those of the node, but not the free space of the
 disk, which its brokers share.
 
-\`npm run docs\` generates this page from \`broker/runtime/metric-table.ts\`.
+\`npm run docs\` generates this page from \`common/runtime/metric-table.ts\`.
 
 ## What to watch
 

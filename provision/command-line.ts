@@ -6,7 +6,7 @@ import process from 'node:process'
 
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 
-import { asTyped } from '../broker/runtime/as-typed.ts'
+import { asTyped } from '../common/runtime/as-typed.ts'
 import { DEFAULT_FOLDER, DEFAULT_PORT } from './local/provision-local.ts'
 import { takenByNpm, unknownWords } from './lost-words.ts'
 import { EXIT_CODES, isInterruption } from './operator/outcome.ts'

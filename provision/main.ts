@@ -1,5 +1,5 @@
 /** Starts `npm run provision` (see command-line.ts). */
-import { speedUpImports } from '../broker/runtime/fast-imports.ts'
+import { speedUpImports } from '../common/runtime/fast-imports.ts'
 
 speedUpImports()
 await import('./command-line.ts')

@@ -1,6 +1,6 @@
 /** Prepares the settings of the stack: the AWS section of cluster.yaml, the planned network, and the public key. */
 import { readFile } from 'node:fs/promises'
-import { decodeText } from '../broker/runtime/text-file.ts'
+import { decodeText } from '../common/runtime/text-file.ts'
 import { hostOf, subnetOf } from '../provision/cluster-file/cidr.ts'
 import type { AwsSettings, ClusterFile } from '../provision/cluster-file/cluster-file.ts'
 import { DEFAULT_USER } from '../provision/cluster-file/inventory.ts'

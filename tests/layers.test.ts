@@ -4,44 +4,26 @@ import path from 'node:path'
 
 const root = path.resolve(import.meta.dirname, '..')
 
-/** Each part with the other parts that it may import. `part/**` includes the folders in a part that have their own row. */
+/**
+ * Each part with the other parts that it may import. `part/**` includes the folders in a part that have their own row.
+ * Every part outside of common/ may import all of common/.
+ */
 const layers: Readonly<Record<string, readonly string[]>> = {
-  'broker/protocol': [],
-  'broker/runtime': ['broker/protocol'],
-  'broker/config': ['broker/protocol', 'broker/runtime'],
-  'broker/network': ['broker/protocol', 'broker/runtime', 'broker/config'],
-  'broker/storage': ['broker/protocol', 'broker/runtime', 'broker/config'],
+  common: [],
+  ...inOrder('common', ['protocol', 'runtime', 'properties', 'security'], []),
+  'broker/config': [],
+  'broker/network': ['broker/config'],
+  'broker/storage': ['broker/config'],
   ...inOrder(
     'broker/storage',
     ['segment', 'log', 'cleaner', 'directories'],
-    ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/storage'],
+    ['broker/config', 'broker/storage'],
   ),
-  'broker/metadata': ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/storage/**'],
-  'broker/security': [
-    'broker/protocol',
-    'broker/runtime',
-    'broker/config',
-    'broker/storage',
-    'broker/metadata',
-  ],
-  'broker/encryption': [
-    'broker/protocol',
-    'broker/runtime',
-    'broker/config',
-    'broker/storage/**',
-    'broker/metadata',
-  ],
-  'broker/replication': [
-    'broker/protocol',
-    'broker/runtime',
-    'broker/config',
-    'broker/storage/**',
-    'broker/metadata',
-    'broker/network',
-  ],
+  'broker/metadata': ['broker/config', 'broker/storage/**'],
+  'broker/security': ['broker/config', 'broker/storage', 'broker/metadata'],
+  'broker/encryption': ['broker/config', 'broker/storage/**', 'broker/metadata'],
+  'broker/replication': ['broker/config', 'broker/storage/**', 'broker/metadata', 'broker/network'],
   'broker/coordinator': [
-    'broker/protocol',
-    'broker/runtime',
     'broker/config',
     'broker/storage/**',
     'broker/metadata',
@@ -49,8 +31,6 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/network',
   ],
   'broker/handlers': [
-    'broker/protocol',
-    'broker/runtime',
     'broker/config',
     'broker/storage/**',
     'broker/metadata',
@@ -59,28 +39,18 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/security',
     'broker/encryption',
   ],
-  'broker/dispatch.ts': [
-    'broker/protocol',
-    'broker/runtime',
-    'broker/config',
-    'broker/security',
-    'broker/handlers',
-  ],
-  'broker/main.ts': ['broker/runtime', 'broker/run.ts'],
-  'broker/extra-brokers.ts': ['broker/config', 'broker/runtime', 'broker/storage/**'],
+  'broker/dispatch.ts': ['broker/config', 'broker/security', 'broker/handlers'],
+  'broker/main.ts': ['broker/run.ts'],
+  'broker/extra-brokers.ts': ['broker/config', 'broker/storage/**'],
   'broker/run.ts': [
     'broker/extra-brokers.ts',
     'broker/config',
-    'broker/runtime',
     'broker/metadata',
     'broker/server.ts',
     'broker/storage/**',
   ],
-  // Logins and keystores have one implementation for brokers and clients. The client loads them only if it needs them.
-  client: ['broker/protocol', 'broker/runtime', 'broker/config', 'broker/security', 'broker/network'],
+  client: [],
   cli: [
-    'broker/protocol',
-    'broker/runtime',
     'broker/config',
     'broker/storage/**',
     'broker/metadata',
@@ -91,8 +61,6 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'provision/local',
   ],
   container: [
-    'broker/protocol',
-    'broker/runtime',
     'broker/config',
     'broker/storage/**',
     'broker/metadata',
@@ -101,8 +69,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'client',
     'provision/release',
   ],
-  tools: ['client', 'broker/protocol', 'broker/runtime', 'broker/config', 'broker/security'],
-  docs: ['broker/runtime', 'broker/config', 'provision/cluster-file'],
+  docs: ['broker/config', 'provision/cluster-file'],
   ...inOrder(
     'provision',
     [
@@ -126,19 +93,17 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'verbs',
     ],
     [
-      'broker/protocol',
-      'broker/runtime',
       'broker/config',
       'broker/storage/**',
       'broker/metadata',
       'broker/security',
       'broker/encryption',
       'client',
-      'tools',
     ],
   ),
-  provision: ['broker/runtime', 'broker/config', 'provision/**'],
-  stacks: ['broker/runtime', 'broker/config', 'provision/**'],
+  provision: ['broker/config', 'provision/**'],
+  packaging: ['cli', 'client', 'provision/**'],
+  stacks: ['broker/config', 'provision/**'],
 }
 
 /** Rows for folders in a part, each of which may import those before it, and `others`. */
@@ -151,18 +116,18 @@ function inOrder(
   return Object.fromEntries(names.map((name, index) => [name, [...others, ...names.slice(0, index)]]))
 }
 
-const FOLDERS = ['broker', 'cli', 'client', 'container', 'docs', 'provision', 'stacks', 'tools']
+const FOLDERS = ['broker', 'cli', 'client', 'common', 'container', 'docs', 'packaging', 'provision', 'stacks']
 
 /** Packages that only these files may import. The rest of the code uses our own types. */
 const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@peculiar/x509': ['provision/certificates/x509.ts'],
   'reflect-metadata': ['provision/certificates/x509.ts'],
   ssh2: ['provision/ssh/host.ts', 'provision/ssh/login.ts'],
-  '@node-rs/crc32': ['broker/protocol/crc32c.ts'],
+  '@node-rs/crc32': ['common/protocol/crc32c.ts'],
   '@node-rs/xxhash': ['broker/coordinator/groups/consumer/topic-hash.ts'],
   jose: ['broker/security/sasl/oauth-bearer.ts'],
-  pino: ['broker/runtime/logger.ts'],
-  koffi: ['broker/runtime/notify-socket.ts', 'broker/network/file-sender.ts'],
+  pino: ['common/runtime/logger.ts'],
+  koffi: ['common/runtime/notify-socket.ts', 'broker/network/file-sender.ts'],
   'node:sqlite': [
     'broker/metadata/drivers/embedded-database.ts',
     'broker/storage/directories/directory-lock.ts',
@@ -202,7 +167,7 @@ const imports: Import[] = FOLDERS.flatMap((folder) =>
 )
 
 test('the check finds imports in each part', () => {
-  const read = new Set(imports.map(({ file }) => partOf(file)))
+  const read = new Set(imports.flatMap(({ file, target }) => [partOf(file), partOf(target)]))
   expect(Object.keys(layers).filter((part) => !read.has(part))).toEqual([])
 })
 
@@ -213,7 +178,8 @@ test('each part imports only the parts that the table allows', () => {
     const to = partOf(target) ?? target
     const isMeant = (name: string): boolean =>
       name.endsWith('/**') ? `${to}/`.startsWith(name.slice(0, -2)) : name === to
-    return to !== from && !layers[from]!.some(isMeant)
+    const allowed = from.startsWith('common') ? layers[from]! : ['common/**', ...layers[from]!]
+    return to !== from && !allowed.some(isMeant)
   })
   expect(broken.map(({ file, target }) => `${file} imports ${target}`)).toEqual([])
 })
@@ -229,8 +195,8 @@ test('packages with a fixed place are imported only there', () => {
 })
 
 test('no file of the broker imports node:http statically, which would slow its start', () => {
-  const files = sources('broker').filter((file) =>
-    /^import (?!type ).*'node:https?'$/m.test(readFileSync(path.join(root, file), 'utf8')),
-  )
+  const files = ['broker', 'common']
+    .flatMap(sources)
+    .filter((file) => /^import (?!type ).*'node:https?'$/m.test(readFileSync(path.join(root, file), 'utf8')))
   expect(files).toEqual([])
 })

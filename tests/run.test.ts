@@ -98,12 +98,12 @@ test.each(['--minutes=5', '--all', '--changed'])('reads a pattern after %s', (op
 test('a change concerns the suites that import the file or start it as a program', () => {
   const suite = (name: string): string => path.join(import.meta.dirname, name)
   const suites = [
-    'broker/protocol/integers.test.ts',
+    'common/protocol/integers.test.ts',
     'broker/main.test.ts',
     'hosts/units.test.ts',
     'layers.test.ts',
   ].map(suite)
-  const near = concernedBy(['broker/protocol/reader.ts'], suites)
+  const near = concernedBy(['common/protocol/reader.ts'], suites)
   expect(near.get(suites[0]!)).toBe(1)
   expect(near.get(suites[1]!)).toBeGreaterThan(1)
   expect(near.has(suites[3]!)).toBe(false)

@@ -1,8 +1,8 @@
 /** Measures what the four brokers of a node use while no client asks them. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import { batchOfTexts } from '../../tests/support/records.ts'
 import type { PartOptions } from '../parts.ts'
 import { withTopics } from '../topics.ts'

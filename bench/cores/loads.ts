@@ -3,11 +3,11 @@
  * each with partitions of its own. With several brokers, the connections are spread evenly over them.
  */
 import { randomBytes } from 'node:crypto'
-import { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
-import type { AnyApi } from '../../broker/protocol/schema.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
+import type { AnyApi } from '../../common/protocol/schema.ts'
 import { WireClient } from '../../tests/support/wire-client.ts'
 import { frame, type Frame } from '../load-connection.ts'
 import { Repeater } from './repeater.ts'

@@ -5,10 +5,10 @@
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { errorName } from '../../broker/protocol/errors.ts'
-import { finishFrame, FRAME_PREFIX_BYTES, startFrame } from '../../broker/protocol/frame.ts'
-import { encodeResponseHeader } from '../../broker/protocol/headers.ts'
-import type { AnyApi, ResponseOf } from '../../broker/protocol/schema.ts'
+import { errorName } from '../../common/protocol/errors.ts'
+import { finishFrame, FRAME_PREFIX_BYTES, startFrame } from '../../common/protocol/frame.ts'
+import { encodeResponseHeader } from '../../common/protocol/headers.ts'
+import type { AnyApi, ResponseOf } from '../../common/protocol/schema.ts'
 import { decode, type Frame, LoadConnection } from '../load-connection.ts'
 
 /** If a server does not answer for this long, it has failed, and the run fails too. */

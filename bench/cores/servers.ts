@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { freePorts } from '../../tests/support/free-ports.ts'
 import { waitUntil } from '../../tests/support/wait-until.ts'
 import { startContender } from '../contenders.ts'

@@ -2,17 +2,17 @@
  * Members of a group of the classic protocol that rebalance as fast as the coordinator allows. A member that waits
  * for a rebalance sends heartbeats one after another, instead of one every three seconds.
  */
-import { Heartbeat } from '../../broker/protocol/apis/heartbeat.ts'
-import { JoinGroup } from '../../broker/protocol/apis/join-group.ts'
-import { LeaveGroup } from '../../broker/protocol/apis/leave-group.ts'
-import { SyncGroup } from '../../broker/protocol/apis/sync-group.ts'
-import { type ErrorName, errorName } from '../../broker/protocol/errors.ts'
+import { Heartbeat } from '../../common/protocol/apis/heartbeat.ts'
+import { JoinGroup } from '../../common/protocol/apis/join-group.ts'
+import { LeaveGroup } from '../../common/protocol/apis/leave-group.ts'
+import { SyncGroup } from '../../common/protocol/apis/sync-group.ts'
+import { type ErrorName, errorName } from '../../common/protocol/errors.ts'
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
-} from '../../broker/protocol/records/consumer-protocol.ts'
-import type { DecodedResponse, Encodable, Fields, Message } from '../../broker/protocol/schema.ts'
-import { ByteWriter } from '../../broker/protocol/writer.ts'
+} from '../../common/protocol/records/consumer-protocol.ts'
+import type { DecodedResponse, Encodable, Fields, Message } from '../../common/protocol/schema.ts'
+import { ByteWriter } from '../../common/protocol/writer.ts'
 import { frame, decode, type LoadConnection } from '../load-connection.ts'
 
 const JOIN_VERSION = 9

@@ -1,6 +1,6 @@
 /** Measures how many offset commits per second the members of one group achieve. Each member has its own connection. */
-import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import { decode, type Frame, frame, LoadConnection } from '../load-connection.ts'
 import { measureRate, type Rate, type RateSpan } from './rates.ts'
 import { joinedMembers } from './rebalances.ts'

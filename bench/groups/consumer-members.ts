@@ -3,9 +3,9 @@
  * five seconds, until all members have the assignment that the coordinator wants.
  */
 import { randomUUID } from 'node:crypto'
-import { ConsumerGroupHeartbeat } from '../../broker/protocol/apis/consumer-group-heartbeat.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
-import type { RequestToSend } from '../../broker/protocol/schema.ts'
+import { ConsumerGroupHeartbeat } from '../../common/protocol/apis/consumer-group-heartbeat.ts'
+import { errorName } from '../../common/protocol/errors.ts'
+import type { RequestToSend } from '../../common/protocol/schema.ts'
 import type { LoadConnection } from '../load-connection.ts'
 
 const VERSION = 1

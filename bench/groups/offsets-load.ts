@@ -2,7 +2,7 @@
  * Stores a million committed offsets, and waits after a restart until the broker serves them. There are many groups,
  * each with an offset for every partition of a topic. They are spread over all partitions of `__consumer_offsets`.
  */
-import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
+import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
 import { checkCommitted, commitOf } from './commits.ts'
 import { LoadConnection } from '../load-connection.ts'
 import { groupsAreServed, groupsInEachPartition } from './ready.ts'

@@ -1,8 +1,8 @@
 /** Waits until a broker serves groups. */
 import { partitionOfKey } from '../../broker/coordinator/java-hash.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import { waitUntil } from '../../tests/support/wait-until.ts'
 import { LoadConnection } from '../load-connection.ts'
 

@@ -4,12 +4,12 @@
  * transaction (transaction version 2, KIP-890).
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { EndTxn } from '../../broker/protocol/apis/end-txn.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { InitProducerId } from '../../broker/protocol/apis/init-producer-id.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { type ErrorName, errorName } from '../../broker/protocol/errors.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { EndTxn } from '../../common/protocol/apis/end-txn.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { InitProducerId } from '../../common/protocol/apis/init-producer-id.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { type ErrorName, errorName } from '../../common/protocol/errors.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { LoadConnection } from '../load-connection.ts'
 import { measureRate, type Rate, type RateSpan } from './rates.ts'
 

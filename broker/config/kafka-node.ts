@@ -2,7 +2,7 @@
  * What a server.properties that was written for Apache Kafka says about its node and its cluster. The broker itself
  * ignores these keys. kafka-server-start and the container choose `quorum.connect` by them.
  */
-import { ConfigError } from './config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 
 export type Settings = ReadonlyMap<string, string>
 

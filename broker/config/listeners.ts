@@ -6,7 +6,7 @@
  * As in Apache Kafka, upper and lower case do not matter in names and protocols. A listener's name is spelled as in
  * `listener.security.protocol.map`, because brokers find each other's listeners by that spelling.
  */
-import { ConfigError } from './config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 import { SECURITY_PROTOCOLS } from './keys/broker-security.ts'
 
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number]

@@ -1,5 +1,5 @@
 /** Reads `metrics.listener`, the address at which the metrics are served. */
-import { ConfigError } from './config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 
 export interface MetricsAddress {
   readonly host: string

@@ -1,6 +1,6 @@
 /** Derives the settings of each broker of a node from the node's settings (node-brokers.ts has the rules). */
 import { Config, type NodeOfBroker } from './config.ts'
-import { ConfigError } from './config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 import type { ConfigValue } from './key-row.ts'
 import { automaticProcesses, BROKER_STEP, directoryOfBroker, portOfBroker } from './node-brokers.ts'
 

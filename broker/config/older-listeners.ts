@@ -3,7 +3,7 @@
  * `listeners` is not given.
  */
 import type { Given } from './config.ts'
-import { ConfigError } from './config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 
 const KEYS = ['host.name', 'port', 'advertised.host.name', 'advertised.port'] as const
 

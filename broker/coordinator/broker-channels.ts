@@ -5,8 +5,8 @@
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { BrokerRegistration, MetadataImage } from '../metadata/image.ts'
 import type { Peer } from '../network/peer.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../protocol/schema.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
 
 export interface BrokerChannelsOptions {
   readonly metadata: Pick<ClusterMetadata, 'image' | 'subscribe'>

@@ -10,9 +10,9 @@ import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { BrokerRegistration, MetadataImage, TopicImage } from '../metadata/image.ts'
 import { countNodes } from '../metadata/nodes.ts'
 import { StoreUnavailableError } from '../metadata/store.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { partitionOfKey } from './java-hash.ts'
 
 /** The default replication factor is lowered only after the number of live brokers has not changed for this long. */

@@ -4,7 +4,7 @@
  * compiled program, so that size is limited.
  */
 import { RE2JS } from 're2js'
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 
 const MAX_CHARS = 1_000
 const TOO_LARGE = 'its repetitions make it too large'

@@ -4,12 +4,12 @@
  * between.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { readEndMarker } from '../protocol/control-records.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { PlainRecord } from '../protocol/plain-batch.ts'
-import { type BatchView, eachBatch } from '../protocol/record-batch.ts'
-import { recordsOf } from '../protocol/record-cursor.ts'
-import type { Clock } from '../runtime/clock.ts'
+import { readEndMarker } from '../../common/protocol/control-records.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { PlainRecord } from '../../common/protocol/plain-batch.ts'
+import { type BatchView, eachBatch } from '../../common/protocol/record-batch.ts'
+import { recordsOf } from '../../common/protocol/record-cursor.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 
 /** The parts of a log that a replay needs. */

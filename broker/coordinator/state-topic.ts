@@ -6,11 +6,11 @@
  * Each leader epoch gets a new owner object. Another broker may have written to the log between two epochs, so no
  * state in memory is carried over.
  */
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { LeadershipChange } from '../replication/replica-manager.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { type AppendedPartition, type AppendState, StateWriter } from './state-writer.ts'
 import { DamagedStateError, type ReplayTarget, type StateLog, StateLoader } from './state-loader.ts'
 

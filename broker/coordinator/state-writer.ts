@@ -2,11 +2,11 @@
  * Appends records to one partition of a state topic. All records that the owner stores in one turn of the event loop
  * form one batch. Many members commit or join at the same time, and a batch costs as much as dozens of records.
  */
-import { type ErrorName, KafkaError } from '../protocol/errors.ts'
-import type { PlainBatch } from '../protocol/plain-batch.ts'
+import { type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
+import type { PlainBatch } from '../../common/protocol/plain-batch.ts'
 import type { AppendOptions } from '../replication/partition.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import type { AppendInfo, PartitionLog } from '../storage/log/partition-log.ts'
 import { checkFitsSegment } from '../storage/log/append-rules.ts'
 import type { VerificationGuard } from '../storage/log/verification-guards.ts'

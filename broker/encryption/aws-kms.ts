@@ -6,7 +6,7 @@
  * moved to another key.
  */
 import { createHash, createHmac } from 'node:crypto'
-import { parseProperties } from '../config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { string } from '../metadata/json-values.ts'
 import { type Call, post, type Reply, type ServiceOptions, textOf, urlOf } from './key-service.ts'
 import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.ts'

@@ -8,8 +8,8 @@
  * The tag also covers the topic id and the partition, so a batch opens only at the place where it was written.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto'
-import type { BatchView } from '../protocol/record-batch.ts'
-import { NONCE_BYTES, SEAL_BYTES, SealedBatch, TAG_BYTES } from '../protocol/sealed-batch.ts'
+import type { BatchView } from '../../common/protocol/record-batch.ts'
+import { NONCE_BYTES, SEAL_BYTES, SealedBatch, TAG_BYTES } from '../../common/protocol/sealed-batch.ts'
 
 export const CIPHER = 'aes-256-gcm'
 export const KEY_BYTES = 32

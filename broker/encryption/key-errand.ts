@@ -2,8 +2,8 @@
  * Gets a data key in the background, for code that cannot wait where it needs the key. That code throws `error()`, and
  * its caller may wait for the error's `arrival` and try again.
  */
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { DataKeyError } from '../storage/log/sealing.ts'
 import { MasterKeyLostError } from './master-key.ts'
 

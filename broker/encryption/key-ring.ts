@@ -6,8 +6,8 @@
  * for the quorum and the key service only if the broker has no key under the topic's master key.
  */
 import { catchUp, type ChangingMetadata } from '../metadata/alter-values.ts'
-import { KEY_ID_BYTES } from '../protocol/sealed-batch.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { KEY_ID_BYTES } from '../../common/protocol/sealed-batch.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { DataKeyError } from '../storage/log/sealing.ts'
 import { DataKey, KEY_BYTES } from './data-key.ts'
 import { KeyErrand } from './key-errand.ts'

@@ -2,13 +2,13 @@
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import type { Config } from '../config/config.ts'
-import type { Environment } from '../config/config-providers.ts'
+import type { Environment } from '../../common/properties/config-providers.ts'
 import { problemOf } from '../config/key-row.ts'
 import { ENCRYPTION_KEYS } from '../config/keys/broker-encryption.ts'
 import { parseObject } from '../metadata/json-values.ts'
-import type { Clock } from '../runtime/clock.ts'
-import { http, https } from '../runtime/http.ts'
-import { decodeText } from '../runtime/text-file.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { http, https } from '../../common/runtime/http.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import type { Files } from '../storage/files.ts'
 
 const TIMEOUT_MS = 5_000

@@ -4,9 +4,9 @@
  * The copy has a key before the log has a batch that needs it, on leaders and on followers. So every disk that has a
  * record also has its wrapped key, whatever happens to the quorum and to the other disks.
  */
-import { KafkaError } from '../protocol/errors.ts'
-import type { BatchView } from '../protocol/record-batch.ts'
-import { SealedBatch } from '../protocol/sealed-batch.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { BatchView } from '../../common/protocol/record-batch.ts'
+import { SealedBatch } from '../../common/protocol/sealed-batch.ts'
 import { checkFitsSegment } from '../storage/log/append-rules.ts'
 import type { SealedLog, Sealing } from '../storage/log/sealing.ts'
 import type { DataKey } from './data-key.ts'

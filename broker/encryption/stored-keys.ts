@@ -5,7 +5,7 @@
 import { alterValues, type ChangingMetadata } from '../metadata/alter-values.ts'
 import { dataKeyKey, topicKey } from '../metadata/keys.ts'
 import { type Change, type Condition, MAX_OPERATIONS } from '../metadata/store.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { decodeWrappedKey, encodeWrappedKey, type WrappedKey } from './wrapped-key.ts'
 
 /** One condition of each transaction is for the topic. */

@@ -3,7 +3,7 @@
  * logs. The line has a checksum, so that a damaged copy never replaces a good one.
  */
 import { integer, parseObject, string } from '../metadata/json-values.ts'
-import { crc32c } from '../protocol/crc32c.ts'
+import { crc32c } from '../../common/protocol/crc32c.ts'
 import type { Wrapping } from './master-key.ts'
 
 export interface WrappedKey extends Wrapping {

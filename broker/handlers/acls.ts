@@ -13,14 +13,14 @@ import {
   aclToWire,
   CLUSTER_NAME,
   selectionOf,
-} from '../protocol/acl-codes.ts'
-import type { CreateAcls } from '../protocol/apis/create-acls.ts'
-import type { DeleteAcls } from '../protocol/apis/delete-acls.ts'
-import type { DescribeAcls } from '../protocol/apis/describe-acls.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { RequestOf } from '../protocol/schema.ts'
-import { inTurns, Turns } from '../runtime/event-loop.ts'
+} from '../../common/protocol/acl-codes.ts'
+import type { CreateAcls } from '../../common/protocol/apis/create-acls.ts'
+import type { DeleteAcls } from '../../common/protocol/apis/delete-acls.ts'
+import type { DescribeAcls } from '../../common/protocol/apis/describe-acls.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
+import { inTurns, Turns } from '../../common/runtime/event-loop.ts'
 import { hasAuthorizer } from '../security/authorizer.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { type Audit, changes } from './support/audit-summaries.ts'

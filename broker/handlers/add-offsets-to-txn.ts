@@ -3,8 +3,8 @@
  * transaction version 2 on, the group's coordinator does this itself. Clients know PRODUCER_FENCED from v2 on.
  */
 import { OFFSETS_TOPIC } from '../coordinator/group-coordinator.ts'
-import type { AddOffsetsToTxn } from '../protocol/apis/add-offsets-to-txn.ts'
-import { KafkaError } from '../protocol/errors.ts'
+import type { AddOffsetsToTxn } from '../../common/protocol/apis/add-offsets-to-txn.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
 import { demand } from './support/rights.ts'

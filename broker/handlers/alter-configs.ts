@@ -2,8 +2,8 @@
  * AlterConfigs: replaces all settings of a topic, group or broker. Settings that the request does not name return to
  * their defaults, except `security.optional.listeners`.
  */
-import type { AlterConfigs } from '../protocol/apis/alter-configs.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { AlterConfigs } from '../../common/protocol/apis/alter-configs.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import { alterResources, type ResourceChange } from './support/config-resources.ts'
 import { failedResources } from './support/config-resources.ts'
 import type { ErrorResponse, Handler } from './context.ts'

@@ -5,9 +5,9 @@
  * If this broker does not have the replica yet, it responds with REPLICA_NOT_AVAILABLE and will create the replica in
  * the requested directory. This is how tools reassign a partition to a certain directory.
  */
-import type { AlterReplicaLogDirs } from '../protocol/apis/alter-replica-log-dirs.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { AlterReplicaLogDirs } from '../../common/protocol/apis/alter-replica-log-dirs.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
 import { answerTopics, groupPartitions } from './support/long-lists.ts'

@@ -4,9 +4,9 @@
  * v3 adds the client's name and version (KIP-511), and features (KIP-584). Features tell clients which protocols of
  * groups and transactions all brokers support.
  */
-import { ApiVersions } from '../protocol/apis/api-versions.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { FEATURES_EPOCH, FINALIZED_FEATURES, SUPPORTED_FEATURES } from './support/features.ts'
 import type { ServedApi } from './registry.ts'

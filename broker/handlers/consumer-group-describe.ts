@@ -3,10 +3,10 @@
  * assignment of each member. v1 adds the protocol that a member uses (KIP-1099).
  */
 import type { DescribedAssignment } from '../coordinator/groups/consumer/description.ts'
-import type { ConsumerGroupDescribe } from '../protocol/apis/consumer-group-describe.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { ConsumerGroupDescribe } from '../../common/protocol/apis/consumer-group-describe.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answerEach } from './support/long-lists.ts'

@@ -5,9 +5,9 @@
  * v1 adds subscriptions by regular expression, and members create their own ids (KIP-1082).
  */
 import type { ConsumerHeartbeatReply } from '../coordinator/groups/messages.ts'
-import type { ConsumerGroupHeartbeat } from '../protocol/apis/consumer-group-heartbeat.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { ConsumerGroupHeartbeat } from '../../common/protocol/apis/consumer-group-heartbeat.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { demand } from './support/rights.ts'
 

@@ -2,13 +2,13 @@
  * CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken (KIP-48, KIP-373).
  * They need a client that has proven its name, but not by a token: otherwise a token could prolong itself.
  */
-import type { CreateDelegationToken } from '../protocol/apis/create-delegation-token.ts'
-import type { DescribeDelegationToken } from '../protocol/apis/describe-delegation-token.ts'
-import type { ExpireDelegationToken } from '../protocol/apis/expire-delegation-token.ts'
-import type { RenewDelegationToken } from '../protocol/apis/renew-delegation-token.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
-import { inTurns } from '../runtime/event-loop.ts'
+import type { CreateDelegationToken } from '../../common/protocol/apis/create-delegation-token.ts'
+import type { DescribeDelegationToken } from '../../common/protocol/apis/describe-delegation-token.ts'
+import type { ExpireDelegationToken } from '../../common/protocol/apis/expire-delegation-token.ts'
+import type { RenewDelegationToken } from '../../common/protocol/apis/renew-delegation-token.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
+import { inTurns } from '../../common/runtime/event-loop.ts'
 import { type DelegationToken, usersOf, type Tokens } from '../security/tokens.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { type Audit, type Changes, changes } from './support/audit-summaries.ts'

@@ -1,6 +1,6 @@
 /** DeleteGroups: deletes groups without members, with their offsets (KIP-229). Each group has its own result. */
-import type { DeleteGroups } from '../protocol/apis/delete-groups.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
+import type { DeleteGroups } from '../../common/protocol/apis/delete-groups.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answerEach, groupEach } from './support/long-lists.ts'

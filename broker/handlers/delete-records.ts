@@ -3,10 +3,10 @@
  * response is sent when every live replica has deleted them. It contains the low watermark: the lowest log start
  * offset of these replicas.
  */
-import type { DeleteRecords } from '../protocol/apis/delete-records.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
+import type { DeleteRecords } from '../../common/protocol/apis/delete-records.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
 import { answerTopics, byPartition } from './support/long-lists.ts'

@@ -4,11 +4,11 @@
  * The deletion is committed to the metadata first. Each part of the broker deletes its own state when it sees the new
  * image.
  */
-import type { DeleteTopics } from '../protocol/apis/delete-topics.ts'
+import type { DeleteTopics } from '../../common/protocol/apis/delete-topics.ts'
 import type { TopicImage } from '../metadata/image.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { type LazyList, lazyMap } from '../protocol/lazy-list.ts'
-import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { type LazyList, lazyMap } from '../../common/protocol/lazy-list.ts'
+import { type RequestOf, type ResponseOf, ZERO_UUID } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answerEach, groupEach } from './support/long-lists.ts'

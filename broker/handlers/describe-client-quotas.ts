@@ -4,9 +4,9 @@
  * also have other types.
  */
 import { QUOTA_ENTITY_TYPES, type QuotaEntity, type QuotaEntityType } from '../metadata/client-quotas.ts'
-import type { DescribeClientQuotas } from '../protocol/apis/describe-client-quotas.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { DescribeClientQuotas } from '../../common/protocol/apis/describe-client-quotas.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 
 type Component = RequestOf<typeof DescribeClientQuotas>['components'][number]

@@ -2,8 +2,8 @@
  * DescribeCluster: returns the cluster id, the controller and the brokers (KIP-700). From v1 on clients may ask for
  * the endpoints of controllers, which do not exist here.
  */
-import type { DescribeCluster } from '../protocol/apis/describe-cluster.ts'
-import { KafkaError } from '../protocol/errors.ts'
+import type { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { brokersOf, controllerOf } from './support/cluster-view.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { authorizedOnCluster, NOT_ASKED } from './support/rights.ts'

@@ -2,10 +2,10 @@
  * DescribeConfigs: lists the settings of topics, groups, this broker, or all brokers (the empty name), with their
  * sources. v3 adds types and documentation (KIP-569).
  */
-import type { DescribeConfigs } from '../protocol/apis/describe-configs.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
+import type { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import {
   brokerEntries,
   clusterEntries,

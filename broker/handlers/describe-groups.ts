@@ -3,9 +3,9 @@
  * may perform (KIP-430), v4 static members. A group that does not exist has the state Dead. From v6 on it also has an
  * error with a message (KIP-1043).
  */
-import type { DescribeGroups } from '../protocol/apis/describe-groups.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { DescribeGroups } from '../../common/protocol/apis/describe-groups.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answerEach } from './support/long-lists.ts'

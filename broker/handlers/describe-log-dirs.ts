@@ -5,10 +5,10 @@
  * The offset lag says how far a log is behind the high watermark. While a replica moves to another directory, its new
  * copy has a lag too: how far the copy is behind the present log.
  */
-import type { DescribeLogDirs } from '../protocol/apis/describe-log-dirs.ts'
-import { errorCode } from '../protocol/errors.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
-import { inTurns } from '../runtime/event-loop.ts'
+import type { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
+import { errorCode } from '../../common/protocol/errors.ts'
+import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
+import { inTurns } from '../../common/runtime/event-loop.ts'
 import type { DirectoryView } from '../storage/directories/directory-view.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'

@@ -3,10 +3,10 @@
  * replica can respond, from its own log.
  */
 import { findPartition } from '../metadata/find-partition.ts'
-import type { DescribeProducers } from '../protocol/apis/describe-producers.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { DescribeProducers } from '../../common/protocol/apis/describe-producers.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'

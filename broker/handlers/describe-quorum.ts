@@ -6,9 +6,9 @@
  * offsets are the revisions of the tree.
  */
 import type { QuorumMember } from '../metadata/store.ts'
-import type { DescribeQuorum } from '../protocol/apis/describe-quorum.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { DescribeQuorum } from '../../common/protocol/apis/describe-quorum.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { quorumErrors } from './support/quorum-errors.ts'
 

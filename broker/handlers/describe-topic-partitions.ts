@@ -4,12 +4,12 @@
  *
  * metadata/eligible-replicas.ts explains which replicas are eligible leaders.
  */
-import type { DescribeTopicPartitions } from '../protocol/apis/describe-topic-partitions.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
+import type { DescribeTopicPartitions } from '../../common/protocol/apis/describe-topic-partitions.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import { type RequestOf, type ResponseOf, ZERO_UUID } from '../../common/protocol/schema.ts'
 import type { TopicImage } from '../metadata/image.ts'
-import { Turns } from '../runtime/event-loop.ts'
+import { Turns } from '../../common/runtime/event-loop.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { groupEach, sortEach, visitEach } from './support/long-lists.ts'
 import { viewPartition } from './support/partition-view.ts'

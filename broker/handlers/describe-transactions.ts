@@ -1,9 +1,9 @@
 /**
  * DescribeTransactions: describes the transactions of the transactional ids that this broker coordinates (KIP-664).
  */
-import type { DescribeTransactions } from '../protocol/apis/describe-transactions.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { DescribeTransactions } from '../../common/protocol/apis/describe-transactions.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answerEach } from './support/long-lists.ts'

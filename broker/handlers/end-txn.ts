@@ -5,7 +5,7 @@
  * Clients know PRODUCER_FENCED from v2 on. v5 is transaction version 2 (KIP-890): the end of each transaction
  * increases the producer epoch, and the response has the new epoch.
  */
-import type { EndTxn } from '../protocol/apis/end-txn.ts'
+import type { EndTxn } from '../../common/protocol/apis/end-txn.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
 import { demand } from './support/rights.ts'

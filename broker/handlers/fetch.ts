@@ -14,11 +14,11 @@
  * (KIP-595). v13 names topics by id (KIP-516). v16 says where the leader is (KIP-951).
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { CLUSTER_NAME } from '../protocol/acl-codes.ts'
-import type { Fetch } from '../protocol/apis/fetch.ts'
-import { errorCode, type ErrorName, KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
+import { CLUSTER_NAME } from '../../common/protocol/acl-codes.ts'
+import type { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { errorCode, type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { FetchingReplica } from '../replication/leadership.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import {

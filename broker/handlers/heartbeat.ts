@@ -4,8 +4,8 @@
  *
  * While the coordinator loads the group, the response has no error. Otherwise members would join again without need.
  */
-import type { Heartbeat } from '../protocol/apis/heartbeat.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
+import type { Heartbeat } from '../../common/protocol/apis/heartbeat.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { demand } from './support/rights.ts'
 

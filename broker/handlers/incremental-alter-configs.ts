@@ -4,9 +4,9 @@
  */
 import { formatValue, type KeyRow } from '../config/key-row.ts'
 import type { Settings } from '../metadata/alter-settings.ts'
-import type { IncrementalAlterConfigs } from '../protocol/apis/incremental-alter-configs.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import { alterResources, type ResourceChange } from './support/config-resources.ts'
 import { failedResources } from './support/config-resources.ts'
 import type { ErrorResponse, Handler } from './context.ts'

@@ -7,9 +7,9 @@
  * new one. Clients know PRODUCER_FENCED from v4 on.
  */
 import type { ProducerIdAndEpoch } from '../coordinator/transactions/requests.ts'
-import type { InitProducerId } from '../protocol/apis/init-producer-id.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { InitProducerId } from '../../common/protocol/apis/init-producer-id.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
 import { demand, demandOnCluster } from './support/rights.ts'

@@ -5,9 +5,9 @@
  * v5 adds static members (KIP-345), v7 the protocol type, v9 skipAssignment (KIP-814).
  */
 import type { JoinMessage, JoinReply } from '../coordinator/groups/messages.ts'
-import type { JoinGroup } from '../protocol/apis/join-group.ts'
-import { errorCode } from '../protocol/errors.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
+import type { JoinGroup } from '../../common/protocol/apis/join-group.ts'
+import { errorCode } from '../../common/protocol/errors.ts'
+import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { demand } from './support/rights.ts'
 

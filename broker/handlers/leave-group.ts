@@ -3,8 +3,8 @@
  * member by its instance id alone (KIP-345). The response then has an error for each member. Earlier versions have
  * one error for the whole response.
  */
-import type { LeaveGroup } from '../protocol/apis/leave-group.ts'
-import { errorCode } from '../protocol/errors.ts'
+import type { LeaveGroup } from '../../common/protocol/apis/leave-group.ts'
+import { errorCode } from '../../common/protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { demand } from './support/rights.ts'
 

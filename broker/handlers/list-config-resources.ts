@@ -2,8 +2,8 @@
  * ListConfigResources: lists topics, brokers, and groups that have their own settings (KIP-1142). v0 asks only for
  * client metrics, which do not exist here. In v1 a request without types means all types.
  */
-import type { ListConfigResources } from '../protocol/apis/list-config-resources.ts'
-import { KafkaError } from '../protocol/errors.ts'
+import type { ListConfigResources } from '../../common/protocol/apis/list-config-resources.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { RESOURCE } from './support/config-resources.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 

@@ -6,8 +6,8 @@
  * There may be a million groups, so listing them takes several turns of the event loop.
  */
 import type { ListedGroup } from '../coordinator/groups/group-shard.ts'
-import type { ListGroups } from '../protocol/apis/list-groups.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { ListGroups } from '../../common/protocol/apis/list-groups.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { hasOnCluster } from './support/rights.ts'
 

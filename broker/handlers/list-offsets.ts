@@ -12,10 +12,10 @@
  * There is no tiered storage, so -4 is the earliest offset, and -5 and -6 find nothing. v2 adds the isolation level,
  * v4 leader epochs.
  */
-import type { ListOffsets } from '../protocol/apis/list-offsets.ts'
-import { type ErrorName, KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
+import type { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
+import { type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { Partition } from '../replication/partition.ts'
 import { withDataKey } from '../storage/log/sealing.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'

@@ -4,8 +4,8 @@
  */
 import type { PartitionImage } from '../metadata/image.ts'
 import { isReassigned } from '../metadata/reassignment.ts'
-import type { ListPartitionReassignments } from '../protocol/apis/list-partition-reassignments.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { ListPartitionReassignments } from '../../common/protocol/apis/list-partition-reassignments.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { visitEach } from './support/long-lists.ts'
 

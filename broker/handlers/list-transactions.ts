@@ -9,8 +9,8 @@ import {
   type TransactionMetadata,
   type TransactionState,
 } from '../coordinator/transactions/transaction-metadata.ts'
-import type { ListTransactions } from '../protocol/apis/list-transactions.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { ListTransactions } from '../../common/protocol/apis/list-transactions.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { describable } from './support/rights.ts'
 

@@ -11,11 +11,11 @@
  * the client may have no other connection and would go on asking here (docs/design/failover.md). A client that asks
  * for all topics, or for none, inspects the cluster. Its response has only the present brokers.
  */
-import type { Metadata } from '../protocol/apis/metadata.ts'
+import type { Metadata } from '../../common/protocol/apis/metadata.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import { type RequestOf, type ResponseOf, ZERO_UUID } from '../protocol/schema.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import { type RequestOf, type ResponseOf, ZERO_UUID } from '../../common/protocol/schema.ts'
 import { auditChanges } from './support/audit-summaries.ts'
 import { type BrokerView, brokersOf, controllerOf } from './support/cluster-view.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'

@@ -6,10 +6,10 @@
  * for groups that do not exist (KIP-848), v10 topic ids (KIP-848).
  */
 import type { OffsetToCommit } from '../coordinator/groups/offset-store.ts'
-import type { OffsetCommit } from '../protocol/apis/offset-commit.ts'
-import type { ErrorName } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
+import type { ErrorName } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answers, checkOffsets } from './support/offsets-to-commit.ts'

@@ -2,8 +2,8 @@
  * OffsetDelete: deletes committed offsets of topics that a group no longer reads (KIP-496). If something is wrong
  * with the group, the response has one error and no partitions.
  */
-import type { OffsetDelete } from '../protocol/apis/offset-delete.ts'
-import { type ErrorName, errorCode } from '../protocol/errors.ts'
+import type { OffsetDelete } from '../../common/protocol/apis/offset-delete.ts'
+import { type ErrorName, errorCode } from '../../common/protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { demand } from './support/rights.ts'
 

@@ -2,9 +2,9 @@
  * OffsetForLeaderEpoch: returns where a leader epoch ended in this leader's log. After a consumer has lost its
  * leader, it learns from this whether records that it has read were truncated (KIP-320).
  */
-import type { OffsetForLeaderEpoch } from '../protocol/apis/offset-for-leader-epoch.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { ResponseOf } from '../protocol/schema.ts'
+import type { OffsetForLeaderEpoch } from '../../common/protocol/apis/offset-for-leader-epoch.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
 import { answerTopics } from './support/long-lists.ts'

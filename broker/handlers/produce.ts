@@ -11,15 +11,15 @@
  * is (KIP-951). Clients know TRANSACTION_ABORTABLE from v11 on. v12 adds partitions to the transaction (KIP-890). v13
  * names topics by id (KIP-516).
  */
-import type { Produce } from '../protocol/apis/produce.ts'
-import { errorName, KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import { BATCH_HEADER_BYTES, BatchView } from '../protocol/record-batch.ts'
-import { InvalidRecordsError } from '../protocol/record-errors.ts'
-import type { RequestOf, ResponseOf } from '../protocol/schema.ts'
+import type { Produce } from '../../common/protocol/apis/produce.ts'
+import { errorName, KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import { BATCH_HEADER_BYTES, BatchView } from '../../common/protocol/record-batch.ts'
+import { InvalidRecordsError } from '../../common/protocol/record-errors.ts'
+import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { AppendOptions, Partition } from '../replication/partition.ts'
-import { inTurns } from '../runtime/event-loop.ts'
-import type { Outcome } from '../runtime/outcome.ts'
+import { inTurns } from '../../common/runtime/event-loop.ts'
+import type { Outcome } from '../../common/runtime/outcome.ts'
 import { isOneBatch } from '../storage/log/append-rules.ts'
 import type { AppendInfo } from '../storage/log/partition-log.ts'
 import type { VerificationGuard } from '../storage/log/verification-guards.ts'

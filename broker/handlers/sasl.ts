@@ -1,7 +1,7 @@
 /** SaslHandshake and SaslAuthenticate: carry the messages of a login. security/sasl/login.ts has the rules. */
-import type { SaslAuthenticate } from '../protocol/apis/sasl-authenticate.ts'
-import type { SaslHandshake } from '../protocol/apis/sasl-handshake.ts'
-import { KafkaError } from '../protocol/errors.ts'
+import type { SaslAuthenticate } from '../../common/protocol/apis/sasl-authenticate.ts'
+import type { SaslHandshake } from '../../common/protocol/apis/sasl-handshake.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Login } from '../security/sasl/login.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 

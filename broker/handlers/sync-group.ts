@@ -2,8 +2,8 @@
  * SyncGroup: the leader of a classic group sends the assignment of all members. Each member waits for it and gets its
  * own part. v3 adds static members (KIP-345), v5 the protocol, so that the coordinator notices a mismatch (KIP-559).
  */
-import type { SyncGroup } from '../protocol/apis/sync-group.ts'
-import { errorCode, KafkaError } from '../protocol/errors.ts'
+import type { SyncGroup } from '../../common/protocol/apis/sync-group.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { demand } from './support/rights.ts'
 

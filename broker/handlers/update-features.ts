@@ -3,9 +3,9 @@
  * level of each feature. v1 adds validateOnly, and distinguishes safe from unsafe downgrades (KIP-778). v2 has one
  * result for all features.
  */
-import type { UpdateFeatures } from '../protocol/apis/update-features.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { RequestOf } from '../protocol/schema.ts'
+import type { UpdateFeatures } from '../../common/protocol/apis/update-features.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { FINALIZED_FEATURES } from './support/features.ts'
 

@@ -6,12 +6,12 @@ import { alterSettings } from '../metadata/alter-settings.ts'
 import { catchUp } from '../metadata/alter-values.ts'
 import { encodeCredential, MAX_NAME_BYTES, userKey } from '../metadata/security-keys.ts'
 import { StoreUnavailableError } from '../metadata/store.ts'
-import type { AlterUserScramCredentials } from '../protocol/apis/alter-user-scram-credentials.ts'
-import type { DescribeUserScramCredentials } from '../protocol/apis/describe-user-scram-credentials.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { RequestOf } from '../protocol/schema.ts'
-import { atOnce } from '../runtime/at-once.ts'
-import { inTurns, Turns } from '../runtime/event-loop.ts'
+import type { AlterUserScramCredentials } from '../../common/protocol/apis/alter-user-scram-credentials.ts'
+import type { DescribeUserScramCredentials } from '../../common/protocol/apis/describe-user-scram-credentials.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
+import { atOnce } from '../../common/runtime/at-once.ts'
+import { inTurns, Turns } from '../../common/runtime/event-loop.ts'
 import {
   credentialFrom,
   isScramMechanism,

@@ -7,12 +7,12 @@
  * `__consumer_offsets`. v2 adds transactionVersion (KIP-890).
  */
 import { OFFSETS_TOPIC } from '../coordinator/group-coordinator.ts'
-import type { WriteTxnMarkers } from '../protocol/apis/write-txn-markers.ts'
-import { encodeEndMarker } from '../protocol/control-records.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { lazyMap } from '../protocol/lazy-list.ts'
-import type { RequestOf } from '../protocol/schema.ts'
-import { inTurns } from '../runtime/event-loop.ts'
+import type { WriteTxnMarkers } from '../../common/protocol/apis/write-txn-markers.ts'
+import { encodeEndMarker } from '../../common/protocol/control-records.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { lazyMap } from '../../common/protocol/lazy-list.ts'
+import type { RequestOf } from '../../common/protocol/schema.ts'
+import { inTurns } from '../../common/runtime/event-loop.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { auditChanges } from './support/audit-summaries.ts'
 import { toKafkaError } from './support/each-partition.ts'

@@ -1,9 +1,9 @@
 /** Adds and removes ACLs. One transaction changes the ACLs of many resources. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
-import type { Acl, AclResource } from '../protocol/acl-codes.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { inTurns } from '../runtime/event-loop.ts'
+import type { Acl, AclResource } from '../../common/protocol/acl-codes.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { inTurns } from '../../common/runtime/event-loop.ts'
 import { alterValues, type ChangingMetadata } from './alter-values.ts'
 import { cannotChange } from './readable-values.ts'
 import { aclKey, decodeAcls, encodeAcls, storedBytesOf } from './security-keys.ts'

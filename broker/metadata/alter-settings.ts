@@ -1,5 +1,5 @@
 /** Changes the settings under one key of the tree. A change is written only if the key is still as it was read. */
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { alterValues } from './alter-values.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { decodeConfigs, encodeConfigs } from './keys.ts'

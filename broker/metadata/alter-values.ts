@@ -1,5 +1,5 @@
 /** Changes values that people set. A value is written only if its key is still as it was read. */
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { type Change, type Condition, StoreUnavailableError } from './store.ts'
 

@@ -10,7 +10,7 @@
  * If nodes run several brokers, the nodes stand in the circle. A partition then takes the n-th broker of each of its
  * nodes. So a broker copies from one broker of each other node, in few and large fetches.
  */
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { BrokerRegistration } from './image.ts'
 
 export type PlaceableBroker = Pick<BrokerRegistration, 'id' | 'rack' | 'node'>

@@ -6,7 +6,7 @@
  * Each image gives at most one log line for each kind of change, with the names of some partitions. A broker that dies
  * may affect thousands of them.
  */
-import type { Logger } from '../runtime/logger.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { holdersOf } from './eligible-replicas.ts'
 import type { ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'

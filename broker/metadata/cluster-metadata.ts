@@ -3,10 +3,10 @@
  * Each change is one transaction, which compares the revisions that the change was decided on. When such a method
  * returns, the image shows the change, unless the quorum was silent for CATCH_UP_MS.
  */
-import { KafkaError } from '../protocol/errors.ts'
-import { atOnce, inPortions, type Steps } from '../protocol/steps.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { atOnce, inPortions, type Steps } from '../../common/protocol/steps.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { GatheredUpdates } from './gathered-updates.ts'
 import { ImageFold } from './image-fold.ts'
 import type { BrokerRegistration, ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'

@@ -7,9 +7,9 @@
  * of the controller's own election, and of every state that it replaces.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { repeat } from '../runtime/repeat.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { repeat } from '../../common/runtime/repeat.ts'
 import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { decideEach, decidePreferred, type Decision } from './controller-decisions.ts'

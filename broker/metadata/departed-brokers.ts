@@ -8,7 +8,7 @@
  */
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { BrokerRegistration, MetadataImage } from './image.ts'
-import type { Clock } from '../runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 
 /** Several heartbeats of a group member. Apache Kafka lists a broker for about this long after it died. */
 const LISTED_FOR_MS = 10_000

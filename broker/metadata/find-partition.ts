@@ -1,5 +1,5 @@
 /** Finds a partition by topic name and index, or throws the error that the client gets. */
-import { KafkaError, shortened } from '../protocol/errors.ts'
+import { KafkaError, shortened } from '../../common/protocol/errors.ts'
 import type { MetadataImage, PartitionImage } from './image.ts'
 
 /** Throws UNKNOWN_TOPIC_OR_PARTITION. */

@@ -1,6 +1,6 @@
 /** Applies the cluster's dynamic settings to a running broker: those for all brokers and those for this one. */
 import type { Config } from '../config/config.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 
 const NONE: ReadonlyMap<string, string> = new Map()

@@ -3,8 +3,8 @@
  * to the same image as a read of the whole tree. The exception is a value that cannot be read. Then the last readable
  * value stays in force (readable-values.ts), so a bad key never stops a broker and never looks like a deletion.
  */
-import { atOnce, type Steps } from '../protocol/steps.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { atOnce, type Steps } from '../../common/protocol/steps.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import type { ClientQuota, QuotaEntity } from './client-quotas.ts'
 import type { BrokerRegistration, ImageDelta, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 import {

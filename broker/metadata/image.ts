@@ -2,7 +2,7 @@
  * The types of the image: the cluster's metadata as one immutable value. Handlers read it without I/O. Subscribers get
  * each new image together with what changed.
  */
-import type { Acl } from '../protocol/acl-codes.ts'
+import type { Acl } from '../../common/protocol/acl-codes.ts'
 import type { ClientQuota } from './client-quotas.ts'
 import type { Credentials, DelegationToken } from './security-keys.ts'
 import type { ShardedMap } from './sharded-map.ts'

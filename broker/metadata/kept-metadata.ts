@@ -7,10 +7,10 @@
  * settings, users or ACLs do. It is written every KEPT_EVERY_MS at most.
  */
 import type { Config } from '../config/config.ts'
-import type { Clock } from '../runtime/clock.ts'
-import { inTurns } from '../runtime/event-loop.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { repeat } from '../runtime/repeat.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { inTurns } from '../../common/runtime/event-loop.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { repeat } from '../../common/runtime/repeat.ts'
 import { type Files, nodeFiles, replaceFile } from '../storage/files.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { MetadataImage, TopicImage } from './image.ts'

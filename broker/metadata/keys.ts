@@ -5,7 +5,7 @@
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `offline_replicas`, `missing_replicas`,
  * `complete_since`, `log_ends` and `topic_keys` of a broker; `isr_revision` and `eligible` of a partition's state.
  */
-import type { AclResource } from '../protocol/acl-codes.ts'
+import type { AclResource } from '../../common/protocol/acl-codes.ts'
 import { type QuotaEntity, quotaEntityOf } from './client-quotas.ts'
 import type {
   BrokerRegistration,

@@ -1,7 +1,7 @@
 /** Chooses the driver for the metadata store from `quorum.connect`. */
-import type { CertificateFiles } from '../runtime/certificate-files.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { CertificateFiles } from '../../common/runtime/certificate-files.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { EmbeddedStore } from './drivers/embedded.ts'
 import { EtcdStore } from './drivers/etcd.ts'
 import type { MetadataStore } from './store.ts'

@@ -4,8 +4,8 @@
  */
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { StoreFullError, StoreUnavailableError } from './store.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { SerialQueue } from '../runtime/queue.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { SerialQueue } from '../../common/runtime/queue.ts'
 
 /** The most requests that may wait for a new block. */
 const MAX_WAITING = 10_000

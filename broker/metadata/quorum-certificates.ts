@@ -2,11 +2,11 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import type { Config } from '../config/config.ts'
-import { ConfigError } from '../config/config-error.ts'
-import { CertificateFiles, type CertificateFile } from '../runtime/certificate-files.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { certificatesIn } from '../runtime/pem.ts'
-import { decodeText } from '../runtime/text-file.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
+import { CertificateFiles, type CertificateFile } from '../../common/runtime/certificate-files.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { certificatesIn } from '../../common/runtime/pem.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 
 type LocationKey = 'quorum.ssl.truststore.location' | 'quorum.ssl.keystore.location'
 

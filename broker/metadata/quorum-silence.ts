@@ -2,9 +2,9 @@
  * Logs a warning while the metadata quorum does not answer, repeats it from time to time, and logs when the quorum is
  * back.
  */
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { repeat } from '../runtime/repeat.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { repeat } from '../../common/runtime/repeat.ts'
 
 const CHECK_MS = 1_000
 const SILENT_MS = 5_000

@@ -9,7 +9,7 @@
  * decided on the old replicas, fails because the state has a new revision. The new revision also tells the replicas
  * about the change.
  */
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import {
   brokersWithReplica,
   type Decision,

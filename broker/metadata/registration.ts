@@ -4,8 +4,8 @@
  * stood still), or if another broker removed the key because it could not reach this one.
  */
 import { setMaxListeners } from 'node:events'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import type { BrokerRegistration, Endpoint, LogEnd, LogEnds, MetadataImage } from './image.ts'
 import { brokerKey, encodeBroker } from './keys.ts'
 import { NO_REPLICAS, type ReplicaSet } from './unavailable-replicas.ts'

@@ -10,8 +10,8 @@
  * missing in the backup is not restored. Its logs are renamed and kept (replica-manager.ts). A partition that was moved
  * since the backup moves back (`withNamedReplicas`).
  */
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import type { Decision } from './controller-decisions.ts'
 import type { MetadataImage, PartitionImage } from './image.ts'
 import type { PartitionState } from './keys.ts'

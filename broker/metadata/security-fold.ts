@@ -2,8 +2,8 @@
  * The part of the image with ACLs, SCRAM credentials and delegation tokens. Unlike the rest of the image, it never
  * keeps an earlier value in place of an unreadable one: the unreadable value may have taken a right away.
  */
-import type { Acl, AclResource } from '../protocol/acl-codes.ts'
-import type { Steps } from '../protocol/steps.ts'
+import type { Acl, AclResource } from '../../common/protocol/acl-codes.ts'
+import type { Steps } from '../../common/protocol/steps.ts'
 import type { SecurityDelta, SecurityImage } from './image.ts'
 import type { KeyMeaning } from './keys.ts'
 import type { ValueKind, ValueReader } from './readable-values.ts'

@@ -14,9 +14,26 @@ import {
   PERMISSION_CODES,
   RESOURCE_CODES,
   type ResourceType,
-} from '../protocol/acl-codes.ts'
+} from '../../common/protocol/acl-codes.ts'
 import { quotaEntityOf, quotaKey } from './client-quotas.ts'
 import { array, decodeConfigs, integer, object, parseObject, string } from './json-values.ts'
+import {
+  isScramMechanism,
+  MAX_ITERATIONS,
+  MIN_ITERATIONS,
+  SCRAM_MECHANISMS,
+  type ScramCredential,
+  type ScramMechanism,
+} from '../../common/security/scram.ts'
+
+export {
+  isScramMechanism,
+  MAX_ITERATIONS,
+  MIN_ITERATIONS,
+  SCRAM_MECHANISMS,
+  type ScramCredential,
+  type ScramMechanism,
+}
 
 /** The longest name of a user, a principal, a host or a resource that may be stored. */
 export const MAX_NAME_BYTES = 1_024
@@ -107,30 +124,7 @@ function ofVersion(version: number, text: string): Readonly<Record<string, unkno
   return value
 }
 
-/** Each mechanism with its code in the protocol, its hash function, and the size of its keys. */
-export const SCRAM_MECHANISMS = {
-  'SCRAM-SHA-256': { code: 1, hash: 'sha256', bytes: 32 },
-  'SCRAM-SHA-512': { code: 2, hash: 'sha512', bytes: 64 },
-} as const
-
-export type ScramMechanism = keyof typeof SCRAM_MECHANISMS
-
-export const MIN_ITERATIONS = 4_096
-export const MAX_ITERATIONS = 16_384
-
-/** What a server keeps of a password (RFC 5802). */
-export interface ScramCredential {
-  readonly salt: Buffer
-  readonly storedKey: Buffer
-  readonly serverKey: Buffer
-  readonly iterations: number
-}
-
 export type Credentials = ReadonlyMap<ScramMechanism, ScramCredential>
-
-export function isScramMechanism(name: string): name is ScramMechanism {
-  return Object.hasOwn(SCRAM_MECHANISMS, name)
-}
 
 export const userKey = (user: string): string => quotaKey(new Map([['user', user]]))
 

@@ -2,7 +2,7 @@
  * An immutable map for parts of the image that may have 100,000 keys. A changed copy shares all shards with the
  * original, except the shards of the changed keys. So one change copies a few hundred entries.
  */
-import type { Steps } from '../protocol/steps.ts'
+import type { Steps } from '../../common/protocol/steps.ts'
 
 const SHARDS = 256
 

@@ -6,7 +6,7 @@
  * the new image.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { atOnce } from '../runtime/at-once.ts'
+import { atOnce } from '../../common/runtime/at-once.ts'
 import type { Decision } from './controller-decisions.ts'
 import { eligibleAfter } from './eligible-replicas.ts'
 import type { MetadataImage, TopicImage } from './image.ts'

@@ -3,9 +3,9 @@ import type { Config } from '../config/config.ts'
 import { assignReplicas } from './assignment.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { BrokerRegistration, TopicImage } from './image.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { SerialQueue } from '../runtime/queue.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { SerialQueue } from '../../common/runtime/queue.ts'
 import { checkCollision } from './topic-names.ts'
 
 /** The most topics that may wait for their automatic creation. Beyond that a client must ask again. */

@@ -1,6 +1,6 @@
 /** Rules for the names of topics, and the names of the internal topics. */
 import type { MetadataImage } from './image.ts'
-import { KafkaError, shortened } from '../protocol/errors.ts'
+import { KafkaError, shortened } from '../../common/protocol/errors.ts'
 
 const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
   '__consumer_offsets',

@@ -6,7 +6,7 @@
  * together would wait for seconds. While new connections arrive, each turn therefore serves requests only for a short
  * time. The other requests wait for the next turns, in order.
  */
-import type { Clock } from '../runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 
 /** About the time that it takes to accept three connections. */
 const SERVE_MS = 0.25

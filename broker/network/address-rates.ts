@@ -1,6 +1,6 @@
 /** Limits how fast single addresses may open connections (the ip quota `connection_creation_rate`, KIP-612). */
-import type { Clock } from '../runtime/clock.ts'
-import { WindowedRate } from '../runtime/windowed-rate.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { WindowedRate } from '../../common/runtime/windowed-rate.ts'
 
 /** The defaults of Kafka's quota.window.num and quota.window.size.seconds. */
 const WINDOWS = 11

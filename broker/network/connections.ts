@@ -6,7 +6,7 @@
  * A limit must not lock out the person who could raise it. So machines of the cluster can always connect: other
  * brokers, and tools that run there. If a limit is 0, this machine itself may still open one connection.
  */
-import type { Clock } from '../runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { AddressRates } from './address-rates.ts'
 import { AcceptFairness } from './accept-fairness.ts'
 import type { Connection } from './connection.ts'

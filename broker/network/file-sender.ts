@@ -6,7 +6,7 @@ import { createRequire } from 'node:module'
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-import type { FilePlace } from '../protocol/writer.ts'
+import type { FilePlace } from '../../common/protocol/writer.ts'
 import { descriptorOf } from './network.ts'
 
 /** Returns how many bytes the socket took, which is fewer if its buffer is full. Undefined after an error. */

@@ -2,9 +2,9 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { MetricsAddress } from '../config/metrics-address.ts'
-import { http } from '../runtime/http.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { METRICS_CONTENT_TYPE, type Metrics } from '../runtime/metrics.ts'
+import { http } from '../../common/runtime/http.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { METRICS_CONTENT_TYPE, type Metrics } from '../../common/runtime/metrics.ts'
 import { ListenError, whyNotListening } from './listen-error.ts'
 
 const PATH = '/metrics'

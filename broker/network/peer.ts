@@ -3,14 +3,14 @@
  * it was lost. Several requests may be in flight; the responses arrive in order.
  */
 import type { Duplex } from 'node:stream'
-import type { Send } from '../protocol/connection-info.ts'
-import { finishFrame, startFrame } from '../protocol/frame.ts'
-import { decodeResponseHeader, encodeRequestHeader } from '../protocol/headers.ts'
-import { ByteReader } from '../protocol/reader.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../protocol/schema.ts'
-import type { Clock } from '../runtime/clock.ts'
-import { FrameReader } from '../protocol/frame-reader.ts'
-import { countGarbage } from '../runtime/minor-gc.ts'
+import type { Send } from '../../common/protocol/connection-info.ts'
+import { finishFrame, startFrame } from '../../common/protocol/frame.ts'
+import { decodeResponseHeader, encodeRequestHeader } from '../../common/protocol/headers.ts'
+import { ByteReader } from '../../common/protocol/reader.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { FrameReader } from '../../common/protocol/frame-reader.ts'
+import { countGarbage } from '../../common/runtime/minor-gc.ts'
 import { type Network, tcp } from './network.ts'
 
 /** The other broker did not answer. `refused`: nothing listens at its address, so it is not running. */

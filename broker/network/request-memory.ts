@@ -19,7 +19,7 @@
  * that have not read a response for some seconds lose their connections, the oldest response first. Until then,
  * responses are kept small where possible (`responseBytesLeft`).
  */
-import type { Clock } from '../runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 
 const GRANT_BYTES = 1024 * 1024
 const LARGE_SHARE = 3 / 4

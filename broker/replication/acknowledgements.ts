@@ -4,8 +4,8 @@
  */
 import type { TopicConfig } from '../config/config.ts'
 import type { PartitionImage } from '../metadata/image.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { Clock } from '../runtime/clock.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { notLeader } from './not-leader.ts'
 import { OffsetWaiters } from './waiters.ts'
 

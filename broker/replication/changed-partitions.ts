@@ -3,8 +3,8 @@
  * changes of a topic with thousands of partitions are spread over several turns of the event loop.
  */
 import type { ImageDelta, MetadataImage, TopicImage } from '../metadata/image.ts'
-import type { Clock } from '../runtime/clock.ts'
-import { Turns } from '../runtime/event-loop.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { Turns } from '../../common/runtime/event-loop.ts'
 
 export interface ChangedPartitionsOptions {
   /** The latest image. */

@@ -8,11 +8,11 @@ import { usesSasl, usesTls } from '../config/listeners.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import type { BrokerRegistration, Endpoint } from '../metadata/image.ts'
 import { type Network, tcp } from '../network/network.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { ApiVersions } from '../protocol/apis/api-versions.ts'
-import { finishFrame, startFrame } from '../protocol/frame.ts'
-import { encodeRequestHeader } from '../protocol/headers.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
+import { finishFrame, startFrame } from '../../common/protocol/frame.ts'
+import { encodeRequestHeader } from '../../common/protocol/headers.ts'
 
 interface FailureDetectorOptions {
   readonly brokerId: number

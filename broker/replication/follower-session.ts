@@ -6,9 +6,9 @@
  * session with a request that names all partitions. It does the same if the leader does not know the session,
  * because the leader has restarted or needed the memory.
  */
-import type { Fetch } from '../protocol/apis/fetch.ts'
-import { epochAfter, FULL, NO_SESSION } from '../protocol/fetch-session-epochs.ts'
-import type { DecodedResponse, RequestToSend } from '../protocol/schema.ts'
+import type { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { epochAfter, FULL, NO_SESSION } from '../../common/protocol/fetch-session-epochs.ts'
+import type { DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
 
 /** Where a follower is in a partition, as a request says it. */
 export interface Position {

@@ -1,4 +1,4 @@
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 
 /**
  * Creates the error that makes a client look for the partition's leader. `detail` says why this broker

@@ -1,5 +1,5 @@
 /** Reads the log of a partition for consumers and followers. */
-import { KafkaError } from '../protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { EpochEnd } from '../storage/log/leader-epochs.ts'
 import {
   endOfBatches,

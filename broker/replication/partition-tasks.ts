@@ -2,8 +2,8 @@
  * Runs the tasks that create, change and remove the partitions of a broker: one at a time for each partition,
  * and a few at a time in total.
  */
-import type { Clock } from '../runtime/clock.ts'
-import { TaskPool } from '../runtime/event-loop.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { TaskPool } from '../../common/runtime/event-loop.ts'
 
 /** Tasks that run at the same time: enough to keep a disk busy. */
 const AT_ONCE = 32

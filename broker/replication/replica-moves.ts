@@ -7,11 +7,11 @@
  * copied while writes wait is not delayed. A move ends early if its copy is gone (its directory failed, or another
  * target was given) or if the partition is gone. After a restart, moves continue with the copies that are found.
  */
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { unknownPartition } from '../metadata/find-partition.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import { SerialQueue } from '../runtime/queue.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { SerialQueue } from '../../common/runtime/queue.ts'
 import { canHaveFuture } from '../storage/file-names.ts'
 import type { LogMoves } from '../storage/directories/log-moves.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'

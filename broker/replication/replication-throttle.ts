@@ -13,8 +13,8 @@
 import type { Config } from '../config/config.ts'
 import { LONG_MAX } from '../config/key-row.ts'
 import type { TopicConfig } from '../config/topic-config.ts'
-import type { Clock } from '../runtime/clock.ts'
-import { WindowedRate } from '../runtime/windowed-rate.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { WindowedRate } from '../../common/runtime/windowed-rate.ts'
 
 /** Longest wait before the rate is checked again, because the limit may have been raised. */
 const MAX_WAIT_MS = 1000

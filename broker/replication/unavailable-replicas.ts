@@ -5,7 +5,7 @@
 import type { MetadataImage, TopicImage, PartitionImage } from '../metadata/image.ts'
 import type { ReplicaSet } from '../metadata/unavailable-replicas.ts'
 import type { LogManager } from '../storage/directories/log-manager.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 
 interface OfflineReplicasOptions {
   readonly brokerId: number

@@ -2,8 +2,8 @@
  * Lets requests wait until an offset, mostly the high watermark (acks=all), reaches a given value. Each wait
  * ends at its deadline, so there are never more waits than requests in process.
  */
-import type { KafkaError } from '../protocol/errors.ts'
-import type { Clock } from '../runtime/clock.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 
 interface OffsetWaiter {
   readonly offset: number

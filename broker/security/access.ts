@@ -1,5 +1,5 @@
 /** What request handlers know of security: who the client is, and what the client may do. */
-import type { Operation, ResourceType } from '../protocol/acl-codes.ts'
+import type { Operation, ResourceType } from '../../common/protocol/acl-codes.ts'
 
 export interface Identity {
   /** The name without `User:`. For a delegation token, this is the token's owner. */

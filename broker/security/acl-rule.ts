@@ -15,7 +15,7 @@ import {
   type Operation,
   OPERATION_CODES,
   type ResourceType,
-} from '../protocol/acl-codes.ts'
+} from '../../common/protocol/acl-codes.ts'
 
 export interface Asker {
   /** The name without `User:`. */

@@ -5,10 +5,10 @@
  * and then counted, each client gets a limited number of different lines, and long texts are cut. Changes are always
  * written, because only clients with the right to them can cause these lines.
  */
-import { shortened } from '../protocol/errors.ts'
-import { inPortions, type Steps } from '../protocol/steps.ts'
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { shortened } from '../../common/protocol/errors.ts'
+import { inPortions, type Steps } from '../../common/protocol/steps.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 
 /** `maxLines` limits the different lines in a minute. Anybody can cause a failed login, so its limit is lower. */
 const EVENTS = {

@@ -5,7 +5,7 @@
  */
 import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
-import type { Operation, ResourceType } from '../protocol/acl-codes.ts'
+import type { Operation, ResourceType } from '../../common/protocol/acl-codes.ts'
 import { type Access, FULL_ACCESS, type Identity } from './access.ts'
 import { AclRule, type Asker, bitOf, shortAddress } from './acl-rule.ts'
 

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { alterValues, type ChangingMetadata } from '../metadata/alter-values.ts'
 import { DECOY_SECRET_KEY } from '../metadata/keys.ts'
-import type { Logger } from '../runtime/logger.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 
 /** Resolves to a function that returns the secret. If the tree has none, this broker keeps the last one that it knew. */
 export async function shareDecoySecret({

@@ -2,8 +2,8 @@
  * Limits what failing logins can cost. The limits apply to addresses and never to users: otherwise anybody could lock
  * a user out.
  */
-import type { Clock } from '../runtime/clock.ts'
-import { SerialQueue } from '../runtime/queue.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import { SerialQueue } from '../../common/runtime/queue.ts'
 
 const WINDOW_MS = 60_000
 /** An address counts as guessing from this failure on, until it has not failed for a minute. */

@@ -4,8 +4,8 @@
  */
 import type { X509Certificate } from 'node:crypto'
 import type { RE2JS } from 're2js'
-import { ConfigError } from '../config/config-error.ts'
-import { Der } from '../runtime/der.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
+import { Der } from '../../common/runtime/der.ts'
 
 /** Returns undefined if no rule gives the certificate a name. */
 export type PrincipalOf = (certificate: X509Certificate) => string | undefined

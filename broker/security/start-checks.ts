@@ -4,12 +4,12 @@
  */
 import type { X509Certificate } from 'node:crypto'
 import type { Config } from '../config/config.ts'
-import { ConfigError } from '../config/config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 import { splitKey } from '../config/listener-keys.ts'
 import { type ListenerConfig, nameAmong, usesSasl, usesTls } from '../config/listeners.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
-import { CLUSTER_NAME } from '../protocol/acl-codes.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { CLUSTER_NAME } from '../../common/protocol/acl-codes.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { ANONYMOUS } from './access.ts'
 import { Authorizer, hasAuthorizer } from './authorizer.ts'
 

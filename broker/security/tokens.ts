@@ -13,10 +13,10 @@ import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
 import { newUuid } from '../metadata/new-uuid.ts'
 import { type DelegationToken, encodeToken, tokenKey } from '../metadata/security-keys.ts'
 import { MAX_OPERATIONS } from '../metadata/store.ts'
-import { KafkaError } from '../protocol/errors.ts'
-import type { BrokerClock } from '../runtime/broker-clock.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { repeat } from '../runtime/repeat.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { BrokerClock } from '../../common/runtime/broker-clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { repeat } from '../../common/runtime/repeat.ts'
 import {
   credentialFrom,
   MIN_ITERATIONS,

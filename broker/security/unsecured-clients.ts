@@ -3,9 +3,9 @@
  * when security becomes required. The list is a file in the first log directory, so it survives restarts and the kit
  * can read it.
  */
-import type { Clock } from '../runtime/clock.ts'
-import type { Logger } from '../runtime/logger.ts'
-import { repeat } from '../runtime/repeat.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
+import { repeat } from '../../common/runtime/repeat.ts'
 import { type Files, replaceFile } from '../storage/files.ts'
 
 export const UNSECURED_CLIENTS_FILE = 'unsecured-clients.json'

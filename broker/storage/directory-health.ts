@@ -11,8 +11,8 @@
  * the write can be retried. All other errors go to `failure`. Too many open files say nothing about the directory:
  * the request is refused and can be retried, too.
  */
-import { KafkaError } from '../protocol/errors.ts'
-import type { Logger } from '../runtime/logger.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import { isNoSpace, isOutOfDescriptors } from './files.ts'
 
 export class DirectoryHealth {

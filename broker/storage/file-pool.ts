@@ -3,7 +3,7 @@
  * them for days. The first use of a file opens it. If too many files are open, the pool closes one that was not used
  * recently, and its next use opens it again.
  */
-import { STORAGE_DESCRIPTORS } from '../runtime/descriptors.ts'
+import { STORAGE_DESCRIPTORS } from '../../common/runtime/descriptors.ts'
 import { type Files, isOutOfDescriptors, type OpenFile } from './files.ts'
 
 /** Returns `files`, but keeps at most `maxOpen` files open. Exceeds that only while other threads use them all. */

@@ -1,6 +1,6 @@
 /** kafka-acls: lists, adds and removes ACLs. With `--authorizer-properties`, it prints what Kafka 2.8 printed. */
-import { type Acl, type AclFilter, ANY_ACL, filterOf } from '../../broker/protocol/acl-codes.ts'
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { type Acl, type AclFilter, ANY_ACL, filterOf } from '../../common/protocol/acl-codes.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { createAcls, deleteAcls, describeAcls } from '../../client/admin/acls.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { wantsJson, namesBrokers } from '../connect.ts'

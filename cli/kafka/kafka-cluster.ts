@@ -1,5 +1,5 @@
 /** kafka-cluster: the id and the brokers of a cluster. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { type ClusterDescription, describeCluster, unregisterBroker } from '../../client/admin/brokers.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { commandOf } from '../actions.ts'

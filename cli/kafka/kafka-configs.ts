@@ -1,5 +1,5 @@
 /** kafka-configs: the settings of topics, brokers and groups, the quotas of clients, and the passwords of users. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { actionOf } from '../actions.ts'
 import { wantsJson, namesBrokers } from '../connect.ts'
 import { connectToBrokersOrControllers } from '../controllers.ts'

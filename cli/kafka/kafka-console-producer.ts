@@ -1,5 +1,5 @@
 /** kafka-console-producer: writes each line of stdin as a record. */
-import { CODECS } from '../../broker/protocol/compression.ts'
+import { CODECS } from '../../common/protocol/compression.ts'
 import { clientProperties, CONNECTION_OPTIONS, type Pairs } from '../connect.ts'
 import { ToolError, UsageError } from '../failures.ts'
 import { readProperties } from '../files.ts'

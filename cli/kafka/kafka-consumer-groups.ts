@@ -1,5 +1,5 @@
 /** kafka-consumer-groups: lists, describes and deletes consumer groups, and resets and deletes their offsets. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { clientProperties, connect, wantsJson } from '../connect.ts'
 import { exceptionOf, messageOf, ToolError, UsageError } from '../failures.ts'
 import { INT32 } from '../options.ts'

@@ -1,5 +1,5 @@
 /** kafka-metadata-quorum: the members of the quorum that keeps the metadata, and how far each of them is. */
-import { ZERO_UUID } from '../../broker/protocol/schema.ts'
+import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import { addressText } from '../../client/address.ts'
 import { describeCluster } from '../../client/admin/brokers.ts'
 import {

@@ -1,5 +1,5 @@
 /** kafka-reassign-partitions: moves replicas to other brokers and other log directories. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import {
   clientProperties,
   connect,

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { isOnlyController, rolesOf } from '../../broker/config/kafka-node.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import {
   type DirectoryLock,
   DirectoryLockedError,
@@ -97,7 +97,7 @@ async function serve(
   const [{ askedLogLevel, runBroker }, { loadConfig }, { createLogger }] = await Promise.all([
     import('../../broker/run.ts'),
     import('../../broker/config/config.ts'),
-    import('../../broker/runtime/logger.ts'),
+    import('../../common/runtime/logger.ts'),
   ])
   const logger = createLogger(askedLogLevel())
   if (metadataFile !== undefined)

@@ -1,5 +1,5 @@
 /** kafka-topics. With `--zookeeper` it follows the rules and prints the texts of Kafka 2.8, for which such scripts were written. */
-import { ZERO_UUID } from '../../broker/protocol/schema.ts'
+import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import { listTopics, type TopicListing } from '../../client/admin/topics.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { connect, CONNECTION_OPTIONS, OUTPUT_OPTION, wantsJson, ZOOKEEPER_OPTION } from '../connect.ts'

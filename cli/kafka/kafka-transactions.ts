@@ -1,5 +1,5 @@
 /** kafka-transactions: shows transactions and producers, and finds and ends hanging transactions. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import * as admin from '../../client/admin/transactions.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'

@@ -9,7 +9,7 @@ import { lstatSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 
-import { ConfigError } from '../../broker/config/config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 import { controllersOf, listOf } from '../../broker/config/kafka-node.ts'
 import { readMetaProperties } from '../../broker/storage/directories/meta-properties.ts'
 import type { NodeSettings } from './node-settings.ts'

@@ -2,8 +2,8 @@
 import path from 'node:path'
 
 import { BROKER_KEYS } from '../../broker/config/broker-keys.ts'
-import { ConfigError } from '../../broker/config/config-error.ts'
-import { resolveReferences } from '../../broker/config/config-providers.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
+import { resolveReferences } from '../../common/properties/config-providers.ts'
 import { listOf, nodeIdOf, type Settings } from '../../broker/config/kafka-node.ts'
 import type { Streams } from '../tool.ts'
 

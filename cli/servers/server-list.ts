@@ -7,7 +7,7 @@ import { lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, wr
 import os from 'node:os'
 import path from 'node:path'
 
-import { identify, isRunning, type ProcessIdentity } from '../../broker/runtime/process-identity.ts'
+import { identify, isRunning, type ProcessIdentity } from '../../common/runtime/process-identity.ts'
 import { ToolError } from '../failures.ts'
 import type { Streams } from '../tool.ts'
 

@@ -4,7 +4,7 @@ import { accessSync, closeSync, constants, createReadStream, fstatSync, mkdirSyn
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 
-import { NODE_ARGUMENTS } from '../../broker/runtime/node-arguments.ts'
+import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
 import { UsageError } from '../failures.ts'
 import type { Given, OptionTable } from '../options.ts'
 import type { Terminal } from '../tool.ts'

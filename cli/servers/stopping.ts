@@ -2,7 +2,7 @@
 import os from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { isRunning } from '../../broker/runtime/process-identity.ts'
+import { isRunning } from '../../common/runtime/process-identity.ts'
 import { UsageError } from '../failures.ts'
 import type { Terminal } from '../tool.ts'
 import type { RunningServer } from './server-list.ts'

@@ -1,10 +1,10 @@
 /** Brings a decoded message into the form in which Kafka's tools print it as JSON. */
 import { isDeepStrictEqual } from 'node:util'
 
-import type { Shape, StructTable } from '../../broker/protocol/kinds.ts'
-import { ByteReader } from '../../broker/protocol/reader.ts'
-import type { Fields, Message } from '../../broker/protocol/schema.ts'
-import { includesVersion } from '../../broker/protocol/versions.ts'
+import type { Shape, StructTable } from '../../common/protocol/kinds.ts'
+import { ByteReader } from '../../common/protocol/reader.ts'
+import type { Fields, Message } from '../../common/protocol/schema.ts'
+import { includesVersion } from '../../common/protocol/versions.ts'
 
 export type JsonObject = Record<string, unknown>
 

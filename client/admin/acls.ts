@@ -1,8 +1,8 @@
 /** Lists, creates and deletes ACLs. Every change is safe to repeat. */
-import { type Acl, type AclFilter, aclFromWire, creationOf } from '../../broker/protocol/acl-codes.ts'
-import { CreateAcls } from '../../broker/protocol/apis/create-acls.ts'
-import { DeleteAcls } from '../../broker/protocol/apis/delete-acls.ts'
-import { DescribeAcls } from '../../broker/protocol/apis/describe-acls.ts'
+import { type Acl, type AclFilter, aclFromWire, creationOf } from '../../common/protocol/acl-codes.ts'
+import { CreateAcls } from '../../common/protocol/apis/create-acls.ts'
+import { DeleteAcls } from '../../common/protocol/apis/delete-acls.ts'
+import { DescribeAcls } from '../../common/protocol/apis/describe-acls.ts'
 import type { Cluster } from '../cluster.ts'
 import { checked } from '../errors.ts'
 import { type AnyBrokerOptions, askAnyBroker } from './any-broker.ts'

@@ -1,6 +1,6 @@
 /** Sends the admin requests that are about the whole cluster, and not about a partition or a group. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
-import type { AnyApi, DecodedResponse } from '../../broker/protocol/schema.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { AnyApi, DecodedResponse } from '../../common/protocol/schema.ts'
 import type { Address } from '../address.ts'
 import type { Cluster, RetryOptions } from '../cluster.ts'
 import type { Body, RequestOptions } from '../connection.ts'

@@ -1,8 +1,8 @@
 /** Describes the brokers of a cluster, and the APIs that each of them serves. */
-import { ApiVersions } from '../../broker/protocol/apis/api-versions.ts'
-import { DescribeCluster } from '../../broker/protocol/apis/describe-cluster.ts'
-import { KafkaError } from '../../broker/protocol/errors.ts'
-import { defineApi, t } from '../../broker/protocol/schema.ts'
+import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
+import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { defineApi, t } from '../../common/protocol/schema.ts'
 import type { Broker, Cluster } from '../cluster.ts'
 import { type BrokerVersions, SOFTWARE } from '../connection.ts'
 import { checked } from '../errors.ts'

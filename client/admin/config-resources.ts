@@ -1,5 +1,5 @@
 /** Lists the resources that have settings (KIP-1142). */
-import { ListConfigResources } from '../../broker/protocol/apis/list-config-resources.ts'
+import { ListConfigResources } from '../../common/protocol/apis/list-config-resources.ts'
 import type { Cluster } from '../cluster.ts'
 import { checked } from '../errors.ts'
 import { type AnyBrokerOptions, askAnyBroker } from './any-broker.ts'

@@ -1,8 +1,8 @@
 /** Reads and changes the settings of topics, brokers, groups and other resources. */
-import { DescribeConfigs } from '../../broker/protocol/apis/describe-configs.ts'
-import { IncrementalAlterConfigs } from '../../broker/protocol/apis/incremental-alter-configs.ts'
-import type { KafkaError } from '../../broker/protocol/errors.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../../broker/protocol/schema.ts'
+import { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
+import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
 import type { Cluster } from '../cluster.ts'
 import { errorOf, type Outcome } from '../errors.ts'
 

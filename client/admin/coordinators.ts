@@ -1,6 +1,6 @@
 /** Sends admin calls about groups and transactions to their coordinators, with retries. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
-import { atOnce } from '../../broker/runtime/at-once.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { atOnce } from '../../common/runtime/at-once.ts'
 import type { Cluster, CoordinatorKind, RetryOptions } from '../cluster.ts'
 import type { Connection } from '../connection.ts'
 

@@ -1,5 +1,5 @@
 /** Has the controller elect the leaders of partitions. */
-import { ElectLeaders } from '../../broker/protocol/apis/elect-leaders.ts'
+import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
 import { byTopic, type PartitionResult } from './leaders.ts'

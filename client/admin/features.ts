@@ -1,6 +1,6 @@
 /** Lists and changes the levels of a cluster's features (KIP-584). */
-import { UpdateFeatures } from '../../broker/protocol/apis/update-features.ts'
-import type { KafkaError } from '../../broker/protocol/errors.ts'
+import { UpdateFeatures } from '../../common/protocol/apis/update-features.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
 import type { Cluster } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
 import { type AnyBrokerOptions, askAnyBroker } from './any-broker.ts'

@@ -1,5 +1,5 @@
 /** Sends a request about many partitions: one part to each leader, and again for the partitions whose leader has changed. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
 import type { Connection } from '../connection.ts'
 import { errorOf, type Outcome } from '../errors.ts'

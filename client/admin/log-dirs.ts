@@ -1,7 +1,7 @@
 /** Describes the log directories of a broker, and moves replicas between them (KIP-113). */
-import { AlterReplicaLogDirs } from '../../broker/protocol/apis/alter-replica-log-dirs.ts'
-import { DescribeLogDirs } from '../../broker/protocol/apis/describe-log-dirs.ts'
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { AlterReplicaLogDirs } from '../../common/protocol/apis/alter-replica-log-dirs.ts'
+import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
 import { byTopic, type PartitionResult } from './leaders.ts'

@@ -1,5 +1,5 @@
 /** Asks the leaders of partitions for offsets. */
-import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
+import { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
 import { askLeaders, byTopic, type PartitionResult } from './leaders.ts'
 

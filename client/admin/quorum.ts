@@ -2,8 +2,8 @@
  * Describes the quorum that keeps a cluster's metadata. On Apache Kafka it also adds and removes voters (KIP-853). Our
  * brokers do not serve those two APIs, because provisioning changes their quorum.
  */
-import { DescribeQuorum } from '../../broker/protocol/apis/describe-quorum.ts'
-import { defineApi, t } from '../../broker/protocol/schema.ts'
+import { DescribeQuorum } from '../../common/protocol/apis/describe-quorum.ts'
+import { defineApi, t } from '../../common/protocol/schema.ts'
 import type { Address } from '../address.ts'
 import type { Cluster } from '../cluster.ts'
 import { checked } from '../errors.ts'

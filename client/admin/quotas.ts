@@ -1,6 +1,6 @@
 /** Lists and changes the quotas of users, clients and addresses. */
-import { AlterClientQuotas } from '../../broker/protocol/apis/alter-client-quotas.ts'
-import { DescribeClientQuotas } from '../../broker/protocol/apis/describe-client-quotas.ts'
+import { AlterClientQuotas } from '../../common/protocol/apis/alter-client-quotas.ts'
+import { DescribeClientQuotas } from '../../common/protocol/apis/describe-client-quotas.ts'
 import type { Cluster } from '../cluster.ts'
 import { checked } from '../errors.ts'
 import { type AnyBrokerOptions, askAnyBroker } from './any-broker.ts'

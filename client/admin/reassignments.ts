@@ -1,6 +1,6 @@
 /** Starts, lists and cancels the moves of partitions to other brokers (KIP-455). */
-import { AlterPartitionReassignments } from '../../broker/protocol/apis/alter-partition-reassignments.ts'
-import { ListPartitionReassignments } from '../../broker/protocol/apis/list-partition-reassignments.ts'
+import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
+import { ListPartitionReassignments } from '../../common/protocol/apis/list-partition-reassignments.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
 import { byTopic, type PartitionResult } from './leaders.ts'

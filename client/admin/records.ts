@@ -1,5 +1,5 @@
 /** Deletes the oldest records of partitions. */
-import { DeleteRecords } from '../../broker/protocol/apis/delete-records.ts'
+import { DeleteRecords } from '../../common/protocol/apis/delete-records.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
 import { askLeaders, byTopic, type PartitionResult } from './leaders.ts'
 

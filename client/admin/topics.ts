@@ -1,6 +1,6 @@
 /** Lists and describes topics. */
-import { DescribeTopicPartitions } from '../../broker/protocol/apis/describe-topic-partitions.ts'
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { DescribeTopicPartitions } from '../../common/protocol/apis/describe-topic-partitions.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Cluster, TopicMetadata } from '../cluster.ts'
 import { checked } from '../errors.ts'
 

@@ -1,15 +1,15 @@
 /** Lists, sets and removes the SCRAM passwords of users. Brokers get only salted hashes. */
 import { randomBytes } from 'node:crypto'
 
-import { AlterUserScramCredentials } from '../../broker/protocol/apis/alter-user-scram-credentials.ts'
-import { DescribeUserScramCredentials } from '../../broker/protocol/apis/describe-user-scram-credentials.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { AlterUserScramCredentials } from '../../common/protocol/apis/alter-user-scram-credentials.ts'
+import { DescribeUserScramCredentials } from '../../common/protocol/apis/describe-user-scram-credentials.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import {
   MIN_ITERATIONS,
   saltPassword,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from '../../broker/security/credentials.ts'
+} from '../../common/security/scram.ts'
 import type { Cluster } from '../cluster.ts'
 import { checked } from '../errors.ts'
 import { type AnyBrokerOptions, askAnyBroker } from './any-broker.ts'
@@ -28,7 +28,7 @@ export interface SaltedPassword {
 
 export type PasswordChange = { readonly set: SaltedPassword } | { readonly remove: ScramMechanism }
 
-export { MAX_ITERATIONS, MIN_ITERATIONS } from '../../broker/security/credentials.ts'
+export { MAX_ITERATIONS, MIN_ITERATIONS } from '../../common/security/scram.ts'
 
 export const MECHANISMS = Object.keys(SCRAM_MECHANISMS) as readonly ScramMechanism[]
 const SALT_BYTES = 24

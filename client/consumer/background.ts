@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Address } from '../address.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Connection } from '../connection.ts'

@@ -12,9 +12,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { inspect } from 'node:util'
 
-import { KafkaError } from '../../broker/protocol/errors.ts'
-import { ZERO_UUID } from '../../broker/protocol/schema.ts'
-import { aborted } from '../../broker/runtime/aborted.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { ZERO_UUID } from '../../common/protocol/schema.ts'
+import { aborted } from '../../common/runtime/aborted.ts'
 import { partitionName } from '../admin/leaders.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'

@@ -1,12 +1,12 @@
 /** The client's side of a fetch session with one broker (KIP-227). A request names only the partitions that have changed. */
-import type { Fetch } from '../../broker/protocol/apis/fetch.ts'
+import type { Fetch } from '../../common/protocol/apis/fetch.ts'
 import {
   epochAfter,
   FULL,
   FULL_WITHOUT_SESSION,
   NO_SESSION,
-} from '../../broker/protocol/fetch-session-epochs.ts'
-import type { RequestToSend } from '../../broker/protocol/schema.ts'
+} from '../../common/protocol/fetch-session-epochs.ts'
+import type { RequestToSend } from '../../common/protocol/schema.ts'
 import type { TopicPartition } from '../cluster.ts'
 import type { PartitionReader } from './partition-reader.ts'
 

@@ -6,10 +6,10 @@
  * A request names the leader epoch of the last fetched batch, so the leader says if its log has diverged (KIP-595).
  * After an error, a partition waits for the next refresh of the metadata. The refreshes back off.
  */
-import { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import type { KafkaError } from '../../broker/protocol/errors.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
-import { type DecodedResponse, ZERO_UUID } from '../../broker/protocol/schema.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { type DecodedResponse, ZERO_UUID } from '../../common/protocol/schema.ts'
 import type { Broker } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
 import type { Background } from './background.ts'

@@ -1,5 +1,5 @@
 /** The options of a consumer, their defaults, and their names in Java's clients. */
-import { ConfigError } from '../../broker/config/config-error.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
 import { durationMs } from '../duration.ts'
 import { type ClientProperties, given } from '../properties.ts'
 import {

@@ -2,12 +2,12 @@
  * One assigned partition: its position, the batches that are fetched ahead, and their records one by one. A record
  * becomes an object only when it is handed out, so the position is always that of the application.
  */
-import { readEndMarker } from '../../broker/protocol/control-records.ts'
-import { KafkaError } from '../../broker/protocol/errors.ts'
-import type { BatchView } from '../../broker/protocol/record-batch.ts'
-import type { RecordHeader } from '../../broker/protocol/record-codec.ts'
-import { type RecordCursor, recordsOf } from '../../broker/protocol/record-cursor.ts'
-import { ZERO_UUID } from '../../broker/protocol/schema.ts'
+import { readEndMarker } from '../../common/protocol/control-records.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { BatchView } from '../../common/protocol/record-batch.ts'
+import type { RecordHeader } from '../../common/protocol/record-codec.ts'
+import { type RecordCursor, recordsOf } from '../../common/protocol/record-cursor.ts'
+import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import { partitionName } from '../admin/leaders.ts'
 import type { TopicPartition } from '../cluster.ts'
 

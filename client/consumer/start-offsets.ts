@@ -1,5 +1,5 @@
 /** Turns the start of a partition into a position: by the group's committed offset, or by asking the leader. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { partitionName } from '../admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../admin/offsets.ts'
 import { type Background, isRetriable } from './background.ts'

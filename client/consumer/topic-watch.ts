@@ -1,5 +1,5 @@
 /** Keeps the metadata of a consumer's topics fresh: at intervals, and soon after a part has found it wrong. */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { errorOf } from '../errors.ts'
 import { type Background, Bell } from './background.ts'
 

@@ -1,10 +1,10 @@
 /** Finds out from Java's settings where the tokens for OAUTHBEARER come from: an identity provider, a file, or the client itself. */
 import { readFile } from 'node:fs/promises'
 
-import { ConfigError } from '../../broker/config/config-error.ts'
-import type { Environment } from '../../broker/config/config-providers.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
-import type { BearerLogin } from '../../broker/security/sasl/client.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
+import type { Environment } from '../../common/properties/config-providers.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
+import type { BearerLogin } from '../../common/security/log-in.ts'
 import { ClientProperties } from '../properties.ts'
 import { tokensFrom } from './token-endpoint.ts'
 

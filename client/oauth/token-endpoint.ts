@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { ConnectionOptions } from 'node:tls'
 
-import { KafkaError, shortened } from '../../broker/protocol/errors.ts'
-import { http, https } from '../../broker/runtime/http.ts'
+import { KafkaError, shortened } from '../../common/protocol/errors.ts'
+import { http, https } from '../../common/runtime/http.ts'
 
 export interface TokenEndpoint {
   readonly url: URL

@@ -2,8 +2,8 @@
  * Holds a producer's records until they are settled. A record goes into a batch at once if its topic is known and there is
  * memory. Otherwise it waits, and so do the later records of its topic.
  */
-import { KafkaError, shortened } from '../../broker/protocol/errors.ts'
-import { BATCH_HEADER_BYTES } from '../../broker/protocol/record-batch.ts'
+import { KafkaError, shortened } from '../../common/protocol/errors.ts'
+import { BATCH_HEADER_BYTES } from '../../common/protocol/record-batch.ts'
 import { Batch } from './batch.ts'
 import { BufferPool } from './buffer-pool.ts'
 import type { Settings } from './options.ts'

@@ -4,11 +4,11 @@
  */
 import { Buffer } from 'node:buffer'
 
-import { compress, compressInBackground } from '../../broker/protocol/compression.ts'
-import type { KafkaError } from '../../broker/protocol/errors.ts'
-import { BATCH_HEADER_BYTES, BatchView } from '../../broker/protocol/record-batch.ts'
-import { type BatchOptions, decodeRecords, withHeader } from '../../broker/protocol/record-codec.ts'
-import { putVarlong, sizeOfVarlong } from '../../broker/protocol/varints.ts'
+import { compress, compressInBackground } from '../../common/protocol/compression.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
+import { BATCH_HEADER_BYTES, BatchView } from '../../common/protocol/record-batch.ts'
+import { type BatchOptions, decodeRecords, withHeader } from '../../common/protocol/record-codec.ts'
+import { putVarlong, sizeOfVarlong } from '../../common/protocol/varints.ts'
 import type { TopicPartition } from '../cluster.ts'
 import type { BufferPool } from './buffer-pool.ts'
 import type { Settings } from './options.ts'

@@ -1,5 +1,5 @@
 /** A producer's way to one broker: the connection, the requests in flight on it, and the pause after a failed attempt. */
-import type { KafkaError } from '../../broker/protocol/errors.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
 import type { Broker, Cluster } from '../cluster.ts'
 import type { Connection } from '../connection.ts'
 import { backoffMs } from './metadata-refresher.ts'

@@ -2,7 +2,7 @@
  * Asks for the metadata of the topics that need it: one request at a time, with growing pauses while the need lasts.
  * A topic without records is never asked for, because the request would create it again after a deletion.
  */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Cluster } from '../cluster.ts'
 import { errorOf } from '../errors.ts'
 import type { Topic } from './topic.ts'

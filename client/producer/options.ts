@@ -1,7 +1,7 @@
 /** The settings of a producer, their defaults, and their names in Java's properties. */
-import { ConfigError } from '../../broker/config/config-error.ts'
-import { type Codec, CODECS, COMPRESSION_LEVELS } from '../../broker/protocol/compression.ts'
-import type { KafkaError } from '../../broker/protocol/errors.ts'
+import { ConfigError } from '../../common/properties/config-error.ts'
+import { type Codec, CODECS, COMPRESSION_LEVELS } from '../../common/protocol/compression.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
 import { type ClientProperties, given } from '../properties.ts'
 import { type Partitioner, roundRobin } from './partitioner.ts'
 import type { ProducerRecord } from './record.ts'

@@ -9,7 +9,7 @@
  *   because they may be in the log. Then the partition begins a new epoch (KIP-360). Brokers keep a producer's epoch for
  *   each partition, so other partitions are not disturbed.
  */
-import { addSequence } from '../../broker/protocol/record-batch.ts'
+import { addSequence } from '../../common/protocol/record-batch.ts'
 import type { TopicPartition } from '../cluster.ts'
 import type { Batch } from './batch.ts'
 import type { Identity } from './session.ts'

@@ -10,7 +10,7 @@
  * The producer copies a record into its batch at once, unless the record has to wait for memory or for its topic. So leave
  * a record's bytes unchanged until `send` has settled, `write` has returned true, or `room` has resolved.
  */
-import { KafkaError } from '../../broker/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Cluster } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'
 import { Accumulator } from './accumulator.ts'

@@ -1,8 +1,8 @@
 /** A record as the application gives it, and as the producer holds it until it is in a batch. */
 import { Buffer } from 'node:buffer'
 
-import type { KafkaError } from '../../broker/protocol/errors.ts'
-import { sizeOfBytes, sizeOfVarlong } from '../../broker/protocol/varints.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
+import { sizeOfBytes, sizeOfVarlong } from '../../common/protocol/varints.ts'
 
 /** A string is written as UTF-8. */
 export type Bytes = Uint8Array | string | null

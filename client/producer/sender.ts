@@ -4,9 +4,9 @@
  * All decisions to send are made in one pass over the partitions that have batches. Whatever may allow progress calls
  * `wake`, and the pass runs once at the end of that turn of the event loop. One timer covers all deadlines.
  */
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { type ErrorName, KafkaError } from '../../broker/protocol/errors.ts'
-import type { DecodedResponse } from '../../broker/protocol/schema.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
+import type { DecodedResponse } from '../../common/protocol/schema.ts'
 import { byTopic, partitionName } from '../admin/leaders.ts'
 import type { Broker, Cluster } from '../cluster.ts'
 import { errorOf } from '../errors.ts'

@@ -1,6 +1,6 @@
 /** Under which id a producer writes. A session is anonymous, idempotent, or transactional (transactions.ts). */
-import { InitProducerId } from '../../broker/protocol/apis/init-producer-id.ts'
-import type { KafkaError } from '../../broker/protocol/errors.ts'
+import { InitProducerId } from '../../common/protocol/apis/init-producer-id.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
 import type { Cluster } from '../cluster.ts'
 import type { RequestOptions } from '../connection.ts'
 import { checked } from '../errors.ts'

@@ -10,12 +10,12 @@
  * In version 1 of the protocol, the producer tells the coordinator each partition and group before it writes there. In
  * version 2 (KIP-890), the brokers do that, and each end of a transaction gives the producer a new epoch.
  */
-import { AddOffsetsToTxn } from '../../broker/protocol/apis/add-offsets-to-txn.ts'
-import { AddPartitionsToTxn } from '../../broker/protocol/apis/add-partitions-to-txn.ts'
-import { EndTxn } from '../../broker/protocol/apis/end-txn.ts'
-import { InitProducerId } from '../../broker/protocol/apis/init-producer-id.ts'
-import { TxnOffsetCommit } from '../../broker/protocol/apis/txn-offset-commit.ts'
-import { type ErrorName, KafkaError } from '../../broker/protocol/errors.ts'
+import { AddOffsetsToTxn } from '../../common/protocol/apis/add-offsets-to-txn.ts'
+import { AddPartitionsToTxn } from '../../common/protocol/apis/add-partitions-to-txn.ts'
+import { EndTxn } from '../../common/protocol/apis/end-txn.ts'
+import { InitProducerId } from '../../common/protocol/apis/init-producer-id.ts'
+import { TxnOffsetCommit } from '../../common/protocol/apis/txn-offset-commit.ts'
+import { type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
 import { byTopic } from '../admin/leaders.ts'
 import type { Cluster, CoordinatorKind, TopicPartition } from '../cluster.ts'
 import type { Connection, RequestOptions } from '../connection.ts'

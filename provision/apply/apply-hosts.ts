@@ -2,7 +2,7 @@
  * The commands for hosts. Each connects to the hosts, and locks them if it changes something. An error names the host
  * on which it happened, and ends the command.
  */
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { carryOut, lookAtAll } from './apply.ts'
 import { addedBrokers, leavingWithReplicas } from './changed-processes.ts'
 import { extraPortsOf } from '../cluster-file/processes.ts'

@@ -3,7 +3,7 @@
  * brokers begin empty, and a leaving broker must be emptied first. `set-brokers` does both.
  */
 import { brokerIdsOf, nodeOfBroker } from '../../broker/config/node-brokers.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'

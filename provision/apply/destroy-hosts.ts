@@ -8,7 +8,7 @@
  */
 import path from 'node:path'
 
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
 import { KEY_FILE } from '../commands/encryption.ts'
 import { KERNEL_BEFORE, restoreKernel } from '../commands/kernel.ts'

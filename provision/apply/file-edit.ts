@@ -7,7 +7,7 @@ import { readFile, rename, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import process from 'node:process'
 
-import { decodeText, encodeTextLike } from '../../broker/runtime/text-file.ts'
+import { decodeText, encodeTextLike } from '../../common/runtime/text-file.ts'
 import type { Done } from './apply.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 

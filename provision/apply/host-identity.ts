@@ -5,7 +5,7 @@
  */
 import path from 'node:path'
 
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { readFile } from '../commands/files.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
 import { CONFIG_FILES, LOG_FOLDER, QUORUM_UNIT } from '../commands/host-layout.ts'

@@ -2,8 +2,8 @@
  * Looks at every host and at the cluster, and returns all differences from the plan. It changes nothing: `plan` ends
  * here, and `apply` carries out exactly what was found.
  */
-import { parseProperties } from '../../broker/config/properties-file.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { viewIfReleased, type ClusterView } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { describeDifference, type Difference, type Pending } from '../plan/difference.ts'

@@ -1,5 +1,5 @@
 /** Runs `master-key` on the hosts: connects to them, locks them and writes to their audit logs. */
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { changeMasterKey, KeptKey, type KeyWish } from '../certificates/master-keys.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
 import { audited } from '../hosts/audit.ts'

@@ -1,7 +1,7 @@
 /** Checks the hosts and gives each its release and its plan. Looking and applying start from the result. */
 import path from 'node:path'
 
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { authorityOf, authorityPlace, usersAuthorityOf } from '../certificates/cluster-authority.ts'
 import { ACCEPTABLE_FINDINGS, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts'

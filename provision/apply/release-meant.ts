@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { withRelease } from '../cluster-file/edit.ts'
 import { whileWritten, type FileEdit } from './file-edit.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'

@@ -5,7 +5,7 @@
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import { disruptionLines, disruptionsWithout, type Disruption } from '../cluster/disruption.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'

@@ -1,5 +1,5 @@
 /** Runs `rotate-certs` on the hosts: connects to them, locks them and writes to their audit logs. */
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { plannedHosts, type HostsOptions } from './planned-hosts.ts'

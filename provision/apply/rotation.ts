@@ -25,7 +25,7 @@ import {
   wantedLeaf,
   type HostCertificates,
 } from '../certificates/host-certificates.ts'
-import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
+import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { plannedMode } from '../plan/plan.ts'
 import { putUsersTrust } from '../steps/client-certificates.ts'
 

@@ -8,7 +8,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { withSecurity } from '../cluster-file/edit.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'

@@ -2,7 +2,7 @@
  * Stops and starts the services of hosts, without changing settings: on all hosts, or on one whose machine needs work.
  * Unreachable hosts are left out if the others can do without them.
  */
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { carryOut, type Done } from './apply.ts'
 import { audited } from '../hosts/audit.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'

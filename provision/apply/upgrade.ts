@@ -6,7 +6,7 @@
  * has the key `release`, only edits that were not applied stop it. Settings that the new release writes differently are
  * then part of the upgrade.
  */
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { carryOut, lookAtAll, type Done } from './apply.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'

@@ -2,9 +2,9 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { systemClock } from '../../broker/runtime/clock.ts'
-import { certificatesIn } from '../../broker/runtime/pem.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
+import { certificatesIn } from '../../common/runtime/pem.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { authorityPlace, issueUserCertificate } from '../certificates/cluster-authority.ts'
 import { readHostCertificates } from '../certificates/host-certificates.ts'
 import { parseClusterFile } from '../cluster-file/cluster-file.ts'

@@ -15,8 +15,8 @@ import { chmod, mkdir, readFile, rename, stat, writeFile } from 'node:fs/promise
 import path from 'node:path'
 
 import { ProvisionError } from '../operator/provision-error.ts'
-import { certificatesIn, keyIn } from '../../broker/runtime/pem.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { certificatesIn, keyIn } from '../../common/runtime/pem.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { issueLeaf, makeAuthority, type KeyAndCertificate } from './x509.ts'
 
 const DAY_MS = 24 * 3_600_000

@@ -7,7 +7,7 @@ import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { Authority, type AuthorityPlace } from './authority.ts'
 import { readHostCertificates } from './host-certificates.ts'
-import { certificatesIn } from '../../broker/runtime/pem.ts'
+import { certificatesIn } from '../../common/runtime/pem.ts'
 
 export function authorityOf(target: HostsTarget, nodes: readonly Node[], nowMs: number): Promise<Authority> {
   return authorityAt(authorityPlace(target), nodes, nowMs)

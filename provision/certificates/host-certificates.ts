@@ -13,7 +13,7 @@ import {
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import type { Node } from '../hosts/node.ts'
 import { isVouchedFor, shortFingerprint, type WantedLeaf } from './authority.ts'
-import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
+import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { partsOf } from '../operator/host-and-port.ts'
 
 /** The extended key usage of a server (RFC 5280). */

@@ -19,7 +19,7 @@ import {
 import { decodeWrappedKey } from '../../broker/encryption/wrapped-key.ts'
 import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { nodeFiles, replaceFile } from '../../broker/storage/files.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'

@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { ruleMistakes } from './rules.ts'
 import { schemaMistakes } from './schema.ts'
 import { environmentsOf, inEnvironment } from './environments.ts'

@@ -9,7 +9,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Ajv } from 'ajv'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import type { ClusterFile } from './cluster-file.ts'
 import { listenersOf, type ListenerLogin } from './listeners.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'

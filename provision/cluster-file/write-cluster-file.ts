@@ -6,7 +6,7 @@ import { copyFile, writeFile } from 'node:fs/promises'
 import net from 'node:net'
 import path from 'node:path'
 
-import { asTyped } from '../../broker/runtime/as-typed.ts'
+import { asTyped } from '../../common/runtime/as-typed.ts'
 import { ClusterFileError, parseClusterFile } from './cluster-file.ts'
 import { publicAddresses } from './public-address.ts'
 import { ProvisionError, UsageError } from '../operator/provision-error.ts'

@@ -7,7 +7,7 @@ import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promise
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { decodeSnapshot, type MetadataSnapshot } from '../../broker/metadata/snapshot.ts'
 import { BACKUP_SUFFIX, surplusBackups } from '../on-host/backup-files.ts'
 import {

@@ -6,7 +6,7 @@ import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
 import { tool } from '../commands/on-host.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
-import type { DiskUse, SettingsToAlter } from '../../tools/broker-admin.ts'
+import type { DiskUse, SettingsToAlter } from '../on-host/broker-admin.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Node } from '../hosts/node.ts'
 
@@ -66,7 +66,7 @@ export async function diskUse(nodes: readonly Node[]): Promise<ReadonlyMap<numbe
   return new Map(nodes.map(({ inventory }, index) => [inventory.id, brokers[index]!]))
 }
 
-/** Runs a command of tools/broker-admin.ts on a host, and returns its answer. */
+/** Runs a command of provision/on-host/broker-admin.ts on a host, and returns its answer. */
 function ask<Found extends object>(
   asking: Node,
   nodes: readonly Node[],

@@ -1,7 +1,7 @@
 /** Reads the state of a cluster from its quorum, through one of its nodes, and describes what is wrong with it. */
 import { ImageFold } from '../../broker/metadata/image-fold.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
+import { silentLogger } from '../../common/runtime/logger.ts'
 import { runProgram } from '../commands/on-host.ts'
 import { programText } from '../hosts/program-text.ts'
 import { currentRelease } from '../commands/release.ts'

@@ -1,5 +1,5 @@
 /** Reads from the hosts how secure a cluster is. */
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { readFile } from '../commands/files.ts'
 import { BROKER_UNIT, CONFIG_FILES } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'

@@ -68,3 +68,6 @@ export type UnitTexts = Readonly<Record<Unit, string>>
 export function memberName(node: number): string {
   return `node-${node}`
 }
+
+/** Names the server.properties of the broker beside a tool. It is not an option, because older releases would refuse one. */
+export const PROPERTIES_VARIABLE = 'BROKERKIT_SERVER_PROPERTIES'

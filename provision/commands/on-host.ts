@@ -1,5 +1,5 @@
 /** Runs our programs on a host with the release's Node. */
-import { PROPERTIES_VARIABLE } from '../../tools/broker-route.ts'
+import { PROPERTIES_VARIABLE } from './host-layout.ts'
 import { compiledIn } from './release.ts'
 import { asUser, command, script, type Command } from './shell.ts'
 
@@ -36,7 +36,7 @@ export function planProgram(home: string, user: string, id: string): Command {
   return asUser(user, script(text, `${home}/releases/${id}`))
 }
 
-/** Runs a program of the release's tools/. It chooses the listener by the settings of the host's broker. */
+/** Runs a program by its path in tools/, which all releases have. It chooses the listener by the settings of the host's broker. */
 export function tool(
   home: string,
   user: string,

@@ -8,7 +8,7 @@
 import os from 'node:os'
 import process from 'node:process'
 
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { appendAudit } from '../commands/audit.ts'
 import { endingBetweenSteps, withWhatIsDone } from '../operator/interruption.ts'
 import { InterruptedError } from '../operator/outcome.ts'

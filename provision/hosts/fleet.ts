@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises'
 
 import { stringify } from 'yaml'
 
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { operator } from './audit.ts'
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import { GatheringHost } from '../ssh/gathering-host.ts'

@@ -12,7 +12,7 @@ import { STOP_TIMEOUT_MS } from './stop-local.ts'
 import { prove, waitUntilInSync } from './health.ts'
 import { brokerNames, writing } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster } from './local-cluster.ts'
-import { isRunning } from '../../broker/runtime/process-identity.ts'
+import { isRunning } from '../../common/runtime/process-identity.ts'
 
 /** Long enough for a slow machine. A broker that has ended is reported at once. */
 const START_TIMEOUT_MS = 90_000

@@ -9,11 +9,11 @@ import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { NODE_ARGUMENTS } from '../../broker/runtime/node-arguments.ts'
+import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { BrokerFiles } from './local-cluster.ts'
-import { identify, isRunning } from '../../broker/runtime/process-identity.ts'
-import type { ProcessIdentity } from '../../broker/runtime/process-identity.ts'
+import { identify, isRunning } from '../../common/runtime/process-identity.ts'
+import type { ProcessIdentity } from '../../common/runtime/process-identity.ts'
 
 const BROKER_PROGRAM = path.resolve(import.meta.dirname, '../../broker/main.ts')
 const MAX_OUTPUT_BYTES = 16 * 1024 * 1024

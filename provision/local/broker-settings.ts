@@ -10,9 +10,13 @@ import { availableParallelism } from 'node:os'
 import process from 'node:process'
 
 import { automaticProcesses, brokerIdsOf } from '../../broker/config/node-brokers.ts'
-import { formatProperties, parseProperties, parsePropertyLines } from '../../broker/config/properties-file.ts'
-import { asTyped } from '../../broker/runtime/as-typed.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import {
+  formatProperties,
+  parseProperties,
+  parsePropertyLines,
+} from '../../common/properties/properties-file.ts'
+import { asTyped } from '../../common/runtime/as-typed.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { PROCESSES, processesOf } from '../plan/plan.ts'

@@ -1,7 +1,7 @@
 /** Keeps the certificates of a secure cluster on this machine. Running brokers pick up new files by themselves. */
 import { readFile, rename, writeFile } from 'node:fs/promises'
 
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { Authority, type AuthorityPlace } from '../certificates/authority.ts'
 import { flawOf } from '../certificates/host-certificates.ts'
 import { CLUSTER_NAME, type LocalCluster } from './local-cluster.ts'

@@ -1,8 +1,8 @@
 /** Checks whether the local cluster works, as a client sees it. */
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { probeCluster } from '../../tools/cluster-probe.ts'
-import { readClusterState, type ClusterState } from '../../tools/cluster-state.ts'
+import { probeCluster } from '../on-host/cluster-probe.ts'
+import { readClusterState, type ClusterState } from '../on-host/cluster-state.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { brokersOfNodes } from './broker-settings.ts'
 import { brokerNames } from './local-cluster.ts'

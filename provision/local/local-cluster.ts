@@ -15,7 +15,7 @@ import { chmod, mkdir, readFile, readdir, rename, writeFile } from 'node:fs/prom
 import path from 'node:path'
 
 import { portOfBroker } from '../../broker/config/node-brokers.ts'
-import { readClientTls, type Route } from '../../tools/broker-route.ts'
+import { readClientTls, type Route } from '../on-host/broker-route.ts'
 import type { OauthSettings } from '../cluster-file/security.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'

@@ -1,6 +1,6 @@
 /** Shows the state of the local cluster. Changes nothing and needs no lock. */
 import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
-import type { ClusterState } from '../../tools/cluster-state.ts'
+import type { ClusterState } from '../on-host/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
 import { runningBroker } from './broker-process.ts'
 import { brokersOfNodes } from './broker-settings.ts'

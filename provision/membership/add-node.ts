@@ -4,7 +4,7 @@
  *
  * If a run is interrupted, the next one completes it: each part looks at what is there and does what is missing.
  */
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Done } from '../apply/apply.ts'
 import { audited } from '../hosts/audit.ts'

@@ -2,8 +2,8 @@
  * Finds what has to change on the hosts when a node gets another address. Settings that do not depend on the address stay as
  * they are on the hosts.
  */
-import { parseProperties } from '../../broker/config/properties-file.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import type { Authority } from '../certificates/authority.ts'
 import type { AcceptedFinding } from '../cluster-file/cluster-file.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'

@@ -5,7 +5,7 @@
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { DiskUse } from '../../tools/broker-admin.ts'
+import type { DiskUse } from '../on-host/broker-admin.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { reserveBytes } from '../plan/reserve-bytes.ts'
 import type { PlannedHost } from '../steps/services.ts'

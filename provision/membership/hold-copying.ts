@@ -1,6 +1,6 @@
 /** Limits the rate at which moving replicas are copied, and removes the limit. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { SettingsToAlter } from '../../tools/broker-admin.ts'
+import type { SettingsToAlter } from '../on-host/broker-admin.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { alterSettings } from '../cluster/broker-admin.ts'

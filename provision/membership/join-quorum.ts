@@ -1,5 +1,5 @@
 /** Turns an empty machine into a node: installs everything on it, then adds its quorum member. */
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { inOrder } from '../apply/apply.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { setQuorumAside } from '../commands/backups.ts'

@@ -6,7 +6,7 @@
  * If a run is interrupted, the next one completes it. The members of the quorum show how far the earlier run came.
  */
 import { nodeOfBroker, processesToRun } from '../../broker/config/node-brokers.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { audited } from '../hosts/audit.ts'
 import { backUpBefore } from '../cluster/backups.ts'

@@ -13,7 +13,7 @@ import path from 'node:path'
 
 import { brokerIdsOf, directoryOfBroker, nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { disuseOf } from '../../broker/storage/file-names.ts'
 import { carryOut, inOrder, lookAtAll, type Done } from '../apply/apply.ts'
 import { replaceFile, type FileEdit } from '../apply/file-edit.ts'

@@ -4,7 +4,7 @@
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { SettingsToAlter } from '../../tools/broker-admin.ts'
+import type { SettingsToAlter } from '../on-host/broker-admin.ts'
 import { newBrokers, type Move } from './assignment.ts'
 
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate'] as const

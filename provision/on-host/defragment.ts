@@ -10,7 +10,7 @@ import { readFileSync } from 'node:fs'
 import { EtcdTransport } from '../../broker/metadata/drivers/etcd-transport.ts'
 import { parseQuorumConnect } from '../../broker/metadata/open-store.ts'
 import { quorumCertificates } from '../../broker/metadata/quorum-certificates.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
+import { silentLogger } from '../../common/runtime/logger.ts'
 import { defragmentMember, type Defragmentation } from './defragmentation.ts'
 import { printOutcome, readConfig } from './open-quorum.ts'
 

@@ -5,9 +5,9 @@ import { type Config, loadConfig } from '../../broker/config/config.ts'
 import { openStore } from '../../broker/metadata/open-store.ts'
 import { quorumCertificates } from '../../broker/metadata/quorum-certificates.ts'
 import type { Entry, MetadataStore } from '../../broker/metadata/store.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
+import { silentLogger } from '../../common/runtime/logger.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 
 const TIMEOUT_MS = 15_000
 

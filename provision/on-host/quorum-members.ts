@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { EtcdTransport } from '../../broker/metadata/drivers/etcd-transport.ts'
 import { parseQuorumConnect } from '../../broker/metadata/open-store.ts'
 import { quorumCertificates } from '../../broker/metadata/quorum-certificates.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
+import { silentLogger } from '../../common/runtime/logger.ts'
 import { printOutcome, readConfig } from './open-quorum.ts'
 
 export interface QuorumMember {

@@ -5,7 +5,7 @@
  */
 import process from 'node:process'
 
-import { systemClock, type Clock } from '../../broker/runtime/clock.ts'
+import { systemClock, type Clock } from '../../common/runtime/clock.ts'
 import { EXIT_CODES, InterruptedError } from './outcome.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const

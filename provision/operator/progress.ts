@@ -4,7 +4,7 @@
  */
 import { styleText } from 'node:util'
 
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { assertNotInterrupted } from './interruption.ts'
 import { printable } from './printable.ts'
 

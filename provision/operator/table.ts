@@ -1,4 +1,4 @@
-import { asTyped } from '../../broker/runtime/as-typed.ts'
+import { asTyped } from '../../common/runtime/as-typed.ts'
 
 /** Formats rows of text as lines with aligned columns. Commands in them are written as the reader types them. */
 export function formatTable(cells: readonly (readonly string[])[]): string {

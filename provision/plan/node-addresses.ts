@@ -1,5 +1,5 @@
 /** Changes the nodes' addresses in the settings files of a node, as pure functions. */
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { CONFIG_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { brokerAddresses, parseQuorumSettings, propertiesText, quorumAddresses, quorumText } from './plan.ts'
 import type { NodePlan } from './plan.ts'

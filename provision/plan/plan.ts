@@ -7,7 +7,7 @@ import { isIP } from 'node:net'
 
 import { isMap, parseDocument } from 'yaml'
 
-import { formatProperties, parseProperties } from '../../broker/config/properties-file.ts'
+import { formatProperties, parseProperties } from '../../common/properties/properties-file.ts'
 import { ETCD_SETTINGS } from '../../broker/metadata/drivers/etcd-settings.ts'
 import { sealed } from '../commands/certificates.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'

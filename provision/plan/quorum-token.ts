@@ -2,7 +2,7 @@
  * The token with which the members of a quorum start (`initial-cluster-token`). It is the cluster's name. While a quorum is
  * replaced, it also has the time.
  */
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 
 /** The end of a token that new members start with. */
 const TIME = /-\d{4}-\d\d-\d\dT[\d-]+Z$/

@@ -6,7 +6,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 
-import { CLUSTER_NAME, type Acl } from '../../broker/protocol/acl-codes.ts'
+import { CLUSTER_NAME, type Acl } from '../../common/protocol/acl-codes.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 /** From the most open to the strictest. */

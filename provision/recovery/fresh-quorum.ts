@@ -5,7 +5,7 @@
  * has old data and a later Raft term could join the new members. So the new members start with a token that was never used.
  * etcd reads the token only while a member has no data. Afterwards each member gets its planned settings again.
  */
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { quorumProblems } from '../cluster/cluster-view.ts'
 import { setQuorumAside } from '../commands/backups.ts'
 import { putFile, readFile } from '../commands/files.ts'

@@ -1,5 +1,5 @@
 /** Reads from the hosts what `judge` needs for its decision. Changes nothing. */
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import { runProgram } from '../commands/on-host.ts'
 import { programText } from '../hosts/program-text.ts'

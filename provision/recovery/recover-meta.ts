@@ -4,7 +4,7 @@
  * result. The runbook is docs/runbooks/meta-properties.md.
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
 import { brokerProblems, viewCluster } from '../cluster/cluster-view.ts'
 import { repairMetaProperties } from '../commands/meta-properties.ts'

@@ -8,7 +8,7 @@
  * starts from the beginning, because only its backup says what the metadata should be.
  */
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { COMPLETE_SINCE, encodeCompleteSince } from '../../broker/storage/directories/completeness.ts'
 import { audited } from '../hosts/audit.ts'
 import { backUpReplaced } from '../cluster/backups.ts'

@@ -6,7 +6,7 @@
 import * as keys from '../../broker/metadata/keys.ts'
 import * as securityKeys from '../../broker/metadata/security-keys.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
-import type { Acl } from '../../broker/protocol/acl-codes.ts'
+import type { Acl } from '../../common/protocol/acl-codes.ts'
 import { inLine } from '../operator/printable.ts'
 import { ANONYMOUS_ACLS, isAnonymousAcl, OPTIONAL_LISTENERS } from '../plan/security.ts'
 import { scopeText } from '../users/rights.ts'

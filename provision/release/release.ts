@@ -4,7 +4,8 @@
  *   RELEASE          its id and architecture (JSON)
  *   SHA256SUMS       of every other file, for `sha256sum --check`; RELEASE is not in it
  *   bin/             node, etcd, and the scripts of Kafka's tools with and without .sh; packaging/ has what they start
- *   broker/ cli/ client/ tools/ provision/   our sources, and package.json, which makes them ES modules
+ *   broker/ cli/ client/ common/ provision/   our sources, and package.json, which makes them ES modules
+ *   tools/           the paths by which kits start two programs of provision/on-host/
  *   systemd/         the units that it is started with, before they are rendered
  *   node_modules/    the packages that those import, from package-lock.json; for another architecture from the registry
  *
@@ -60,9 +61,10 @@ export interface ReleaseOptions {
 
 /** Their programs load modules by computed names, so a release has all their sources. */
 const WHOLE_FOLDERS = ['broker', 'cli']
+/** Kits of all releases start these programs of provision/on-host/ as tools/NAME. */
+const IN_TOOLS = ['probe.ts', 'broker-admin.ts']
 const ENTRY_POINTS = [
-  'tools/probe.ts',
-  'tools/broker-admin.ts',
+  ...IN_TOOLS.map((name) => `provision/on-host/${name}`),
   'provision/on-host/take-backup.ts',
   'provision/on-host/read-node.ts',
   'provision/on-host/load-metadata.ts',
@@ -173,6 +175,7 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
       content: { file: await etcdBinary(options.etcd, architecture, downloads) },
     },
     ...(await toolScripts(root)),
+    ...IN_TOOLS.map((name) => text(`tools/${name}`, `import "../provision/on-host/${name}"\n`)),
     ...[...UNITS, ...LAUNCHERS, ...sources].map((file): ArchiveEntry => ({
       path: file,
       mode: 0o644,

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import ssh2 from 'ssh2'
 import type { AnyAuthMethod, ParsedKey } from 'ssh2'
 
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { fromPkcs8, isPkcs8 } from './private-key.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 

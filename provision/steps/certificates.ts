@@ -12,7 +12,7 @@ import {
   wantedLeaf,
   type HostCertificates,
 } from '../certificates/host-certificates.ts'
-import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
+import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { sealed, type FoundCertificates } from '../commands/certificates.ts'
 import { putFile, readFile } from '../commands/files.ts'
 import type { Pending } from '../plan/difference.ts'

@@ -5,8 +5,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 
-import { certificatesIn, firstCertificate } from '../../broker/runtime/pem.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { isVouchedFor, type Authority } from '../certificates/authority.ts'
 import {
   advertisedNames,

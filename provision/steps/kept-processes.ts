@@ -3,7 +3,7 @@
  * have another number, but the replicas lie where the present number has put them.
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'

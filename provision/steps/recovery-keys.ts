@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { chmod, mkdir, open, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'

@@ -3,8 +3,8 @@
  * are healthy. The order of starts and restarts is in apply/.
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
-import type { Clock } from '../../broker/runtime/clock.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import type { Authority } from '../certificates/authority.ts'
 import type { KeptKey } from '../certificates/master-keys.ts'
 import type { NodeWithBrokers } from '../cluster/brokers-of-node.ts'

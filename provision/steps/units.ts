@@ -3,7 +3,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import tar from 'tar-stream'
 
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import * as commands from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
 import { CommandFailed, HostError } from '../ssh/host.ts'

@@ -1,6 +1,6 @@
 /** Compares the users' rights and the topics of cluster.yaml with the cluster. A tool on a host makes the changes. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import type { AdminRequest } from '../../tools/users.ts'
+import type { AdminRequest } from '../on-host/users.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { askAt } from '../cluster/broker-admin.ts'

@@ -1,7 +1,7 @@
 /** Explains whether a user may do something. It decides with the brokers' own rule, from the ACLs that the cluster has now. */
 import path from 'node:path'
 
-import type { Acl, Operation, ResourceType } from '../../broker/protocol/acl-codes.ts'
+import type { Acl, Operation, ResourceType } from '../../common/protocol/acl-codes.ts'
 import { decide } from '../../broker/security/acl-rule.ts'
 import { userText } from '../cluster-file/edit.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'

@@ -1,5 +1,5 @@
 /** Chooses the listener and the login of a user, and returns the settings for a client. */
-import { certificatesIn, keyIn } from '../../broker/runtime/pem.ts'
+import { certificatesIn, keyIn } from '../../common/runtime/pem.ts'
 import { extraPortsOf } from '../cluster-file/processes.ts'
 import type { UserSettings } from '../cluster-file/security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'

@@ -1,6 +1,6 @@
 /** Turns a user's entry in cluster.yaml into Kafka's ACLs, and ACLs into words. The functions are pure. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../../broker/protocol/acl-codes.ts'
+import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../../common/protocol/acl-codes.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { inLine } from '../operator/printable.ts'
 

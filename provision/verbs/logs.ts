@@ -5,7 +5,7 @@ import type { Writable } from 'node:stream'
 
 import { InvalidArgumentError, Option } from 'commander'
 
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { AUDIT_MARK } from '../commands/log-line.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { nodeOption, verb } from './verb.ts'

@@ -15,9 +15,9 @@ import {
   RESOURCE_CODES,
   type Operation,
   type ResourceType,
-} from '../../broker/protocol/acl-codes.ts'
-import { asTyped } from '../../broker/runtime/as-typed.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+} from '../../common/protocol/acl-codes.ts'
+import { asTyped } from '../../common/runtime/as-typed.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { userProblem } from '../cluster-file/cluster-file.ts'
 import { LOGINS, type UserSettings } from '../cluster-file/security.ts'
 import { extraPortsLines } from '../cluster-file/processes.ts'

@@ -7,8 +7,8 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 
-import { parseProperties } from '../../broker/config/properties-file.ts'
-import { decodeText } from '../../broker/runtime/text-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { writeArchive } from '../release/archive.ts'
 import { connectWherePossible, disconnect, type HostsTarget } from '../hosts/fleet.ts'
 import type { Host } from '../ssh/host.ts'

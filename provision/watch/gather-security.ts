@@ -1,5 +1,5 @@
 /** Collects the facts about security from one host. Changes nothing. */
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { unsecuredClientsOn } from '../cluster/unsecured-clients.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { lookForBlocked } from '../commands/addresses.ts'

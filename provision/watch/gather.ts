@@ -3,7 +3,7 @@
  * Changes nothing and takes no lock.
  */
 import { loadConfig, TopicConfig, type Config } from '../../broker/config/config.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk-reserve.ts'
 import { viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'

@@ -6,7 +6,7 @@
  * The amount of held text is limited. If it is too much, or if the reader is slow, `push` waits. The source then waits, too,
  * and its further lines stay on its host.
  */
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 
 export interface Timed {
   /** If undefined, the line belongs after the previous line of its source. */

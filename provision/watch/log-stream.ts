@@ -5,7 +5,7 @@
  */
 import type { Readable } from 'node:stream'
 
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import { CAUGHT_UP, followFile, type Backlog } from '../commands/follow.ts'
 import type { StreamingHost } from '../ssh/host.ts'
 import { OUTPUT_FILES, type Unit } from '../commands/host-layout.ts'

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { readFile } from '../commands/files.ts'
 import { runProgram } from '../commands/on-host.ts'
 import { programText } from '../hosts/program-text.ts'

@@ -3,10 +3,10 @@ import { type AddressInfo, createServer } from 'node:net'
 import { Repeater } from '../../bench/cores/repeater.ts'
 import { type LoadResult, tablesOf } from '../../bench/cores/tables.ts'
 import { frame } from '../../bench/load-connection.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { FrameReader } from '../../broker/protocol/frame-reader.ts'
-import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
-import { encodeResponseHeader } from '../../broker/protocol/headers.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { FrameReader } from '../../common/protocol/frame-reader.ts'
+import { finishFrame, startFrame } from '../../common/protocol/frame.ts'
+import { encodeResponseHeader } from '../../common/protocol/headers.ts'
 
 const VERSION = 9
 const REQUEST = frame(Produce, VERSION, { acks: 1, timeoutMs: 1000, topicData: [] })

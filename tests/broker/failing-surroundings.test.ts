@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { NotifyReceiver } from '../support/notify-receiver.ts'
 import type { Place } from '../support/place.ts'

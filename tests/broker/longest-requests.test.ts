@@ -2,11 +2,11 @@
  * The longest request that the broker takes, for each array of each API, from a super user and from a user without
  * rights. `npm run soak` sends all of them.
  */
-import { AlterClientQuotas } from '../../broker/protocol/apis/alter-client-quotas.ts'
-import { ApiVersions } from '../../broker/protocol/apis/api-versions.ts'
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { AlterClientQuotas } from '../../common/protocol/apis/alter-client-quotas.ts'
+import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import { ADMIN, saslSettings } from '../support/logins.ts'
 import { FIRST_NAME, longestRequests } from '../support/longest-requests.ts'
 import { LONGEST_TURN_MS, longestTurnDuring, REPORTS_TURNS } from '../support/longest-turn.ts'

@@ -1,7 +1,7 @@
 /** Shows that the checker of copies reports its violations. The logs here are made by hand. */
-import { encodeEndMarker } from '../../broker/protocol/control-records.ts'
-import { BatchView } from '../../broker/protocol/record-batch.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { encodeEndMarker } from '../../common/protocol/control-records.ts'
+import { BatchView } from '../../common/protocol/record-batch.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { checkCopies, committedIn, type CopiedPartition } from './copies.ts'
 import type { Placed } from './history.ts'
 

@@ -8,9 +8,9 @@
  *   not committed       the reader got a record that no committed transaction has written
  *   unseen              the record is committed, and the reader never got it
  */
-import type { BatchView } from '../../broker/protocol/record-batch.ts'
-import { readEndMarker } from '../../broker/protocol/control-records.ts'
-import { decodeRecords } from '../../broker/protocol/record-codec.ts'
+import type { BatchView } from '../../common/protocol/record-batch.ts'
+import { readEndMarker } from '../../common/protocol/control-records.ts'
+import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import type { Placed, Violation } from './history.ts'
 
 export interface CopiedPartition {

@@ -1,7 +1,7 @@
 /** Waits until a cluster is whole, and reads the records of its logs. */
-import { readClusterState } from '../../tools/cluster-state.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../broker/protocol/record-codec.ts'
+import { readClusterState } from '../../provision/on-host/cluster-state.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import { logBytes } from '../support/log-bytes.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import type { ChaosCluster } from './cluster.ts'

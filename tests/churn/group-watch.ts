@@ -1,10 +1,10 @@
 /** What the coordinator reports of one group, and whether the group's committed offsets ever go back. */
-import { ConsumerGroupDescribe } from '../../broker/protocol/apis/consumer-group-describe.ts'
-import { DescribeGroups } from '../../broker/protocol/apis/describe-groups.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
-import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
-import { KafkaError, errorName } from '../../broker/protocol/errors.ts'
+import { ConsumerGroupDescribe } from '../../common/protocol/apis/consumer-group-describe.ts'
+import { DescribeGroups } from '../../common/protocol/apis/describe-groups.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
+import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
+import { KafkaError, errorName } from '../../common/protocol/errors.ts'
 import type { WireClient } from '../support/wire-client.ts'
 import type { GroupProtocol } from './kinds.ts'
 

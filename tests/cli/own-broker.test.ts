@@ -95,7 +95,7 @@ test('beside a broker, no tool asks for an address', async () => {
 test('on a host, --cluster does not read the clusters of the current folder, and says what to type', async () => {
   // A release lacks the parts of provisioning that read them.
   const release = newPath('release')
-  for (const name of ['broker', 'cli', 'client', 'package.json'])
+  for (const name of ['broker', 'cli', 'client', 'common', 'package.json'])
     cpSync(path.join(ROOT, name), path.join(release, name), { recursive: true })
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(release, 'node_modules'))
   writeFileSync(path.join(release, 'RELEASE'), '{}')

@@ -2,8 +2,8 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 
-import { DescribeCluster } from '../../broker/protocol/apis/describe-cluster.ts'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
+import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { addressText, parseAddress } from '../../client/address.ts'
 import { alterConfigs, describeConfigs } from '../../client/admin/configs.ts'
 import { LATEST, listOffsets } from '../../client/admin/offsets.ts'

@@ -2,9 +2,9 @@
  * A leader that cannot reach the quorum or the other brokers, though clients still reach it. It sends its
  * clients elsewhere, because another broker may lead by now.
  */
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
-import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import { GroupWatch } from '../churn/group-watch.ts'
 import { etcd } from '../setup/etcd.ts'
 import { describeWith } from '../support/requires.ts'

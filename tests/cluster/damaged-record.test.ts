@@ -1,9 +1,9 @@
 /** The leader's disk corrupts bytes that were written long ago. */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
+import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
 import type { TestCluster } from '../support/start-cluster.ts'
 import { useCluster } from '../support/use-cluster.ts'
 import { waitUntil } from '../support/wait-until.ts'

@@ -4,7 +4,7 @@
  */
 import { rmSync } from 'node:fs'
 import path from 'node:path'
-import { IncrementalAlterConfigs } from '../../broker/protocol/apis/incremental-alter-configs.ts'
+import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
 import { logBytes } from '../support/log-bytes.ts'
 import { TestCluster } from '../support/start-cluster.ts'
 import { waitUntil } from '../support/wait-until.ts'

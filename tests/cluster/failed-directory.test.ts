@@ -4,8 +4,8 @@
  */
 import { rmSync } from 'node:fs'
 import path from 'node:path'
-import { DescribeLogDirs } from '../../broker/protocol/apis/describe-log-dirs.ts'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
+import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { Ledger } from '../support/ledger.ts'
 import { TestCluster } from '../support/start-cluster.ts'
 import { waitUntil } from '../support/wait-until.ts'

@@ -1,8 +1,8 @@
 /** Three brokers in a rack each, and consumers that state their rack (KIP-392). */
-import { DescribeCluster } from '../../broker/protocol/apis/describe-cluster.ts'
-import { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { kcat } from '../setup/kcat.ts'
 import { freePorts } from '../support/free-ports.ts'

@@ -1,7 +1,7 @@
 /** Three nodes with two brokers each, as real processes. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { readClusterState } from '../../tools/cluster-state.ts'
+import { readClusterState } from '../../provision/on-host/cluster-state.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { Ledger } from '../support/ledger.ts'
 import { askFor, moveTo } from '../support/reassigning.ts'

@@ -3,12 +3,12 @@
  * must not hear from it that its offset does not exist, nor get an old committed offset: the consumer would read
  * records again. Machines, network and time are those of the simulation.
  */
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
-import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { errorName } from '../../common/protocol/errors.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { Cluster } from '../simulation/cluster.ts'
 import { Coordinator } from '../simulation/coordinators.ts'
 import { fetchBatches } from '../simulation/reads.ts'

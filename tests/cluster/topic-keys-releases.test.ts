@@ -8,8 +8,8 @@ import { type BrokerOptions, type BrokerProcess, startBroker } from '../support/
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { runOurs } from '../cli/harness/in-process.ts'
 
 const newPath = tempFolder()

@@ -2,11 +2,11 @@
  * Transactions in one partition of three real brokers. The leader is killed between the batches and the
  * marker, and after the marker. The test plays producer and coordinator.
  */
-import { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { WriteTxnMarkers } from '../../broker/protocol/apis/write-txn-markers.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { WriteTxnMarkers } from '../../common/protocol/apis/write-txn-markers.ts'
+import { errorName } from '../../common/protocol/errors.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
 import { committedIn } from '../support/committed-reader.ts'
 import { producerBatch } from '../support/transactions.ts'
 import { useCluster } from '../support/use-cluster.ts'

@@ -2,13 +2,13 @@
  * The clocks of three brokers are days wrong for a while. Records, committed offsets and transactional ids
  * that are to be kept for seven days stay. Machines, network and time are those of the simulation.
  */
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
-import { InitProducerId } from '../../broker/protocol/apis/init-producer-id.ts'
-import { ListTransactions } from '../../broker/protocol/apis/list-transactions.ts'
-import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../broker/protocol/apis/offset-fetch.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { InitProducerId } from '../../common/protocol/apis/init-producer-id.ts'
+import { ListTransactions } from '../../common/protocol/apis/list-transactions.ts'
+import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { Cluster } from '../simulation/cluster.ts'
 import { Coordinator } from '../simulation/coordinators.ts'
 import { fetchFrom } from '../simulation/reads.ts'

@@ -4,16 +4,16 @@
  * (compat-target.ts).
  */
 import { jest } from '@jest/globals'
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { JoinGroup } from '../../broker/protocol/apis/join-group.ts'
-import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
-import { SyncGroup } from '../../broker/protocol/apis/sync-group.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { JoinGroup } from '../../common/protocol/apis/join-group.ts'
+import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
+import { SyncGroup } from '../../common/protocol/apis/sync-group.ts'
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
-} from '../../broker/protocol/records/consumer-protocol.ts'
-import { ByteWriter } from '../../broker/protocol/writer.ts'
+} from '../../common/protocol/records/consumer-protocol.ts'
+import { ByteWriter } from '../../common/protocol/writer.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { againstOneBroker } from '../support/compat-target.ts'
 import { runKafkaTool } from '../support/kafka-tools-runner.ts'

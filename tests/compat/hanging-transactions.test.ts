@@ -3,9 +3,9 @@
  * aborts it.
  */
 import { jest } from '@jest/globals'
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
-import { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { runKafkaTool } from '../support/kafka-tools-runner.ts'

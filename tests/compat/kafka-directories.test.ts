@@ -10,7 +10,7 @@ import { jest } from '@jest/globals'
 
 import { decodeTransactionRecord } from '../../broker/coordinator/transactions/transaction-records.ts'
 import { partitionOfKey } from '../../broker/coordinator/java-hash.ts'
-import type { KafkaError } from '../../broker/protocol/errors.ts'
+import type { KafkaError } from '../../common/protocol/errors.ts'
 import { CrashingFiles } from '../support/crashing-files.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { runKafkaTool } from '../support/kafka-tools-runner.ts'

@@ -3,7 +3,7 @@
  * subscriptions and assignments.
  */
 import { writeFileSync } from 'node:fs'
-import { formatProperties } from '../../broker/config/properties-file.ts'
+import { formatProperties } from '../../common/properties/properties-file.ts'
 import { ownedTwice } from '../churn/ownership.ts'
 import { confluentKafka } from '../setup/confluent-kafka.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'

@@ -9,7 +9,7 @@ import { jest } from '@jest/globals'
 import { type Admin, CompressionTypes, Kafka, logLevel, type Producer } from 'kafkajs'
 
 import { partitionOfKey } from '../../broker/coordinator/java-hash.ts'
-import { OffsetCommit } from '../../broker/protocol/apis/offset-commit.ts'
+import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { runKafkaTool } from '../support/kafka-tools-runner.ts'
 import { describeWith } from '../support/requires.ts'

@@ -3,7 +3,7 @@
  * with etcd.
  */
 import { jest } from '@jest/globals'
-import { DescribeCluster } from '../../broker/protocol/apis/describe-cluster.ts'
+import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
 import { etcd } from '../setup/etcd.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { type KafkaTool, runKafkaTool } from '../support/kafka-tools-runner.ts'

@@ -7,8 +7,8 @@ import path from 'node:path'
 
 import { jest } from '@jest/globals'
 
-import { CODECS } from '../../broker/protocol/compression.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
+import { CODECS } from '../../common/protocol/compression.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { kcat } from '../setup/kcat.ts'
 import { runKafkaTool } from '../support/kafka-tools-runner.ts'

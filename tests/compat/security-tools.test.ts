@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 
 import { jest } from '@jest/globals'
 
-import type { PasswordLogin } from '../../broker/security/sasl/client.ts'
+import type { PasswordLogin } from '../../common/security/log-in.ts'
 import { kafkaTools } from '../setup/kafka-tools.ts'
 import { type KafkaTool, runKafkaTool } from '../support/kafka-tools-runner.ts'
 import { ADMIN, saslSettings } from '../support/logins.ts'

@@ -1,7 +1,7 @@
 /** The requests of the differential test: areas of cases, each with requests over one connection for each user. */
-import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
-import { encodeRequestHeader } from '../../broker/protocol/headers.ts'
-import type { AnyApi, RequestToSend } from '../../broker/protocol/schema.ts'
+import { finishFrame, startFrame } from '../../common/protocol/frame.ts'
+import { encodeRequestHeader } from '../../common/protocol/headers.ts'
+import type { AnyApi, RequestToSend } from '../../common/protocol/schema.ts'
 import type { Scene } from './scene.ts'
 
 /** One request, and how to read its answer. */

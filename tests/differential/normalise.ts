@@ -5,10 +5,10 @@
  *   - Arrays of structs become objects, keyed by what identifies each struct, because their order has no meaning.
  *   - Values that must differ become a fixed word: ids, ports, times, and texts for people.
  */
-import { errorName } from '../../broker/protocol/errors.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../broker/protocol/record-codec.ts'
-import { ZERO_UUID } from '../../broker/protocol/schema.ts'
+import { errorName } from '../../common/protocol/errors.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../common/protocol/record-codec.ts'
+import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import type { Scene } from './scene.ts'
 
 /** Later times come from a clock during the run. The fixed times in the cases are earlier. */

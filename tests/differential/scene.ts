@@ -1,5 +1,5 @@
 /** The ids that one broker has given out, collected from its answers. */
-import { ZERO_UUID } from '../../broker/protocol/schema.ts'
+import { ZERO_UUID } from '../../common/protocol/schema.ts'
 
 export class Scene {
   readonly #topicIds = new Map<string, string>()

@@ -10,15 +10,15 @@
 import { readdirSync } from 'node:fs'
 
 import { isDeepStrictEqual } from 'node:util'
-import { type Codec, CODECS, compress, decompress } from '../../broker/protocol/compression.ts'
-import { crc32c } from '../../broker/protocol/crc32c.ts'
-import { KafkaError } from '../../broker/protocol/errors.ts'
-import { ByteReader, MalformedFrameError } from '../../broker/protocol/reader.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
-import { decodeRecords, encodeBatch } from '../../broker/protocol/record-codec.ts'
-import type { AnyApi, Fields, Message } from '../../broker/protocol/schema.ts'
-import { atOnce } from '../../broker/protocol/steps.ts'
-import { ByteWriter } from '../../broker/protocol/writer.ts'
+import { type Codec, CODECS, compress, decompress } from '../../common/protocol/compression.ts'
+import { crc32c } from '../../common/protocol/crc32c.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { ByteReader, MalformedFrameError } from '../../common/protocol/reader.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { decodeRecords, encodeBatch } from '../../common/protocol/record-codec.ts'
+import type { AnyApi, Fields, Message } from '../../common/protocol/schema.ts'
+import { atOnce } from '../../common/protocol/steps.ts'
+import { ByteWriter } from '../../common/protocol/writer.ts'
 import { checkHeader } from '../../broker/storage/log/append-rules.ts'
 import { RecordCheck, recordRules } from '../../broker/storage/log/record-check.ts'
 import { crowdedBatch } from '../support/crowded-batch.ts'
@@ -36,7 +36,7 @@ const CROWDED = 0.01
 /** A login costs as much as many other cases. */
 const LOGINS = 0.04
 
-const protocol = new URL('../../broker/protocol/', import.meta.url)
+const protocol = new URL('../../common/protocol/', import.meta.url)
 
 /** Every message table of the broker. All machines use one order, because cases pick a table by its index. */
 export const MESSAGES: readonly Message<Fields>[] = await loadMessages()

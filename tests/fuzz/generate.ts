@@ -1,6 +1,6 @@
 /** Generates random values for a message from its table: what a client may send in a version, with edge cases. */
-import type { FieldTable, Shape, StructTable } from '../../broker/protocol/kinds.ts'
-import { includesVersion } from '../../broker/protocol/versions.ts'
+import type { FieldTable, Shape, StructTable } from '../../common/protocol/kinds.ts'
+import { includesVersion } from '../../common/protocol/versions.ts'
 import type { Random } from './random.ts'
 
 const MAX_ELEMENTS = 4

@@ -2,12 +2,12 @@
  * Damages logins: their frames, the messages of their mechanisms, and the fields of JSON Web Tokens. The broker must
  * never fail unexpectedly, and never admit a client that lacks the secret. Nonces and keys differ between runs.
  */
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
-import { SaslAuthenticate } from '../../broker/protocol/apis/sasl-authenticate.ts'
-import { SaslHandshake } from '../../broker/protocol/apis/sasl-handshake.ts'
-import { KafkaError } from '../../broker/protocol/errors.ts'
-import { MalformedFrameError } from '../../broker/protocol/reader.ts'
-import { type ClientLogin, runMechanism } from '../../broker/security/sasl/client.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
+import { SaslAuthenticate } from '../../common/protocol/apis/sasl-authenticate.ts'
+import { SaslHandshake } from '../../common/protocol/apis/sasl-handshake.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { MalformedFrameError } from '../../common/protocol/reader.ts'
+import { type ClientLogin, runMechanism } from '../../common/security/log-in.ts'
 import { identityProvider } from '../support/identity-provider.ts'
 import { ALICE, ClosedError, loginScene, PROVIDER } from '../support/login-scene.ts'
 import { mutate } from './mutate.ts'

@@ -2,11 +2,11 @@
  * Sends random requests of every API in every version, valid and damaged ones, to a real broker. The broker must not
  * log an error, and must continue to serve.
  */
-import { ApiVersions } from '../../broker/protocol/apis/api-versions.ts'
-import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
-import { encodeRequestHeader } from '../../broker/protocol/headers.ts'
+import { ApiVersions } from '../../common/protocol/apis/api-versions.ts'
+import { finishFrame, startFrame } from '../../common/protocol/frame.ts'
+import { encodeRequestHeader } from '../../common/protocol/headers.ts'
 import { ROUTES } from '../../broker/handlers/registry.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
 import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
 import { TestClient } from '../support/test-client.ts'
 import { waitUntil } from '../support/wait-until.ts'

@@ -9,7 +9,7 @@ import path from 'node:path'
 
 import { execa } from 'execa'
 
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { authorityOf } from '../../provision/certificates/cluster-authority.ts'
 import { wantedLeaf } from '../../provision/certificates/host-certificates.ts'
 import { sealed } from '../../provision/commands/certificates.ts'

@@ -10,7 +10,7 @@ import { reachable, sourcesOf } from './sources.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 /** Folders that provisioning copies to hosts. All suites that run hosts test all of these folders. */
-const ON_HOSTS = /^(broker|client|provision|systemd|tools)\//
+const ON_HOSTS = /^(broker|client|common|provision|systemd)\//
 
 /** Returns the files that differ from the commit, and new files, relative to the folder of the project. */
 export async function changedFiles(since: string): Promise<string[]> {

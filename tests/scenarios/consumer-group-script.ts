@@ -34,9 +34,9 @@ import { StoredStates } from '../../broker/coordinator/groups/stored-state.ts'
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
-} from '../../broker/protocol/records/consumer-protocol.ts'
-import { ByteWriter } from '../../broker/protocol/writer.ts'
-import type { ErrorName } from '../../broker/protocol/errors.ts'
+} from '../../common/protocol/records/consumer-protocol.ts'
+import { ByteWriter } from '../../common/protocol/writer.ts'
+import type { ErrorName } from '../../common/protocol/errors.ts'
 import { ConsumerGroupWords } from './consumer-group-words.ts'
 import { ScriptTimers } from './script-timers.ts'
 

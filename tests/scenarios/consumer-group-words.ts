@@ -10,8 +10,8 @@ import type {
   StoredCurrent,
   StoredGroup,
 } from '../../broker/coordinator/groups/state-records.ts'
-import { ByteReader } from '../../broker/protocol/reader.ts'
-import { ConsumerProtocolAssignment } from '../../broker/protocol/records/consumer-protocol.ts'
+import { ByteReader } from '../../common/protocol/reader.ts'
+import { ConsumerProtocolAssignment } from '../../common/protocol/records/consumer-protocol.ts'
 
 export class ConsumerGroupWords {
   /** The name of the topic with this id, if there is one. */

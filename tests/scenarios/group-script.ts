@@ -24,7 +24,7 @@ import type {
   Replies,
 } from '../../broker/coordinator/groups/messages.ts'
 import type { GroupStateRecord, StoredGroup } from '../../broker/coordinator/groups/state-records.ts'
-import type { ErrorName } from '../../broker/protocol/errors.ts'
+import type { ErrorName } from '../../common/protocol/errors.ts'
 import { ScriptTimers } from './script-timers.ts'
 
 type Options = ReadonlyMap<string, string>

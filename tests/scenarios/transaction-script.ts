@@ -34,7 +34,7 @@ import {
   decodeTransactionRecord,
   transactionRecord,
 } from '../../broker/coordinator/transactions/transaction-records.ts'
-import type { ErrorName } from '../../broker/protocol/errors.ts'
+import type { ErrorName } from '../../common/protocol/errors.ts'
 
 const ID = 'tx'
 

@@ -1,6 +1,6 @@
 /** Shows that each checker of the simulation reports its violations. The histories here are made by hand. */
 import { encodePartitionState, encodeTopic, partitionStateKey, topicKey } from '../../broker/metadata/keys.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { History, type Seen } from './history.ts'
 import { compareReplicas } from './replica-comparison.ts'
 import { StateRules } from './state-rules.ts'

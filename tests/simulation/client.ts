@@ -1,11 +1,11 @@
 /** A client of the simulated cluster. It asks any broker for the leaders, and waits only a short time for each answer. */
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import {
   type AnyApi,
   type DecodedResponse,
   type RequestToSend,
   ZERO_UUID,
-} from '../../broker/protocol/schema.ts'
+} from '../../common/protocol/schema.ts'
 import { Peer } from '../../broker/network/peer.ts'
 import type { Network } from '../../broker/network/network.ts'
 import { SimulatedProcess } from './simulated-process.ts'

@@ -1,7 +1,7 @@
 /** Finds the coordinators of groups and transactional ids as clients do, by asking any broker. */
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { type ErrorName, errorName } from '../../broker/protocol/errors.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../../broker/protocol/schema.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { type ErrorName, errorName } from '../../common/protocol/errors.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
 import type { Client } from './client.ts'
 import { pick } from './random.ts'
 import type { Story } from './story.ts'

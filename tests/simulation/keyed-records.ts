@@ -2,7 +2,7 @@
  * The records of compacted topics. Each record of a producer has one of a hundred keys, some frequent and some rare.
  * Every third record is a tombstone. A tombstone has no value, so a header holds the record's name.
  */
-import type { DecodedRecord, RecordToWrite } from '../../broker/protocol/record-codec.ts'
+import type { DecodedRecord, RecordToWrite } from '../../common/protocol/record-codec.ts'
 
 const KEYS = 100
 const TOMBSTONE_ONE_IN = 3

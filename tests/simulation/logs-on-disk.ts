@@ -1,5 +1,5 @@
 /** Reads the logs of partitions from the disks of a machine, whether or not a broker runs there. */
-import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../broker/protocol/record-batch.ts'
+import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../common/protocol/record-batch.ts'
 import { offsetOfFile } from '../../broker/storage/file-names.ts'
 import { MOVING_TO } from '../../broker/storage/directories/log-moves.ts'
 import path from 'node:path'

@@ -2,12 +2,12 @@
  * Does what operators do to a cluster in use: deletes a topic and creates another one with its name, deletes records,
  * moves replicas, and elects preferred leaders. The operator repeats each request until it has taken effect.
  */
-import { AlterPartitionReassignments } from '../../broker/protocol/apis/alter-partition-reassignments.ts'
-import { AlterReplicaLogDirs } from '../../broker/protocol/apis/alter-replica-log-dirs.ts'
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
-import { DeleteRecords } from '../../broker/protocol/apis/delete-records.ts'
-import { DeleteTopics } from '../../broker/protocol/apis/delete-topics.ts'
-import { ElectLeaders } from '../../broker/protocol/apis/elect-leaders.ts'
+import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
+import { AlterReplicaLogDirs } from '../../common/protocol/apis/alter-replica-log-dirs.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { DeleteRecords } from '../../common/protocol/apis/delete-records.ts'
+import { DeleteTopics } from '../../common/protocol/apis/delete-topics.ts'
+import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { targetOf } from '../../broker/metadata/reassignment.ts'
 import type { Client } from './client.ts'

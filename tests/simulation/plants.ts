@@ -5,7 +5,7 @@
 import { ClassicGroup } from '../../broker/coordinator/groups/classic-group.ts'
 import { Transaction } from '../../broker/coordinator/transactions/transaction.ts'
 import { topicKey } from '../../broker/metadata/keys.ts'
-import { BatchView } from '../../broker/protocol/record-batch.ts'
+import { BatchView } from '../../common/protocol/record-batch.ts'
 import { Partition } from '../../broker/replication/partition.ts'
 import { appendInfo, PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { NewestOffsets } from '../../broker/storage/cleaner/newest-offsets.ts'

@@ -1,5 +1,5 @@
 /** Compares the logs of the replicas of one partition, as the disks of their brokers hold them. */
-import { type BatchView, splitBatches } from '../../broker/protocol/record-batch.ts'
+import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
 import type { SegmentOnDisk } from './logs-on-disk.ts'
 import type { Story } from './story.ts'
 

@@ -2,7 +2,7 @@
  * One life of a process. While the process is paused (SIGSTOP), none of its code runs. Timers that end meanwhile fire
  * when it continues. After its death none of its code runs.
  */
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 import type { World } from './world.ts'
 
 /** The wall-clock time at which every world begins. */

@@ -27,7 +27,7 @@ import {
 } from '../../broker/metadata/store.ts'
 import { ImageFold } from '../../broker/metadata/image-fold.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
+import { silentLogger } from '../../common/runtime/logger.ts'
 
 export const QUORUM_HOST = 'quorum'
 const LATENCY_MS = { least: 0.2, most: 4 }

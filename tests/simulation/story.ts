@@ -1,6 +1,6 @@
 /** The story of a run, for people who examine a failure: the faults, and the last lines of the brokers' logs. */
 import { createHash } from 'node:crypto'
-import type { Logger } from '../../broker/runtime/logger.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 import type { World } from './world.ts'
 
 const MAX_LINES = 5_000

@@ -2,8 +2,8 @@
  * Makes each replica the leader in turn. The answers to a reader depend on the leader, because a leader has state
  * beside its log.
  */
-import { AlterPartitionReassignments } from '../../broker/protocol/apis/alter-partition-reassignments.ts'
-import { ElectLeaders } from '../../broker/protocol/apis/elect-leaders.ts'
+import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
+import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
 import type { Cluster } from './cluster.ts'
 import { pick } from './random.ts'
 

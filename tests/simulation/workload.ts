@@ -1,8 +1,8 @@
 /** The permanent load of clients: an idempotent producer and a consumer for each partition. */
-import { InitProducerId } from '../../broker/protocol/apis/init-producer-id.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { type ErrorName, errorName } from '../../broker/protocol/errors.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { InitProducerId } from '../../common/protocol/apis/init-producer-id.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { type ErrorName, errorName } from '../../common/protocol/errors.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import type { Client, Leader } from './client.ts'
 import { DAY_MS } from './clock-faults.ts'
 import { Consumer } from './consumer.ts'

@@ -2,9 +2,9 @@
  * Reads a log as a read_committed consumer does: it skips the records of the aborted transactions that it
  * gets with each fetch.
  */
-import { readEndMarker } from '../../broker/protocol/control-records.ts'
-import { type BatchView, splitBatches } from '../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../broker/protocol/record-codec.ts'
+import { readEndMarker } from '../../common/protocol/control-records.ts'
+import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 
 export interface CommittedRecord {

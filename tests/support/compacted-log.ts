@@ -2,12 +2,12 @@
  * A compacted log over files in memory, for tests of the cleaner. Tests write keyed records, and read them as
  * clients do.
  */
-import { encodeEndMarker, readEndMarker } from '../../broker/protocol/control-records.ts'
-import type { Codec } from '../../broker/protocol/compression.ts'
-import { type BatchView, splitBatches } from '../../broker/protocol/record-batch.ts'
-import { type DecodedRecord, decodeRecords, encodeBatch } from '../../broker/protocol/record-codec.ts'
-import { BrokerClock } from '../../broker/runtime/broker-clock.ts'
-import { silentLogger, type Logger } from '../../broker/runtime/logger.ts'
+import { encodeEndMarker, readEndMarker } from '../../common/protocol/control-records.ts'
+import type { Codec } from '../../common/protocol/compression.ts'
+import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
+import { type DecodedRecord, decodeRecords, encodeBatch } from '../../common/protocol/record-codec.ts'
+import { BrokerClock } from '../../common/runtime/broker-clock.ts'
+import { silentLogger, type Logger } from '../../common/runtime/logger.ts'
 import { LogCleaner } from '../../broker/storage/cleaner/log-cleaner.ts'
 import type { LogManager } from '../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 
-import { type BatchView, splitBatches } from '../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../broker/protocol/record-codec.ts'
+import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { type ActiveProducer, ProducerState } from '../../broker/storage/log/producer-state.ts'
 import type { AbortedTransaction } from '../../broker/storage/segment/transaction-index.ts'

@@ -3,7 +3,7 @@
  * removed and replaced segments, checkpoints, restarts. It records what the log must have when it is opened
  * again, even in the middle of a step.
  */
-import { BatchView, splitBatches } from '../../broker/protocol/record-batch.ts'
+import { BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
 import type { LogManager } from '../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import type { ActiveProducer } from '../../broker/storage/log/producer-state.ts'
@@ -12,7 +12,7 @@ import type { CrashingFiles } from './crashing-files.ts'
 import { openLogs, smallSegments, TOPIC_ID } from './log-scene.ts'
 import { ManualClock } from './manual-clock.ts'
 import { marker, producerBatch } from './transactions.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 
 export const CRASH_DIRECTORY = '/logs'
 const IDEMPOTENT = [1, 2]

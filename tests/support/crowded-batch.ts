@@ -4,9 +4,9 @@
  */
 import zlib from 'node:zlib'
 
-import type { Codec } from '../../broker/protocol/compression.ts'
-import { splitBatches, withCodec } from '../../broker/protocol/record-batch.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import type { Codec } from '../../common/protocol/compression.ts'
+import { splitBatches, withCodec } from '../../common/protocol/record-batch.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 
 type Packed = Exclude<Codec, 'none'>
 

@@ -1,6 +1,6 @@
 /** Decoded Fetch requests. Every field has the value that a plain consumer of one topic would send. */
-import type { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { type RequestOf, ZERO_UUID } from '../../broker/protocol/schema.ts'
+import type { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { type RequestOf, ZERO_UUID } from '../../common/protocol/schema.ts'
 
 export type FetchRequest = RequestOf<typeof Fetch>
 export type AskedPartition = FetchRequest['topics'][number]['partitions'][number]

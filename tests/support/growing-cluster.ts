@@ -3,7 +3,7 @@
  * Its quorum has members, as etcd counts them. Its partitions move when brokers are asked to move them.
  */
 import { brokerIdsOf, brokerOfFolder, isBrokerOf } from '../../broker/config/node-brokers.ts'
-import { parseProperties } from '../../broker/config/properties-file.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import {
   brokerKey,
   encodeConfigs,
@@ -38,7 +38,7 @@ import {
   USER,
 } from '../../provision/commands/host-layout.ts'
 import { processesOf } from '../../provision/plan/plan.ts'
-import type { DiskUse, SettingsToAlter } from '../../tools/broker-admin.ts'
+import type { DiskUse, SettingsToAlter } from '../../provision/on-host/broker-admin.ts'
 import { encodedBroker } from './fake-brokers.ts'
 import { MachineInMemory, same, valuesOf, type Fate } from './machine-in-memory.ts'
 import { CLUSTER_FILE, ProvisioningTrial, type Wanted } from './provisioning-trial.ts'

@@ -1,9 +1,9 @@
 /** Opens log managers for storage tests, over given files and with one log directory. */
 import { loadConfig } from '../../broker/config/config.ts'
-import { encodeBatch, type DecodedRecord, decodeRecords } from '../../broker/protocol/record-codec.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
-import { systemClock } from '../../broker/runtime/clock.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
+import { encodeBatch, type DecodedRecord, decodeRecords } from '../../common/protocol/record-codec.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
+import { silentLogger } from '../../common/runtime/logger.ts'
 import type { MeasureSpace } from '../../broker/storage/disk-space.ts'
 import type { Files } from '../../broker/storage/files.ts'
 import { LogManager, type LogManagerOptions } from '../../broker/storage/directories/log-manager.ts'

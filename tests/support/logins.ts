@@ -1,6 +1,6 @@
 /** Settings and users for tests with SASL. */
 import type { ConnectionOptions } from 'node:tls'
-import type { ClientLogin, PasswordLogin } from '../../broker/security/sasl/client.ts'
+import type { ClientLogin, PasswordLogin } from '../../common/security/log-in.ts'
 
 export interface ClientSecurity {
   readonly tls?: ConnectionOptions | undefined

@@ -1,8 +1,8 @@
 /** Makes the longest requests that the broker takes, from the tables of the APIs: one for each array of each API. */
 import { type Route, ROUTES } from '../../broker/handlers/registry.ts'
-import type { FieldTable, StructTable } from '../../broker/protocol/kinds.ts'
-import type { AnyApi } from '../../broker/protocol/schema.ts'
-import { includesVersion } from '../../broker/protocol/versions.ts'
+import type { FieldTable, StructTable } from '../../common/protocol/kinds.ts'
+import type { AnyApi } from '../../common/protocol/schema.ts'
+import { includesVersion } from '../../common/protocol/versions.ts'
 
 export interface LongestRequest {
   /** The API and the way to the array, such as `ElectLeaders topicPartitions.partitions`. */

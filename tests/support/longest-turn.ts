@@ -4,7 +4,7 @@
  */
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Turn } from '../../broker/runtime/loop-turns.ts'
+import type { Turn } from '../../common/runtime/loop-turns.ts'
 import type { BrokerProcess } from './start-broker.ts'
 import { waitUntil } from './wait-until.ts'
 

@@ -17,7 +17,7 @@ import {
   encodeTopic,
 } from '../../broker/metadata/keys.ts'
 import { appendAudit } from '../../provision/commands/audit.ts'
-import { certificatesIn } from '../../broker/runtime/pem.ts'
+import { certificatesIn } from '../../common/runtime/pem.ts'
 import { lookAtAddresses, lookForBlocked } from '../../provision/commands/addresses.ts'
 import { READ_LIST } from '../../provision/cluster/unsecured-clients.ts'
 import { takeBackup } from '../../provision/commands/backups.ts'
@@ -87,7 +87,7 @@ export class Fate {
   readonly overrides = new Map<string, string>()
   anonymousHasRights = false
 
-  /** Does what tools/broker-admin.ts asks of the brokers. */
+  /** Does what provision/on-host/broker-admin.ts asks of the brokers. */
   askBrokers([verb, , key]: readonly string[], input: string): void {
     if (verb === 'elect-preferred') this.leaders.clear()
     if (verb === 'set') this.overrides.set(key!, input)

@@ -1,5 +1,5 @@
 /** A clock that stands still until the test moves it. Timers fire in the order of their time. */
-import type { Clock } from '../../broker/runtime/clock.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
 
 interface Timer {
   readonly atMs: number

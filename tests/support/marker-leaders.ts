@@ -3,9 +3,9 @@
  * as the test says.
  */
 import type { BrokerChannels } from '../../broker/coordinator/broker-channels.ts'
-import type { WriteTxnMarkers } from '../../broker/protocol/apis/write-txn-markers.ts'
-import { errorCode, type ErrorName } from '../../broker/protocol/errors.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../../broker/protocol/schema.ts'
+import type { WriteTxnMarkers } from '../../common/protocol/apis/write-txn-markers.ts'
+import { errorCode, type ErrorName } from '../../common/protocol/errors.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
 
 type Request = RequestToSend<typeof WriteTxnMarkers>
 

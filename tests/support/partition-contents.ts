@@ -2,11 +2,11 @@
  * All that a test can ask of a partition, either from a broker by its protocol or from a log that is open
  * here. Tests compare the two.
  */
-import { DescribeProducers } from '../../broker/protocol/apis/describe-producers.ts'
-import { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { ListOffsets } from '../../broker/protocol/apis/list-offsets.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../broker/protocol/record-codec.ts'
+import { DescribeProducers } from '../../common/protocol/apis/describe-producers.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import type { ActiveProducer } from '../../broker/storage/log/producer-state.ts'
 import type { PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import type { TestClient } from './test-client.ts'

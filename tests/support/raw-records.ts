@@ -1,7 +1,7 @@
 /** Records and batches that no client library would make, byte by byte. */
-import { type Codec, compress } from '../../broker/protocol/compression.ts'
-import { crc32c } from '../../broker/protocol/crc32c.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { type Codec, compress } from '../../common/protocol/compression.ts'
+import { crc32c } from '../../common/protocol/crc32c.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 
 export interface RawRecord {
   readonly attributes?: number

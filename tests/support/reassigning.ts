@@ -1,7 +1,7 @@
 /** Reassigns partitions of a cluster through the brokers' own protocol, and reports the progress. */
-import { AlterPartitionReassignments } from '../../broker/protocol/apis/alter-partition-reassignments.ts'
-import { ListPartitionReassignments } from '../../broker/protocol/apis/list-partition-reassignments.ts'
-import { errorName } from '../../broker/protocol/errors.ts'
+import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
+import { ListPartitionReassignments } from '../../common/protocol/apis/list-partition-reassignments.ts'
+import { errorName } from '../../common/protocol/errors.ts'
 import { waitUntil } from './wait-until.ts'
 import type { WireClient } from './wire-client.ts'
 

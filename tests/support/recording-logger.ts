@@ -1,5 +1,5 @@
 /** A logger that keeps its lines, for tests of what brokers log. */
-import type { Logger } from '../../broker/runtime/logger.ts'
+import type { Logger } from '../../common/runtime/logger.ts'
 
 export interface RecordedLine {
   readonly level: 'error' | 'warn' | 'info'

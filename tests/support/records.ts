@@ -1,8 +1,8 @@
 /** Record batches for tests: as a client sends them, and read back as text. */
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
-import { type BatchOptions, decodeRecords, encodeBatch } from '../../broker/protocol/record-codec.ts'
-import type { RecordsToSend } from '../../broker/protocol/kinds.ts'
-import { inMemory } from '../../broker/protocol/writer.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { type BatchOptions, decodeRecords, encodeBatch } from '../../common/protocol/record-codec.ts'
+import type { RecordsToSend } from '../../common/protocol/kinds.ts'
+import { inMemory } from '../../common/protocol/writer.ts'
 
 /** One batch whose records have these values. The default timestamp is now. */
 export function batchOfTexts(

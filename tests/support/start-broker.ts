@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
-import { formatProperties } from '../../broker/config/properties-file.ts'
+import { formatProperties } from '../../common/properties/properties-file.ts'
 import { LOOPBACK, type Place } from './place.ts'
 
 const CHECKOUT = path.resolve(import.meta.dirname, '../..')

@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { readClusterState } from '../../tools/cluster-state.ts'
+import { readClusterState } from '../../provision/on-host/cluster-state.ts'
 import type { Place } from './place.ts'
 import { type BrokerOptions, type BrokerProcess, type Exit, startBroker } from './start-broker.ts'
 import { stopOutsideOfCommits } from './stop-outside-of-commits.ts'

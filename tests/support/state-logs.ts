@@ -4,9 +4,9 @@
  * at once, unless a test says otherwise.
  */
 import type { StatePartition, StateReplicas } from '../../broker/coordinator/state-topic.ts'
-import { type ErrorName, KafkaError } from '../../broker/protocol/errors.ts'
-import { splitBatches, stampBatch } from '../../broker/protocol/record-batch.ts'
-import { decodeRecords, type DecodedRecord } from '../../broker/protocol/record-codec.ts'
+import { type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
+import { splitBatches, stampBatch } from '../../common/protocol/record-batch.ts'
+import { decodeRecords, type DecodedRecord } from '../../common/protocol/record-codec.ts'
 import type { ProgressListener } from '../../broker/replication/partition.ts'
 import type { LeadershipChange } from '../../broker/replication/replica-manager.ts'
 import { storageConfig } from './log-scene.ts'

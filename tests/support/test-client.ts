@@ -5,12 +5,12 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { FrameReader } from '../../broker/protocol/frame-reader.ts'
-import { finishFrame, startFrame } from '../../broker/protocol/frame.ts'
-import { decodeResponseHeader, encodeRequestHeader } from '../../broker/protocol/headers.ts'
-import { ByteReader } from '../../broker/protocol/reader.ts'
-import type { AnyApi, DecodedResponse, RequestToSend } from '../../broker/protocol/schema.ts'
-import { type ClientLogin, logIn } from '../../broker/security/sasl/client.ts'
+import { FrameReader } from '../../common/protocol/frame-reader.ts'
+import { finishFrame, startFrame } from '../../common/protocol/frame.ts'
+import { decodeResponseHeader, encodeRequestHeader } from '../../common/protocol/headers.ts'
+import { ByteReader } from '../../common/protocol/reader.ts'
+import type { AnyApi, DecodedResponse, RequestToSend } from '../../common/protocol/schema.ts'
+import { type ClientLogin, logIn } from '../../common/security/log-in.ts'
 import type { ClientSecurity } from './logins.ts'
 
 const TIMEOUT_MS = 120_000

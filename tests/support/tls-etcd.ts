@@ -5,8 +5,8 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { CertificateFiles } from '../../broker/runtime/certificate-files.ts'
-import { silentLogger } from '../../broker/runtime/logger.ts'
+import { CertificateFiles } from '../../common/runtime/certificate-files.ts'
+import { silentLogger } from '../../common/runtime/logger.ts'
 import { issueLeaf, makeAuthority, type KeyAndCertificate } from '../../provision/certificates/x509.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,7 +1,7 @@
 /** The addresses to which a broker sends its clients. */
-import { DescribeCluster } from '../../broker/protocol/apis/describe-cluster.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { Metadata } from '../../broker/protocol/apis/metadata.ts'
+import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { TestClient } from './test-client.ts'
 import { waitUntil } from './wait-until.ts'
 

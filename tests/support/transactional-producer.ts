@@ -2,13 +2,13 @@
  * A transactional producer of transaction version 2, made of single requests. It repeats each request while
  * the brokers' errors are retriable. A test can therefore take brokers down between any two requests.
  */
-import { EndTxn } from '../../broker/protocol/apis/end-txn.ts'
-import { Fetch } from '../../broker/protocol/apis/fetch.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { InitProducerId } from '../../broker/protocol/apis/init-producer-id.ts'
-import { Produce } from '../../broker/protocol/apis/produce.ts'
-import { type ErrorName, errorName } from '../../broker/protocol/errors.ts'
-import { splitBatches } from '../../broker/protocol/record-batch.ts'
+import { EndTxn } from '../../common/protocol/apis/end-txn.ts'
+import { Fetch } from '../../common/protocol/apis/fetch.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { InitProducerId } from '../../common/protocol/apis/init-producer-id.ts'
+import { Produce } from '../../common/protocol/apis/produce.ts'
+import { type ErrorName, errorName } from '../../common/protocol/errors.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
 import { committedIn } from './committed-reader.ts'
 import { producerBatch } from './transactions.ts'
 import { waitUntil } from './wait-until.ts'

@@ -1,6 +1,6 @@
 /** Batches of transactional producers and the markers that end their transactions, for storage tests. */
-import { encodeEndMarker } from '../../broker/protocol/control-records.ts'
-import { encodeBatch } from '../../broker/protocol/record-codec.ts'
+import { encodeEndMarker } from '../../common/protocol/control-records.ts'
+import { encodeBatch } from '../../common/protocol/record-codec.ts'
 
 const TIMESTAMP = 1_700_000_000_000
 

@@ -1,8 +1,8 @@
 /** One broker that coordinates groups or transactions, and a client of it, for the tests of a file. */
-import { CreateTopics } from '../../broker/protocol/apis/create-topics.ts'
-import { FindCoordinator } from '../../broker/protocol/apis/find-coordinator.ts'
-import { ListGroups } from '../../broker/protocol/apis/list-groups.ts'
-import { ListTransactions } from '../../broker/protocol/apis/list-transactions.ts'
+import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { ListGroups } from '../../common/protocol/apis/list-groups.ts'
+import { ListTransactions } from '../../common/protocol/apis/list-transactions.ts'
 import { type BrokerProcess, startBroker } from './start-broker.ts'
 import { TestClient } from './test-client.ts'
 import { waitUntil } from './wait-until.ts'

@@ -12,7 +12,7 @@
  * and assignment. It begins when PreparingRebalance ends. Rules: KIP-345 (static members), KIP-394 (member ids
  * first), KIP-134 (initial delay), KIP-559 (protocol in answers), KIP-814 (static leaders skip the assignment).
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import { failedHeartbeat } from './consumer/heartbeats.ts'
 import {
   changesTheGroup,

@@ -9,11 +9,11 @@ import {
   GroupMetadataKey,
   GroupMetadataValue,
   OffsetCommitKey,
-} from '../../protocol/records/group-records.ts'
-import { ByteReader } from '../../protocol/reader.ts'
-import type { Encodable, Fields, Message } from '../../protocol/schema.ts'
-import { ByteWriter } from '../../protocol/writer.ts'
-import type { PlainRecord } from '../../protocol/plain-batch.ts'
+} from '../../../common/protocol/records/group-records.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import type { Encodable, Fields, Message } from '../../../common/protocol/schema.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
+import type { PlainRecord } from '../../../common/protocol/plain-batch.ts'
 import { decodeConsumerRecord, encodeConsumerRecord } from './consumer/records.ts'
 import { decodeOffsetValue, OFFSET_KEY, type OffsetValue } from './offset-records.ts'
 import type { GroupStateRecord, StoredGroup } from './state-records.ts'

@@ -2,11 +2,11 @@
  * Serves the groups of one partition of `__consumer_offsets` while this broker leads it. It has their state machines
  * and their committed offsets.
  */
-import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
-import { PlainBatch, type PlainRecord } from '../../protocol/plain-batch.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
-import { Turns } from '../../runtime/event-loop.ts'
+import { type ErrorName, KafkaError } from '../../../common/protocol/errors.ts'
+import { PlainBatch, type PlainRecord } from '../../../common/protocol/plain-batch.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import { Turns } from '../../../common/runtime/event-loop.ts'
 import type { AppendState, StateProducer } from '../state-writer.ts'
 import type { StateOwner } from '../state-topic.ts'
 import { ClassicGroup } from './classic-group.ts'

@@ -2,7 +2,7 @@
  * The named timers of a group. Every sign of life moves the end of a member's session. To keep that cheap, a timer
  * that is moved to a later time is not replaced: it fires at its old time and then waits for the rest.
  */
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 
 interface Timer {
   /** When the timer is due, and when the underlying clock timer fires next. Both by the monotonic clock. */

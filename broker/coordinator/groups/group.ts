@@ -2,7 +2,7 @@
  * The state machine of a group that can change its kind. It is either a classic group or a consumer group. It changes
  * when a member of the other protocol joins an empty group, and during a migration (`migration.ts`).
  */
-import { KafkaError } from '../../protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { ClassicGroup } from './classic-group.ts'
 import { ConsumerGroup } from './consumer/consumer-group.ts'
 import { checkHeartbeat } from './consumer/heartbeat-rules.ts'

@@ -2,9 +2,9 @@
  * Runs the state machine of one group: carries out its actions with the clock, the log and the waiting clients. Each
  * message is processed within one turn of the event loop, so the group needs no queue.
  */
-import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import { type ErrorName, KafkaError } from '../../../common/protocol/errors.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { FoundTopics } from './consumer/topic-regexes.ts'

@@ -3,7 +3,7 @@
  * sign of life in every session, the return of a new member that got its id first (KIP-394), and a SyncGroup request
  * in every generation.
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { JoinMessage, SyncReply } from './messages.ts'
 import type { Outbox } from './outbox.ts'
 import { failedJoin, failedSync, type Member, newMember, NO_ASSIGNMENT, type Roster } from './roster.ts'

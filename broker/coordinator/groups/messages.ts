@@ -4,7 +4,7 @@
  * In: requests of members, timers that have fired, and the outcome of a store. Out: replies, timers and stores. A
  * reply has the `ticket` of its request; the live group knows which client waits for it.
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { TopicPartitions } from './consumer/assignment.ts'
 import type { GroupStateRecord } from './state-records.ts'
 

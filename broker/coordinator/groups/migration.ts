@@ -3,9 +3,9 @@
  * group when the first consumer-protocol member joins. A consumer group becomes a classic group when the last one
  * leaves. Members keep their ids, their partitions and their protocol.
  */
-import { KafkaError } from '../../protocol/errors.ts'
-import { ByteReader } from '../../protocol/reader.ts'
-import { ConsumerProtocolAssignment } from '../../protocol/records/consumer-protocol.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import { ConsumerProtocolAssignment } from '../../../common/protocol/records/consumer-protocol.ts'
 import { type Assignment, withEpoch } from './consumer/assignment.ts'
 import { CONSUMER_PROTOCOL_TYPE, encodeAssignment } from './consumer/classic-requests.ts'
 import { type ClassicMembership, type ConsumerMember, newMember } from './consumer/member.ts'

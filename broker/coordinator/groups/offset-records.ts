@@ -10,13 +10,13 @@
  */
 // The global Buffer is a getter. Called for each string, it would take longer than the string operation itself.
 import { Buffer } from 'node:buffer'
-import { contentOf, PlainBatch } from '../../protocol/plain-batch.ts'
-import { ByteReader } from '../../protocol/reader.ts'
-import { OffsetCommitKey, OffsetCommitValue } from '../../protocol/records/group-records.ts'
-import { ZERO_UUID } from '../../protocol/schema.ts'
-import { sizeOfBytes, sizeOfUnsignedVarint, sizeOfVarlong } from '../../protocol/varints.ts'
-import { writeInt32 } from '../../protocol/int64.ts'
-import { ByteWriter, writeInt64 } from '../../protocol/writer.ts'
+import { contentOf, PlainBatch } from '../../../common/protocol/plain-batch.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import { OffsetCommitKey, OffsetCommitValue } from '../../../common/protocol/records/group-records.ts'
+import { ZERO_UUID } from '../../../common/protocol/schema.ts'
+import { sizeOfBytes, sizeOfUnsignedVarint, sizeOfVarlong } from '../../../common/protocol/varints.ts'
+import { writeInt32 } from '../../../common/protocol/int64.ts'
+import { ByteWriter, writeInt64 } from '../../../common/protocol/writer.ts'
 import type { CommittedOffset, TopicPartition } from './offsets.ts'
 
 export const OFFSET_KEY = 1

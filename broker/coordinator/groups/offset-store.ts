@@ -2,8 +2,8 @@
  * Stores the committed offsets of all groups in one partition of `__consumer_offsets`, including those that wait for
  * the end of a transaction.
  */
-import { KafkaError } from '../../protocol/errors.ts'
-import type { PlainRecord } from '../../protocol/plain-batch.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { PlainRecord } from '../../../common/protocol/plain-batch.ts'
 import type { AppendState, StateProducer } from '../state-writer.ts'
 import type { GroupRecord } from './group-records.ts'
 import { offsetBatch, type OffsetValue } from './offset-records.ts'

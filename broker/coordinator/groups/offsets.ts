@@ -2,7 +2,7 @@
  * Holds the committed offsets of one group, by topic and partition. It has only offsets that are safely in the log.
  * Of two commits the later one in the log wins, in whatever order their stores complete.
  */
-import { ZERO_UUID } from '../../protocol/schema.ts'
+import { ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { PendingOffsets } from './pending-offsets.ts'
 
 export interface TopicPartition {

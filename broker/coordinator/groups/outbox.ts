@@ -1,5 +1,5 @@
 /** Collects the actions of a state machine's step, and remembers what to do when a store is done. */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { Action, Replies, Ticket } from './messages.ts'
 import type { GroupStateRecord } from './state-records.ts'
 

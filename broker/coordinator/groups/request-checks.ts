@@ -1,7 +1,7 @@
 /**
  * The rules of classic groups: which requests a group refuses, and with which error. These functions change nothing.
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { CommitMessage, HeartbeatMessage, JoinMessage, SyncMessage } from './messages.ts'
 import { sameProtocols } from './protocol-selection.ts'
 import type { Member, Roster } from './roster.ts'

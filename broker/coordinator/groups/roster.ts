@@ -4,7 +4,7 @@
  * Members are in the order in which they joined. They are found by member id, and static members also by instance id.
  * A member either waits for an answer (`joinTicket`, `syncTicket`) or has a running session timer.
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { JoinMessage, JoinReply, MemberIdentity, Protocol, SyncReply, Ticket } from './messages.ts'
 import { selectProtocol } from './protocol-selection.ts'
 import type { StoredGroup } from './state-records.ts'

@@ -11,9 +11,9 @@ import type {
   ConsumerGroupRegularExpressionValue,
   ConsumerGroupTargetAssignmentMemberValue,
   ConsumerGroupTargetAssignmentMetadataValue,
-} from '../../protocol/records/consumer-group-records.ts'
-import type { GroupMetadataValue } from '../../protocol/records/group-records.ts'
-import type { DecodedMessage } from '../../protocol/schema.ts'
+} from '../../../common/protocol/records/consumer-group-records.ts'
+import type { GroupMetadataValue } from '../../../common/protocol/records/group-records.ts'
+import type { DecodedMessage } from '../../../common/protocol/schema.ts'
 
 /** A classic group as it is stored in `__consumer_offsets`. */
 export type StoredGroup = DecodedMessage<typeof GroupMetadataValue>

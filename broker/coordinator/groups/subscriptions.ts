@@ -1,7 +1,7 @@
 /** Finds the topics that members of a classic group read, from the subscriptions in their protocol metadata. */
-import { ByteReader } from '../../protocol/reader.ts'
-import { ConsumerProtocolSubscription } from '../../protocol/records/consumer-protocol.ts'
-import type { DecodedMessage } from '../../protocol/schema.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import { ConsumerProtocolSubscription } from '../../../common/protocol/records/consumer-protocol.ts'
+import type { DecodedMessage } from '../../../common/protocol/schema.ts'
 import type { Protocol } from './messages.ts'
 import type { Roster } from './roster.ts'
 

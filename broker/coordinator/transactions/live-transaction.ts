@@ -3,9 +3,9 @@
  * partitions and the waiting clients. A request waits for its record to be stored, and the append timeout limits that
  * wait.
  */
-import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import { type ErrorName, KafkaError } from '../../../common/protocol/errors.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { MarkerOutcome } from './marker-job.ts'
 import type { Action, Message, Reply, Request, Ticket } from './messages.ts'
 import type { Transaction } from './transaction.ts'

@@ -7,11 +7,11 @@
  * broker no longer coordinates the transaction.
  */
 import type { ClusterMetadata } from '../../metadata/cluster-metadata.ts'
-import { WriteTxnMarkers } from '../../protocol/apis/write-txn-markers.ts'
-import { type ErrorName, errorName } from '../../protocol/errors.ts'
-import type { DecodedResponse, RequestToSend } from '../../protocol/schema.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import { WriteTxnMarkers } from '../../../common/protocol/apis/write-txn-markers.ts'
+import { type ErrorName, errorName } from '../../../common/protocol/errors.ts'
+import type { DecodedResponse, RequestToSend } from '../../../common/protocol/schema.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { BrokerChannels } from '../broker-channels.ts'
 import { MarkerJob, type MarkerOutcome, type TransactionEnd } from './marker-job.ts'
 import { RequestBatches } from './request-batches.ts'

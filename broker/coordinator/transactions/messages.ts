@@ -5,7 +5,7 @@
  * replies, stores, markers to send, and a retry timer. A reply has the `ticket` of its request; the live transaction
  * knows which client waits for it.
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type {
   AddPartitionsRequest,
   EndTransactionRequest,

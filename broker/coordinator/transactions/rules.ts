@@ -6,7 +6,7 @@
  * CONCURRENT_TRANSACTIONS and retries. That holds for any producer id and epoch: a producer may already know its next
  * id and use it before the metadata has it.
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { EndMessage, InitMessage } from './messages.ts'
 import type { ProducerIdAndEpoch } from './requests.ts'
 import { HIGHEST_GIVEN_EPOCH, isEpochExhausted, type TransactionMetadata } from './transaction-metadata.ts'

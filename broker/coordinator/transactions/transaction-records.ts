@@ -3,10 +3,13 @@
  * transactional id. The value has version 1, whose tagged fields come from KIP-890; version 0 can also be read. A
  * null value deletes the id.
  */
-import type { PlainRecord } from '../../protocol/plain-batch.ts'
-import { TransactionLogKey, TransactionLogValue } from '../../protocol/records/transaction-records.ts'
-import { ByteReader } from '../../protocol/reader.ts'
-import { ByteWriter } from '../../protocol/writer.ts'
+import type { PlainRecord } from '../../../common/protocol/plain-batch.ts'
+import {
+  TransactionLogKey,
+  TransactionLogValue,
+} from '../../../common/protocol/records/transaction-records.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import type { PartitionsByTopic, TransactionVersion } from './requests.ts'
 import { TRANSACTION_STATES, type TransactionMetadata } from './transaction-metadata.ts'
 

@@ -8,7 +8,7 @@
  * The record with PrepareCommit or PrepareAbort decides the outcome of a transaction. After that the transaction can
  * only be completed, by this coordinator or by the next one, which sends all markers again.
  */
-import type { ErrorName } from '../../protocol/errors.ts'
+import type { ErrorName } from '../../../common/protocol/errors.ts'
 import type { Action, AddMessage, EndMessage, InitMessage, Message, Reply, Ticket } from './messages.ts'
 import { includes, type ProducerIdAndEpoch, type TopicPartition, union } from './requests.ts'
 import { checkProducer, type Initialization, judgeEnd, judgeInit } from './rules.ts'

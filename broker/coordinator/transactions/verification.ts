@@ -7,10 +7,10 @@
  * which has one transaction per transactional id.
  */
 import type { ClusterMetadata } from '../../metadata/cluster-metadata.ts'
-import { AddPartitionsToTxn } from '../../protocol/apis/add-partitions-to-txn.ts'
-import { type ErrorName, errorName, KafkaError } from '../../protocol/errors.ts'
-import type { RequestToSend } from '../../protocol/schema.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import { AddPartitionsToTxn } from '../../../common/protocol/apis/add-partitions-to-txn.ts'
+import { type ErrorName, errorName, KafkaError } from '../../../common/protocol/errors.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { BrokerChannels } from '../broker-channels.ts'
 import { partitionOfKey } from '../java-hash.ts'
 import { TRANSACTIONS_TOPIC } from '../transaction-coordinator.ts'

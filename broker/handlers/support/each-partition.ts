@@ -2,8 +2,8 @@
  * Helpers for requests with many partitions. If one partition fails, its error becomes an error code in the response,
  * and the other partitions succeed. Unexpected errors are logged with their stack and become UNKNOWN_SERVER_ERROR.
  */
-import { KafkaError } from '../../protocol/errors.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 
 /**
  * Returns the error for the client. An error that is not a KafkaError is unexpected, so it is logged; `fields` say

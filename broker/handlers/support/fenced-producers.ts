@@ -1,5 +1,5 @@
 /** Older clients do not know PRODUCER_FENCED (KIP-588), so they get INVALID_PRODUCER_EPOCH. */
-import { KafkaError } from '../../protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 
 /** Runs `action`. If the client does not know PRODUCER_FENCED, this error becomes INVALID_PRODUCER_EPOCH. */
 export async function fencedAs<T>(knowsFenced: boolean, action: () => Promise<T>): Promise<T> {

@@ -6,8 +6,8 @@
  * does not, another thread reads the data ahead. Large responses are read in several turns of the event loop.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { KafkaError } from '../../protocol/errors.ts'
-import { ZERO_UUID } from '../../protocol/schema.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { ZERO_UUID } from '../../../common/protocol/schema.ts'
 import type { FetchingReplica } from '../../replication/leadership.ts'
 import { type FetchedRecords, readNothing } from '../../replication/partition-read.ts'
 import type { Partition } from '../../replication/partition.ts'

@@ -19,11 +19,16 @@
  * A session belongs to the user who began it. For all other users it does not exist.
  */
 import type { Config } from '../../config/config.ts'
-import type { Fetch } from '../../protocol/apis/fetch.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import { epochAfter, FULL, FULL_WITHOUT_SESSION, NO_SESSION } from '../../protocol/fetch-session-epochs.ts'
-import type { RequestOf } from '../../protocol/schema.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Fetch } from '../../../common/protocol/apis/fetch.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import {
+  epochAfter,
+  FULL,
+  FULL_WITHOUT_SESSION,
+  NO_SESSION,
+} from '../../../common/protocol/fetch-session-epochs.ts'
+import type { RequestOf } from '../../../common/protocol/schema.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import type { Identity } from '../../security/access.ts'
 import { type FetchTarget, FetchTargets } from './fetch-targets.ts'
 

@@ -12,8 +12,8 @@
  * A target listens to its partition while it is at rest, and while a fetch waits. The first change ends the rest. So
  * a target that no client fetches hears of one change at most.
  */
-import type { Fetch } from '../../protocol/apis/fetch.ts'
-import type { RequestOf } from '../../protocol/schema.ts'
+import type { Fetch } from '../../../common/protocol/apis/fetch.ts'
+import type { RequestOf } from '../../../common/protocol/schema.ts'
 import type { Partition, ProgressListener } from '../../replication/partition.ts'
 
 type Request = RequestOf<typeof Fetch>

@@ -1,5 +1,5 @@
 /** The isolation level of Fetch and ListOffsets: which records of transactions a consumer sees (KIP-98). */
-import { KafkaError } from '../../protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1

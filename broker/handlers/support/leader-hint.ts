@@ -3,7 +3,7 @@
  * Produce (v10) and Fetch (v12, v16) have the tagged fields currentLeader and nodeEndpoints for this.
  */
 import { endpointOf } from '../../metadata/endpoints.ts'
-import type { KafkaError } from '../../protocol/errors.ts'
+import type { KafkaError } from '../../../common/protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
 
 export interface LeaderHint {

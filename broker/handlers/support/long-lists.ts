@@ -5,7 +5,7 @@
  * A name of a few bytes can ask for an answer of megabytes, and a request can repeat it. So each answer is weighed.
  * The weights decide when other work gets a turn, and when the broker gives up the request (request-budget.ts).
  */
-import { ownTurn } from '../../protocol/steps.ts'
+import { ownTurn } from '../../../common/protocol/steps.ts'
 import type { RequestBudget } from './request-budget.ts'
 
 /** A small answer takes up to ten microseconds, most of all if it is an error. */

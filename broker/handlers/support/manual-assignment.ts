@@ -1,6 +1,6 @@
 /** Checks replicas that the client has chosen. */
 import { type BrokersOnNodes, whyNotApart } from '../../metadata/nodes.ts'
-import { KafkaError } from '../../protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 
 interface PartitionAssignment {
   readonly partitionIndex: number

@@ -4,7 +4,7 @@
  */
 import type { OffsetToCommit } from '../../coordinator/groups/offset-store.ts'
 import type { TopicImage } from '../../metadata/image.ts'
-import { type ErrorName, errorCode } from '../../protocol/errors.ts'
+import { type ErrorName, errorCode } from '../../../common/protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
 
 export interface AskedPartition {

@@ -2,7 +2,7 @@
 import { endpointOf } from '../../metadata/endpoints.ts'
 import type { PartitionImage } from '../../metadata/image.ts'
 import { offlineReplicasOf } from '../../metadata/unavailable-replicas.ts'
-import { errorCode } from '../../protocol/errors.ts'
+import { errorCode } from '../../../common/protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
 
 export interface PartitionView {

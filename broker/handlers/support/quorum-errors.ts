@@ -1,7 +1,7 @@
 /** The deadline and the errors of changes that need the metadata quorum. */
 import { StoreFullError, StoreUnavailableError } from '../../metadata/store.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 
 /** The time until which a client waits for its response. */
 export class Deadline {

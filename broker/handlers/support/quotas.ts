@@ -14,9 +14,9 @@ import type { Config } from '../../config/config.ts'
 import { quotaKey, type QuotaEntityType } from '../../metadata/client-quotas.ts'
 import type { ClusterMetadata } from '../../metadata/cluster-metadata.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import { throttleMs, TokenBucket, WindowedRate } from '../../runtime/windowed-rate.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import { throttleMs, TokenBucket, WindowedRate } from '../../../common/runtime/windowed-rate.ts'
 import type { Identity } from '../../security/access.ts'
 
 const SECOND_MS = 1000

@@ -4,8 +4,8 @@
  * and finished responses, count in network/request-memory.ts.
  */
 import { getHeapStatistics } from 'node:v8'
-import { KafkaError } from '../../protocol/errors.ts'
-import type { Steps } from '../../protocol/steps.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { Steps } from '../../../common/protocol/steps.ts'
 
 const MiB = 2 ** 20
 const MAX_BYTES = getHeapStatistics().heap_size_limit / 4

@@ -8,8 +8,8 @@ import {
   type Operation,
   OPERATION_CODES,
   type ResourceType,
-} from '../../protocol/acl-codes.ts'
-import { type ErrorName, KafkaError, shortened } from '../../protocol/errors.ts'
+} from '../../../common/protocol/acl-codes.ts'
+import { type ErrorName, KafkaError, shortened } from '../../../common/protocol/errors.ts'
 import { FULL_ACCESS } from '../../security/access.ts'
 import type { RequestContext } from '../context.ts'
 import { visitEach } from './long-lists.ts'

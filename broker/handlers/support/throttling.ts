@@ -1,5 +1,5 @@
 /** Applies a client's quotas to one request. */
-import { Produce } from '../../protocol/apis/produce.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
 import type { RequestContext } from '../context.ts'
 import type { Route } from '../registry.ts'
 import { hasOnCluster } from './rights.ts'

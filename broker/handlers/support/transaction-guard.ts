@@ -5,7 +5,7 @@
  *
  * If more batches of the producer arrive meanwhile, they wait for this answer too, and are appended in their order.
  */
-import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
+import { type ErrorName, KafkaError } from '../../../common/protocol/errors.ts'
 import type { Partition } from '../../replication/partition.ts'
 import {
   type Beginning,

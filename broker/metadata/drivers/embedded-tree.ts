@@ -10,7 +10,7 @@
  */
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import { StoreUnavailableError, type CommitResult, type TreeUpdate } from '../store.ts'
 import { EmbeddedDatabase, type LeaseRow, type PlainTransaction } from './embedded-database.ts'
 import { ChangeNotice } from './embedded-notice.ts'

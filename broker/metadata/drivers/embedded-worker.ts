@@ -1,6 +1,6 @@
 /** The program of the thread that opens the shared file (embedded-tree.ts). It answers the calls of embedded-thread.ts. */
 import { parentPort, workerData } from 'node:worker_threads'
-import { systemClock } from '../../runtime/clock.ts'
+import { systemClock } from '../../../common/runtime/clock.ts'
 import type { Call, FromThread, PlainError, ToThread } from './embedded-messages.ts'
 import { SharedTree } from './embedded-tree.ts'
 

@@ -7,8 +7,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import path from 'node:path'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import {
   NO_ALARMS,
   StoreUnavailableError,

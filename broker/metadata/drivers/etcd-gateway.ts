@@ -7,7 +7,7 @@
  *
  * In this encoding 64-bit integers are text, and keys and values are base64.
  */
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import { StoreFullError, StoreUnavailableError } from '../store.ts'
 import type { EtcdHealth } from './etcd-health.ts'
 import type { EtcdHistory, ReplyHeader } from './etcd-history.ts'

@@ -2,8 +2,8 @@
  * Detects problems of a quorum that still answers: it is slow, or it is full. When it is full, etcd raises its NOSPACE
  * alarm and refuses every write until a person makes room. Problems are counted, and logged at a limited rate.
  */
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { StoreAlarms } from '../store.ts'
 
 const SLOW_MS = 1_000

@@ -12,7 +12,7 @@
  * ends.
  */
 import { randomUUID } from 'node:crypto'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import { StoreUnavailableError, type CommitResult, type Lease, type Transaction } from '../store.ts'
 import { AttemptError, EtcdError, type Deadline, type EtcdGateway } from './etcd-gateway.ts'
 import {

@@ -11,8 +11,8 @@
  * moved to a new lease, which the former leader does not know.
  */
 import { randomBytes } from 'node:crypto'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { Lease } from '../store.ts'
 import { EtcdError, type Deadline, type EtcdGateway } from './etcd-gateway.ts'
 import type { ReplyHeader } from './etcd-history.ts'

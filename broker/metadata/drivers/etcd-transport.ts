@@ -7,8 +7,8 @@ import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node
 import type { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { type ConnectionOptions, TLSSocket } from 'node:tls'
-import type { CertificateFiles } from '../../runtime/certificate-files.ts'
-import { http, https } from '../../runtime/http.ts'
+import type { CertificateFiles } from '../../../common/runtime/certificate-files.ts'
+import { http, https } from '../../../common/runtime/http.ts'
 
 const MAX_SOCKETS_PER_MEMBER = 32
 

@@ -8,8 +8,8 @@
  * was restored from a backup, and its revisions have already passed the known ones. Then the whole tree is read again.
  * This also happens if the next events have been compacted.
  */
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { TreeUpdate } from '../store.ts'
 import type { EtcdGateway } from './etcd-gateway.ts'
 import type { EtcdHistory } from './etcd-history.ts'

@@ -9,9 +9,9 @@
  */
 import { randomUUID } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
-import type { CertificateFiles } from '../../runtime/certificate-files.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { CertificateFiles } from '../../../common/runtime/certificate-files.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import {
   type StoreAlarms,
   StoreUnavailableError,

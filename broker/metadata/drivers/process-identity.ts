@@ -6,7 +6,7 @@
  * known.
  */
 import { readlinkSync } from 'node:fs'
-import { bootId, startTicks } from '../../runtime/process-start.ts'
+import { bootId, startTicks } from '../../../common/runtime/process-start.ts'
 
 export function ownIdentity(): string {
   return [bootId(), pidNamespace(), process.pid, startTicks(process.pid) ?? ''].join('/')

@@ -12,12 +12,12 @@ import {
   TLSSocket,
 } from 'node:tls'
 import type { Config } from '../../config/config.ts'
-import { ConfigError } from '../../config/config-error.ts'
+import { ConfigError } from '../../../common/properties/config-error.ts'
 import type { ListenerConfig } from '../../config/listeners.ts'
-import type { TlsInfo } from '../../protocol/connection-info.ts'
-import { cipherOptions } from './ciphers.ts'
+import type { TlsInfo } from '../../../common/protocol/connection-info.ts'
+import { cipherOptions } from '../../../common/security/ciphers.ts'
 import { HandshakeError, problemOf } from './problems.ts'
-import { type Keystore, readKeystore, readTruststore } from './keystores.ts'
+import { type Keystore, readKeystore, readTruststore } from '../../../common/security/keystores.ts'
 
 /**
  * Node's `tls.Server` verifies clients by this call. That class is of no use here: it hides the certificate that it

@@ -6,7 +6,7 @@
  * - A handshake takes a millisecond or more of the event loop. So each turn begins only a few, in order of arrival.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { TlsInfo } from '../../protocol/connection-info.ts'
+import type { TlsInfo } from '../../../common/protocol/connection-info.ts'
 import type { AcceptedSocket } from '../network.ts'
 import { RepeatedLines } from '../repeated-lines.ts'
 import type { ListenerCertificates, ListenerTlsOptions } from './certificates.ts'

@@ -5,9 +5,9 @@
  * A login with a lifetime can be repeated on the same connection, with the same mechanism and user (KIP-368). Every
  * failure closes the connection.
  */
-import type { ClientConnection } from '../../protocol/connection-info.ts'
-import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import type { ClientConnection } from '../../../common/protocol/connection-info.ts'
+import { type ErrorName, KafkaError } from '../../../common/protocol/errors.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import type { AuditLog } from '../audit.ts'
 import type { LoginLimits } from '../login-limits.ts'
 import { LoginError, LoginUnavailableError, type Proof, type Step } from './mechanism.ts'

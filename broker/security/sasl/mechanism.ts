@@ -1,6 +1,8 @@
 /** What all SASL mechanisms have in common. A mechanism knows nothing of connections or of Kafka's requests. */
-import type { ConnectionInfo } from '../../protocol/connection-info.ts'
+import type { ConnectionInfo } from '../../../common/protocol/connection-info.ts'
 import type { Identity } from '../access.ts'
+
+export { escapeName, unescapeName } from '../../../common/security/scram.ts'
 
 /** The result of a login. */
 export interface Proof {
@@ -41,13 +43,4 @@ export class LoginUnavailableError extends Error {
 /** SASL lets a client ask to act as another user. Kafka does not allow that. */
 export function checkAuthorizationId(id: string, user: string): void {
   if (id !== '' && id !== user) throw new LoginError('the authorization id differs from the user name', user)
-}
-
-/** Escapes a name for SCRAM and OAUTHBEARER, where commas separate the attributes (RFC 5801). */
-export function escapeName(name: string): string {
-  return name.replaceAll('=', '=3D').replaceAll(',', '=2C')
-}
-
-export function unescapeName(text: string): string {
-  return text.replaceAll('=2C', ',').replaceAll('=3D', '=')
 }

@@ -12,11 +12,11 @@ import {
   jwtVerify,
   type JWTVerifyGetKey,
 } from 'jose'
-import type { Clock } from '../../runtime/clock.ts'
-import { http, https } from '../../runtime/http.ts'
-import type { Logger } from '../../runtime/logger.ts'
-import { repeat } from '../../runtime/repeat.ts'
-import { decodeText } from '../../runtime/text-file.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import { http, https } from '../../../common/runtime/http.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import { repeat } from '../../../common/runtime/repeat.ts'
+import { decodeText } from '../../../common/runtime/text-file.ts'
 import {
   checkAuthorizationId,
   LoginError,

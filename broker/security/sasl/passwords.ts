@@ -7,7 +7,7 @@
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { QueueFullError } from '../../runtime/queue.ts'
+import { QueueFullError } from '../../../common/runtime/queue.ts'
 import {
   credentialFrom,
   credentialOf,

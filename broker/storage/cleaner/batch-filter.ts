@@ -10,9 +10,9 @@
  * - Records of aborted transactions are removed at once.
  * - A batch without remaining records is removed, unless its header is still needed.
  */
-import { compress, compressInBackground } from '../../protocol/compression.ts'
-import type { BatchView } from '../../protocol/record-batch.ts'
-import { type RecordCursor, recordsOf } from '../../protocol/record-cursor.ts'
+import { compress, compressInBackground } from '../../../common/protocol/compression.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import { type RecordCursor, recordsOf } from '../../../common/protocol/record-cursor.ts'
 import { recordsInBackground } from './large-batch.ts'
 import type { NewestOffsets } from './newest-offsets.ts'
 import { emptyBatch, KeptRecords, rewriteBatch, type RewrittenBatch } from './rewrite-batch.ts'

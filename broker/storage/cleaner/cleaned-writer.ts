@@ -1,5 +1,5 @@
 /** Writes the remaining batches of a group of segments into the segment that replaces the group. */
-import { BatchView } from '../../protocol/record-batch.ts'
+import { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { SegmentLimits, Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 

@@ -2,9 +2,9 @@
  * State of one running compaction: its segments and its counters. While the compaction rests, other work may
  * truncate or remove the segments. So they are checked after every rest.
  */
-import { BATCH_HEADER_BYTES, BatchView } from '../../protocol/record-batch.ts'
-import { isSealed } from '../../protocol/sealed-batch.ts'
-import type { TimeOfDay } from '../../runtime/broker-clock.ts'
+import { BATCH_HEADER_BYTES, BatchView } from '../../../common/protocol/record-batch.ts'
+import { isSealed } from '../../../common/protocol/sealed-batch.ts'
+import type { TimeOfDay } from '../../../common/runtime/broker-clock.ts'
 import { correctEpoch } from '../log/damage.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { withDataKey } from '../log/sealing.ts'

@@ -13,7 +13,7 @@
  * Batches after the end of the dirty part are copied unchanged. The last batch of a group keeps its header
  * even if it loses all its records. Otherwise the segment would end before the next one begins.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Segment } from '../segment/segment.ts'
 import { filterBatch, type FilteredBatch, filterLargeBatch, type FilterRules } from './batch-filter.ts'

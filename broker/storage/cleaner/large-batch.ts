@@ -1,7 +1,7 @@
 /** Handles batches that are too large to process in one step. Other work runs in between. */
-import { decompressInBackground } from '../../protocol/compression.ts'
-import type { BatchView } from '../../protocol/record-batch.ts'
-import { MAX_DECOMPRESSED_BYTES, RecordCursor, recordsOf } from '../../protocol/record-cursor.ts'
+import { decompressInBackground } from '../../../common/protocol/compression.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import { MAX_DECOMPRESSED_BYTES, RecordCursor, recordsOf } from '../../../common/protocol/record-cursor.ts'
 
 /** Compressed bytes, and records, that can be processed in a few milliseconds. */
 const MAX_COMPRESSED_BYTES = 32 * 1024

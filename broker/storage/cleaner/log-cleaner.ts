@@ -12,10 +12,10 @@
  * round may choose it again. A log whose data key is missing is not compacted for a minute.
  */
 import type { Config } from '../../config/config.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import type { BrokerClock, TimeOfDay } from '../../runtime/broker-clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
-import { QueueClosedError } from '../../runtime/queue.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { BrokerClock, TimeOfDay } from '../../../common/runtime/broker-clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import { QueueClosedError } from '../../../common/runtime/queue.ts'
 import { SegmentsChangedError } from '../log/log-bounds.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { DataKeyError } from '../log/sealing.ts'

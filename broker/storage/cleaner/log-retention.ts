@@ -3,9 +3,9 @@
  * the log cleaner does this (log-cleaner.ts), so that a log is never compacted and shortened at the same time.
  */
 import type { Config } from '../../config/config.ts'
-import type { BrokerClock } from '../../runtime/broker-clock.ts'
-import { Turns } from '../../runtime/event-loop.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { BrokerClock } from '../../../common/runtime/broker-clock.ts'
+import { Turns } from '../../../common/runtime/event-loop.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { applyRetention } from './retention.ts'
 import { isCompacted } from './log-cleaner.ts'

@@ -1,6 +1,6 @@
 /** Finds out which kind of marker a control batch has, as far as compaction needs to know. */
-import { readEndMarker } from '../../protocol/control-records.ts'
-import type { BatchView } from '../../protocol/record-batch.ts'
+import { readEndMarker } from '../../../common/protocol/control-records.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { MarkerType } from './cleaned-transactions.ts'
 
 /** Throws CORRUPT_MESSAGE if the marker cannot be read. */

@@ -4,8 +4,8 @@
  * It also marks these offsets in the dirty part. So the second pass need not look up the keys there again,
  * and can skip batches without a marked offset.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
-import { type RecordCursor, recordsOf } from '../../protocol/record-cursor.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import { type RecordCursor, recordsOf } from '../../../common/protocol/record-cursor.ts'
 import type { Segment } from '../segment/segment.ts'
 import { CleanedTransactions } from './cleaned-transactions.ts'
 import { UncleanableLogError } from './compaction-errors.ts'

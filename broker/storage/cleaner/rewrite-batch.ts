@@ -5,12 +5,16 @@
  * The remaining records are copied unchanged, unless the batch gets a delete horizon. The header stores that as the
  * base timestamp (KIP-534). The timestamps of the records are relative to it, so they are written again.
  */
-import type { Codec } from '../../protocol/compression.ts'
-import { crc32c } from '../../protocol/crc32c.ts'
-import { writeInt64 } from '../../protocol/int64.ts'
-import { BATCH_HEADER_BYTES, BATCH_OVERHEAD_BYTES, type BatchView } from '../../protocol/record-batch.ts'
-import { RecordCursor } from '../../protocol/record-cursor.ts'
-import { putVarlong } from '../../protocol/varints.ts'
+import type { Codec } from '../../../common/protocol/compression.ts'
+import { crc32c } from '../../../common/protocol/crc32c.ts'
+import { writeInt64 } from '../../../common/protocol/int64.ts'
+import {
+  BATCH_HEADER_BYTES,
+  BATCH_OVERHEAD_BYTES,
+  type BatchView,
+} from '../../../common/protocol/record-batch.ts'
+import { RecordCursor } from '../../../common/protocol/record-cursor.ts'
+import { putVarlong } from '../../../common/protocol/varints.ts'
 
 const LENGTH = 8
 const CRC = 17

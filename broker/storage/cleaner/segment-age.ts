@@ -1,5 +1,5 @@
 /** Computes how old the newest record of a segment is, for retention and for `min.compaction.lag.ms`. */
-import type { TimeOfDay } from '../../runtime/broker-clock.ts'
+import type { TimeOfDay } from '../../../common/runtime/broker-clock.ts'
 
 export interface DatedSegment {
   /** Largest timestamp of the records. If they have none, the time when the segment was written. */

@@ -1,5 +1,5 @@
 /** Starts retention and compaction, and registers the cleaner's metrics. */
-import type { Metrics } from '../../runtime/metrics.ts'
+import type { Metrics } from '../../../common/runtime/metrics.ts'
 import { LogCleaner, type LogCleanerOptions } from './log-cleaner.ts'
 import { LogRetention } from './log-retention.ts'
 

@@ -5,7 +5,7 @@
  * and writes no more bytes per second than `log.cleaner.io.max.bytes.per.second` allows.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import { CompactionAbortedError } from './compaction-errors.ts'
 
 /** Compaction works this long before it rests, but at least for one batch. */

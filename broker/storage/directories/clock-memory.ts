@@ -5,9 +5,9 @@
  *   .clock   {"timeMs":…,"jumps":[{"aheadMs":…,"leftMs":…}],"isNew":true}, in each log directory that serves
  */
 import type { Config } from '../../config/config.ts'
-import type { BrokerClock, ClockMemory } from '../../runtime/broker-clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
-import { repeat } from '../../runtime/repeat.ts'
+import type { BrokerClock, ClockMemory } from '../../../common/runtime/broker-clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import { repeat } from '../../../common/runtime/repeat.ts'
 import { type Files, nodeFiles, replaceFile } from '../files.ts'
 
 export const CLOCK_MEMORY = '.clock'

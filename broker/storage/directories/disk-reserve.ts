@@ -12,8 +12,8 @@
  * more than the reserve is free: frequent leader changes cost more than refused records.
  */
 import type { Config } from '../../config/config.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import { type DiskSpace, formatBytes, type MeasureSpace } from '../disk-space.ts'
 

@@ -4,8 +4,8 @@
  * another broker or cluster) stops the start, because continuing would do harm.
  */
 import { lstatSync, mkdirSync } from 'node:fs'
-import type { Logger } from '../../runtime/logger.ts'
-import type { PieceQueue } from '../../runtime/event-loop.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import type { PieceQueue } from '../../../common/runtime/event-loop.ts'
 import { DirectoryHealth } from '../directory-health.ts'
 import { type DirectoryLock, DirectoryLockedError, lockDirectory } from './directory-lock.ts'
 import { partitionDirectoryName, type TopicPartition } from '../file-names.ts'

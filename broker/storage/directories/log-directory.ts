@@ -4,9 +4,9 @@
  *   .kafka_cleanshutdown   {"version":0,"brokerEpoch":N}: all was flushed and closed; gone while a broker runs
  */
 import { brokerOfFolder } from '../../config/node-brokers.ts'
-import type { Logger } from '../../runtime/logger.ts'
-import type { PieceQueue } from '../../runtime/event-loop.ts'
-import { SerialQueue } from '../../runtime/queue.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import type { PieceQueue } from '../../../common/runtime/event-loop.ts'
+import { SerialQueue } from '../../../common/runtime/queue.ts'
 import { checkpointText, readOffsets } from '../checkpoint-file.ts'
 import { Completeness } from './completeness.ts'
 import type { DirectoryHealth } from '../directory-health.ts'

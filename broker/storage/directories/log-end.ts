@@ -2,7 +2,7 @@
  * Reads where a partition's log begins and ends, without changing its files. The result is what recovery
  * (recovery.ts) would find. With it the logs of several nodes can be compared while no broker runs.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import { BatchScanner } from '../segment/batch-scanner.ts'
 import { CorruptCheckpointError } from '../checkpoint-file.ts'
 import { offsetFileName, offsetOfFile } from '../file-names.ts'

@@ -12,8 +12,8 @@
  * the log that got further is current.
  */
 import type { TopicConfig } from '../../config/topic-config.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import {
   type Disuse,

@@ -10,7 +10,7 @@
  * store was replaced.
  */
 import { randomBytes } from 'node:crypto'
-import { parsePropertyLines } from '../../config/properties-file.ts'
+import { parsePropertyLines } from '../../../common/properties/properties-file.ts'
 import { type Files, nodeFiles, replaceFile } from '../files.ts'
 
 export const META_PROPERTIES = 'meta.properties'

@@ -17,11 +17,11 @@ import {
   COMPRESSION_LEVELS,
   decompress,
   decompressInBackground,
-} from '../../protocol/compression.ts'
-import { OutputBoundError } from '../../protocol/compression/output-bound.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import { BATCH_HEADER_BYTES, type BatchView, withCodec } from '../../protocol/record-batch.ts'
-import { SerialQueue } from '../../runtime/queue.ts'
+} from '../../../common/protocol/compression.ts'
+import { OutputBoundError } from '../../../common/protocol/compression/output-bound.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { BATCH_HEADER_BYTES, type BatchView, withCodec } from '../../../common/protocol/record-batch.ts'
+import { SerialQueue } from '../../../common/runtime/queue.ts'
 import { checkHeader, checkSize, ownBatch } from './append-rules.ts'
 import type { AppendOrigin } from './producer-state.ts'
 import { RecordCheck, type RecordRules, recordRules } from './record-check.ts'

@@ -4,15 +4,15 @@
  * own log.
  */
 import type { TopicConfig } from '../../config/topic-config.ts'
-import type { Codec } from '../../protocol/compression.ts'
-import { KafkaError } from '../../protocol/errors.ts'
+import type { Codec } from '../../../common/protocol/compression.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import {
   BATCH_HEADER_BYTES,
   BATCH_OVERHEAD_BYTES,
   BatchView,
   splitBatches,
-} from '../../protocol/record-batch.ts'
-import { SEALED } from '../../protocol/sealed-batch.ts'
+} from '../../../common/protocol/record-batch.ts'
+import { SEALED } from '../../../common/protocol/sealed-batch.ts'
 
 const MAGIC = 2
 /** Fewest bytes after the length field, in any message format. */

@@ -5,7 +5,7 @@
  * ones, and the indexes and all later batches stay valid. This fails if compaction has left different records on the
  * other broker. Different batches may have the same size, so the offsets must fit as well.
  */
-import { BatchView, stampBatch } from '../../protocol/record-batch.ts'
+import { BatchView, stampBatch } from '../../../common/protocol/record-batch.ts'
 import { segmentFor } from './log-reader.ts'
 import type { PartitionLog } from './partition-log.ts'
 import type { Segment } from '../segment/segment.ts'

@@ -5,7 +5,7 @@
  * log would win elections against longer ones. But epochs never fall within a log. So a new epoch counts once the next
  * batch has it too, or a higher one. The checkpoint has the epochs of all flushed batches, and it stays in force.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { EpochStart, LeaderEpochs } from './leader-epochs.ts'
 
 /** What is known about a log before its batches are read. */

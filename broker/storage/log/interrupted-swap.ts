@@ -5,7 +5,7 @@
  * A replacement is completed if all its files have the suffix .swap already. Otherwise it is undone. A .swap file is
  * incomplete while a .cleaned file with the same or a lower offset exists.
  */
-import type { Logger } from '../../runtime/logger.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import { CLEANED, DELETED, offsetOfFile, SEGMENT_SUFFIXES, SWAP } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { Segment } from '../segment/segment.ts'

@@ -5,8 +5,8 @@
  * These tasks wait for the disk, so they run one at a time in a queue. Appends continue meanwhile. So each task first
  * writes the staged batches, and writes them again after each wait.
  */
-import { KafkaError } from '../../protocol/errors.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogCopies } from './log-copies.ts'

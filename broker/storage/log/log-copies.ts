@@ -5,7 +5,7 @@
  * A replica that stops fetching does not hold up compaction. If compaction then removes something that the replica
  * has not read, the replica has to start its copy again.
  */
-import type { Clock } from '../../runtime/clock.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 
 /**
  * A replica that has not fetched for this long no longer counts as copying. Throttling or a slow leader cause shorter

@@ -2,10 +2,10 @@
  * Reads whole batches from the segments of a partition, and finds the aborted transactions that read_committed
  * consumers must skip.
  */
-import { KafkaError } from '../../protocol/errors.ts'
-import { readInt32, readInt64 } from '../../protocol/int64.ts'
-import { BATCH_HEADER_BYTES, BATCH_OVERHEAD_BYTES, BatchView } from '../../protocol/record-batch.ts'
-import type { FilePlace, StoredBytes } from '../../protocol/writer.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { readInt32, readInt64 } from '../../../common/protocol/int64.ts'
+import { BATCH_HEADER_BYTES, BATCH_OVERHEAD_BYTES, BatchView } from '../../../common/protocol/record-batch.ts'
+import type { FilePlace, StoredBytes } from '../../../common/protocol/writer.ts'
 import type { Lend, Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 

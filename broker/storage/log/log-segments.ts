@@ -5,8 +5,8 @@
  * Files that are no longer needed get the suffix .deleted, and are removed after `file.delete.delay.ms`. If the log
  * is closed before that, the next start removes them. File names survive a crash after `syncNames`.
  */
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import { CLEANED, SWAP } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { SegmentFiles } from '../segment/segment-files.ts'

@@ -5,8 +5,8 @@
  * All batches from one turn of the event loop go to the file in one write. If they are too large for that, they are
  * written in several turns, so that other requests do not wait.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
-import type { Outcome } from '../../runtime/outcome.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import type { Outcome } from '../../../common/runtime/outcome.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'

@@ -8,9 +8,9 @@
  *            disk
  */
 import type { TopicConfig } from '../../config/topic-config.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import { type BatchView, stampBatch } from '../../protocol/record-batch.ts'
-import { isSealed } from '../../protocol/sealed-batch.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { type BatchView, stampBatch } from '../../../common/protocol/record-batch.ts'
+import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import { AppendPreparation } from './append-preparation.ts'
 import { checkReplicated } from './append-rules.ts'
 import { type EpochEnd, LeaderEpochs } from './leader-epochs.ts'
@@ -40,13 +40,13 @@ import { DATA_KEYS_FILE, NO_SEALING, type Sealing, type SealingOf } from './seal
 import { type SegmentLimits, segmentLimits, type Segment } from '../segment/segment.ts'
 import { findByTimestamp, findMaxTimestamp, type FoundRecord } from './timestamp-search.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import { type Files, replaceFile } from '../files.ts'
 import type { RecentBatches } from './recent-batches.ts'
-import { type Outcome, promised } from '../../runtime/outcome.ts'
-import { SerialQueue } from '../../runtime/queue.ts'
+import { type Outcome, promised } from '../../../common/runtime/outcome.ts'
+import { SerialQueue } from '../../../common/runtime/queue.ts'
 import { type Beginning, NO_BEGINNING, type VerificationGuard } from './verification-guards.ts'
 
 /** The options for opening a partition's log. */

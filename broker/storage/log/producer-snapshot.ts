@@ -4,10 +4,10 @@
  * offsetDelta int32, timestamp int64, coordinatorEpoch int32, firstOffsetOfTransaction int64 (-1 none). It only has
  * the last batch of each producer.
  */
-import { crc32c } from '../../protocol/crc32c.ts'
-import { ByteReader } from '../../protocol/reader.ts'
-import { addSequence } from '../../protocol/record-batch.ts'
-import { ByteWriter } from '../../protocol/writer.ts'
+import { crc32c } from '../../../common/protocol/crc32c.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import { addSequence } from '../../../common/protocol/record-batch.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import { type Producer, ProducerState } from './producer-state.ts'
 
 const VERSION = 1

@@ -3,7 +3,7 @@
  * was created, and one at the end of the log, written when the log was closed. If a crash has damaged a snapshot, the
  * previous one is used.
  */
-import type { Logger } from '../../runtime/logger.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import { offsetFileName } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { CorruptSnapshotError, decodeSnapshot } from './producer-snapshot.ts'

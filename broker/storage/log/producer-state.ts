@@ -7,9 +7,9 @@
  * watermark, because until then the outcome can change. The earliest unstable transaction limits what read_committed
  * consumers get.
  */
-import { type EndMarker, readEndMarker } from '../../protocol/control-records.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import { addSequence, type BatchView } from '../../protocol/record-batch.ts'
+import { type EndMarker, readEndMarker } from '../../../common/protocol/control-records.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { addSequence, type BatchView } from '../../../common/protocol/record-batch.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { type Beginning, type VerificationGuard, VerificationGuards } from './verification-guards.ts'
 

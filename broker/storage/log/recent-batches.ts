@@ -2,7 +2,7 @@
  * Keeps the latest batch of each log in memory until all in-sync replicas have it. Followers fetch it a moment later,
  * and the broker does not have to read the file.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 
 /** Limit for all logs together. A batch keeps the whole request in memory with which it arrived. */
 const MAX_BYTES = 32 * 1024 * 1024

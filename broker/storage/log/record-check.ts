@@ -4,10 +4,10 @@
  * can be checked in portions, so that it does not hold up other requests.
  */
 import type { TopicConfig } from '../../config/topic-config.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import type { BatchView } from '../../protocol/record-batch.ts'
-import { RecordCursor } from '../../protocol/record-cursor.ts'
-import { InvalidRecordsError, type RecordError } from '../../protocol/record-errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import { RecordCursor } from '../../../common/protocol/record-cursor.ts'
+import { InvalidRecordsError, type RecordError } from '../../../common/protocol/record-errors.ts'
 
 /** An error response names at most this many records, and counts the others. */
 const MAX_RECORD_ERRORS = 1000

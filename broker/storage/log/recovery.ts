@@ -6,9 +6,9 @@
  * the producer state. Segments after such a batch or after a gap are renamed to *.log.lost: they are not served, but
  * kept for people to look at.
  */
-import type { BatchView } from '../../protocol/record-batch.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import type { Logger } from '../../runtime/logger.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
 import { offsetFileName, offsetOfFile, type OffsetSuffix, SEGMENT_SUFFIXES } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { EpochRecovery } from './epoch-recovery.ts'

@@ -1,8 +1,8 @@
 /** What a log needs to store sealed batches (protocol/sealed-batch.ts). broker/encryption/ has the keys. */
 import type { TopicConfig } from '../../config/topic-config.ts'
-import { KafkaError } from '../../protocol/errors.ts'
-import { type BatchView, splitBatches } from '../../protocol/record-batch.ts'
-import { isSealed, SEAL_BYTES } from '../../protocol/sealed-batch.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { type BatchView, splitBatches } from '../../../common/protocol/record-batch.ts'
+import { isSealed, SEAL_BYTES } from '../../../common/protocol/sealed-batch.ts'
 
 /** The file in a partition's directory with a copy of the topic's wrapped data keys. */
 export const DATA_KEYS_FILE = 'data-keys'

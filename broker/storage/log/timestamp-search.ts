@@ -2,10 +2,10 @@
  * Finds records by timestamp. Searches the time index first, then the headers of batches, then the records of one
  * batch.
  */
-import { KafkaError } from '../../protocol/errors.ts'
-import { type BatchView, BATCH_HEADER_BYTES } from '../../protocol/record-batch.ts'
-import { recordsOf } from '../../protocol/record-cursor.ts'
-import { isSealed } from '../../protocol/sealed-batch.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { type BatchView, BATCH_HEADER_BYTES } from '../../../common/protocol/record-batch.ts'
+import { recordsOf } from '../../../common/protocol/record-cursor.ts'
+import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { Sealing } from './sealing.ts'
 

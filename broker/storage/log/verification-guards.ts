@@ -9,8 +9,8 @@
  * A guard also remembers the lowest sequence that has arrived. If a batch was appended before an earlier one that it
  * has overtaken, the earlier one would be out of order on every retry.
  */
-import { type ErrorName, KafkaError } from '../../protocol/errors.ts'
-import type { BatchView } from '../../protocol/record-batch.ts'
+import { type ErrorName, KafkaError } from '../../../common/protocol/errors.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 
 export interface VerificationGuard {
   readonly producerEpoch: number

@@ -1,5 +1,5 @@
 /** Reads the batches of a segment file in order, in chunks. */
-import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../protocol/record-batch.ts'
+import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../../common/protocol/record-batch.ts'
 import type { OpenFile } from '../files.ts'
 
 /** Largest distance between two offsets of a segment. Its indexes store offsets in 32 bits. */

@@ -2,7 +2,7 @@
 import { IndexFile } from './index-file.ts'
 import type { SegmentFiles } from './segment-files.ts'
 import { TransactionIndex } from './transaction-index.ts'
-import { readInt32, readInt64, writeInt32, writeInt64 } from '../../protocol/int64.ts'
+import { readInt32, readInt64, writeInt32, writeInt64 } from '../../../common/protocol/int64.ts'
 
 export class SegmentIndexes {
   readonly offsets: OffsetIndex

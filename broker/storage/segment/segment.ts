@@ -7,10 +7,10 @@
  *
  * An opened segment reads its files only when it is needed, because most segments are not used for days.
  */
-import { KafkaError } from '../../protocol/errors.ts'
-import type { BatchView } from '../../protocol/record-batch.ts'
-import type { FilePlace } from '../../protocol/writer.ts'
-import type { Clock } from '../../runtime/clock.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import type { FilePlace } from '../../../common/protocol/writer.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import { BatchScanner, CHUNK_BYTES } from './batch-scanner.ts'
 import type { SegmentState } from '../file-names.ts'
 import type { Files, OpenFile } from '../files.ts'

@@ -6,7 +6,7 @@
  * Fetch responses to read_committed consumers include these transactions (KIP-98), so that the consumers can skip
  * them.
  */
-import { readInt64, writeInt64 } from '../../protocol/int64.ts'
+import { readInt64, writeInt64 } from '../../../common/protocol/int64.ts'
 import { IndexFile } from './index-file.ts'
 import type { SegmentFiles } from './segment-files.ts'
 

@@ -5,7 +5,7 @@ import {
   ACL_OPERATION_CODES,
   CLUSTER_NAME,
   type ResourceType,
-} from '../../../broker/protocol/acl-codes.ts'
+} from '../../../common/protocol/acl-codes.ts'
 import { UsageError } from '../../failures.ts'
 import { principalsOf } from '../../principals.ts'
 import { type AclOptions, OPTIONS } from './options.ts'

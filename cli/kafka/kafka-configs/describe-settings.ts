@@ -1,5 +1,5 @@
 /** `kafka-configs --describe` for topics, brokers, groups and the other resources that have settings. */
-import { errorCode, KafkaError } from '../../../broker/protocol/errors.ts'
+import { errorCode, KafkaError } from '../../../common/protocol/errors.ts'
 import { listConfigResources } from '../../../client/admin/config-resources.ts'
 import type { ConfigEntry, ConfigResource } from '../../../client/admin/configs.ts'
 import type { Cluster } from '../../../client/cluster.ts'

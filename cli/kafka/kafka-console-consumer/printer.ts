@@ -1,5 +1,5 @@
 /** Reads and prints records until the command line is satisfied. It reads only as fast as stdout takes them. */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
 import type { ConsumedRecord, Consumer } from '../../../client/consumer/consumer.ts'

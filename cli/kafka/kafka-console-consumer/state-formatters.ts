@@ -1,16 +1,16 @@
 /** The formatters for the records of `__consumer_offsets` and `__transaction_state`. Each leaves out the other kinds. */
-import { ByteReader } from '../../../broker/protocol/reader.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
 import {
   GroupMetadataKey,
   GroupMetadataValue,
   OffsetCommitKey,
   OffsetCommitValue,
-} from '../../../broker/protocol/records/group-records.ts'
+} from '../../../common/protocol/records/group-records.ts'
 import {
   TransactionLogKey,
   TransactionLogValue,
-} from '../../../broker/protocol/records/transaction-records.ts'
-import type { Fields, Message } from '../../../broker/protocol/schema.ts'
+} from '../../../common/protocol/records/transaction-records.ts'
+import type { Fields, Message } from '../../../common/protocol/schema.ts'
 import { messageJson } from '../../text/message-json.ts'
 import type { Formatter } from './formatters.ts'
 

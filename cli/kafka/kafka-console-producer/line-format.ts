@@ -1,5 +1,5 @@
 /** Turns a line into a record: `[NAME:VALUE,…<TAB>][KEY<TAB>]VALUE`. Keys and values keep their bytes, also if they are no UTF-8. */
-import { shortened } from '../../../broker/protocol/errors.ts'
+import { shortened } from '../../../common/protocol/errors.ts'
 import type { Header } from '../../../client/producer/record.ts'
 import { ToolError } from '../../failures.ts'
 import { delimiterOf } from '../../produce.ts'

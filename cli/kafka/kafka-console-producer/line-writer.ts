@@ -1,7 +1,7 @@
 /** Takes the lines of stdin to the producer, no faster than the brokers take them, and reports the records that fail. */
 import { addAbortSignal } from 'node:stream'
 
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { Producer } from '../../../client/producer/producer.ts'
 import { exceptionOf, ToolError } from '../../failures.ts'
 import type { Terminal } from '../../tool.ts'

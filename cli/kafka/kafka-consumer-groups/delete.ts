@@ -1,5 +1,5 @@
 /** kafka-consumer-groups --delete and --delete-offsets */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { forEachKey } from '../../../client/admin/coordinators.ts'
 import { deleteGroup, deleteGroupOffsets } from '../../../client/admin/groups.ts'
 import type { PartitionResult } from '../../../client/admin/leaders.ts'

@@ -1,5 +1,5 @@
 /** kafka-consumer-groups --describe, with its views: offsets, members, state and total lag. */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { forEachKey } from '../../../client/admin/coordinators.ts'
 import { describeGroup, type GroupDescription, type GroupMember } from '../../../client/admin/groups.ts'
 import { byTopic } from '../../../client/admin/leaders.ts'

@@ -1,5 +1,5 @@
 /** kafka-consumer-groups --reset-offsets. It computes the new offsets of all groups before it commits any. */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { alterGroupOffsets, describeGroup, listGroupOffsets } from '../../../client/admin/groups.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../../client/admin/offsets.ts'

@@ -1,15 +1,15 @@
 /** Decodes the records of `__consumer_offsets` and `__transaction_state`. A key begins with its type, a value with its version. */
-import * as consumers from '../../../broker/protocol/records/consumer-group-records.ts'
+import * as consumers from '../../../common/protocol/records/consumer-group-records.ts'
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
-} from '../../../broker/protocol/records/consumer-protocol.ts'
-import * as groups from '../../../broker/protocol/records/group-records.ts'
+} from '../../../common/protocol/records/consumer-protocol.ts'
+import * as groups from '../../../common/protocol/records/group-records.ts'
 import {
   TransactionLogKey,
   TransactionLogValue,
-} from '../../../broker/protocol/records/transaction-records.ts'
-import type { Fields, Message } from '../../../broker/protocol/schema.ts'
+} from '../../../common/protocol/records/transaction-records.ts'
+import type { Fields, Message } from '../../../common/protocol/schema.ts'
 import { messageOf, ToolError } from '../../failures.ts'
 import { type JsonObject, messageJson } from '../../text/message-json.ts'
 import type { Decoder } from './decoders.ts'

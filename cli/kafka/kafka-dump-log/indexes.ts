@@ -4,8 +4,8 @@
  */
 import path from 'node:path'
 
-import { readInt64 } from '../../../broker/protocol/int64.ts'
-import type { BatchView } from '../../../broker/protocol/record-batch.ts'
+import { readInt64 } from '../../../common/protocol/int64.ts'
+import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import { ToolError } from '../../failures.ts'
 import { baseOffsetOf, type InputFile } from './input-file.ts'
 import type { Printer } from './printer.ts'

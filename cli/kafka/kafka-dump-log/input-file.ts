@@ -2,7 +2,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import path from 'node:path'
 
-import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../../broker/protocol/record-batch.ts'
+import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../../common/protocol/record-batch.ts'
 import { ToolError } from '../../failures.ts'
 
 export class InputFile {

@@ -6,9 +6,9 @@ import {
   BATCH_HEADER_BYTES,
   BATCH_OVERHEAD_BYTES,
   BatchView,
-} from '../../../broker/protocol/record-batch.ts'
-import { type RecordCursor, recordsOf } from '../../../broker/protocol/record-cursor.ts'
-import { isSealed, SealedBatch } from '../../../broker/protocol/sealed-batch.ts'
+} from '../../../common/protocol/record-batch.ts'
+import { type RecordCursor, recordsOf } from '../../../common/protocol/record-cursor.ts'
+import { isSealed, SealedBatch } from '../../../common/protocol/sealed-batch.ts'
 import { BatchScanner } from '../../../broker/storage/segment/batch-scanner.ts'
 import { messageOf, ToolError } from '../../failures.ts'
 import type { Decoder } from './decoders.ts'

@@ -1,5 +1,5 @@
 /** What kafka-leader-election shares with the older kafka-preferred-replica-election. */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { type ElectionType, electLeaders } from '../../../client/admin/elections.ts'
 import { partitionName, type PartitionResult } from '../../../client/admin/leaders.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'

@@ -1,5 +1,5 @@
 /** The actions of kafka-reassign-partitions. */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { partitionName, type PartitionResult } from '../../../client/admin/leaders.ts'
 import { alterReassignments, listReassignments } from '../../../client/admin/reassignments.ts'
 import type { Cluster, TopicPartition } from '../../../client/cluster.ts'

@@ -1,5 +1,5 @@
 /** Proposes brokers for the replicas of partitions. The same input gives the same proposal. */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { brokersByNode } from '../../../client/broker-nodes.ts'
 import type { PlacedPartition } from '../../partitions.ts'
 

@@ -1,6 +1,6 @@
 /** kafka-topics --describe. */
-import { ListPartitionReassignments } from '../../../broker/protocol/apis/list-partition-reassignments.ts'
-import { ZERO_UUID } from '../../../broker/protocol/schema.ts'
+import { ListPartitionReassignments } from '../../../common/protocol/apis/list-partition-reassignments.ts'
+import { ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { type ConfigEntry, describeConfigs } from '../../../client/admin/configs.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import { describeTopics, type PartitionDescription, type TopicListing } from '../../../client/admin/topics.ts'

@@ -2,12 +2,12 @@
  * A member of a classic group. One loop takes part in rebalances: it gives up partitions in a poll, joins, and takes its
  * share in a poll. Another loop sends heartbeats.
  */
-import { Heartbeat } from '../../../broker/protocol/apis/heartbeat.ts'
-import { JoinGroup } from '../../../broker/protocol/apis/join-group.ts'
-import { LeaveGroup } from '../../../broker/protocol/apis/leave-group.ts'
-import { SyncGroup } from '../../../broker/protocol/apis/sync-group.ts'
-import { errorCode, KafkaError } from '../../../broker/protocol/errors.ts'
-import type { DecodedResponse } from '../../../broker/protocol/schema.ts'
+import { Heartbeat } from '../../../common/protocol/apis/heartbeat.ts'
+import { JoinGroup } from '../../../common/protocol/apis/join-group.ts'
+import { LeaveGroup } from '../../../common/protocol/apis/leave-group.ts'
+import { SyncGroup } from '../../../common/protocol/apis/sync-group.ts'
+import { errorCode, KafkaError } from '../../../common/protocol/errors.ts'
+import type { DecodedResponse } from '../../../common/protocol/schema.ts'
 import type { Connection, RequestOptions } from '../../connection.ts'
 import { checked } from '../../errors.ts'
 import { Bell, isRetriable } from '../background.ts'

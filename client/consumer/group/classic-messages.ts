@@ -1,12 +1,12 @@
 /** What the members of a classic group tell each other through the coordinator: subscriptions and shares. */
-import type { JoinGroup } from '../../../broker/protocol/apis/join-group.ts'
-import { ByteReader } from '../../../broker/protocol/reader.ts'
+import type { JoinGroup } from '../../../common/protocol/apis/join-group.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
-} from '../../../broker/protocol/records/consumer-protocol.ts'
-import type { Decoded, DecodedResponse, Encodable, Fields, Message } from '../../../broker/protocol/schema.ts'
-import { ByteWriter } from '../../../broker/protocol/writer.ts'
+} from '../../../common/protocol/records/consumer-protocol.ts'
+import type { Decoded, DecodedResponse, Encodable, Fields, Message } from '../../../common/protocol/schema.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import { byTopic, partitionName } from '../../admin/leaders.ts'
 import type { TopicPartition } from '../../cluster.ts'
 import {

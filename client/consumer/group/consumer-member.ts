@@ -2,8 +2,8 @@
  * A member of a group with the consumer protocol (KIP-848). Its heartbeats bring the partitions that it should have, and
  * report the partitions that it has. Each heartbeat has all fields, so a lost response needs no special care.
  */
-import { ConsumerGroupHeartbeat } from '../../../broker/protocol/apis/consumer-group-heartbeat.ts'
-import type { KafkaError } from '../../../broker/protocol/errors.ts'
+import { ConsumerGroupHeartbeat } from '../../../common/protocol/apis/consumer-group-heartbeat.ts'
+import type { KafkaError } from '../../../common/protocol/errors.ts'
 import type { TopicPartition } from '../../cluster.ts'
 import { checked } from '../../errors.ts'
 import { Bell } from '../background.ts'

@@ -1,5 +1,5 @@
 /** What the members of both group protocols have in common. A member lives from `subscribe` to `unsubscribe` or `close`. */
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { Connection } from '../../connection.ts'
 import type { Background } from '../background.ts'
 import type { TopicWatch } from '../topic-watch.ts'

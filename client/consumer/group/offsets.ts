@@ -2,10 +2,10 @@
  * Commits and reads the offsets of a group. One commit is under way at a time, so an older offset never replaces a newer
  * one. The commits that wait meanwhile become one request.
  */
-import { OffsetCommit } from '../../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
-import { KafkaError } from '../../../broker/protocol/errors.ts'
-import { ZERO_UUID } from '../../../broker/protocol/schema.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { byTopic, partitionName } from '../../admin/leaders.ts'
 import type { TopicPartition } from '../../cluster.ts'
 import type { Connection } from '../../connection.ts'

@@ -1,16 +1,16 @@
 /** A key in the tables promises an effect (docs/design/code.md), so the code must read its value somewhere. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { BROKER_KEYS } from '../../../broker/config/broker-keys.ts'
 import { SHAPES } from '../../../broker/config/keys/kafka-without-effect.ts'
 import { whyWithoutEffect } from '../../../broker/config/other-keys.ts'
 import { TOPIC_KEYS, type TopicKeyRow } from '../../../broker/config/topic-keys.ts'
 
-const root = path.resolve(import.meta.dirname, '../../../broker')
-const tables = /^config\/(keys\/|broker-keys|topic-keys|other-keys)/
+const root = path.resolve(import.meta.dirname, '../../..')
+const tables = /^broker\/config\/(keys\/|broker-keys|topic-keys|other-keys)/
 
-const sources = readdirSync(root, { recursive: true, encoding: 'utf8' })
-  .filter((file) => file.endsWith('.ts') && !tables.test(file))
+const sources = globSync('{broker,common}/**/*.ts', { cwd: root })
+  .filter((file) => !tables.test(file))
   .map((file) => readFileSync(path.join(root, file), 'utf8'))
   .join('\n')
 

@@ -1,6 +1,6 @@
 import { BrokerChannels } from '../../../broker/coordinator/broker-channels.ts'
-import { Heartbeat } from '../../../broker/protocol/apis/heartbeat.ts'
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { Heartbeat } from '../../../common/protocol/apis/heartbeat.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { ImageSource } from '../../support/image-source.ts'
 
 describe('channels to other brokers', () => {

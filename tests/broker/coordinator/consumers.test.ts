@@ -1,7 +1,7 @@
 /** Consumer groups of real clients against one running broker. */
 import { mkdirSync } from 'node:fs'
 import { Kafka, logLevel } from 'kafkajs'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
 import { type GroupReader, READERS } from '../../support/group-readers.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { tempFolder } from '../../support/temp-folder.ts'

@@ -1,6 +1,6 @@
 /** Groups of real clients on three brokers. The coordinator dies or shuts down, and another broker takes over. */
-import { FindCoordinator } from '../../../broker/protocol/apis/find-coordinator.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
+import { FindCoordinator } from '../../../common/protocol/apis/find-coordinator.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
 import { READERS } from '../../support/group-readers.ts'
 import { startCluster, type TestCluster } from '../../support/start-cluster.ts'
 import { waitUntil } from '../../support/wait-until.ts'

@@ -1,7 +1,7 @@
 import { InternalTopic, type InternalTopicSpec } from '../../../broker/coordinator/internal-topic.ts'
 import { StoreUnavailableError } from '../../../broker/metadata/store.ts'
-import { KafkaError } from '../../../broker/protocol/errors.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { ImageSource, topicImage } from '../../support/image-source.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 

@@ -1,9 +1,9 @@
 /** A real broker has the only replica of the committed offsets, and its disk corrupts a byte of them. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { FindCoordinator } from '../../../broker/protocol/apis/find-coordinator.ts'
-import { OffsetCommit } from '../../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
+import { FindCoordinator } from '../../../common/protocol/apis/find-coordinator.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'

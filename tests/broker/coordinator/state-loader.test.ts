@@ -7,9 +7,9 @@ import {
   type StateLog,
   StateLoader,
 } from '../../../broker/coordinator/state-loader.ts'
-import { encodeEndMarker } from '../../../broker/protocol/control-records.ts'
-import { splitBatches, stampBatch } from '../../../broker/protocol/record-batch.ts'
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { encodeEndMarker } from '../../../common/protocol/control-records.ts'
+import { splitBatches, stampBatch } from '../../../common/protocol/record-batch.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import { findDamage } from '../../../broker/storage/log/damage.ts'
 import { CrashingFiles } from '../../support/crashing-files.ts'
 import { openLogs, storageConfig, TOPIC_ID } from '../../support/log-scene.ts'

@@ -1,13 +1,13 @@
 /** Appends in one turn of the event loop are written as one batch, in the order of the calls. */
 import { type AppendedPartition, StateWriter } from '../../../broker/coordinator/state-writer.ts'
-import { KafkaError } from '../../../broker/protocol/errors.ts'
-import { PlainBatch } from '../../../broker/protocol/plain-batch.ts'
-import { BatchView } from '../../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../../broker/protocol/record-codec.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { PlainBatch } from '../../../common/protocol/plain-batch.ts'
+import { BatchView } from '../../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../../common/protocol/record-codec.ts'
 import type { AppendOptions } from '../../../broker/replication/partition.ts'
 import { storageConfig } from '../../support/log-scene.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 
 interface Appended {
   readonly keys: readonly string[]

@@ -6,8 +6,8 @@ import {
   TRANSACTIONS_TOPIC,
 } from '../../../broker/coordinator/transaction-coordinator.ts'
 import type { ProducerIdAndEpoch } from '../../../broker/coordinator/transactions/requests.ts'
-import { BrokerClock } from '../../../broker/runtime/broker-clock.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { BrokerClock } from '../../../common/runtime/broker-clock.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { ImageSource, topicImage } from '../../support/image-source.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { MarkerLeaders } from '../../support/marker-leaders.ts'

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { DataKey } from '../../../broker/encryption/data-key.ts'
-import { CODECS } from '../../../broker/protocol/compression.ts'
-import { BatchView } from '../../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../../broker/protocol/record-codec.ts'
-import { isSealed, SEAL_BYTES, SEALED, SealedBatch } from '../../../broker/protocol/sealed-batch.ts'
+import { CODECS } from '../../../common/protocol/compression.ts'
+import { BatchView } from '../../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../../common/protocol/record-codec.ts'
+import { isSealed, SEAL_BYTES, SEALED, SealedBatch } from '../../../common/protocol/sealed-batch.ts'
 import { batchOfTexts } from '../../support/records.ts'
 
 const ID = '0123456789abcdef'

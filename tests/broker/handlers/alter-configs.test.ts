@@ -1,7 +1,7 @@
 import { alterConfigs } from '../../../broker/handlers/alter-configs.ts'
 import { settingsAt } from '../../../broker/metadata/alter-settings.ts'
 import { topicConfigKey } from '../../../broker/metadata/keys.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { useBroker } from '../../support/use-broker.ts'
 
 const TOPIC = 2

@@ -5,7 +5,7 @@ import { alterReplicaLogDirs } from '../../../broker/handlers/alter-replica-log-
 import { describeLogDirs } from '../../../broker/handlers/describe-log-dirs.ts'
 import { alterSettings } from '../../../broker/metadata/alter-settings.ts'
 import { brokerConfigKey } from '../../../broker/metadata/keys.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { FaultyFiles } from '../../support/faulty-files.ts'
 import { valuesOf } from '../../support/log-scene.ts'
 import { type OneBrokerParts, openParts } from '../../support/one-broker-parts.ts'

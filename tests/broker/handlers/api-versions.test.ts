@@ -1,6 +1,6 @@
-import { ApiVersions } from '../../../broker/protocol/apis/api-versions.ts'
-import { errorCode } from '../../../broker/protocol/errors.ts'
-import { ByteReader } from '../../../broker/protocol/reader.ts'
+import { ApiVersions } from '../../../common/protocol/apis/api-versions.ts'
+import { errorCode } from '../../../common/protocol/errors.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { TestClient } from '../../support/test-client.ts'
 

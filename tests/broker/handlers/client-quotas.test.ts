@@ -1,7 +1,7 @@
 /** AlterClientQuotas sets quotas, and DescribeClientQuotas finds them. */
 import { alterClientQuotas } from '../../../broker/handlers/alter-client-quotas.ts'
 import { describeClientQuotas } from '../../../broker/handlers/describe-client-quotas.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { useBroker } from '../../support/use-broker.ts'
 
 type Name = readonly [type: string, name: string | null]

@@ -1,5 +1,5 @@
 import { createPartitions } from '../../../broker/handlers/create-partitions.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { registerFakes } from '../../support/fake-brokers.ts'
 import { useBroker } from '../../support/use-broker.ts'
 import { waitUntil } from '../../support/wait-until.ts'

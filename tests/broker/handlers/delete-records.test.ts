@@ -1,6 +1,6 @@
 import { deleteRecords } from '../../../broker/handlers/delete-records.ts'
 import type { RequestContext } from '../../../broker/handlers/context.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import type { ReplicaManager } from '../../../broker/replication/replica-manager.ts'
 import { batchOf, openScene, type ReplicationScene, settle } from '../../support/replication-scene.ts'
 import { useBroker } from '../../support/use-broker.ts'

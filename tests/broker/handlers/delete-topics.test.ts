@@ -1,8 +1,8 @@
-import { CreateTopics } from '../../../broker/protocol/apis/create-topics.ts'
-import { DeleteTopics } from '../../../broker/protocol/apis/delete-topics.ts'
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
-import { ZERO_UUID } from '../../../broker/protocol/schema.ts'
+import { CreateTopics } from '../../../common/protocol/apis/create-topics.ts'
+import { DeleteTopics } from '../../../common/protocol/apis/delete-topics.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
+import { ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { TestClient } from '../../support/test-client.ts'
 

@@ -1,8 +1,8 @@
-import { CreateTopics } from '../../../broker/protocol/apis/create-topics.ts'
-import { DescribeConfigs } from '../../../broker/protocol/apis/describe-configs.ts'
-import { IncrementalAlterConfigs } from '../../../broker/protocol/apis/incremental-alter-configs.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
-import type { DecodedResponse } from '../../../broker/protocol/schema.ts'
+import { CreateTopics } from '../../../common/protocol/apis/create-topics.ts'
+import { DescribeConfigs } from '../../../common/protocol/apis/describe-configs.ts'
+import { IncrementalAlterConfigs } from '../../../common/protocol/apis/incremental-alter-configs.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
+import type { DecodedResponse } from '../../../common/protocol/schema.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { TestClient } from '../../support/test-client.ts'
 

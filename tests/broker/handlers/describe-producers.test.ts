@@ -1,5 +1,5 @@
 import { describeProducers } from '../../../broker/handlers/describe-producers.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { producerBatch } from '../../support/transactions.ts'
 import { useBroker } from '../../support/use-broker.ts'
 

@@ -1,5 +1,5 @@
 import { describeTopicPartitions } from '../../../broker/handlers/describe-topic-partitions.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { useBroker } from '../../support/use-broker.ts'
 
 const broker = useBroker({ topics: { wide: 5, narrow: 1, other: 2 } })

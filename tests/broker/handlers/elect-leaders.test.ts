@@ -1,5 +1,5 @@
 import { electLeaders } from '../../../broker/handlers/elect-leaders.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { registerFakes, removeFakes } from '../../support/fake-brokers.ts'
 import { useBroker } from '../../support/use-broker.ts'
 

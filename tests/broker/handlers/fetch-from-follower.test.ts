@@ -3,7 +3,7 @@
  * the offset. A consumer that uses leader epochs asks the leader after OFFSET_OUT_OF_RANGE.
  */
 import { fetch } from '../../../broker/handlers/fetch.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { CopyingReplica } from '../../support/copying-replica.ts'
 import { askedPartition, fetchRequest } from '../../support/fetch-request.ts'
 

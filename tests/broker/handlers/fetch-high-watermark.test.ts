@@ -1,7 +1,7 @@
 /** When a follower gets a response that has only a new high watermark (KIP-392). */
 import { fetch } from '../../../broker/handlers/fetch.ts'
-import type { Fetch } from '../../../broker/protocol/apis/fetch.ts'
-import { type ResponseOf } from '../../../broker/protocol/schema.ts'
+import type { Fetch } from '../../../common/protocol/apis/fetch.ts'
+import { type ResponseOf } from '../../../common/protocol/schema.ts'
 import { askedPartition, type FetchRequest, fetchRequest } from '../../support/fetch-request.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { settle } from '../../support/replication-scene.ts'

@@ -1,9 +1,9 @@
 import { jest } from '@jest/globals'
 import { fetch } from '../../../broker/handlers/fetch.ts'
 import type { RequestContext } from '../../../broker/handlers/context.ts'
-import type { Fetch } from '../../../broker/protocol/apis/fetch.ts'
-import { errorName, KafkaError } from '../../../broker/protocol/errors.ts'
-import { type ResponseOf, ZERO_UUID } from '../../../broker/protocol/schema.ts'
+import type { Fetch } from '../../../common/protocol/apis/fetch.ts'
+import { errorName, KafkaError } from '../../../common/protocol/errors.ts'
+import { type ResponseOf, ZERO_UUID } from '../../../common/protocol/schema.ts'
 import type { ReplicaManager } from '../../../broker/replication/replica-manager.ts'
 import {
   type AskedPartition,

@@ -2,7 +2,7 @@
 import { describeConfigs } from '../../../broker/handlers/describe-configs.ts'
 import { incrementalAlterConfigs } from '../../../broker/handlers/incremental-alter-configs.ts'
 import { listConfigResources } from '../../../broker/handlers/list-config-resources.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { useBroker } from '../../support/use-broker.ts'
 
 const GROUP = 32

@@ -1,7 +1,7 @@
 import { incrementalAlterConfigs } from '../../../broker/handlers/incremental-alter-configs.ts'
 import { settingsAt } from '../../../broker/metadata/alter-settings.ts'
 import { brokerConfigKey, topicConfigKey } from '../../../broker/metadata/keys.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { useBroker } from '../../support/use-broker.ts'
 
 const TOPIC = 2

@@ -1,6 +1,6 @@
-import { InitProducerId } from '../../../broker/protocol/apis/init-producer-id.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
-import type { DecodedResponse, RequestToSend } from '../../../broker/protocol/schema.ts'
+import { InitProducerId } from '../../../common/protocol/apis/init-producer-id.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
+import type { DecodedResponse, RequestToSend } from '../../../common/protocol/schema.ts'
 import { startCluster, type TestCluster } from '../../support/start-cluster.ts'
 import { TestClient } from '../../support/test-client.ts'
 

@@ -1,6 +1,6 @@
 import { listOffsets } from '../../../broker/handlers/list-offsets.ts'
 import { offsetForLeaderEpoch } from '../../../broker/handlers/offset-for-leader-epoch.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import type { ReplicaManager } from '../../../broker/replication/replica-manager.ts'
 import { batchOf, openScene, type ReplicationScene } from '../../support/replication-scene.ts'
 import { batchOfTexts } from '../../support/records.ts'

@@ -1,7 +1,7 @@
 /** Requests and responses that are so long that they take several turns of the event loop. */
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
-import { errorCode } from '../../../broker/protocol/errors.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
+import { errorCode } from '../../../common/protocol/errors.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { TestClient } from '../../support/test-client.ts'
 import { servesGroups } from '../../support/use-coordinator.ts'

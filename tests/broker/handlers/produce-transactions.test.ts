@@ -5,7 +5,7 @@ import type {
   TransactionVerification,
 } from '../../../broker/coordinator/transactions/verification.ts'
 import { produce } from '../../../broker/handlers/produce.ts'
-import { type ErrorName, errorName } from '../../../broker/protocol/errors.ts'
+import { type ErrorName, errorName } from '../../../common/protocol/errors.ts'
 import { settle } from '../../support/replication-scene.ts'
 import { marker, producerBatch } from '../../support/transactions.ts'
 import { useBroker } from '../../support/use-broker.ts'

@@ -1,8 +1,8 @@
 import { jest } from '@jest/globals'
 import { produce } from '../../../broker/handlers/produce.ts'
-import type { Produce } from '../../../broker/protocol/apis/produce.ts'
-import { errorCode, errorName } from '../../../broker/protocol/errors.ts'
-import { type RequestOf, ZERO_UUID } from '../../../broker/protocol/schema.ts'
+import type { Produce } from '../../../common/protocol/apis/produce.ts'
+import { errorCode, errorName } from '../../../common/protocol/errors.ts'
+import { type RequestOf, ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { useBroker } from '../../support/use-broker.ts'
 

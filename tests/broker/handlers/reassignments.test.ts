@@ -3,7 +3,7 @@ import { alterPartitionReassignments } from '../../../broker/handlers/alter-part
 import { listPartitionReassignments } from '../../../broker/handlers/list-partition-reassignments.ts'
 import { decideReassignments } from '../../../broker/metadata/reassignment.ts'
 import { commitStates } from '../../../broker/metadata/state-commits.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { registerFakes, removeFakes } from '../../support/fake-brokers.ts'
 import { useBroker } from '../../support/use-broker.ts'
 

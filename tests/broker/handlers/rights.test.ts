@@ -1,16 +1,16 @@
 /** The rights of users at a real broker. The differential test sends the same table of requests to Apache Kafka. */
 import { jest } from '@jest/globals'
 import { servedApis } from '../../../broker/handlers/registry.ts'
-import { CLUSTER_NAME } from '../../../broker/protocol/acl-codes.ts'
-import { AlterClientQuotas } from '../../../broker/protocol/apis/alter-client-quotas.ts'
-import { DeleteTopics } from '../../../broker/protocol/apis/delete-topics.ts'
-import { DescribeQuorum } from '../../../broker/protocol/apis/describe-quorum.ts'
-import { Fetch } from '../../../broker/protocol/apis/fetch.ts'
-import { IncrementalAlterConfigs } from '../../../broker/protocol/apis/incremental-alter-configs.ts'
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
-import { Produce } from '../../../broker/protocol/apis/produce.ts'
-import { errorCode } from '../../../broker/protocol/errors.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+import { CLUSTER_NAME } from '../../../common/protocol/acl-codes.ts'
+import { AlterClientQuotas } from '../../../common/protocol/apis/alter-client-quotas.ts'
+import { DeleteTopics } from '../../../common/protocol/apis/delete-topics.ts'
+import { DescribeQuorum } from '../../../common/protocol/apis/describe-quorum.ts'
+import { Fetch } from '../../../common/protocol/apis/fetch.ts'
+import { IncrementalAlterConfigs } from '../../../common/protocol/apis/incremental-alter-configs.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { errorCode } from '../../../common/protocol/errors.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import {
   EVERY_API,
   FOREIGN,

@@ -1,9 +1,9 @@
 import type { GroupCoordinator } from '../../../broker/coordinator/group-coordinator.ts'
 import type { RequestContext } from '../../../broker/handlers/context.ts'
 import { writeTxnMarkers } from '../../../broker/handlers/write-txn-markers.ts'
-import { readEndMarker } from '../../../broker/protocol/control-records.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
-import { splitBatches } from '../../../broker/protocol/record-batch.ts'
+import { readEndMarker } from '../../../common/protocol/control-records.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
+import { splitBatches } from '../../../common/protocol/record-batch.ts'
 import { producerBatch } from '../../support/transactions.ts'
 import { useBroker } from '../../support/use-broker.ts'
 

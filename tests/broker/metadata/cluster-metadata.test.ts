@@ -10,8 +10,8 @@ import type { PartitionImage } from '../../../broker/metadata/image.ts'
 import { openStore } from '../../../broker/metadata/open-store.ts'
 import { reassign } from '../../../broker/metadata/reassignment.ts'
 import { commitStates } from '../../../broker/metadata/state-commits.ts'
-import { systemClock } from '../../../broker/runtime/clock.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { systemClock } from '../../../common/runtime/clock.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 
 // Each broker starts a thread. That can take seconds on a busy machine.
 jest.setTimeout(240_000)

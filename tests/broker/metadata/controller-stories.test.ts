@@ -19,7 +19,7 @@ import { type Config, loadConfig } from '../../../broker/config/config.ts'
 import { ClusterMetadata } from '../../../broker/metadata/cluster-metadata.ts'
 import { Controller } from '../../../broker/metadata/controller.ts'
 import { topicConfigKey, encodeConfigs } from '../../../broker/metadata/keys.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { MemoryQuorum, type MemoryStore } from '../../support/memory-quorum.ts'
 

@@ -13,7 +13,7 @@ import {
 } from '../../../broker/metadata/keys.ts'
 import { encodeAcls } from '../../../broker/metadata/security-keys.ts'
 import { decodeSnapshot } from '../../../broker/metadata/snapshot.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 import { acl, userValue } from '../../support/security-tree.ts'
 import { tempFolder } from '../../support/temp-folder.ts'

@@ -6,8 +6,8 @@ import { Controller } from '../../../broker/metadata/controller.ts'
 import { ImageFold } from '../../../broker/metadata/image-fold.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import type { TreeChange } from '../../../broker/metadata/store.ts'
-import { systemClock } from '../../../broker/runtime/clock.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { systemClock } from '../../../common/runtime/clock.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { MemoryQuorum } from '../../support/memory-quorum.ts'
 
 const PARTITIONS = 3_000

@@ -5,8 +5,8 @@ import {
   quorumCertificateExpiries,
   quorumCertificates,
 } from '../../../broker/metadata/quorum-certificates.ts'
-import type { CertificateFiles } from '../../../broker/runtime/certificate-files.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import type { CertificateFiles } from '../../../common/runtime/certificate-files.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { makeAuthority } from '../../../provision/certificates/x509.ts'
 import { makeTls } from '../../support/tls-etcd.ts'

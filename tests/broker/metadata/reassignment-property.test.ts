@@ -23,7 +23,7 @@ import {
   reassign,
   targetOf,
 } from '../../../broker/metadata/reassignment.ts'
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
 

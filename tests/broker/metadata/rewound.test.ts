@@ -12,7 +12,7 @@ import {
   topicKey,
 } from '../../../broker/metadata/keys.ts'
 import { forgottenStates } from '../../../broker/metadata/rewound.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { topicImage } from '../../support/image-source.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { MemoryQuorum } from '../../support/memory-quorum.ts'

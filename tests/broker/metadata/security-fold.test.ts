@@ -5,7 +5,7 @@ import type { ImageDelta } from '../../../broker/metadata/image.ts'
 import { meaningOf } from '../../../broker/metadata/keys.ts'
 import { aclKey, tokenKey, userKey, userOf } from '../../../broker/metadata/security-keys.ts'
 import { isLasting } from '../../../broker/metadata/snapshot.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { credentialOf } from '../../../broker/security/credentials.ts'
 import { acl, CREDENTIAL, SecurityTree, userValue } from '../../support/security-tree.ts'
 

@@ -12,7 +12,7 @@ import {
 import { newUuid } from '../../../broker/metadata/new-uuid.ts'
 import { commitStates } from '../../../broker/metadata/state-commits.ts'
 import { MAX_OPERATIONS } from '../../../broker/metadata/store.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { MemoryQuorum, type MemoryStore } from '../../support/memory-quorum.ts'
 

@@ -1,5 +1,5 @@
 import { EMPTY_IMAGE } from '../../../broker/metadata/image-fold.ts'
-import { systemClock } from '../../../broker/runtime/clock.ts'
+import { systemClock } from '../../../common/runtime/clock.ts'
 import type { ImageDelta, MetadataImage, PartitionImage, TopicImage } from '../../../broker/metadata/image.ts'
 import { ChangedPartitions } from '../../../broker/replication/changed-partitions.ts'
 

@@ -1,7 +1,7 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import type { BrokerRegistration } from '../../../broker/metadata/image.ts'
 import { PeerWatch } from '../../../broker/replication/failure-detector.ts'
-import { type Clock, systemClock } from '../../../broker/runtime/clock.ts'
+import { type Clock, systemClock } from '../../../common/runtime/clock.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 

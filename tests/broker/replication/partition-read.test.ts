@@ -1,6 +1,6 @@
 /** What consumers and replicas get from a compacted log. */
-import { splitBatches } from '../../../broker/protocol/record-batch.ts'
-import { inMemory } from '../../../broker/protocol/writer.ts'
+import { splitBatches } from '../../../common/protocol/record-batch.ts'
+import { inMemory } from '../../../common/protocol/writer.ts'
 import { type PartitionFetch, readLog } from '../../../broker/replication/partition-read.ts'
 import { CompactedLog } from '../../support/compacted-log.ts'
 

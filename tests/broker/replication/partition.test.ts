@@ -1,5 +1,5 @@
 import { StoreUnavailableError } from '../../../broker/metadata/store.ts'
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { AppendInfo } from '../../../broker/storage/log/partition-log.ts'
 import {
   batchOf,

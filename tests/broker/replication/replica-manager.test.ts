@@ -11,7 +11,7 @@ import {
   topicKey,
 } from '../../../broker/metadata/keys.ts'
 import { newUuid } from '../../../broker/metadata/new-uuid.ts'
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { MemoryQuorum } from '../../support/memory-quorum.ts'
 import { type OneBrokerParts, openParts, type PartsOptions } from '../../support/one-broker-parts.ts'
 import { batchOfTexts } from '../../support/records.ts'

@@ -1,7 +1,7 @@
 import { Partition } from '../../../broker/replication/partition.ts'
 import { ReplicaMoves } from '../../../broker/replication/replica-moves.ts'
 import { replicationThrottles } from '../../../broker/replication/replication-throttle.ts'
-import { silentLogger } from '../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
 import { FaultyFiles } from '../../support/faulty-files.ts'
 import { openLogs, storageConfig, TOPIC_ID } from '../../support/log-scene.ts'
 import { ManualClock } from '../../support/manual-clock.ts'

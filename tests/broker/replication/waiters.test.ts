@@ -1,4 +1,4 @@
-import { KafkaError } from '../../../broker/protocol/errors.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
 import { OffsetWaiters } from '../../../broker/replication/waiters.ts'
 import { ManualClock } from '../../support/manual-clock.ts'
 

@@ -1,4 +1,4 @@
-import type { Acl, Operation } from '../../../broker/protocol/acl-codes.ts'
+import type { Acl, Operation } from '../../../common/protocol/acl-codes.ts'
 import { aclKey } from '../../../broker/metadata/security-keys.ts'
 import { AclRule, decide, type Question } from '../../../broker/security/acl-rule.ts'
 import { acl } from '../../support/security-tree.ts'

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import path from 'node:path'
-import { ConfigError } from '../../../broker/config/config-error.ts'
+import { ConfigError } from '../../../common/properties/config-error.ts'
 import { loadPrincipalRules } from '../../../broker/security/principal-rules.ts'
 import { kafkaTools } from '../../setup/kafka-tools.ts'
 import { describeWith } from '../../support/requires.ts'

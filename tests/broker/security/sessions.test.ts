@@ -1,10 +1,10 @@
-import { ApiVersions } from '../../../broker/protocol/apis/api-versions.ts'
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
-import { SaslAuthenticate } from '../../../broker/protocol/apis/sasl-authenticate.ts'
-import { SaslHandshake } from '../../../broker/protocol/apis/sasl-handshake.ts'
+import { ApiVersions } from '../../../common/protocol/apis/api-versions.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
+import { SaslAuthenticate } from '../../../common/protocol/apis/sasl-authenticate.ts'
+import { SaslHandshake } from '../../../common/protocol/apis/sasl-handshake.ts'
 import { ROUTES } from '../../../broker/handlers/registry.ts'
 import { clientProof, saltPassword } from '../../../broker/security/credentials.ts'
-import { type ClientLogin, logIn, runMechanism } from '../../../broker/security/sasl/client.ts'
+import { type ClientLogin, logIn, runMechanism } from '../../../common/security/log-in.ts'
 import {
   ALICE,
   BOB,

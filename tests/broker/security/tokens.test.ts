@@ -1,7 +1,7 @@
 import { loadConfig } from '../../../broker/config/config.ts'
 import { CONTROLLER_KEY, encodeController } from '../../../broker/metadata/keys.ts'
 import { tokenKey, userKey } from '../../../broker/metadata/security-keys.ts'
-import { BrokerClock } from '../../../broker/runtime/broker-clock.ts'
+import { BrokerClock } from '../../../common/runtime/broker-clock.ts'
 import { isPassword } from '../../../broker/security/credentials.ts'
 import { removeEndedTokens, Tokens } from '../../../broker/security/tokens.ts'
 import { ManualClock } from '../../support/manual-clock.ts'

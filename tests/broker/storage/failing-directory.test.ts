@@ -1,7 +1,7 @@
 /** Logs on disks that fail or fill up while the broker uses them. */
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import type { DirectoryLoss } from '../../../broker/storage/directories/directory-view.ts'
 import type { LogManager, LogManagerOptions } from '../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'

@@ -2,7 +2,7 @@
  * How long a log remembers an idle producer. The time since its last append counts, not the timestamps of its records
  * or the wall clock.
  */
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import type { LogManager } from '../../../broker/storage/directories/log-manager.ts'
 import { CrashingFiles } from '../../support/crashing-files.ts'
 import { openLogs, smallSegments, TOPIC_ID } from '../../support/log-scene.ts'

@@ -1,7 +1,7 @@
 /** A broker is killed while it writes, and recovers segments whose ends are damaged. */
 import { appendFileSync, mkdirSync, readFileSync, statSync, truncateSync } from 'node:fs'
 import path from 'node:path'
-import { splitBatches } from '../../../broker/protocol/record-batch.ts'
+import { splitBatches } from '../../../common/protocol/record-batch.ts'
 import { Ledger } from '../../support/ledger.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { tempFolder } from '../../support/temp-folder.ts'

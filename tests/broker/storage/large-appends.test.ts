@@ -3,7 +3,7 @@
  * it.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import type { LogManager } from '../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'
 import { CrashingFiles } from '../../support/crashing-files.ts'

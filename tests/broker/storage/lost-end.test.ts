@@ -1,7 +1,7 @@
 /** If a segment has lost its end, the log does not serve the segments after it, and does not delete them either. */
 import { cpSync, existsSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
 import path from 'node:path'
-import { splitBatches } from '../../../broker/protocol/record-batch.ts'
+import { splitBatches } from '../../../common/protocol/record-batch.ts'
 import { clientBatch, openLogs, smallSegments, TOPIC_ID, valuesOf } from '../../support/log-scene.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 

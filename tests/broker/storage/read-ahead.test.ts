@@ -6,7 +6,7 @@ import { nodeFiles } from '../../../broker/storage/files.ts'
 import { readAhead, readBatches } from '../../../broker/storage/log/log-reader.ts'
 import type { SegmentLimits } from '../../../broker/storage/segment/segment.ts'
 import { Segment } from '../../../broker/storage/segment/segment.ts'
-import { BatchView, stampBatch } from '../../../broker/protocol/record-batch.ts'
+import { BatchView, stampBatch } from '../../../common/protocol/record-batch.ts'
 import { batchOfTexts } from '../../support/records.ts'
 
 const LIMITS: SegmentLimits = {

@@ -1,6 +1,6 @@
 /** The log rolls segments by age, removes them with a delay, and replaces them with compacted ones. */
 import { loadConfig } from '../../../broker/config/config.ts'
-import { splitBatches } from '../../../broker/protocol/record-batch.ts'
+import { splitBatches } from '../../../common/protocol/record-batch.ts'
 import type { LogManager } from '../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'
 import type { Segment } from '../../../broker/storage/segment/segment.ts'

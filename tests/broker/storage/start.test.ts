@@ -3,7 +3,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { CreateTopics } from '../../../broker/protocol/apis/create-topics.ts'
+import { CreateTopics } from '../../../common/protocol/apis/create-topics.ts'
 import { BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { TestClient } from '../../support/test-client.ts'

@@ -3,8 +3,8 @@
  * fails if the batches are gone.
  */
 import * as fc from 'fast-check'
-import { splitBatches } from '../../../broker/protocol/record-batch.ts'
-import { inMemory } from '../../../broker/protocol/writer.ts'
+import { splitBatches } from '../../../common/protocol/record-batch.ts'
+import { inMemory } from '../../../common/protocol/writer.ts'
 import type { StoredRecords } from '../../../broker/storage/log/log-reader.ts'
 import type { LogManager } from '../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'

@@ -2,16 +2,16 @@
  * Records, groups and transactions for scripts and tests. The members here send single requests and no heartbeats. So a
  * group stays in the state that a scene gives it, with the same epochs in each run.
  */
-import { ConsumerGroupHeartbeat } from '../../../broker/protocol/apis/consumer-group-heartbeat.ts'
-import { JoinGroup } from '../../../broker/protocol/apis/join-group.ts'
-import { Produce } from '../../../broker/protocol/apis/produce.ts'
-import { SyncGroup } from '../../../broker/protocol/apis/sync-group.ts'
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { ConsumerGroupHeartbeat } from '../../../common/protocol/apis/consumer-group-heartbeat.ts'
+import { JoinGroup } from '../../../common/protocol/apis/join-group.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { SyncGroup } from '../../../common/protocol/apis/sync-group.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
-} from '../../../broker/protocol/records/consumer-protocol.ts'
-import { ByteWriter } from '../../../broker/protocol/writer.ts'
+} from '../../../common/protocol/records/consumer-protocol.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import { askCoordinator } from '../../../client/admin/coordinators.ts'
 import { alterGroupOffsets } from '../../../client/admin/groups.ts'
 import type { Cluster } from '../../../client/cluster.ts'

@@ -2,19 +2,19 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
-import { CODECS } from '../../../broker/protocol/compression.ts'
-import { encodeEndMarker } from '../../../broker/protocol/control-records.ts'
-import { BatchView, stampBatch } from '../../../broker/protocol/record-batch.ts'
-import { encodeBatch, type RecordToWrite } from '../../../broker/protocol/record-codec.ts'
-import * as consumers from '../../../broker/protocol/records/consumer-group-records.ts'
-import * as protocol from '../../../broker/protocol/records/consumer-protocol.ts'
-import * as groups from '../../../broker/protocol/records/group-records.ts'
+import { CODECS } from '../../../common/protocol/compression.ts'
+import { encodeEndMarker } from '../../../common/protocol/control-records.ts'
+import { BatchView, stampBatch } from '../../../common/protocol/record-batch.ts'
+import { encodeBatch, type RecordToWrite } from '../../../common/protocol/record-codec.ts'
+import * as consumers from '../../../common/protocol/records/consumer-group-records.ts'
+import * as protocol from '../../../common/protocol/records/consumer-protocol.ts'
+import * as groups from '../../../common/protocol/records/group-records.ts'
 import {
   TransactionLogKey,
   TransactionLogValue,
-} from '../../../broker/protocol/records/transaction-records.ts'
-import type { Encodable, Fields, Message } from '../../../broker/protocol/schema.ts'
-import { ByteWriter } from '../../../broker/protocol/writer.ts'
+} from '../../../common/protocol/records/transaction-records.ts'
+import type { Encodable, Fields, Message } from '../../../common/protocol/schema.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import { encodeSnapshot } from '../../../broker/storage/log/producer-snapshot.ts'
 import { ProducerState } from '../../../broker/storage/log/producer-state.ts'
 

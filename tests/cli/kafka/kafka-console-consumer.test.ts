@@ -5,7 +5,7 @@ import path from 'node:path'
 import { PassThrough, Readable, Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import { parseTime } from '../../../cli/kafka/kafka-console-consumer/times.ts'
 import { runTool } from '../../../cli/run.ts'
 import { Scene } from '../../client/consumer/scene.ts'

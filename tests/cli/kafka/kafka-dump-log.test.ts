@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { Readable, Writable } from 'node:stream'
 
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import { runTool } from '../../../cli/run.ts'
 import { randomFrom } from '../../support/seeded-random.ts'
 import { isSoak } from '../../support/soak.ts'

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { execa } from 'execa'
 
 import { loadConfig } from '../../../broker/config/config.ts'
-import { identify } from '../../../broker/runtime/process-identity.ts'
+import { identify } from '../../../common/runtime/process-identity.ts'
 import { ServerList } from '../../../cli/servers/server-list.ts'
 import { Cluster, type ClusterMetadata, type ClusterOptions } from '../../../client/cluster.ts'
 import { freePorts } from '../../support/free-ports.ts'

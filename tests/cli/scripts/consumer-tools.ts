@@ -4,13 +4,13 @@ import {
   GroupMetadataValue,
   OffsetCommitKey,
   OffsetCommitValue,
-} from '../../../broker/protocol/records/group-records.ts'
+} from '../../../common/protocol/records/group-records.ts'
 import {
   TransactionLogKey,
   TransactionLogValue,
-} from '../../../broker/protocol/records/transaction-records.ts'
-import type { Encodable, Fields, Message } from '../../../broker/protocol/schema.ts'
-import { ByteWriter } from '../../../broker/protocol/writer.ts'
+} from '../../../common/protocol/records/transaction-records.ts'
+import type { Encodable, Fields, Message } from '../../../common/protocol/schema.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import { createTopics } from '../../../client/admin/topic-changes.ts'
 import { Producer, type ProducerRecord } from '../../../client/producer/producer.ts'
 import type { Scene, Script } from '../harness/script.ts'

@@ -1,4 +1,4 @@
-import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { formatDirectory } from '../../../broker/storage/directories/formatting.ts'
 import { chooseMetadataFile, quorumAddressOf } from '../../../cli/servers/metadata-file.ts'
 import { type NodeSettings, nodeSettingsOf } from '../../../cli/servers/node-settings.ts'

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
-import { CODECS } from '../../../broker/protocol/compression.ts'
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { CODECS } from '../../../common/protocol/compression.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import { createPartitions } from '../../../client/admin/topic-changes.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { Consumer } from '../../../client/consumer/consumer.ts'

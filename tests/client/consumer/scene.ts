@@ -1,5 +1,5 @@
 /** Real brokers for the consumer's tests, and consumers that end with their test. */
-import { Produce } from '../../../broker/protocol/apis/produce.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { type ConsumedRecord, Consumer, type ConsumerOptions } from '../../../client/consumer/consumer.ts'

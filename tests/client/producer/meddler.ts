@@ -2,24 +2,24 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
-import { AddOffsetsToTxn } from '../../../broker/protocol/apis/add-offsets-to-txn.ts'
-import { AddPartitionsToTxn } from '../../../broker/protocol/apis/add-partitions-to-txn.ts'
-import { EndTxn } from '../../../broker/protocol/apis/end-txn.ts'
-import { InitProducerId } from '../../../broker/protocol/apis/init-producer-id.ts'
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
-import { Produce } from '../../../broker/protocol/apis/produce.ts'
-import { TxnOffsetCommit } from '../../../broker/protocol/apis/txn-offset-commit.ts'
-import { errorCode, type ErrorName } from '../../../broker/protocol/errors.ts'
-import { FrameReader } from '../../../broker/protocol/frame-reader.ts'
-import { finishFrame, startFrame } from '../../../broker/protocol/frame.ts'
+import { AddOffsetsToTxn } from '../../../common/protocol/apis/add-offsets-to-txn.ts'
+import { AddPartitionsToTxn } from '../../../common/protocol/apis/add-partitions-to-txn.ts'
+import { EndTxn } from '../../../common/protocol/apis/end-txn.ts'
+import { InitProducerId } from '../../../common/protocol/apis/init-producer-id.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { TxnOffsetCommit } from '../../../common/protocol/apis/txn-offset-commit.ts'
+import { errorCode, type ErrorName } from '../../../common/protocol/errors.ts'
+import { FrameReader } from '../../../common/protocol/frame-reader.ts'
+import { finishFrame, startFrame } from '../../../common/protocol/frame.ts'
 import {
   decodeClientId,
   decodeRequestPrefix,
   encodeResponseHeader,
-} from '../../../broker/protocol/headers.ts'
-import { ByteReader } from '../../../broker/protocol/reader.ts'
-import { BatchView } from '../../../broker/protocol/record-batch.ts'
-import { includesVersion } from '../../../broker/protocol/versions.ts'
+} from '../../../common/protocol/headers.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import { BatchView } from '../../../common/protocol/record-batch.ts'
+import { includesVersion } from '../../../common/protocol/versions.ts'
 
 /** The proxy passes the requests of other clients unseen. */
 export const WATCHED_CLIENT = 'watched'

@@ -1,5 +1,5 @@
 /** The producer without transactions, against a real broker. A proxy in between loses and refuses requests. */
-import { CODECS } from '../../../broker/protocol/compression.ts'
+import { CODECS } from '../../../common/protocol/compression.ts'
 import { createPartitions, deleteTopics } from '../../../client/admin/topic-changes.ts'
 import { listTopics } from '../../../client/admin/topics.ts'
 import { partitionOfKey, roundRobin } from '../../../client/producer/partitioner.ts'

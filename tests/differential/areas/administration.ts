@@ -1,12 +1,12 @@
 /** Changes of settings, additional partitions, and log directories. */
-import { AlterConfigs } from '../../../broker/protocol/apis/alter-configs.ts'
-import { AlterReplicaLogDirs } from '../../../broker/protocol/apis/alter-replica-log-dirs.ts'
-import { CreatePartitions } from '../../../broker/protocol/apis/create-partitions.ts'
-import { DescribeConfigs } from '../../../broker/protocol/apis/describe-configs.ts'
-import { DescribeLogDirs } from '../../../broker/protocol/apis/describe-log-dirs.ts'
-import { IncrementalAlterConfigs } from '../../../broker/protocol/apis/incremental-alter-configs.ts'
-import { ListConfigResources } from '../../../broker/protocol/apis/list-config-resources.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+import { AlterConfigs } from '../../../common/protocol/apis/alter-configs.ts'
+import { AlterReplicaLogDirs } from '../../../common/protocol/apis/alter-replica-log-dirs.ts'
+import { CreatePartitions } from '../../../common/protocol/apis/create-partitions.ts'
+import { DescribeConfigs } from '../../../common/protocol/apis/describe-configs.ts'
+import { DescribeLogDirs } from '../../../common/protocol/apis/describe-log-dirs.ts'
+import { IncrementalAlterConfigs } from '../../../common/protocol/apis/incremental-alter-configs.ts'
+import { ListConfigResources } from '../../../common/protocol/apis/list-config-resources.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import { type Area, ask, eventually, type Step, untilItShows } from '../case.ts'
 
 const TOPIC = 2

@@ -1,6 +1,6 @@
 /** ApiVersions, and invalid requests: unknown API keys and versions, and bodies that are too short or too long. */
-import { ApiVersions } from '../../../broker/protocol/apis/api-versions.ts'
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
+import { ApiVersions } from '../../../common/protocol/apis/api-versions.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
 import { altered, type Area, ask, raw } from '../case.ts'
 
 const software = { clientSoftwareName: 'differential', clientSoftwareVersion: '1.0' }

@@ -1,6 +1,6 @@
 /** Settings of topics and brokers. */
-import { DescribeConfigs } from '../../../broker/protocol/apis/describe-configs.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+import { DescribeConfigs } from '../../../common/protocol/apis/describe-configs.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import { type Area, ask, type Step } from '../case.ts'
 
 const TOPIC = 2

@@ -2,10 +2,10 @@
  * UpdateFeatures, DescribeQuorum, and SASL requests to a listener without logins. No case changes a feature, because
  * later areas need all features.
  */
-import { DescribeQuorum } from '../../../broker/protocol/apis/describe-quorum.ts'
-import { SaslAuthenticate } from '../../../broker/protocol/apis/sasl-authenticate.ts'
-import { SaslHandshake } from '../../../broker/protocol/apis/sasl-handshake.ts'
-import { UpdateFeatures } from '../../../broker/protocol/apis/update-features.ts'
+import { DescribeQuorum } from '../../../common/protocol/apis/describe-quorum.ts'
+import { SaslAuthenticate } from '../../../common/protocol/apis/sasl-authenticate.ts'
+import { SaslHandshake } from '../../../common/protocol/apis/sasl-handshake.ts'
+import { UpdateFeatures } from '../../../common/protocol/apis/update-features.ts'
 import { type Area, ask, type Step } from '../case.ts'
 
 const UPGRADE = 1

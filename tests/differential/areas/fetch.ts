@@ -1,9 +1,9 @@
 /** Fetch. */
-import { Fetch } from '../../../broker/protocol/apis/fetch.ts'
-import { CreateTopics } from '../../../broker/protocol/apis/create-topics.ts'
-import { DeleteTopics } from '../../../broker/protocol/apis/delete-topics.ts'
-import { Produce } from '../../../broker/protocol/apis/produce.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+import { Fetch } from '../../../common/protocol/apis/fetch.ts'
+import { CreateTopics } from '../../../common/protocol/apis/create-topics.ts'
+import { DeleteTopics } from '../../../common/protocol/apis/delete-topics.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { type Area, ask, eventually, type Step } from '../case.ts'
 

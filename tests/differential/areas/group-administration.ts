@@ -1,11 +1,11 @@
 /** DescribeGroups, ListGroups, DeleteGroups and OffsetDelete, for groups of the classic protocol. */
-import { DeleteGroups } from '../../../broker/protocol/apis/delete-groups.ts'
-import { DescribeGroups } from '../../../broker/protocol/apis/describe-groups.ts'
-import { ListGroups } from '../../../broker/protocol/apis/list-groups.ts'
-import { OffsetDelete } from '../../../broker/protocol/apis/offset-delete.ts'
-import { ConsumerProtocolSubscription } from '../../../broker/protocol/records/consumer-protocol.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
-import { ByteWriter } from '../../../broker/protocol/writer.ts'
+import { DeleteGroups } from '../../../common/protocol/apis/delete-groups.ts'
+import { DescribeGroups } from '../../../common/protocol/apis/describe-groups.ts'
+import { ListGroups } from '../../../common/protocol/apis/list-groups.ts'
+import { OffsetDelete } from '../../../common/protocol/apis/offset-delete.ts'
+import { ConsumerProtocolSubscription } from '../../../common/protocol/records/consumer-protocol.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import { type Area, ask, type Step } from '../case.ts'
 import {
   commit,

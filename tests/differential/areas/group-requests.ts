@@ -1,11 +1,11 @@
 /** Requests of consumer groups that several areas use. */
-import { FindCoordinator } from '../../../broker/protocol/apis/find-coordinator.ts'
-import { JoinGroup } from '../../../broker/protocol/apis/join-group.ts'
-import { LeaveGroup } from '../../../broker/protocol/apis/leave-group.ts'
-import { OffsetCommit } from '../../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
-import { SyncGroup } from '../../../broker/protocol/apis/sync-group.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+import { FindCoordinator } from '../../../common/protocol/apis/find-coordinator.ts'
+import { JoinGroup } from '../../../common/protocol/apis/join-group.ts'
+import { LeaveGroup } from '../../../common/protocol/apis/leave-group.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
+import { SyncGroup } from '../../../common/protocol/apis/sync-group.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import { ask, eventually, type Step } from '../case.ts'
 
 type Join = RequestToSend<typeof JoinGroup>

@@ -1,11 +1,11 @@
 /** Consumer groups: coordinators, the classic protocol, committed offsets. */
-import { FindCoordinator } from '../../../broker/protocol/apis/find-coordinator.ts'
-import { Heartbeat } from '../../../broker/protocol/apis/heartbeat.ts'
-import { LeaveGroup } from '../../../broker/protocol/apis/leave-group.ts'
-import { OffsetCommit } from '../../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
-import { SyncGroup } from '../../../broker/protocol/apis/sync-group.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+import { FindCoordinator } from '../../../common/protocol/apis/find-coordinator.ts'
+import { Heartbeat } from '../../../common/protocol/apis/heartbeat.ts'
+import { LeaveGroup } from '../../../common/protocol/apis/leave-group.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
+import { SyncGroup } from '../../../common/protocol/apis/sync-group.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import { type Area, ask, eventually, type Step } from '../case.ts'
 import { find, join, joinAgain, joined, leave } from './group-requests.ts'
 

@@ -2,11 +2,11 @@
  * Members of groups of the classic protocol. Shows which members the coordinator refuses, and with which errors, at the
  * limits of the protocol and its versions.
  */
-import { Heartbeat } from '../../../broker/protocol/apis/heartbeat.ts'
-import { LeaveGroup } from '../../../broker/protocol/apis/leave-group.ts'
-import { OffsetCommit } from '../../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
-import { SyncGroup } from '../../../broker/protocol/apis/sync-group.ts'
+import { Heartbeat } from '../../../common/protocol/apis/heartbeat.ts'
+import { LeaveGroup } from '../../../common/protocol/apis/leave-group.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
+import { SyncGroup } from '../../../common/protocol/apis/sync-group.ts'
 import { type Area, ask, eventually, type Step } from '../case.ts'
 import {
   commit,

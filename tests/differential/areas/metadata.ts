@@ -1,7 +1,7 @@
 /** Metadata and DescribeCluster. */
-import { DescribeCluster } from '../../../broker/protocol/apis/describe-cluster.ts'
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
-import { ZERO_UUID } from '../../../broker/protocol/schema.ts'
+import { DescribeCluster } from '../../../common/protocol/apis/describe-cluster.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
+import { ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { type Area, ask, eventually } from '../case.ts'
 
 const UNKNOWN_ID = 'ABEiM0RVZneImaq7zN3u_w'

@@ -1,7 +1,7 @@
 /** ListOffsets and OffsetForLeaderEpoch. */
-import { ListOffsets } from '../../../broker/protocol/apis/list-offsets.ts'
-import { OffsetForLeaderEpoch } from '../../../broker/protocol/apis/offset-for-leader-epoch.ts'
-import { Produce } from '../../../broker/protocol/apis/produce.ts'
+import { ListOffsets } from '../../../common/protocol/apis/list-offsets.ts'
+import { OffsetForLeaderEpoch } from '../../../common/protocol/apis/offset-for-leader-epoch.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { type Area, ask, type Step } from '../case.ts'
 

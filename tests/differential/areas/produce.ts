@@ -1,8 +1,8 @@
 /** Produce and InitProducerId. */
-import { InitProducerId } from '../../../broker/protocol/apis/init-producer-id.ts'
-import { Produce } from '../../../broker/protocol/apis/produce.ts'
-import { crc32c } from '../../../broker/protocol/crc32c.ts'
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
+import { InitProducerId } from '../../../common/protocol/apis/init-producer-id.ts'
+import { Produce } from '../../../common/protocol/apis/produce.ts'
+import { crc32c } from '../../../common/protocol/crc32c.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
 import { batchOfTexts } from '../../support/records.ts'
 import { type Area, ask, eventually, type Step, unanswered } from '../case.ts'
 import type { Scene } from '../scene.ts'

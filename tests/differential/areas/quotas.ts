@@ -1,7 +1,7 @@
 /** DescribeClientQuotas and AlterClientQuotas. */
-import { AlterClientQuotas } from '../../../broker/protocol/apis/alter-client-quotas.ts'
-import { DescribeClientQuotas } from '../../../broker/protocol/apis/describe-client-quotas.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+import { AlterClientQuotas } from '../../../common/protocol/apis/alter-client-quotas.ts'
+import { DescribeClientQuotas } from '../../../common/protocol/apis/describe-client-quotas.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import { type Area, ask, type Step, untilItShows } from '../case.ts'
 
 const EXACT = 0

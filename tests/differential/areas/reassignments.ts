@@ -1,7 +1,7 @@
 /** Leader elections and partition reassignments, as far as a single broker can do them. */
-import { AlterPartitionReassignments } from '../../../broker/protocol/apis/alter-partition-reassignments.ts'
-import { ElectLeaders } from '../../../broker/protocol/apis/elect-leaders.ts'
-import { ListPartitionReassignments } from '../../../broker/protocol/apis/list-partition-reassignments.ts'
+import { AlterPartitionReassignments } from '../../../common/protocol/apis/alter-partition-reassignments.ts'
+import { ElectLeaders } from '../../../common/protocol/apis/elect-leaders.ts'
+import { ListPartitionReassignments } from '../../../common/protocol/apis/list-partition-reassignments.ts'
 import { type Area, ask, type Step } from '../case.ts'
 
 const PREFERRED = 0

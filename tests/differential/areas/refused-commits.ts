@@ -4,12 +4,12 @@
  * Each case ends with a read of the committed offset, which must be unchanged. Other cases show refused members: those
  * beyond the maximum group size, and those that leave.
  */
-import { ConsumerGroupHeartbeat } from '../../../broker/protocol/apis/consumer-group-heartbeat.ts'
-import { DeleteTopics } from '../../../broker/protocol/apis/delete-topics.ts'
-import { DescribeGroups } from '../../../broker/protocol/apis/describe-groups.ts'
-import { LeaveGroup } from '../../../broker/protocol/apis/leave-group.ts'
-import { OffsetCommit } from '../../../broker/protocol/apis/offset-commit.ts'
-import { TxnOffsetCommit } from '../../../broker/protocol/apis/txn-offset-commit.ts'
+import { ConsumerGroupHeartbeat } from '../../../common/protocol/apis/consumer-group-heartbeat.ts'
+import { DeleteTopics } from '../../../common/protocol/apis/delete-topics.ts'
+import { DescribeGroups } from '../../../common/protocol/apis/describe-groups.ts'
+import { LeaveGroup } from '../../../common/protocol/apis/leave-group.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { TxnOffsetCommit } from '../../../common/protocol/apis/txn-offset-commit.ts'
 import { type Area, ask, eventually, type Step, untilItShows } from '../case.ts'
 import { MOST_MEMBERS } from '../limits.ts'
 import type { Scene } from '../scene.ts'

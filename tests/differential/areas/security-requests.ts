@@ -4,17 +4,17 @@ import {
   type Operation,
   RESOURCE_CODES,
   type ResourceType,
-} from '../../../broker/protocol/acl-codes.ts'
-import { AlterUserScramCredentials } from '../../../broker/protocol/apis/alter-user-scram-credentials.ts'
-import { CreateAcls } from '../../../broker/protocol/apis/create-acls.ts'
-import { CreateDelegationToken } from '../../../broker/protocol/apis/create-delegation-token.ts'
-import { DeleteAcls } from '../../../broker/protocol/apis/delete-acls.ts'
-import { DescribeAcls } from '../../../broker/protocol/apis/describe-acls.ts'
-import { DescribeDelegationToken } from '../../../broker/protocol/apis/describe-delegation-token.ts'
-import { DescribeUserScramCredentials } from '../../../broker/protocol/apis/describe-user-scram-credentials.ts'
-import { ExpireDelegationToken } from '../../../broker/protocol/apis/expire-delegation-token.ts'
-import { RenewDelegationToken } from '../../../broker/protocol/apis/renew-delegation-token.ts'
-import type { RequestToSend } from '../../../broker/protocol/schema.ts'
+} from '../../../common/protocol/acl-codes.ts'
+import { AlterUserScramCredentials } from '../../../common/protocol/apis/alter-user-scram-credentials.ts'
+import { CreateAcls } from '../../../common/protocol/apis/create-acls.ts'
+import { CreateDelegationToken } from '../../../common/protocol/apis/create-delegation-token.ts'
+import { DeleteAcls } from '../../../common/protocol/apis/delete-acls.ts'
+import { DescribeAcls } from '../../../common/protocol/apis/describe-acls.ts'
+import { DescribeDelegationToken } from '../../../common/protocol/apis/describe-delegation-token.ts'
+import { DescribeUserScramCredentials } from '../../../common/protocol/apis/describe-user-scram-credentials.ts'
+import { ExpireDelegationToken } from '../../../common/protocol/apis/expire-delegation-token.ts'
+import { RenewDelegationToken } from '../../../common/protocol/apis/renew-delegation-token.ts'
+import type { RequestToSend } from '../../../common/protocol/schema.ts'
 import { ask, type Step } from '../case.ts'
 
 export type Rule = RequestToSend<typeof CreateAcls>['creations'][number]

@@ -1,5 +1,5 @@
 /** A super user manages ACLs, SCRAM credentials and delegation tokens. */
-import { RESOURCE_CODES } from '../../../broker/protocol/acl-codes.ts'
+import { RESOURCE_CODES } from '../../../common/protocol/acl-codes.ts'
 import { type Area, by, untilItShows } from '../case.ts'
 import { ADMIN } from '../logins.ts'
 import {

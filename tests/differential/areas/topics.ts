@@ -1,7 +1,7 @@
 /** CreateTopics and DeleteTopics. */
-import { CreateTopics } from '../../../broker/protocol/apis/create-topics.ts'
-import { DeleteTopics } from '../../../broker/protocol/apis/delete-topics.ts'
-import { type RequestToSend, ZERO_UUID } from '../../../broker/protocol/schema.ts'
+import { CreateTopics } from '../../../common/protocol/apis/create-topics.ts'
+import { DeleteTopics } from '../../../common/protocol/apis/delete-topics.ts'
+import { type RequestToSend, ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { altered, type Area, ask, eventually, type Step } from '../case.ts'
 
 type Topic = RequestToSend<typeof CreateTopics>['topics'][number]

@@ -1,8 +1,8 @@
 /** Transactions: their coordinator and its APIs, transactional records, committed offsets, and markers. */
-import { FindCoordinator } from '../../../broker/protocol/apis/find-coordinator.ts'
-import { InitProducerId } from '../../../broker/protocol/apis/init-producer-id.ts'
-import { ListTransactions } from '../../../broker/protocol/apis/list-transactions.ts'
-import { WriteTxnMarkers } from '../../../broker/protocol/apis/write-txn-markers.ts'
+import { FindCoordinator } from '../../../common/protocol/apis/find-coordinator.ts'
+import { InitProducerId } from '../../../common/protocol/apis/init-producer-id.ts'
+import { ListTransactions } from '../../../common/protocol/apis/list-transactions.ts'
+import { WriteTxnMarkers } from '../../../common/protocol/apis/write-txn-markers.ts'
 import { type Area, ask, eventually, untilItShows } from '../case.ts'
 import { commit, find } from './group-requests.ts'
 import {

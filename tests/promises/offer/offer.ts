@@ -1,5 +1,5 @@
 /** Everything that this release offers to people and programs, as data to compare with another release. */
-import { METRICS, type MetricRow } from '../../../broker/runtime/metric-table.ts'
+import { METRICS, type MetricRow } from '../../../common/runtime/metric-table.ts'
 import { servedApis } from '../../../broker/handlers/registry.ts'
 import { EXIT_CODES } from '../../../provision/operator/outcome.ts'
 import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'

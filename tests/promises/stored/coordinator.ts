@@ -1,6 +1,6 @@
 /** Sends requests to the coordinator of a group or a transaction. */
-import { FindCoordinator } from '../../../broker/protocol/apis/find-coordinator.ts'
-import { errorName } from '../../../broker/protocol/errors.ts'
+import { FindCoordinator } from '../../../common/protocol/apis/find-coordinator.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import type { WireClient } from '../../support/wire-client.ts'
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
-import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { WireClient } from '../../support/wire-client.ts'
 import { unpack } from './archive.ts'
 import { goBackTo } from './clock.ts'

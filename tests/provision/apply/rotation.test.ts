@@ -8,7 +8,7 @@ import path from 'node:path'
 
 import { Authority, isVouchedFor } from '../../../provision/certificates/authority.ts'
 import { authorityOf, authorityPlace } from '../../../provision/certificates/cluster-authority.ts'
-import { certificatesIn, firstCertificate } from '../../../broker/runtime/pem.ts'
+import { certificatesIn, firstCertificate } from '../../../common/runtime/pem.ts'
 import { rotateCertificates } from '../../../provision/apply/rotation.ts'
 import { parseClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import type { HostsTarget } from '../../../provision/hosts/fleet.ts'

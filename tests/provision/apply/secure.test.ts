@@ -1,7 +1,7 @@
 /** Secures machines in memory: each step, killed before each command, and what must never open a cluster. */
 import { readFile, writeFile } from 'node:fs/promises'
 
-import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { UNSECURED_CLIENTS_FILE } from '../../../broker/security/unsecured-clients.ts'
 import { rotateCertificates } from '../../../provision/apply/rotation.ts'
 import { addSecurity, switchMode, type Secured } from '../../../provision/apply/secure.ts'

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
-import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { checkSettings, ensureSettings } from '../../../provision/local/broker-settings.ts'
 import { LocalCluster } from '../../../provision/local/local-cluster.ts'
 import { tempFolder } from '../../support/temp-folder.ts'

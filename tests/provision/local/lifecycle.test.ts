@@ -9,7 +9,7 @@ import process from 'node:process'
 import { jest } from '@jest/globals'
 import { execa } from 'execa'
 
-import { identify } from '../../../broker/runtime/process-identity.ts'
+import { identify } from '../../../common/runtime/process-identity.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 

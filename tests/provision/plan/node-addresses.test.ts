@@ -1,4 +1,4 @@
-import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { parseAddresses } from '../../../provision/commands/addresses.ts'
 import { listenAddress, withAddresses } from '../../../provision/plan/node-addresses.ts'
 import { propertiesText, quorumText } from '../../../provision/plan/plan.ts'

@@ -1,4 +1,4 @@
-import { systemClock } from '../../../broker/runtime/clock.ts'
+import { systemClock } from '../../../common/runtime/clock.ts'
 import { CONFIG_FILES, QUORUM_UNIT } from '../../../provision/commands/host-layout.ts'
 import { quorumAddresses } from '../../../provision/plan/plan.ts'
 import { beginQuorum, settleLater } from '../../../provision/recovery/fresh-quorum.ts'

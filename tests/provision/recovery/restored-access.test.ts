@@ -1,7 +1,7 @@
 import * as keys from '../../../broker/metadata/keys.ts'
 import * as securityKeys from '../../../broker/metadata/security-keys.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
-import type { Acl } from '../../../broker/protocol/acl-codes.ts'
+import type { Acl } from '../../../common/protocol/acl-codes.ts'
 import { ANONYMOUS_ACLS, OPTIONAL_LISTENERS } from '../../../provision/plan/security.ts'
 import { rebuild } from '../../../provision/recovery/rebuild.ts'
 import { restoredAccess, type AccessOptions } from '../../../provision/recovery/restored-access.ts'

@@ -54,17 +54,19 @@ test('a release has only the broker, the tools, the host programs, their imports
     'packaging/brokerkit.cjs',
     'packaging/launch.sh',
     'provision/on-host/anonymous-rights.ts',
+    'provision/on-host/broker-admin.ts',
     'provision/on-host/defragment.ts',
     'provision/on-host/load-metadata.ts',
     'provision/on-host/plan-program.ts',
+    'provision/on-host/probe.ts',
     'provision/on-host/quorum-members.ts',
     'provision/on-host/read-node.ts',
+    'provision/on-host/shared.ts',
     'provision/on-host/take-backup.ts',
     'systemd/broker.service',
     'systemd/quorum.service',
     'tools/broker-admin.ts',
     'tools/probe.ts',
-    'tools/shared.ts',
   ])
 })
 

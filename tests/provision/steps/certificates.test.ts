@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 
 import { Authority } from '../../../provision/certificates/authority.ts'
-import { certificatesIn, firstCertificate, keyIn } from '../../../broker/runtime/pem.ts'
+import { certificatesIn, firstCertificate, keyIn } from '../../../common/runtime/pem.ts'
 import { sealed } from '../../../provision/commands/certificates.ts'
 import {
   BROKER_UNIT,

@@ -1,7 +1,7 @@
 /** The operator's own certificate and the users' authority, on machines in memory. */
 import { writeFile } from 'node:fs/promises'
 
-import { firstCertificate } from '../../../broker/runtime/pem.ts'
+import { firstCertificate } from '../../../common/runtime/pem.ts'
 import type { Applied } from '../../../provision/apply/apply.ts'
 import { replaceUsersAuthority } from '../../../provision/apply/rotation.ts'
 import { wantedSecurity } from '../../../provision/apply/wanted-security.ts'

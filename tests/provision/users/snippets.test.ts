@@ -1,5 +1,5 @@
 /** A group may have almost any name. tests/compat/snippets.test.ts runs the snippets with real clients. */
-import { parseProperties } from '../../../broker/config/properties-file.ts'
+import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { CLIENT_NAMES, snippetOf, type Client } from '../../../provision/users/snippets.ts'
 
 function withGroup(client: Client, group: string): string {

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 
-import { Metadata } from '../../../broker/protocol/apis/metadata.ts'
-import type { PasswordLogin } from '../../../broker/security/sasl/client.ts'
+import { Metadata } from '../../../common/protocol/apis/metadata.ts'
+import type { PasswordLogin } from '../../../common/security/log-in.ts'
 import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'
 import { askSecurityWords } from '../../../provision/commands/last-words.ts'
 import { parseLastWords } from '../../../provision/commands/log-line.ts'

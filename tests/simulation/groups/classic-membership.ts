@@ -2,18 +2,18 @@
  * A member of a group by the classic protocol, static or dynamic. The member joins, sends heartbeats, and assigns the
  * partitions if it leads the group. It rebalances eagerly, so it owns no partition during a rebalance.
  */
-import { Heartbeat } from '../../../broker/protocol/apis/heartbeat.ts'
-import { JoinGroup } from '../../../broker/protocol/apis/join-group.ts'
-import { LeaveGroup } from '../../../broker/protocol/apis/leave-group.ts'
-import { SyncGroup } from '../../../broker/protocol/apis/sync-group.ts'
-import { type ErrorName, errorName } from '../../../broker/protocol/errors.ts'
+import { Heartbeat } from '../../../common/protocol/apis/heartbeat.ts'
+import { JoinGroup } from '../../../common/protocol/apis/join-group.ts'
+import { LeaveGroup } from '../../../common/protocol/apis/leave-group.ts'
+import { SyncGroup } from '../../../common/protocol/apis/sync-group.ts'
+import { type ErrorName, errorName } from '../../../common/protocol/errors.ts'
 import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
-} from '../../../broker/protocol/records/consumer-protocol.ts'
-import type { DecodedResponse } from '../../../broker/protocol/schema.ts'
-import { ByteReader } from '../../../broker/protocol/reader.ts'
-import { ByteWriter } from '../../../broker/protocol/writer.ts'
+} from '../../../common/protocol/records/consumer-protocol.ts'
+import type { DecodedResponse } from '../../../common/protocol/schema.ts'
+import { ByteReader } from '../../../common/protocol/reader.ts'
+import { ByteWriter } from '../../../common/protocol/writer.ts'
 import type { Coordinator } from '../coordinators.ts'
 import { pick } from '../random.ts'
 import type { Story } from '../story.ts'

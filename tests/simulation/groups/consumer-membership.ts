@@ -3,8 +3,8 @@
  * From the answer on, the member owns the partitions that the answer assigns. The next heartbeat confirms that the
  * member has given up the others.
  */
-import { ConsumerGroupHeartbeat } from '../../../broker/protocol/apis/consumer-group-heartbeat.ts'
-import { type ErrorName, errorName } from '../../../broker/protocol/errors.ts'
+import { ConsumerGroupHeartbeat } from '../../../common/protocol/apis/consumer-group-heartbeat.ts'
+import { type ErrorName, errorName } from '../../../common/protocol/errors.ts'
 import { randomUuid } from '../random.ts'
 import { type MembershipOptions, SESSION_TIMEOUT_MS } from './classic-membership.ts'
 import type { Assignment, Membership } from './membership.ts'

@@ -1,7 +1,7 @@
 /** Commits and reads the offsets of a group for one of its members. */
-import { OffsetCommit } from '../../../broker/protocol/apis/offset-commit.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
-import { type ErrorName, errorName } from '../../../broker/protocol/errors.ts'
+import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
+import { type ErrorName, errorName } from '../../../common/protocol/errors.ts'
 import { Coordinator, type CoordinatorOptions } from '../coordinators.ts'
 import type { Story } from '../story.ts'
 import type { GroupHistory } from './group-history.ts'

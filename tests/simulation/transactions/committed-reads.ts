@@ -1,6 +1,6 @@
 /** Reads as a consumer with read_committed does. */
-import { readEndMarker } from '../../../broker/protocol/control-records.ts'
-import { decodeRecords } from '../../../broker/protocol/record-codec.ts'
+import { readEndMarker } from '../../../common/protocol/control-records.ts'
+import { decodeRecords } from '../../../common/protocol/record-codec.ts'
 import type { Client, Leader } from '../client.ts'
 import { type Batches, fetchBatches, nextOffset, type Position } from '../reads.ts'
 

@@ -1,7 +1,7 @@
 /** Shows that the checker of copies reports its violations. The histories here are made by hand. */
-import { encodeBatch } from '../../../broker/protocol/record-codec.ts'
-import { BatchView } from '../../../broker/protocol/record-batch.ts'
-import { encodeEndMarker } from '../../../broker/protocol/control-records.ts'
+import { encodeBatch } from '../../../common/protocol/record-codec.ts'
+import { BatchView } from '../../../common/protocol/record-batch.ts'
+import { encodeEndMarker } from '../../../common/protocol/control-records.ts'
 import { Story } from '../story.ts'
 import { World } from '../world.ts'
 import { committedRecords } from './committed-reads.ts'

@@ -6,7 +6,7 @@
 import { OFFSETS_TOPIC } from '../../../broker/coordinator/group-coordinator.ts'
 import { partitionOfKey } from '../../../broker/coordinator/java-hash.ts'
 import { TRANSACTIONS_TOPIC } from '../../../broker/coordinator/transaction-coordinator.ts'
-import { OffsetFetch } from '../../../broker/protocol/apis/offset-fetch.ts'
+import { OffsetFetch } from '../../../common/protocol/apis/offset-fetch.ts'
 import { Cluster } from '../cluster.ts'
 import { Coordinator } from '../coordinators.ts'
 import { Operator } from '../operator.ts'

@@ -6,10 +6,10 @@
  * returns what the member has. Heartbeat says when the member has to join again for the next step. No member is the
  * leader, because the broker assigns the partitions.
  */
-import { type ErrorName, KafkaError } from '../../../protocol/errors.ts'
-import { ByteReader } from '../../../protocol/reader.ts'
-import { ConsumerProtocolAssignment } from '../../../protocol/records/consumer-protocol.ts'
-import { ByteWriter } from '../../../protocol/writer.ts'
+import { type ErrorName, KafkaError } from '../../../../common/protocol/errors.ts'
+import { ByteReader } from '../../../../common/protocol/reader.ts'
+import { ConsumerProtocolAssignment } from '../../../../common/protocol/records/consumer-protocol.ts'
+import { ByteWriter } from '../../../../common/protocol/writer.ts'
 import type {
   HeartbeatMessage,
   JoinMessage,

@@ -1,5 +1,5 @@
 /** The rules for who may commit offsets to a consumer group, and who may read them as its member. */
-import type { ErrorName } from '../../../protocol/errors.ts'
+import type { ErrorName } from '../../../../common/protocol/errors.ts'
 import type { CommitMessage } from '../messages.ts'
 import type { ConsumerMember } from './member.ts'
 import type { ConsumerRoster } from './roster.ts'

@@ -13,7 +13,7 @@
  * `heartbeats.ts` handles the requests of the consumer protocol, and `classic-requests.ts` those of members that
  * still use the classic protocol.
  */
-import { type ErrorName, KafkaError } from '../../../protocol/errors.ts'
+import { type ErrorName, KafkaError } from '../../../../common/protocol/errors.ts'
 import type { GroupState } from '../request-checks.ts'
 import type { GroupMachine } from '../group-machine.ts'
 import type { Action, Message, Replies, Request } from '../messages.ts'

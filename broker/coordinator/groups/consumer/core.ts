@@ -5,7 +5,7 @@
  * The roster in memory is authoritative, and the log follows it. If a store fails, its clients get the error, and the
  * unstored changes go with the next store.
  */
-import { type ErrorName, KafkaError } from '../../../protocol/errors.ts'
+import { type ErrorName, KafkaError } from '../../../../common/protocol/errors.ts'
 import type { GroupState } from '../request-checks.ts'
 import type { Replies, Ticket } from '../messages.ts'
 import type { Outbox } from '../outbox.ts'

@@ -2,7 +2,7 @@
  * The rules for heartbeats of the consumer protocol. `checkHeartbeat` refuses invalid requests without looking at the
  * group. The other functions compare the request with the member that it names.
  */
-import { type ErrorName, KafkaError } from '../../../protocol/errors.ts'
+import { type ErrorName, KafkaError } from '../../../../common/protocol/errors.ts'
 import type { ConsumerHeartbeatMessage } from '../messages.ts'
 import { includesAll } from './assignment.ts'
 import { AWAY_EPOCH, type ConsumerMember, JOIN_EPOCH, LEAVE_EPOCH } from './member.ts'

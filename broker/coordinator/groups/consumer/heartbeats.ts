@@ -2,7 +2,7 @@
  * Handles ConsumerGroupHeartbeat requests (KIP-848). A member uses them to join, to stay, to change its subscription,
  * to report its partitions, and to leave. The response has the member's epoch, and the assignment if it has changed.
  */
-import { type ErrorName, KafkaError } from '../../../protocol/errors.ts'
+import { type ErrorName, KafkaError } from '../../../../common/protocol/errors.ts'
 import type { ConsumerHeartbeatMessage, ConsumerHeartbeatReply } from '../messages.ts'
 import { NO_PARTITIONS, sameAssignment, toList } from './assignment.ts'
 import type { ConsumerCore } from './core.ts'

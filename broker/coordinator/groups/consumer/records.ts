@@ -1,6 +1,6 @@
 /** Encodes and decodes the records of consumer groups. Each kind has its own key type, and a value in version 0. */
-import type { PlainRecord } from '../../../protocol/plain-batch.ts'
-import { ByteReader } from '../../../protocol/reader.ts'
+import type { PlainRecord } from '../../../../common/protocol/plain-batch.ts'
+import { ByteReader } from '../../../../common/protocol/reader.ts'
 import {
   ConsumerGroupCurrentMemberAssignmentKey,
   ConsumerGroupCurrentMemberAssignmentValue,
@@ -16,8 +16,8 @@ import {
   ConsumerGroupTargetAssignmentMemberValue,
   ConsumerGroupTargetAssignmentMetadataKey,
   ConsumerGroupTargetAssignmentMetadataValue,
-} from '../../../protocol/records/consumer-group-records.ts'
-import { ByteWriter } from '../../../protocol/writer.ts'
+} from '../../../../common/protocol/records/consumer-group-records.ts'
+import { ByteWriter } from '../../../../common/protocol/writer.ts'
 import type { ConsumerStateRecord } from '../state-records.ts'
 
 const VERSION = 0

@@ -3,7 +3,7 @@
  * topics of regular expressions. The roster also tracks which changes the log does not have yet (`changes`), and
  * which member has each partition.
  */
-import type { ErrorName } from '../../../protocol/errors.ts'
+import type { ErrorName } from '../../../../common/protocol/errors.ts'
 import type { MemberIdentity } from '../messages.ts'
 import type { ConsumerStateRecord, StoredRegex } from '../state-records.ts'
 import { type Assignment, fromList, NO_PARTITIONS, sameAssignment } from './assignment.ts'

@@ -2,7 +2,7 @@
 import type { RetentionStart } from '../../../../broker/coordinator/groups/group-machine.ts'
 import { expiredOffsets } from '../../../../broker/coordinator/groups/offset-expiry.ts'
 import { CommittedOffsets } from '../../../../broker/coordinator/groups/offsets.ts'
-import { ZERO_UUID } from '../../../../broker/protocol/schema.ts'
+import { ZERO_UUID } from '../../../../common/protocol/schema.ts'
 
 const RETENTION_MS = 1000
 

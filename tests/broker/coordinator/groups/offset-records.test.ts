@@ -2,12 +2,12 @@
 import * as fc from 'fast-check'
 import { decodeGroupRecord } from '../../../../broker/coordinator/groups/group-records.ts'
 import { offsetBatch, type OffsetRecord } from '../../../../broker/coordinator/groups/offset-records.ts'
-import type { PlainRecord } from '../../../../broker/protocol/plain-batch.ts'
-import { BatchView } from '../../../../broker/protocol/record-batch.ts'
-import { decodeRecords, encodeBatch } from '../../../../broker/protocol/record-codec.ts'
-import { OffsetCommitKey, OffsetCommitValue } from '../../../../broker/protocol/records/group-records.ts'
-import { type Encodable, type Fields, type Message, ZERO_UUID } from '../../../../broker/protocol/schema.ts'
-import { ByteWriter } from '../../../../broker/protocol/writer.ts'
+import type { PlainRecord } from '../../../../common/protocol/plain-batch.ts'
+import { BatchView } from '../../../../common/protocol/record-batch.ts'
+import { decodeRecords, encodeBatch } from '../../../../common/protocol/record-codec.ts'
+import { OffsetCommitKey, OffsetCommitValue } from '../../../../common/protocol/records/group-records.ts'
+import { type Encodable, type Fields, type Message, ZERO_UUID } from '../../../../common/protocol/schema.ts'
+import { ByteWriter } from '../../../../common/protocol/writer.ts'
 
 const NOW_MS = 1_700_000_000_000
 const PRODUCER = { producerId: 7, producerEpoch: 3, baseSequence: 0, isTransactional: true }

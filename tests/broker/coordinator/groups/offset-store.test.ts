@@ -2,11 +2,11 @@
 import { OffsetStore } from '../../../../broker/coordinator/groups/offset-store.ts'
 import type { StateProducer } from '../../../../broker/coordinator/state-writer.ts'
 import { decodeGroupRecord } from '../../../../broker/coordinator/groups/group-records.ts'
-import { KafkaError } from '../../../../broker/protocol/errors.ts'
-import type { PlainBatch } from '../../../../broker/protocol/plain-batch.ts'
-import { BatchView } from '../../../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../../../broker/protocol/record-codec.ts'
-import { ZERO_UUID } from '../../../../broker/protocol/schema.ts'
+import { KafkaError } from '../../../../common/protocol/errors.ts'
+import type { PlainBatch } from '../../../../common/protocol/plain-batch.ts'
+import { BatchView } from '../../../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../../../common/protocol/record-codec.ts'
+import { ZERO_UUID } from '../../../../common/protocol/schema.ts'
 
 const GROUP = 'copier'
 const PRODUCER: StateProducer = { id: 7, epoch: 0 }

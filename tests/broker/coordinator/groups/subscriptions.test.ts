@@ -1,6 +1,6 @@
 import { subscribedTopics } from '../../../../broker/coordinator/groups/subscriptions.ts'
-import { ConsumerProtocolSubscription } from '../../../../broker/protocol/records/consumer-protocol.ts'
-import { ByteWriter } from '../../../../broker/protocol/writer.ts'
+import { ConsumerProtocolSubscription } from '../../../../common/protocol/records/consumer-protocol.ts'
+import { ByteWriter } from '../../../../common/protocol/writer.ts'
 
 function member(topics: string[], options: { version?: number; name?: string } = {}) {
   const { version = 3, name = 'range' } = options

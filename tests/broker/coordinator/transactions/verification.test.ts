@@ -5,10 +5,10 @@ import {
   type PartitionsToVerify,
   TransactionVerification,
 } from '../../../../broker/coordinator/transactions/verification.ts'
-import type { AddPartitionsToTxn } from '../../../../broker/protocol/apis/add-partitions-to-txn.ts'
-import { errorCode, type ErrorName, KafkaError } from '../../../../broker/protocol/errors.ts'
-import type { DecodedResponse, RequestToSend } from '../../../../broker/protocol/schema.ts'
-import { silentLogger } from '../../../../broker/runtime/logger.ts'
+import type { AddPartitionsToTxn } from '../../../../common/protocol/apis/add-partitions-to-txn.ts'
+import { errorCode, type ErrorName, KafkaError } from '../../../../common/protocol/errors.ts'
+import type { DecodedResponse, RequestToSend } from '../../../../common/protocol/schema.ts'
+import { silentLogger } from '../../../../common/runtime/logger.ts'
 import { ImageSource, topicImage } from '../../../support/image-source.ts'
 
 type Response = DecodedResponse<typeof AddPartitionsToTxn>

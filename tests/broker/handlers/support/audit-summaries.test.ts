@@ -1,6 +1,6 @@
 /** Changes that a single broker cannot make. rights.test.ts reads the others from a real broker's log. */
 import { electedLeaders, movedReplicas } from '../../../../broker/handlers/support/audit-summaries.ts'
-import { errorCode } from '../../../../broker/protocol/errors.ts'
+import { errorCode } from '../../../../common/protocol/errors.ts'
 
 test('lists an election that timed out as unconfirmed, and leaves out a refused one', () => {
   const partitionResult = (['NONE', 'REQUEST_TIMED_OUT', 'ELECTION_NOT_NEEDED'] as const).map(

@@ -1,5 +1,5 @@
 import { FetchSessions } from '../../../../broker/handlers/support/fetch-sessions.ts'
-import { epochAfter } from '../../../../broker/protocol/fetch-session-epochs.ts'
+import { epochAfter } from '../../../../common/protocol/fetch-session-epochs.ts'
 import { askedPartition, type FetchRequest, fetchRequest } from '../../../support/fetch-request.ts'
 import { ANONYMOUS } from '../../../../broker/security/access.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'

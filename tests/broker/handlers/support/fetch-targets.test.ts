@@ -1,6 +1,6 @@
 import { FetchTargets } from '../../../../broker/handlers/support/fetch-targets.ts'
 import type { Partition, ProgressListener } from '../../../../broker/replication/partition.ts'
-import { ZERO_UUID } from '../../../../broker/protocol/schema.ts'
+import { ZERO_UUID } from '../../../../common/protocol/schema.ts'
 import { askedPartition } from '../../../support/fetch-request.ts'
 
 /** The part of a partition that a target uses. */

@@ -1,8 +1,8 @@
 /** A client needs no right to be refused, so a refusal must be cheap. */
 import { alterConfigs } from '../../../../broker/handlers/alter-configs.ts'
 import { produce } from '../../../../broker/handlers/produce.ts'
-import { errorName } from '../../../../broker/protocol/errors.ts'
-import { ZERO_UUID } from '../../../../broker/protocol/schema.ts'
+import { errorName } from '../../../../common/protocol/errors.ts'
+import { ZERO_UUID } from '../../../../common/protocol/schema.ts'
 import { type Access, FULL_ACCESS } from '../../../../broker/security/access.ts'
 import { useBroker } from '../../../support/use-broker.ts'
 

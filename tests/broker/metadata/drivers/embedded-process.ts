@@ -1,7 +1,7 @@
 /** embedded.test.ts forks this. It opens the file argv[2], leases the key `/live/<argv[3]>` and increments `/count`. */
 import { EmbeddedStore } from '../../../../broker/metadata/drivers/embedded.ts'
-import { systemClock } from '../../../../broker/runtime/clock.ts'
-import { silentLogger } from '../../../../broker/runtime/logger.ts'
+import { systemClock } from '../../../../common/runtime/clock.ts'
+import { silentLogger } from '../../../../common/runtime/logger.ts'
 import { StoreFollower } from '../../../support/follow-store.ts'
 
 const [, , file = '', name = ''] = process.argv

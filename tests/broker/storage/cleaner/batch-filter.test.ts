@@ -1,7 +1,7 @@
-import { encodeEndMarker } from '../../../../broker/protocol/control-records.ts'
-import { CODECS } from '../../../../broker/protocol/compression.ts'
-import { BATCH_HEADER_BYTES, BatchView } from '../../../../broker/protocol/record-batch.ts'
-import { type BatchOptions, decodeRecords, encodeBatch } from '../../../../broker/protocol/record-codec.ts'
+import { encodeEndMarker } from '../../../../common/protocol/control-records.ts'
+import { CODECS } from '../../../../common/protocol/compression.ts'
+import { BATCH_HEADER_BYTES, BatchView } from '../../../../common/protocol/record-batch.ts'
+import { type BatchOptions, decodeRecords, encodeBatch } from '../../../../common/protocol/record-codec.ts'
 import {
   type BatchCircumstances,
   filterBatch,

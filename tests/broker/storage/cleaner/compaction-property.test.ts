@@ -3,7 +3,7 @@
  * the right last value of each key.
  */
 import * as fc from 'fast-check'
-import type { BatchView } from '../../../../broker/protocol/record-batch.ts'
+import type { BatchView } from '../../../../common/protocol/record-batch.ts'
 import { batchesOf, CompactedLog, committedRecords, lastValues } from '../../../support/compacted-log.ts'
 
 const KEYS = 6

@@ -1,7 +1,7 @@
 /** Compaction of a real log, with files in memory. */
-import { CODECS } from '../../../../broker/protocol/compression.ts'
-import { decodeRecords } from '../../../../broker/protocol/record-codec.ts'
-import { type Logger, silentLogger } from '../../../../broker/runtime/logger.ts'
+import { CODECS } from '../../../../common/protocol/compression.ts'
+import { decodeRecords } from '../../../../common/protocol/record-codec.ts'
+import { type Logger, silentLogger } from '../../../../common/runtime/logger.ts'
 import { batchesOf, CompactedLog, committedRecords, lastValues } from '../../../support/compacted-log.ts'
 
 const HOUR_MS = 3_600_000

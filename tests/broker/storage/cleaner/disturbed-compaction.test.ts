@@ -2,7 +2,7 @@
  * A compaction pauses again and again, and the log may change during each pause. The tests also check what a power
  * loss leaves.
  */
-import { type Logger, silentLogger } from '../../../../broker/runtime/logger.ts'
+import { type Logger, silentLogger } from '../../../../common/runtime/logger.ts'
 import { CompactedLog, type Entry, lastValues } from '../../../support/compacted-log.ts'
 import { CrashingFiles } from '../../../support/crashing-files.ts'
 import { randomFrom } from '../../../support/seeded-random.ts'

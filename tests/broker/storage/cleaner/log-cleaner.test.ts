@@ -1,6 +1,6 @@
 /** When each log is compacted, and what happens to logs that cannot be compacted. */
-import { encodeBatch } from '../../../../broker/protocol/record-codec.ts'
-import { type Logger, silentLogger } from '../../../../broker/runtime/logger.ts'
+import { encodeBatch } from '../../../../common/protocol/record-codec.ts'
+import { type Logger, silentLogger } from '../../../../common/runtime/logger.ts'
 import type { Files } from '../../../../broker/storage/files.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'
 import { CompactedLog, lastValues, SMALL_SEGMENTS } from '../../../support/compacted-log.ts'

@@ -1,7 +1,7 @@
 /** Retention of real logs, with files in memory and a clock that the test moves. */
-import { encodeBatch } from '../../../../broker/protocol/record-codec.ts'
-import { BrokerClock, DOUBTED_FOR_MS } from '../../../../broker/runtime/broker-clock.ts'
-import { silentLogger } from '../../../../broker/runtime/logger.ts'
+import { encodeBatch } from '../../../../common/protocol/record-codec.ts'
+import { BrokerClock, DOUBTED_FOR_MS } from '../../../../common/runtime/broker-clock.ts'
+import { silentLogger } from '../../../../common/runtime/logger.ts'
 import { LogRetention } from '../../../../broker/storage/cleaner/log-retention.ts'
 import type { LogManager } from '../../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'

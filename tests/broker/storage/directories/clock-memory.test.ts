@@ -1,5 +1,5 @@
-import { BrokerClock } from '../../../../broker/runtime/broker-clock.ts'
-import { silentLogger } from '../../../../broker/runtime/logger.ts'
+import { BrokerClock } from '../../../../common/runtime/broker-clock.ts'
+import { silentLogger } from '../../../../common/runtime/logger.ts'
 import {
   CLOCK_MEMORY,
   recallClock,

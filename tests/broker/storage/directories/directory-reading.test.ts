@@ -2,7 +2,7 @@
 import { appendFileSync, cpSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
-import { encodeBatch } from '../../../../broker/protocol/record-codec.ts'
+import { encodeBatch } from '../../../../common/protocol/record-codec.ts'
 import { readLogDirectory } from '../../../../broker/storage/directories/directory-reading.ts'
 import { nodeFiles } from '../../../../broker/storage/files.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'

@@ -1,5 +1,5 @@
 /** The disk reserve, with free space that the test sets. */
-import { silentLogger } from '../../../../broker/runtime/logger.ts'
+import { silentLogger } from '../../../../common/runtime/logger.ts'
 import { DirectoryHealth } from '../../../../broker/storage/directory-health.ts'
 import { loadConfig } from '../../../../broker/config/config.ts'
 import { DiskReserve, reserveBytes } from '../../../../broker/storage/directories/disk-reserve.ts'

@@ -1,5 +1,5 @@
-import { KafkaError } from '../../../../broker/protocol/errors.ts'
-import { BatchView, splitBatches } from '../../../../broker/protocol/record-batch.ts'
+import { KafkaError } from '../../../../common/protocol/errors.ts'
+import { BatchView, splitBatches } from '../../../../common/protocol/record-batch.ts'
 import { type Damage, findDamage, replaceDamaged } from '../../../../broker/storage/log/damage.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'
 import { batchesOf, CompactedLog } from '../../../support/compacted-log.ts'

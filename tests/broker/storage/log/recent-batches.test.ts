@@ -1,5 +1,5 @@
-import { BatchView, splitBatches, stampBatch } from '../../../../broker/protocol/record-batch.ts'
-import { decodeRecords } from '../../../../broker/protocol/record-codec.ts'
+import { BatchView, splitBatches, stampBatch } from '../../../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../../../common/protocol/record-codec.ts'
 import { RecentBatches } from '../../../../broker/storage/log/recent-batches.ts'
 import { CrashingFiles } from '../../../support/crashing-files.ts'
 import { FullFiles } from '../../../support/full-files.ts'

@@ -1,5 +1,5 @@
 /** What recovery rebuilds from the batches is right, even if a leader epoch is damaged or only some segments are read. */
-import { splitBatches } from '../../../../broker/protocol/record-batch.ts'
+import { splitBatches } from '../../../../common/protocol/record-batch.ts'
 import { readLogDirectory } from '../../../../broker/storage/directories/directory-reading.ts'
 import type { LogManager } from '../../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'

@@ -1,6 +1,6 @@
 /** Lookups by timestamp, in batches of every codec and in batches that cannot be read. */
-import { CODECS, type Codec } from '../../../../broker/protocol/compression.ts'
-import { encodeBatch } from '../../../../broker/protocol/record-codec.ts'
+import { CODECS, type Codec } from '../../../../common/protocol/compression.ts'
+import { encodeBatch } from '../../../../common/protocol/record-codec.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'
 import { openLogs, TOPIC_ID, storageConfig } from '../../../support/log-scene.ts'
 import { batchOfBytes } from '../../../support/raw-records.ts'

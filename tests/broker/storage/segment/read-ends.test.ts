@@ -1,5 +1,5 @@
 import { jest } from '@jest/globals'
-import { BatchView } from '../../../../broker/protocol/record-batch.ts'
+import { BatchView } from '../../../../common/protocol/record-batch.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'
 import { CrashingFiles } from '../../../support/crashing-files.ts'
 import { clientBatch, openLogs, storageConfig, TOPIC_ID } from '../../../support/log-scene.ts'

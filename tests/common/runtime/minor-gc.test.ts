@@ -1,0 +1,42 @@
+import {
+  constants,
+  type NodeGCPerformanceDetail,
+  type PerformanceEntry,
+  PerformanceObserver,
+} from 'node:perf_hooks'
+import { countGarbage } from '../../../common/runtime/minor-gc.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+
+const MEBIBYTE = 1024 * 1024
+
+/** Counts the collections of the young generation that the program requests from now on. */
+function watchCollections(): { readonly count: number; close(): void } {
+  let count = 0
+  const observer = new PerformanceObserver((list) => {
+    for (const entry of list.getEntries() as (PerformanceEntry & { detail: NodeGCPerformanceDetail })[]) {
+      const { kind, flags } = entry.detail
+      const isAskedFor = ((flags ?? 0) & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0
+      if (kind === constants.NODE_PERFORMANCE_GC_MINOR && isAskedFor) count += 1
+    }
+  })
+  observer.observe({ entryTypes: ['gc'] })
+  return {
+    get count() {
+      return count
+    },
+    close: () => observer.disconnect(),
+  }
+}
+
+test('collects the young generation once per 2 MiB of garbage', async () => {
+  const collections = watchCollections()
+  for (let mebibytes = 0; mebibytes < 6; mebibytes += 1) countGarbage(MEBIBYTE)
+  await waitUntil(() => collections.count >= 3, 'three collections are seen')
+  expect(collections.count).toBe(3)
+  collections.close()
+})
+
+test('leaves no global function gc behind', () => {
+  countGarbage(2 * MEBIBYTE)
+  expect(globalThis.gc).toBeUndefined()
+})
