@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { turnsIn } from '../tests/support/longest-turn.ts'
 import { type BrokerProcess, startBroker } from '../tests/support/start-broker.ts'
 import { type Load, LoadClient, LOADS } from './loop-loads.ts'
+import { goal } from './goals.ts'
 import type { ClusterPart } from './parts.ts'
 
 const REPORTER = path.join(import.meta.dirname, 'loop-reporter.ts')
@@ -27,11 +28,11 @@ export const LOOP: ClusterPart = {
   doc: 'how long the event loop of one of our brokers stands still, by load',
   async run({ quick, only, report }) {
     const values = await measureLoop(quick ? QUICK_SCALE : 1, only, report)
-    const kept = values.filter(({ tooLong }) => tooLong === 0).length
-    const summary =
-      `The longest turn of the event loop under each load; ${kept} of ${values.length} loads had none above ${GOAL_MS} ms. ` +
+    const method =
+      'The longest turn of the event loop under each load. ' +
       'Where "wall" is long and "processor" short, others had the processor or the disk kept the broker waiting.'
-    return { summary, tables: tableOf(values), values }
+    const goals = values.map(({ load, wallMs }) => goal(`${load}, longest turn, ms`, wallMs, '≤', GOAL_MS))
+    return { text: `${method}\n\n${tableOf(values)}`, goals, values }
   },
 }
 

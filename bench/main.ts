@@ -14,8 +14,10 @@ import { kcat } from '../tests/setup/kcat.ts'
 import { CASES, type Part } from './cases.ts'
 import { type BenchCommand, type BenchOptions, readCommandLine, UsageError } from './command-line.ts'
 import { requireKafkaTools } from './contenders.ts'
+import { describeGoals, goalsOf } from './goals.ts'
 import { NODES } from './kafka-cluster.ts'
 import { keepSections } from './keep.ts'
+import { writeTable } from './pages.ts'
 import type { ClusterPart } from './parts.ts'
 import { profile } from './profile.ts'
 import { named, sectionsOf, table } from './report.ts'
@@ -78,6 +80,7 @@ async function runServerParts(
   )
   if (json) console.log(JSON.stringify(results, undefined, 2))
   else console.log(named(table(results), against))
+  if (against === undefined) report(describeGoals(goalsOf(results)))
   if (json || only !== '' || against !== undefined) return
   const times = `${rounds * starts} rounds`
   await keepSections(sectionsOf(results), { command, times, classPath: tools.classPath })
@@ -88,11 +91,21 @@ async function runClusterPart(
   { trials, starts, only, against, quick, json }: BenchOptions,
   tools: KafkaTools,
 ): Promise<void> {
-  const results = await part.run({ quick, trials, starts, only, against, tools, report })
-  console.log(json ? JSON.stringify(results.values, undefined, 2) : named(results.tables, against))
+  const { text, elsewhere, goals, values } = await part.run({
+    quick,
+    trials,
+    starts,
+    only,
+    against,
+    tools,
+    report,
+  })
+  const shown = elsewhere === undefined ? text : `${text}\n\n${elsewhere.heading}:\n\n${elsewhere.table}`
+  console.log(json ? JSON.stringify(values, undefined, 2) : named(shown, against))
+  if (goals !== undefined && against === undefined) report(describeGoals(goals))
   if (json || only !== '' || against !== undefined) return
-  const section = `${results.summary}\n\n${results.tables}`
-  await keepSections(new Map([[part.name, section]]), { command, classPath: tools.classPath })
+  await keepSections(new Map([[part.name, text]]), { command, classPath: tools.classPath })
+  if (elsewhere !== undefined) await writeTable(elsewhere)
 }
 
 await main().catch((error: unknown) => {

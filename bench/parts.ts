@@ -7,7 +7,9 @@ import { CLIENT } from './client/part.ts'
 import { CORES } from './cores/part.ts'
 import { LOOP } from './loop.ts'
 import { FAILOVER } from './failover/part.ts'
+import type { Goal } from './goals.ts'
 import { GROUPS } from './groups/part.ts'
+import type { PageTable } from './pages.ts'
 import { REPLICATION } from './replication.ts'
 import { SCALE } from './scale.ts'
 import { SECURITY } from './security.ts'
@@ -29,10 +31,10 @@ export interface PartOptions {
 }
 
 export interface PartResults {
-  /** One line above the tables, such as the number of goals reached. */
-  readonly summary: string
   /** Markdown, without headings of the first two levels. */
-  readonly tables: string
+  readonly text: string
+  readonly elsewhere?: PageTable
+  readonly goals?: readonly Goal[]
   /** Every single value, for `--json`. */
   readonly values: unknown
 }

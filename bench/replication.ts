@@ -8,9 +8,10 @@
 import { producerPerfTest } from './clients.ts'
 import type { ContenderName } from './contenders.ts'
 import { type BenchCluster, NODES, startBenchCluster } from './kafka-cluster.ts'
+import { goalsOf } from './goals.ts'
 import { type Measured, median } from './measures.ts'
 import type { ClusterPart, PartOptions, PartResults } from './parts.ts'
-import { isReached, type Result, summaryOf, table } from './report.ts'
+import { type Result, table } from './report.ts'
 import { describeMeasured, ResultList } from './result-list.ts'
 import { overStarts } from './starts.ts'
 import { withTopics } from './topics.ts'
@@ -23,6 +24,8 @@ const QUICK_RECORDS = 100_000
 const WARM_UP_RECORDS = 200_000
 const ROUNDS = 3
 const GB = 1e9
+const METHOD =
+  'Three servers of each kind run on one machine, with a replication factor of 3. Processor time includes the quorum.'
 
 export const REPLICATION: ClusterPart = {
   name: PART,
@@ -42,8 +45,8 @@ async function run(options: PartOptions): Promise<PartResults> {
   const all = await overStarts(options.starts, options.report, (order) => compare(order, options, quorumCpu))
   const etcd = `Of ours, the three etcds took ${median(quorumCpu).toFixed(2)} CPU-s/GB (median of all runs).`
   return {
-    summary: `${summaryOf(all.map(isReached))} ${etcd}`,
-    tables: table(all),
+    text: `${METHOD}\n${etcd}\n\n${table(all)}`,
+    goals: goalsOf(all),
     values: { all, quorumCpu },
   }
 }

@@ -1,5 +1,6 @@
 /** Formats the results as tables of medians and ratios. */
 import { PARTS } from './cases.ts'
+import { markdownTable } from './markdown.ts'
 import { mean, MEASURES, median, type Measure, type MeasureName, standardError } from './measures.ts'
 
 /** One line of a table: one measure of one case, with the value of each round. */
@@ -33,14 +34,7 @@ export function describeRatio(line: Line): string {
   return `${ratio.toFixed(2)} ± ${error.toFixed(2)}`
 }
 
-/** Whether the goal is reached; undefined if there is none. */
-export function isReached(result: Result): boolean | undefined {
-  const { goal }: Measure = MEASURES[result.measure]
-  if (goal === undefined) return undefined
-  return 'atLeast' in goal ? ratioOf(result) >= goal.atLeast : ratioOf(result) <= goal.atMost
-}
-
-const HEADINGS = ['case', 'measure', 'ours', 'Apache Kafka', 'ratio', 'goal', ''] as const
+const HEADINGS = ['case', 'measure', 'ours', 'Apache Kafka', 'ratio'] as const
 
 export function table(results: readonly Result[]): string {
   return markdownTable([HEADINGS, ...results.map(row)])
@@ -58,36 +52,18 @@ export function sectionsOf(results: readonly Result[]): Map<string, string> {
   return new Map(
     PARTS.flatMap((part) => {
       const own = results.filter((result) => result.part === part)
-      return own.length === 0 ? [] : [[part, `${summaryOf(own.map(isReached))}\n\n${table(own)}`]]
+      return own.length === 0 ? [] : [[part, table(own)]]
     }),
   )
 }
 
-/** `reached` has one entry per measure, which is undefined if the measure has no goal. */
-export function summaryOf(reached: readonly (boolean | undefined)[]): string {
-  const withGoal = reached.filter((one) => one !== undefined)
-  return `${withGoal.filter(Boolean).length} of ${withGoal.length} goals reached.`
-}
-
-/** Formats a Markdown table, padded to be readable in a terminal. The first row is the heading. */
-export function markdownTable(rows: readonly (readonly string[])[]): string {
-  const widths = rows[0]!.map((_heading, column) => Math.max(...rows.map((cells) => cells[column]!.length)))
-  const line = (cells: readonly string[]): string =>
-    `| ${cells.map((cell, column) => cell.padEnd(widths[column]!)).join(' | ')} |`
-  const rule = `| ${widths.map((width) => '-'.repeat(width)).join(' | ')} |`
-  return [line(rows[0]!), rule, ...rows.slice(1).map(line)].join('\n')
-}
-
 function row(result: Result): string[] {
-  const { title, unit, digits, goal }: Measure = MEASURES[result.measure]
-  const reached = isReached(result)
+  const { title, unit, digits }: Measure = MEASURES[result.measure]
   return [
     result.case,
     `${title}, ${unit}`,
     median(result.ours).toFixed(digits),
     median(result.kafka).toFixed(digits),
     describeRatio(result),
-    goal === undefined ? '' : 'atLeast' in goal ? `≥ ${goal.atLeast}` : `≤ ${goal.atMost}`,
-    reached === undefined ? '' : reached ? 'reached' : 'missed',
   ]
 }

@@ -50,10 +50,10 @@ export const SCALE: ClusterPart = {
     const values: Values[] = []
     for (const size of sizes) values.push(await measureSize(size, options.report))
     return {
-      summary:
+      text:
         'Three brokers and three etcd members on one machine, every partition on all three: half of them one topic, the ' +
-        'others topics of ten. One run for each size.',
-      tables: table(sizes, values),
+        'others topics of ten. One run for each size.\n\n' +
+        table(sizes, values),
       values: Object.fromEntries(sizes.map((size, index) => [size, values[index]])),
     }
   },

@@ -28,11 +28,13 @@ import { TestClient } from '../tests/support/test-client.ts'
 import { underLoad } from './cases.ts'
 import { consumerPerfTest, producerPerfTest } from './clients.ts'
 import { type Contender, type ContenderName, startContender } from './contenders.ts'
+import { goal, goalsOf } from './goals.ts'
+import { markdownTable } from './markdown.ts'
 import { type Measured, median } from './measures.ts'
 import { touchPages } from './page-cost.ts'
 import type { ClusterPart, PartOptions, PartResults } from './parts.ts'
 import { cpuSeconds } from './process-usage.ts'
-import { isReached, markdownTable, summaryOf, table } from './report.ts'
+import { table } from './report.ts'
 import { describeMeasured, ResultList } from './result-list.ts'
 import { withTopics } from './topics.ts'
 
@@ -86,13 +88,8 @@ async function run(options: PartOptions): Promise<PartResults> {
     const own = [
       { what: `${CLIENTS} clients log in at a restarted broker, s`, value: loginSeconds, below: 3 },
       { what: 'rights, % of a produce of one record', value: (100 * rightsMicros) / produceMicros, below: 1 },
-    ].map((row) => ({ ...row, reached: row.value < row.below }))
-    const rows = own.map(({ what, value, below, reached }) => [
-      what,
-      value.toFixed(2),
-      `< ${below}`,
-      reached ? 'reached' : 'missed',
-    ])
+    ]
+    const rows = own.map(({ what, value }) => [what, value.toFixed(2)])
     const method =
       `Clients use TLS 1.3 and ${LOGIN.mechanism}, and the servers have ${ACLS.length} ACLs. The time for logins begins when the broker\n` +
       `serves, and includes the clients' own TLS on the same processors. They offer X25519MLKEM768 and X25519, as our own\n` +
@@ -101,10 +98,11 @@ async function run(options: PartOptions): Promise<PartResults> {
       `A check of rights takes ${(rightsMicros * 1000).toFixed(0)} ns in a loop of its\n` +
       `own. A produce of one record takes the broker ${produceMicros.toFixed(0)} µs.`
     return {
-      summary: summaryOf([...compared.all.map(isReached), ...own.map(({ reached }) => reached)]),
-      tables: [table(compared.all), markdownTable([['measure', 'ours', 'goal', ''], ...rows]), method].join(
-        '\n\n',
-      ),
+      goals: [
+        ...goalsOf(compared.all),
+        ...own.map(({ what, value, below }) => goal(what, value, '<', below)),
+      ],
+      text: [table(compared.all), markdownTable([['measure', 'ours'], ...rows]), method].join('\n\n'),
       values: { all: compared.all, restarts, withHashes, rightsMicros },
     }
   } finally {

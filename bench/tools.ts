@@ -11,9 +11,10 @@ import { startBroker } from '../tests/support/start-broker.ts'
 import { toolCommand } from './clients.ts'
 import type { ContenderName } from './contenders.ts'
 import { withLog4j } from './kafka-logger.ts'
+import { goal, goalsOf } from './goals.ts'
 import { type Measured, median } from './measures.ts'
 import type { ClusterPart, PartOptions, PartResults } from './parts.ts'
-import { isReached, markdownTable, summaryOf, table } from './report.ts'
+import { table } from './report.ts'
 import { describeMeasured, ResultList } from './result-list.ts'
 import { withTopics } from './topics.ts'
 
@@ -164,23 +165,16 @@ function rateIn({ stdout }: Ran, pattern: RegExp): number {
 function resultsOf({ all }: ResultList, bareMs: number): PartResults {
   const own = CALLS.flatMap(({ option, atMostMs }) => {
     const found = all.find((result) => result.case === `kafka-topics ${option}`)
-    return found === undefined ? [] : [{ name: found.case, ms: median(found.ours), atMostMs }]
-  }).map((row) => ({ ...row, reached: row.ms <= row.atMostMs }))
-  const rows = own.map(({ name, ms, atMostMs, reached }) => [
-    `${name}, CPU-ms`,
-    ms.toFixed(0),
-    `≤ ${atMostMs}`,
-    reached ? 'reached' : 'missed',
-  ])
-  const limits = rows.length === 0 ? [] : [markdownTable([['measure', 'ours', 'goal', ''], ...rows])]
+    return found === undefined ? [] : goal(`${found.case}, CPU-ms`, median(found.ours), '≤', atMostMs)
+  })
   const method =
     `All tools talk to one broker of ours with ${TOPICS} topics. Ours run from the tarball of \`npm run package\`, by their \`.sh\` names, with a\n` +
     `filled compile cache. Processor time is that of the tool, with all its threads. \`node -e 0\` alone takes ${bareMs.toFixed(0)} ms. The perf tests\n` +
     `have their default settings and ${PARTITIONS} partitions, and report their own rates. Kafka's tools log through Log4j 2, as in Kafka's\n` +
     `tarball; one row has slf4j-simple instead. Their time does not include Kafka's shell scripts and the JMX agent that these scripts start.`
   return {
-    summary: summaryOf([...all.map(isReached), ...own.map(({ reached }) => reached)]),
-    tables: [table(all), ...limits, method].join('\n\n'),
+    text: `${table(all)}\n\n${method}`,
+    goals: [...goalsOf(all), ...own],
     values: { all, bareMs },
   }
 }

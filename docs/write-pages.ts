@@ -1,8 +1,9 @@
-/** `npm run docs`: writes the pages that are made from the code, and formats them; and the examples of cluster.yaml. */
+/** `npm run docs`: writes the pages that are made from the code, the examples of cluster.yaml, and the summaries of the benchmarks. */
 import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { readParts, writePages } from '../bench/pages.ts'
 import { configurationPage } from './configuration-page.ts'
 import { EXAMPLES } from './examples.ts'
 import { metricsPage } from './metrics-page.ts'
@@ -17,3 +18,4 @@ for (const [name, textOf] of Object.entries(PAGES)) {
 for (const [name, text] of Object.entries(EXAMPLES)) {
   await writeFile(new URL(`../examples/${name}`, import.meta.url), text)
 }
+await writePages(readParts())

@@ -5,9 +5,10 @@ import { Cluster } from '../../client/cluster.ts'
 import { Producer } from '../../client/producer/producer.ts'
 import { runProgram } from '../../tests/support/run-program.ts'
 import { startBroker } from '../../tests/support/start-broker.ts'
+import { goal } from '../goals.ts'
+import { markdownTable } from '../markdown.ts'
 import { median } from '../measures.ts'
 import type { ClusterPart, PartOptions } from '../parts.ts'
-import { markdownTable, summaryOf } from '../report.ts'
 import { withTopics } from '../topics.ts'
 import { type Job, LIBRARIES, type LibraryName, PARTITIONS } from './libraries.ts'
 import type { Task, Usage } from './worker.ts'
@@ -49,13 +50,13 @@ export const CLIENT: ClusterPart = {
     } finally {
       await broker.stop()
     }
-    const reached = clients.map((one) => leadOf(one) >= GOAL)
     return {
-      summary:
-        `${summaryOf(reached)} Each client has a process of its own, and shares the machine with one of our brokers. A topic has ` +
+      text:
+        `Each client has a process of its own, and shares the machine with one of our brokers. A topic has ` +
         `${PARTITIONS} partitions. All consumers read the same batches of 16 KiB. The ratio is ours / the best of the others. ` +
-        '`bench/client/libraries.ts` shows how each client is used.',
-      tables: clientTable(clients),
+        '`bench/client/libraries.ts` shows how each client is used.\n\n' +
+        clientTable(clients),
+      goals: clients.map((one) => goal(`${one.name}, ratio`, leadOf(one), '≥', GOAL)),
       values: clients,
     }
   },
@@ -118,11 +119,6 @@ function leadOf({ usages }: Comparison): number {
 }
 
 const thousands = (rate: number): string => (rate / 1000).toFixed(0)
-const verdict = (ratio: number, goal: number): string[] => [
-  ratio.toFixed(2),
-  `≥ ${goal}`,
-  ratio >= goal ? 'reached' : 'missed',
-]
 
 function clientTable(comparisons: readonly Comparison[]): string {
   const rows = comparisons.flatMap((one) => {
@@ -130,16 +126,9 @@ function clientTable(comparisons: readonly Comparison[]): string {
     const times = NAMES.map((name) => medianOf(one.usages[name], 'cpuMicrosPerRecord'))
     const share = times[0]! / Math.min(...times.slice(1))
     return [
-      [one.name, '1,000 records/s', ...rates.map(thousands), ...verdict(leadOf(one), GOAL)],
-      [
-        one.name,
-        'processor time, µs/record',
-        ...times.map((time) => time.toFixed(2)),
-        share.toFixed(2),
-        '',
-        '',
-      ],
+      [one.name, '1,000 records/s', ...rates.map(thousands), leadOf(one).toFixed(2)],
+      [one.name, 'processor time, µs/record', ...times.map((time) => time.toFixed(2)), share.toFixed(2)],
     ]
   })
-  return markdownTable([['case', 'measure', ...NAMES, 'ratio', 'goal', ''], ...rows])
+  return markdownTable([['case', 'measure', ...NAMES, 'ratio'], ...rows])
 }

@@ -1,7 +1,9 @@
 /** Turns the rounds of the part `cores` into its tables, and compares them with the goals. */
+import { goal, type Goal } from '../goals.ts'
+import { markdownTable } from '../markdown.ts'
 import { median } from '../measures.ts'
+import type { PageTable } from '../pages.ts'
 import type { PartResults } from '../parts.ts'
-import { markdownTable, summaryOf } from '../report.ts'
 import { type Idle, IDLE_PARTITIONS } from './idle.ts'
 import {
   CONNECTIONS,
@@ -25,12 +27,6 @@ export interface LoadResult {
   readonly rounds: Readonly<Record<ServerKind, readonly Round[]>>
 }
 
-/** A value as it is shown, and whether it reaches its goal. */
-interface Judged {
-  readonly text: string
-  readonly reached: boolean
-}
-
 const MiB = 2 ** 20
 const METHOD = `The client sends requests that are encoded already, over ${CONNECTIONS} connections with ${UNDER_WAY} requests under way on each (one in "one at a time").
 It checks the size and the error codes of each response, and decodes nothing else. Each connection has partitions of its own, and the
@@ -43,16 +39,22 @@ export function tablesOf(
   idle: Idle | undefined,
   cores: number,
 ): Omit<PartResults, 'values'> {
-  const compared = results.map((result) => ({ load: result.load, ...ratiosOf(result) }))
-  const limits = limitsOf(results, idle)
-  const judged = [...compared.flatMap(({ two, best, large }) => [two, best, large]), ...limits]
+  const ratios = results.map(ratiosOf)
+  const limits = idle === undefined ? [] : idleLimits(idle)
   const parts = [
     ...(results.length === 0
       ? []
-      : [METHOD, ...measuredTables(results, cores), ...comparedTables(compared, cores)]),
-    ...(limits.length === 0 ? [] : ['### Limits', limitsTable(limits)]),
+      : [METHOD, ...measuredTables(results, cores), ...ratioTable(ratios, cores)]),
+    ...(limits.length === 0 ? [] : ['### Idle', idleTable(limits)]),
   ]
-  return { summary: summaryOf(judged.map(({ reached }) => reached)), tables: parts.join('\n\n') }
+  return {
+    text: parts.join('\n\n'),
+    ...(results.length > 0 && { elsewhere: computedTable(ratios) }),
+    goals: [
+      ...results.flatMap(goalsOfLoad),
+      ...limits.map(({ what, value, atMost }) => goal(what, value, '≤', atMost)),
+    ],
+  }
 }
 
 function middle({ rounds }: LoadResult, kind: ServerKind, value: keyof Round): number {
@@ -64,33 +66,34 @@ function whole(value: number): string {
 }
 
 function measuredTables(results: readonly LoadResult[], cores: number): string[] {
-  const table = (cell: (result: LoadResult, kind: ServerKind) => string): string =>
+  const table = (measure: string, cell: (result: LoadResult, kind: ServerKind) => string): string =>
     markdownTable([
-      ['load', ...KINDS.map(titleOf)],
+      [measure, ...KINDS.map(titleOf)],
       ...results.map((result) => [result.load, ...KINDS.map((kind) => cell(result, kind))]),
     ])
   return [
-    '### Measured',
+    '### Under load',
     `Requests a second. The client runs on the same ${cores} cores, and took the share of them that stands in parentheses.`,
-    table((result, kind) => {
+    table('requests/s', (result, kind) => {
       const perSecond = middle(result, kind, 'perSecond')
       const clientShare = (perSecond * middle(result, kind, 'clientMicros')) / 1e6 / cores
       return `${whole(perSecond)} (${whole(100 * clientShare)} %)`
     }),
     'Processor time of a request in µs, in all processes of the server together.',
-    table((result, kind) => middle(result, kind, 'serverMicros').toFixed(1)),
+    table('processor, µs', (result, kind) => middle(result, kind, 'serverMicros').toFixed(1)),
   ]
 }
 
 interface Ratios {
-  readonly two: Judged
-  readonly best: Judged
-  readonly large: Judged
-  /** Requests a second on the large machine: ours, and Apache Kafka's. */
-  readonly largeRates: readonly [number, number]
+  readonly load: string
+  /** Two processes / one process. */
+  readonly two: number
+  readonly fastest: ServerKind
+  /** Our fastest / Apache Kafka. */
+  readonly best: number
+  /** Requests a second on the large machine. */
+  readonly large: { readonly ours: number; readonly kafka: number }
 }
-
-const GOALS = { two: 1.8, best: 2, large: 1.5 } as const
 
 function ratiosOf(result: LoadResult): Ratios {
   const rate = (kind: ServerKind): number => middle(result, kind, 'perSecond')
@@ -99,77 +102,76 @@ function ratiosOf(result: LoadResult): Ratios {
   const ours = (processes * 1e6) / middle(result, processes, 'serverMicros')
   const kafka = (cores * 1e6) / middle(result, 'kafka', 'serverMicros')
   return {
-    two: atLeast(rate(2) / rate(1), GOALS.two),
-    best: atLeast(rate(fastest) / rate('kafka'), GOALS.best, ` (${titleOf(fastest)})`),
-    large: atLeast(ours / kafka, GOALS.large),
-    largeRates: [ours, kafka],
+    load: result.load,
+    two: rate(2) / rate(1),
+    fastest,
+    best: rate(fastest) / rate('kafka'),
+    large: { ours, kafka },
   }
 }
 
-function atLeast(ratio: number, goal: number, note = ''): Judged {
-  const reached = ratio >= goal
-  return { text: `${ratio.toFixed(2)}${note}, ${reached ? 'reached' : 'missed'}`, reached }
+function goalsOfLoad(result: LoadResult): Goal[] {
+  const { load, two, best, large } = ratiosOf(result)
+  const micros = middle(result, 1, 'serverMicros')
+  return [
+    goal(`${load}, 2 processes / 1`, two, '≥', 1.8),
+    goal(`${load}, our fastest / Apache Kafka`, best, '≥', 2),
+    goal(`${load}, ratio on ${LARGE_MACHINE.cores} cores`, large.ours / large.kafka, '≥', 1.5),
+    ...(load === MANY_BATCHES ? [goal(`${load}, 1 process, µs`, micros, '≤', 60)] : []),
+  ]
 }
 
-function comparedTables(compared: readonly (Ratios & { readonly load: string })[], cores: number): string[] {
-  const { cores: largeCores, processes } = LARGE_MACHINE
+function ratioTable(ratios: readonly Ratios[], cores: number): string[] {
   return [
     `Ratios of the measured rates. The processes share the ${cores} cores with the client, which limits what a second process can add.`,
     markdownTable([
-      ['load', `2 processes / 1, goal ≥ ${GOALS.two}`, `our fastest / Apache Kafka, goal ≥ ${GOALS.best}`],
-      ...compared.map(({ load, two, best }) => [load, two.text, best.text]),
-    ]),
-    `### Computed for ${largeCores} cores`,
-    `These rates are not measured. They are cores divided by the processor time of a request, so they assume that this time stays the same,
-and that neither disk nor network is the limit. Ours has ${processes} cores, one for each of the ${processes} processes that \`broker.processes=auto\` starts
-on such a machine. Apache Kafka has all ${largeCores}. The last column is for \`broker.processes=${largeCores}\`, with the processor time of ${processes} processes.`,
-    markdownTable([
-      [
-        'load',
-        'ours, requests/s',
-        'Apache Kafka',
-        `ratio, goal ≥ ${GOALS.large}`,
-        `ratio with ${largeCores} processes`,
-      ],
-      ...compared.map(({ load, largeRates: [ours, kafka], large }) => {
-        const withAllCores = (ours * largeCores) / processes / kafka
-        return [load, whole(ours), whole(kafka), large.text, withAllCores.toFixed(2)]
-      }),
+      ['load', '2 processes / 1', 'our fastest / Apache Kafka'],
+      ...ratios.map(({ load, two, best, fastest }) => [
+        load,
+        two.toFixed(2),
+        `${best.toFixed(2)} (${titleOf(fastest)})`,
+      ]),
     ]),
   ]
 }
 
-interface Limit extends Judged {
+function computedTable(ratios: readonly Ratios[]): PageTable {
+  const { cores, processes } = LARGE_MACHINE
+  const table = markdownTable([
+    ['load', 'ours, requests/s', 'Apache Kafka', 'ratio', `ratio with ${cores} processes`],
+    ...ratios.map(({ load, large: { ours, kafka } }) => {
+      const withAllCores = (ours * cores) / processes / kafka
+      return [load, whole(ours), whole(kafka), (ours / kafka).toFixed(2), withAllCores.toFixed(2)]
+    }),
+  ])
+  return { page: 'docs/design/cores.md', heading: `Computed for ${cores} cores`, table }
+}
+
+interface Limit {
   readonly what: string
+  readonly value: number
+  readonly digits: number
   readonly atMost: number
 }
 
-function limitsOf(results: readonly LoadResult[], idle: Idle | undefined): Limit[] {
-  const limit = (what: string, value: number, digits: number, atMost: number): Limit => ({
-    what,
-    atMost,
-    text: value.toFixed(digits),
-    reached: value <= atMost,
-  })
-  const many = results.find(({ load }) => load === MANY_BATCHES)
+function idleLimits(idle: Idle): Limit[] {
   const filled = `${whole(IDLE_PARTITIONS)} partitions`
+  const percent = { digits: 2, atMost: 1 }
   return [
-    many && limit(`${MANY_BATCHES}, 1 process: processor, µs`, middle(many, 1, 'serverMicros'), 1, 60),
-    idle && limit('4 idle processes, no topic: processor, % of a core', idle.emptyPercent, 2, 1),
-    idle && limit(`4 idle processes, ${filled}: processor, % of a core`, idle.filledPercent, 2, 1),
-    idle &&
-      limit(`4 processes, ${filled} with a record each: resident memory, MiB`, idle.residentMiB, 0, 5120),
-  ].filter((one) => one !== undefined)
+    { what: '4 idle processes, no topic: processor, % of a core', value: idle.emptyPercent, ...percent },
+    { what: `4 idle processes, ${filled}: processor, % of a core`, value: idle.filledPercent, ...percent },
+    {
+      what: `4 processes, ${filled} with a record each: resident memory, MiB`,
+      value: idle.residentMiB,
+      digits: 0,
+      atMost: 5120,
+    },
+  ]
 }
 
-function limitsTable(limits: readonly Limit[]): string {
+function idleTable(limits: readonly Limit[]): string {
   return markdownTable([
-    ['measure', 'ours', 'goal', ''],
-    ...limits.map(({ what, text, atMost, reached }) => [
-      what,
-      text,
-      `≤ ${atMost}`,
-      reached ? 'reached' : 'missed',
-    ]),
+    ['measure', 'ours'],
+    ...limits.map(({ what, value, digits }) => [what, value.toFixed(digits)]),
   ])
 }

@@ -9,9 +9,11 @@
 import { isInsideNamespaces, placeOfNode, setCable } from '../../tests/chaos/namespaces.ts'
 import type { ContenderName } from '../contenders.ts'
 import { NODES, startBenchCluster } from '../kafka-cluster.ts'
+import { goal, type Goal } from '../goals.ts'
+import { markdownTable } from '../markdown.ts'
 import { median } from '../measures.ts'
 import type { ClusterPart, PartOptions, PartResults } from '../parts.ts'
-import { describeRatio, type Line, markdownTable, summaryOf } from '../report.ts'
+import { describeRatio, type Line } from '../report.ts'
 import { overStarts, ratioOfMeans } from '../starts.ts'
 import { type Fault, FAULTS } from './faults.ts'
 import { Trials } from './trials.ts'
@@ -31,8 +33,6 @@ const HEADINGS = [
   'worst',
   'trials',
   'ratio of means',
-  'goal: worst',
-  '',
 ]
 
 const METHOD = `kcat (librdkafka) sends a record every 5 ms with acks=all to a partition with three replicas, of which two must be in
@@ -160,32 +160,24 @@ function resultsOf(rows: readonly Row[], failures: readonly string[]): PartResul
         'Without network namespaces (they need Linux and root), no cable was pulled and all nodes shared the loopback.',
       ]
   return {
-    summary: summaryOf(rows.map(isReached)),
-    tables: [METHOD, ...cables, ...failures, table].join('\n\n'),
+    goals: rows.flatMap(goalOf),
+    text: [METHOD, ...cables, ...failures, table].join('\n\n'),
     values: rows,
   }
 }
 
-function isReached({ ours, goal }: Row): boolean | undefined {
-  if (goal === undefined) return undefined
-  return ours.length > 0 && (goal === 0 ? Math.max(...ours) === 0 : Math.max(...ours) < goal)
+function goalOf(row: Row): Goal[] {
+  if (row.goal === undefined) return []
+  const worst = row.ours.length === 0 ? Infinity : Math.max(...row.ours)
+  return [goal(`${row.case}, ${row.measure}, worst`, worst, row.goal === 0 ? '≤' : '<', row.goal)]
 }
 
 function cells(row: Row): string[] {
-  const reached = isReached(row)
   const of = (values: readonly number[]): string[] =>
     values.length === 0
       ? ['', '', '0']
       : [median(values).toFixed(row.digits), Math.max(...values).toFixed(row.digits), String(values.length)]
-  return [
-    row.case,
-    row.measure,
-    ...of(row.ours),
-    ...of(row.kafka),
-    ratioCell(row),
-    row.goal === undefined ? '' : row.goal === 0 ? '0' : `< ${row.goal}`,
-    reached === undefined ? '' : reached ? 'reached' : 'missed',
-  ]
+  return [row.case, row.measure, ...of(row.ours), ...of(row.kafka), ratioCell(row)]
 }
 
 /** Empty if there is no ratio: a cluster had no trial, or no send failed. */

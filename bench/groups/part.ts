@@ -7,8 +7,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { type Contender, type ContenderName, startContender } from '../contenders.ts'
+import { goalsOf } from '../goals.ts'
 import type { ClusterPart, PartOptions, PartResults } from '../parts.ts'
-import { isReached, summaryOf, table } from '../report.ts'
+import { table } from '../report.ts'
 import { describeMeasured, ResultList } from '../result-list.ts'
 import { withTopics } from '../topics.ts'
 import { GROUP_CASES, type GroupCase } from './cases.ts'
@@ -48,8 +49,8 @@ export const GROUPS: ClusterPart = {
     await runLoads(options, results)
     const { all } = results
     return {
-      summary: summaryOf(all.map(isReached)),
-      tables: `${METHOD}\n\n${table(all)}`,
+      goals: goalsOf(all),
+      text: `${METHOD}\n\n${table(all)}`,
       values: all,
     } satisfies PartResults
   },

@@ -1,29 +1,60 @@
-import { readFileSync } from 'node:fs'
+import { headlineTable, lossesTable, readmeTable } from '../../bench/headline.ts'
+import { tablesIn, withTable } from '../../bench/markdown.ts'
+import { benchmarksPage, readPage, readParts } from '../../bench/pages.ts'
 
-import { headlineTable } from '../../bench/headline.ts'
-import { sectionsIn } from '../../bench/keep.ts'
-
-const SECTIONS = new Map([
+const PARTS = new Map([
   [
     'resources',
-    `| case       | measure      | ours | Apache Kafka | ratio |
-| ---------- | ------------ | ---- | ------------ | ----- |
-| one server | start-up, s  | 0.72 | 5.46         | 0.13  |`,
+    `2 × Intel(R) Xeon(R) Processor @ 2.00GHz, 24 GiB, Linux 6
+
+| case | measure | ours | Apache Kafka |
+| - | - | - | - |
+| one server | start-up, s | 0.72 | 5.46 |
+| slower | produced, MB/s | 9 | 10 |
+| faster | produced, MB/s | 11 | 10 |
+| level | p99, ms | 1 | 1 |
+| dearer | processor, CPU-s/GB | 11 | 10 |
+| only ours | gap, s | 1 | |
+
+| requests/s | 1 process | 2 processes | Apache Kafka |
+| - | - | - | - |
+| large | 900 (8 %) | 2,000 (9 %) | 1,000 (9 %) |
+| small | 1,100 (8 %) | 2,000 (9 %) | 900 (9 %) |`,
   ],
 ])
 
-test('the headline has a row for each measure that was taken', () => {
-  expect(headlineTable(SECTIONS)).toContain(
-    '| start of a broker, s | 0.72      | 5.46         | [resources](#resources) |',
-  )
-  expect(headlineTable(SECTIONS).split('\n')).toHaveLength(3)
+const rowsOf = (table: string): string[][] => tablesIn(table)[0]!.rows
+
+test('the headline has a row for each measure that was taken, and names its hardware', () => {
+  expect(rowsOf(headlineTable(PARTS))).toEqual([
+    ['start of a broker, s', '0.72', '5.46', '[2 cores, Intel Xeon 2.00GHz](#resources)'],
+  ])
 })
 
-test('BENCHMARKS.md begins with the values of its sections', () => {
-  const page = readFileSync(new URL('../../BENCHMARKS.md', import.meta.url), 'utf8')
-  const cells = (text: string): string[] => text.split(/[|\n]/).map((cell) => cell.trim())
-  const written = cells(page.slice(0, page.indexOf('\n## ')))
-  const values = cells(headlineTable(sectionsIn(page))).filter((cell) => !/^-*$/.test(cell))
-  expect(values.length).toBeGreaterThan(30)
-  expect(values.filter((cell) => !written.includes(cell))).toEqual([])
+test('Apache Kafka wins a row with a higher rate or a lower cost', () => {
+  expect(rowsOf(lossesTable(PARTS)).map((cells) => cells.slice(1))).toEqual([
+    ['slower', 'produced, MB/s', '9', '10'],
+    ['dearer', 'processor, CPU-s/GB', '11', '10'],
+    ['large', 'requests/s', '900 / 2,000', '1,000'],
+  ])
+})
+
+test('a new table replaces only the table of its own section', () => {
+  const page = '## a\n\nText.\n\n## b\n\n| old |\n\nMore.\n'
+  expect(withTable(page, 'b', '| new |')).toBe(page.replace('old', 'new'))
+  expect(() => withTable(page, 'a', '| new |')).toThrow('no table under the heading "a"')
+})
+
+test('BENCHMARKS.md begins with the figures of its sections (`npm run docs` updates it)', () => {
+  expect(rowsOf(headlineTable(readParts()))).toHaveLength(9)
+  expect(readPage('BENCHMARKS.md')).toBe(benchmarksPage(readParts()))
+})
+
+test('README.md has the figures of BENCHMARKS.md (`npm run docs` updates it)', () => {
+  const readme = readPage('README.md')
+  expect(readme).toBe(withTable(readme, 'What to expect', readmeTable(readParts())))
+})
+
+test('BENCHMARKS.md has no goals and no verdicts', () => {
+  expect(readPage('BENCHMARKS.md')).not.toMatch(/goal|reached|missed/)
 })

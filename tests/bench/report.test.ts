@@ -1,5 +1,7 @@
+import { describeGoals, goalsOf } from '../../bench/goals.ts'
+import { tablesIn } from '../../bench/markdown.ts'
 import { median } from '../../bench/measures.ts'
-import { isReached, named, ratioOf, type Result, table } from '../../bench/report.ts'
+import { named, ratioOf, type Result, table } from '../../bench/report.ts'
 
 function result(more: Partial<Result>): Result {
   return { part: 'produce', case: 'a case', measure: 'produceRate', ours: [1], kafka: [1], ...more }
@@ -20,32 +22,21 @@ test.each([
   ['produceCpu', 0.41, false],
   ['produceP99', 9, undefined],
 ] as const)("%s at %d of Apache Kafka's value reaches its goal: %s", (measure, ours, reached) => {
-  expect(isReached(result({ measure, ours: [ours] }))).toBe(reached)
+  expect(goalsOf([result({ measure, ours: [ours] })])[0]?.reached).toBe(reached)
 })
 
-test('the table shows the case, medians, ratio, goal and result', () => {
-  const lines = table([result({ measure: 'consumeCpu', ours: [0.5], kafka: [1] })]).split('\n')
-  expect(lines[0]!.split('|').map((cell) => cell.trim())).toEqual([
-    '',
-    'case',
-    'measure',
-    'ours',
-    'Apache Kafka',
-    'ratio',
-    'goal',
-    '',
-    '',
-  ])
-  expect(lines[2]!.split('|').map((cell) => cell.trim())).toEqual([
-    '',
-    'a case',
-    'processor, CPU-s/GB',
-    '0.50',
-    '1.00',
-    '0.50',
-    '≤ 1',
-    'reached',
-    '',
+test('the command counts the goals, and names each missed goal', () => {
+  expect(describeGoals(goalsOf([result({}), result({ ours: [0.998] })]))).toBe(
+    '1 of 2 goals reached.\nmissed: a case, produced, ratio: 0.998, goal ≥ 1',
+  )
+})
+
+test('the table shows the case, the medians and the ratio', () => {
+  expect(tablesIn(table([result({ measure: 'consumeCpu', ours: [0.5], kafka: [1] })]))).toEqual([
+    {
+      heading: ['case', 'measure', 'ours', 'Apache Kafka', 'ratio'],
+      rows: [['a case', 'processor, CPU-s/GB', '0.50', '1.00', '0.50']],
+    },
   ])
 })
 
