@@ -1,5 +1,5 @@
 #!/bin/sh
-# npm run launchers writes this file.
+# npm run generate writes this file.
 script=$(readlink -f -- "$0")
 . "${script%/bin/*}/packaging/launch.sh"
 launch "${script%/bin/*}" kafka-producer-perf-test "$@"

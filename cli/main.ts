@@ -1,6 +1,6 @@
 /**
  * Runs one of Kafka's tools as a process: `node cli/main.ts kafka-topics --list …`. Like all sources of the tools, it has no `await` at
- * the top level, because packaging/bundles.cjs runs each source as a plain function.
+ * the top level, because a tarball has the tools as one CommonJS file.
  */
 import { runTool } from './run.ts'
 

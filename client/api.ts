@@ -1,4 +1,4 @@
-/** What applications get from `brokerkit/client`. After a change, run `npm run launchers`. */
+/** What applications get from `brokerkit/client`. After a change, run `npm run generate`. */
 export { KafkaError, type ErrorName } from '../common/protocol/errors.ts'
 export type { Address } from './address.ts'
 export { Cluster } from './cluster.ts'
@@ -29,21 +29,116 @@ export {
 } from './consumer/group/assignors.ts'
 
 export type { PartitionResult } from './admin/leaders.ts'
-export * from './admin/acls.ts'
-export * from './admin/brokers.ts'
-export * from './admin/config-resources.ts'
-export * from './admin/configs.ts'
-export * from './admin/elections.ts'
-export * from './admin/features.ts'
-export * from './admin/groups.ts'
-export * from './admin/log-dirs.ts'
-export * from './admin/offsets.ts'
-export * from './admin/quorum.ts'
-export * from './admin/quotas.ts'
-export * from './admin/reassignments.ts'
-export * from './admin/records.ts'
-export * from './admin/tokens.ts'
-export * from './admin/topic-changes.ts'
-export * from './admin/topics.ts'
-export * from './admin/transactions.ts'
-export * from './admin/users.ts'
+export { describeAcls, createAcls, deleteAcls } from './admin/acls.ts'
+export {
+  describeCluster,
+  describeVersions,
+  brokerWithId,
+  unregisterBroker,
+  type ClusterDescription,
+  type DescribeClusterOptions,
+} from './admin/brokers.ts'
+export { listConfigResources } from './admin/config-resources.ts'
+export {
+  RESOURCE_TYPES,
+  describeConfigs,
+  alterConfigs,
+  type ConfigResource,
+  type ConfigValue,
+  type ConfigEntry,
+  type ConfigChange,
+  type ConfigResult,
+} from './admin/configs.ts'
+export { electLeaders, type ElectionType } from './admin/elections.ts'
+export { describeFeatures, updateFeatures, type Features, type UpdateKind } from './admin/features.ts'
+export {
+  listGroups,
+  isConsumerGroup,
+  describeGroup,
+  deleteGroup,
+  listGroupOffsets,
+  alterGroupOffsets,
+  deleteGroupOffsets,
+  type GroupListing,
+  type GroupDescription,
+  type GroupMember,
+  type GroupOffset,
+} from './admin/groups.ts'
+export { describeLogDirs, alterReplicaLogDirs, type LogDir, type StoredReplica } from './admin/log-dirs.ts'
+export {
+  LATEST,
+  EARLIEST,
+  MAX_TIMESTAMP,
+  EARLIEST_LOCAL,
+  LATEST_TIERED,
+  EARLIEST_PENDING_UPLOAD,
+  listOffsets,
+  type OffsetQuery,
+  type FoundOffset,
+} from './admin/offsets.ts'
+export {
+  describeQuorum,
+  addVoter,
+  removeVoter,
+  type Voter,
+  type QuorumMember,
+  type Quorum,
+} from './admin/quorum.ts'
+export {
+  ANY_NAME,
+  describeQuotas,
+  alterQuotas,
+  type QuotaEntityType,
+  type QuotaEntity,
+  type QuotaFilter,
+  type Quota,
+} from './admin/quotas.ts'
+export { listReassignments, alterReassignments, type Reassignment } from './admin/reassignments.ts'
+export { deleteRecords, type RecordsToDelete } from './admin/records.ts'
+export {
+  createToken,
+  describeTokens,
+  renewToken,
+  expireToken,
+  type DelegationToken,
+  type NewToken,
+} from './admin/tokens.ts'
+export {
+  createTopics,
+  createPartitions,
+  deleteTopics,
+  type NewTopic,
+  type MorePartitions,
+  type TopicResult,
+} from './admin/topic-changes.ts'
+export {
+  listTopics,
+  describeTopics,
+  type TopicListing,
+  type TopicDescription,
+  type PartitionDescription,
+} from './admin/topics.ts'
+export {
+  listTransactions,
+  describeTransaction,
+  describeProducers,
+  findHangingTransactions,
+  abortTransaction,
+  fenceProducer,
+  type TransactionListing,
+  type TransactionDescription,
+  type TransactionFilter,
+  type ProducerState,
+  type ReplicaChoice,
+} from './admin/transactions.ts'
+export {
+  MECHANISMS,
+  salted,
+  describeUsers,
+  alterPasswords,
+  type User,
+  type SaltedPassword,
+  type PasswordChange,
+  MAX_ITERATIONS,
+  MIN_ITERATIONS,
+} from './admin/users.ts'

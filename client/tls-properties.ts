@@ -39,7 +39,7 @@ export async function tlsOf(
   const secureContext = contextOf({
     ...versionsAndCiphersOf(properties),
     ecdhCurve: KEY_EXCHANGE,
-    ca: trusted?.map(String) ?? [...getCACertificates('default'), ...getCACertificates('system')],
+    ca: trusted?.map(String) ?? usualAuthorities(),
     // Java trusts every certificate of a truststore, not only roots.
     allowPartialTrustChain: true,
     ...(own && { key: own.key.export({ type: 'pkcs8', format: 'pem' }), cert: own.chain.join('') }),
@@ -49,6 +49,11 @@ export async function tlsOf(
     rejectUnauthorized: true,
     ...(!checksName && { checkServerIdentity: () => undefined }),
   }
+}
+
+/** Node before 22.15 cannot list them, and then trusts only its own. */
+function usualAuthorities(): string[] | undefined {
+  return getCACertificates?.('default').concat(getCACertificates('system'))
 }
 
 function contextOf(options: SecureContextOptions): ReturnType<typeof createSecureContext> {

@@ -3,7 +3,7 @@
 set -eu
 
 useradd --uid 1001 --gid 0 --home-dir /home/kafka --shell /bin/bash kafka
-ln -s /opt/kafka/node_modules/.bin/node /usr/local/bin/node
+ln -s /opt/kafka/node_modules/node-linux-*/bin/node /usr/local/bin/node
 
 # Commands and compose files that were written for other images find the same paths here.
 mkdir -p /etc/kafka/docker /etc/kafka/secrets /etc/confluent/docker /mnt/shared/config /opt/bitnami/scripts/kafka

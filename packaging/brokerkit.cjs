@@ -11,6 +11,9 @@ const path = require('path')
 
 const OLDEST_NODE = 24
 const ROOT = path.resolve(__dirname, '..')
+/** False for a checkout, also if a project links to it. */
+const IS_INSTALLED = ROOT.split(path.sep).includes('node_modules')
+const BUNDLE = path.join(ROOT, 'dist/tools.cjs')
 /** The names of Kafka's scripts. No verb of provisioning looks like one. */
 const TOOL = /^((kafka|zookeeper|connect)-|trogdor)/
 const PROGRAMS = new Map([
@@ -20,17 +23,15 @@ const PROGRAMS = new Map([
 
 /** Runs `brokerkit WORDS…`. */
 function launch(words) {
-  if (parseInt(process.versions.node, 10) < OLDEST_NODE) return handOver(packagedNode(), words)
-  const cache = keepCompiled()
+  if (parseInt(process.versions.node, 10) < OLDEST_NODE) return handOver(words)
+  keepCompiled()
   const [program, ...args] = programFor(words)
   process.argv.splice(2, Infinity, ...args)
-  const load = bundleLoader(words[0], cache) || importSource
-  return load(program)
+  return IS_INSTALLED && isBundled(words[0]) ? require(BUNDLE) : importSource(program)
 }
 
 function importSource(program) {
-  // Of a checkout that is linked to, Node takes the sources as they are.
-  if (ROOT.split(path.sep).includes('node_modules')) require('./types.cjs')
+  if (IS_INSTALLED) require('./types.cjs')
   void import(require('url').pathToFileURL(path.join(ROOT, program)).href)
 }
 
@@ -44,61 +45,28 @@ function programFor(words) {
 
 /**
  * Node keeps what it has compiled, also for the brokers that this process starts. Packages may belong to root, so the cache lies with
- * the user. Returns its folder, unless somebody else has chosen the cache: hosts and the image fill theirs beforehand.
+ * the user. Hosts and the image name a cache of their own, which they fill beforehand.
  */
 function keepCompiled() {
   const { NODE_COMPILE_CACHE, XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env
-  if (NODE_COMPILE_CACHE) return undefined
+  if (NODE_COMPILE_CACHE) return
   const caches = XDG_CACHE_HOME || LOCALAPPDATA || path.join(HOME || require('os').homedir(), '.cache')
   process.env.NODE_COMPILE_CACHE = path.join(caches, 'brokerkit')
-  const { enableCompileCache, getCompileCacheDir } = require('module')
-  enableCompileCache(process.env.NODE_COMPILE_CACHE)
-  return getCompileCacheDir()
+  require('module').enableCompileCache(process.env.NODE_COMPILE_CACHE)
 }
 
 /**
- * Returns the faster loader of bundles.cjs, for tools. A broker runs for long, and gains nothing. A stack trace must have the lines of
- * the sources.
+ * A tarball has the tools in one file (tools-bundle.ts). A broker runs for long, and gains nothing from it. A stack trace must have the
+ * lines of the sources.
  */
-function bundleLoader(name, cache) {
+function isBundled(name) {
   const isForTool = TOOL.test(name) && !name.startsWith('kafka-server-start')
-  if (!isForTool || cache === undefined || process.env.BROKERKIT_STACK !== undefined) return undefined
-  return require('./bundles.cjs').loaderIn(cache)
+  return isForTool && process.env.BROKERKIT_STACK === undefined && require('fs').existsSync(BUNDLE)
 }
 
-/** Of the optional packages, npm has installed the one for this machine. */
-function packagedNode() {
-  for (const name of Object.keys(require('../package.json').optionalDependencies)) {
-    try {
-      return require.resolve(`${name}/bin/node${process.platform === 'win32' ? '.exe' : ''}`)
-    } catch {
-      // It is for another machine.
-    }
-  }
-  process.stderr.write(
-    `brokerkit needs Node ${OLDEST_NODE} or newer, and this is Node ${process.versions.node}. ` +
-      'Install a newer one, or let npm bring it with the package: npm install --include=optional\n',
-  )
-  return process.exit(1)
-}
-
-function handOver(node, words) {
+function handOver(words) {
   // Messages name the command as the user typed it, so the path of `brokerkit` stays.
-  const program = require.main === module ? process.argv[1] : __filename
-  // From Node 22.15 on, the other Node can replace this process.
-  if (process.execve && process.platform !== 'win32')
-    process.execve(node, [node, program, ...words], process.env)
-  const child = require('child_process').spawn(node, [program, ...words], { stdio: 'inherit' })
-  // A terminal sends Ctrl+C to both processes, and a second one would cut the child's clean-up short.
-  process.on('SIGINT', () => isAtTerminal() || child.kill('SIGINT'))
-  for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-  child.on('exit', (code, signal) =>
-    process.exit(signal ? 128 + require('os').constants.signals[signal] : code),
-  )
-}
-
-function isAtTerminal() {
-  return [0, 1, 2].some(require('tty').isatty)
+  require('./node.cjs').runNode([require.main === module ? process.argv[1] : __filename, ...words])
 }
 
 module.exports = { launch }

@@ -12,11 +12,15 @@ launch() {
   # Both flags spare a short call the work of other threads. Most other flags of V8 make Node reject its own bytecode.
   flags='--no-concurrent-sparkplug --min-semi-space-size=4'
   if [ "$1" = kafka-server-start ]; then flags=; fi
-  # A release has Node in bin/. A checkout and a global package have it among their packages, and a project has it beside brokerkit.
-  for node in "$root/bin/node" "$root/node_modules/.bin/node" "$root/../.bin/node"; do
-    if [ -x "$node" ]; then exec "$node" $flags "$root/packaging/brokerkit.cjs" "$@"; fi
+  if [ -x "$root/bin/node" ]; then exec "$root/bin/node" $flags "$root/packaging/brokerkit.cjs" "$@"; fi
+  # A checkout and a global package have Node among their packages, and a project has it beside brokerkit.
+  for packages in "$root/node_modules" "${root%/node_modules/*}/node_modules"; do
+    for node in "$packages"/node-linux-*/bin/node "$packages"/node-*darwin-*/bin/node; do
+      # npm also installs this Node where it cannot start, as on Alpine.
+      if [ -x "$node" ] && "$node" --version > /dev/null 2>&1; then exec "$node" $flags "$root/packaging/brokerkit.cjs" "$@"; fi
+    done
   done
   if command -v node > /dev/null; then exec node "$root/packaging/brokerkit.cjs" "$@"; fi
-  echo "$1 finds no Node. Install Node 24 or newer, or type this in $root: npm install --omit=dev --include=optional" >&2
+  echo "$1 finds no Node that starts here. Install Node 24 or newer, or type this in $root: npm install --omit=dev --include=optional" >&2
   exit 1
 }

@@ -4,13 +4,10 @@
  *   bin/NAME.sh            for a checkout, a host, and npm's command NAME.sh; it needs no Node on the path
  *   bin/windows/NAME.bat   the same for cmd.exe
  *   bin/npm/NAME.cjs       npm's command NAME; Windows has no sh, and npm's wrappers there do not pass on the name that was typed
- *
- * packaging/client.cjs is what `brokerkit/client` imports. Node must see its names before types.cjs can load any source.
  */
-import * as client from '../client/api.ts'
 import { ABSENT_TOOLS, toolNames } from '../cli/names.ts'
 
-const WRITTEN = 'npm run launchers writes this file.'
+const WRITTEN = 'npm run generate writes this file.'
 
 function scriptNames(): string[] {
   return [...new Set([...toolNames(), ...Object.keys(ABSENT_TOOLS)])].toSorted()
@@ -18,14 +15,6 @@ function scriptNames(): string[] {
 
 /** The text of each file, by its path. */
 export function launchers(): Record<string, string> {
-  const names = Object.keys(client)
-    .toSorted()
-    .map((name) => `exports.${name} = client.${name}\n`)
-  const entry = `// ${WRITTEN}\n'use strict'\n\nconst client = require('./library.cjs').load('client/api.ts')\n\n${names.join('')}`
-  return { ...scripts(), 'packaging/client.cjs': entry }
-}
-
-function scripts(): Record<string, string> {
   return Object.fromEntries(
     scriptNames().flatMap((name) => [
       [

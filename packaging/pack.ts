@@ -1,41 +1,57 @@
 /**
- * `npm run package`: a tarball to install. It holds the sources, which provisioning sends to hosts, and in dist/ the same without their
- * types, for types.cjs: a command starts twice as fast with them. release-lock.json is renewed, and stays, as a git URL has to bring it.
- * dist/types/ has the declarations of `brokerkit/client`. Arguments go to `npm pack`, such as `--pack-destination FOLDER`.
+ * `npm run package [-- --libraries]`: makes a tarball to install, and prints its name. Other arguments go to `npm pack`, such as
+ * `--pack-destination FOLDER`.
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import path from 'node:path'
 
+import manifest from '../package.json' with { type: 'json' }
 import { releaseLock } from '../provision/release/release.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
-const DIST = path.join(ROOT, 'dist')
-const TSC = path.join(ROOT, 'node_modules/.bin/tsc')
 
-const { files } = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8')) as { files: string[] }
-writeFileSync(
-  path.join(ROOT, 'packaging/release-lock.json'),
-  `${JSON.stringify(await releaseLock(ROOT), undefined, 2)}\n`,
-)
-rmSync(DIST, { recursive: true, force: true })
-try {
-  for (const source of globSync(
-    files.map((name) => `${name}/**/*.ts`),
-    { cwd: ROOT },
-  )) {
-    const stripped = path.join(DIST, source)
-    mkdirSync(path.dirname(stripped), { recursive: true })
-    writeFileSync(stripped, stripTypeScriptTypes(readFileSync(path.join(ROOT, source), 'utf8')))
+/**
+ * The whole package has the sources, which provisioning sends to hosts. dist/ has them again, in forms that start faster.
+ * release-lock.json is renewed, and stays, because a package from a git URL needs it too.
+ */
+async function prepareWhole(): Promise<string> {
+  writeJson('packaging/release-lock.json', await releaseLock(ROOT))
+  for (const source of globSync(manifest.files.map((name) => `${name}/**/!(*.d).ts`))) {
+    mkdirSync(path.dirname(`dist/${source}`), { recursive: true })
+    writeFileSync(`dist/${source}`, stripTypeScriptTypes(readFileSync(source, 'utf8')))
   }
-  if (existsSync(TSC))
-    execFileSync(TSC, ['--project', 'packaging/tsconfig.types.json'], { cwd: ROOT, stdio: 'inherit' })
-  else
-    process.stderr.write(
-      'The tarball gets no type declarations, because TypeScript is missing. To add them, first run: npm ci\n',
-    )
-  execFileSync('npm', ['pack', '--silent', ...process.argv.slice(2)], { cwd: ROOT, stdio: 'inherit' })
+  if (existsSync('node_modules/esbuild')) await (await import('./tools-bundle.ts')).bundleTools()
+  else process.stderr.write('The tools in the tarball start a little faster if you first type: npm ci\n')
+  return '.'
+}
+
+/** The libraries alone have no commands, and bring no Node. The package has the same name, so imports stay the same. */
+function prepareLibraries(): string {
+  for (const name of ['lib', 'LICENSE', 'docs/client.md']) cpSync(name, `dist/${name}`, { recursive: true })
+  const { name, version, license, exports, typesVersions, dependencies } = manifest
+  writeJson('dist/package.json', {
+    name,
+    version: `${version}-libraries`,
+    license,
+    exports: { './client': exports['./client'], './package.json': './package.json' },
+    typesVersions,
+    optionalDependencies: { '@node-rs/crc32': dependencies['@node-rs/crc32'] },
+  })
+  return './dist'
+}
+
+function writeJson(file: string, content: object): void {
+  writeFileSync(file, `${JSON.stringify(content, undefined, 2)}\n`)
+}
+
+process.chdir(ROOT)
+rmSync('dist', { recursive: true, force: true })
+try {
+  const folder = process.argv.includes('--libraries') ? prepareLibraries() : await prepareWhole()
+  const options = process.argv.slice(2).filter((word) => word !== '--libraries')
+  execFileSync('npm', ['pack', folder, '--loglevel=error', ...options], { stdio: 'inherit' })
 } finally {
-  rmSync(DIST, { recursive: true })
+  rmSync('dist', { recursive: true, force: true })
 }

@@ -6,11 +6,9 @@
 'use strict'
 
 const { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } = require('node:fs')
-const { getCompileCacheDir, registerHooks } = require('node:module')
+const { getCompileCacheDir, registerHooks, stripTypeScriptTypes } = require('node:module')
 const path = require('node:path')
 const { pathToFileURL } = require('node:url')
-
-const { withoutTypes } = require('./without-types.cjs')
 
 const ROOT = path.resolve(__dirname, '..')
 const DIST = path.join(ROOT, 'dist')
@@ -47,6 +45,17 @@ function strippedOnce(name) {
     renameSync(`${file}.${process.pid}`, file)
   })
   return stripped
+}
+
+/** Replaces types with blanks. Node warns that its function for this may change. A user can do nothing about that. */
+function withoutTypes(source) {
+  const { emitWarning } = process
+  process.emitWarning = () => {}
+  try {
+    return stripTypeScriptTypes(source)
+  } finally {
+    process.emitWarning = emitWarning
+  }
 }
 
 /** A cache that is empty, full or read-only only costs time. */

@@ -133,6 +133,8 @@ async function placeOf(options: Options): Promise<Place> {
     const meant = { ...(without && { without }), ...(clusterName !== undefined && { clusterName }) }
     return { kind: 'hosts', target, progress, json, ...meant }
   }
+  if (process.platform === 'win32')
+    throw new Error('A cluster on this machine needs Linux or macOS. On Windows, run this command in WSL.')
   return {
     kind: 'local',
     folder: options.folder ?? DEFAULT_FOLDER,

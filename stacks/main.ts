@@ -18,12 +18,14 @@ import { readSettings, SettingsError } from './settings.ts'
 import { assertStateInPlace } from './state-move.ts'
 
 const MOST_TRIES_OF_A_STAND_IN = 4
-/** The first minor version of Terraform 1 that supports `check` blocks. */
+/** The first minor version of Terraform 1 that supports `check` blocks. Older versions refuse them. */
 const FIRST_MINOR_WITH_CHECKS = 5
 
 try {
-  const app = new App()
-  const canWarn = await knowsChecks()
+  const minor = await terraformMinor()
+  // CDKTF's validation asks Terraform for its version, but only a deploy needs Terraform.
+  const app = new App({ skipValidation: minor === undefined })
+  const canWarn = minor === undefined || minor >= FIRST_MINOR_WITH_CHECKS
   for (const cluster of await clustersOf(process.env)) await addStack(app, cluster, canWarn)
   app.synth()
 } catch (error) {
@@ -48,13 +50,10 @@ async function addStack(app: App, file: ClusterFile, canWarn: boolean): Promise<
   })
 }
 
-/**
- * Older versions of Terraform refuse a configuration with `check` blocks. If Terraform does not answer here, it reports the
- * reason itself later.
- */
-async function knowsChecks(): Promise<boolean> {
+/** Undefined if Terraform does not answer. A deploy then reports the reason. */
+async function terraformMinor(): Promise<number | undefined> {
   const terraform = process.env['TERRAFORM_BINARY_NAME'] ?? 'terraform'
   const { stdout } = await execa(terraform, ['version', '-json'], { reject: false, timeout: 20_000 })
   const minor = /"terraform_version": "1\.(\d+)/.exec(stdout ?? '')?.[1]
-  return minor === undefined || Number(minor) >= FIRST_MINOR_WITH_CHECKS
+  return minor === undefined ? undefined : Number(minor)
 }

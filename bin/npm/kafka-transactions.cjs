@@ -1,3 +1,3 @@
 #!/usr/bin/env node
-// npm run launchers writes this file.
+// npm run generate writes this file.
 require('../../packaging/brokerkit.cjs').launch(['kafka-transactions', ...process.argv.slice(2)])

@@ -1,2 +1,2 @@
-@rem npm run launchers writes this file.
+@rem npm run generate writes this file.
 @"%~dp0..\..\packaging\launch.bat" kafka-metadata-shell %*

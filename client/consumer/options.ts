@@ -143,7 +143,7 @@ const ASSIGNOR_CLASSES = new Map([
 function assignorCalled(text: string): Assignor {
   const assignor =
     ASSIGNOR_CLASSES.get(text.replace('org.apache.kafka.clients.consumer.', '')) ??
-    ASSIGNOR_CLASSES.values().find(({ name }) => name === text)
+    [...ASSIGNOR_CLASSES.values()].find(({ name }) => name === text)
   if (assignor !== undefined) return assignor
   throw new ConfigError(
     `Invalid value ${text} for configuration partition.assignment.strategy: It must be one of ${[...ASSIGNOR_CLASSES.keys()].join(', ')}.`,

@@ -52,7 +52,6 @@ const zstdReadOptions: zlib.ZstdOptions = {
 }
 
 const gzip = promisify<Buffer, zlib.ZlibOptions, Buffer>(zlib.gzip)
-const zstdCompress = promisify<Buffer, zlib.ZstdOptions, Buffer>(zlib.zstdCompress)
 
 const IMPLEMENTATIONS: Readonly<Record<Codec, Implementation>> = {
   none: {
@@ -82,20 +81,35 @@ const IMPLEMENTATIONS: Readonly<Record<Codec, Implementation>> = {
   },
   zstd: {
     compress: (bytes, level) => zlib.zstdCompressSync(bytes, zstdOptions(level)),
-    compressInBackground: (bytes, level) => zstdCompress(bytes, zstdOptions(level)),
+    compressInBackground: (bytes, level) =>
+      promisify<Buffer, zlib.ZstdOptions, Buffer>(zlib.zstdCompress)(bytes, zstdOptions(level)),
     decompress: unzstd,
     decompressInBackground: unzstdInBackground,
   },
 }
 
+/** Throws UNSUPPORTED_COMPRESSION_TYPE if this Node lacks the codec. The client runs on the application's Node. */
+export function checkCodec(codec: Codec): void {
+  if (codec === 'zstd' && zlib.zstdCompress === undefined)
+    throw new KafkaError(
+      'UNSUPPORTED_COMPRESSION_TYPE',
+      `zstd needs Node 22.15 or newer, and this is Node ${process.versions.node}`,
+    )
+}
+
+function implementationOf(codec: Codec): Implementation {
+  checkCodec(codec)
+  return IMPLEMENTATIONS[codec]
+}
+
 /** Compresses `bytes`. `level`: see COMPRESSION_LEVELS. */
 export function compress(codec: Codec, bytes: Buffer, level?: number): Buffer {
-  return IMPLEMENTATIONS[codec].compress(bytes, level)
+  return implementationOf(codec).compress(bytes, level)
 }
 
 /** Like compress(), but in the background. `bytes` must not change meanwhile. */
 export function compressInBackground(codec: Codec, bytes: Buffer, level?: number): Promise<Buffer> {
-  return IMPLEMENTATIONS[codec].compressInBackground(bytes, level)
+  return implementationOf(codec).compressInBackground(bytes, level)
 }
 
 /**
@@ -104,7 +118,7 @@ export function compressInBackground(codec: Codec, bytes: Buffer, level?: number
  */
 export function decompress(codec: Codec, bytes: Buffer, maxBytes: number): Buffer {
   try {
-    return checkBound(IMPLEMENTATIONS[codec].decompress(bytes, maxBytes), maxBytes)
+    return checkBound(implementationOf(codec).decompress(bytes, maxBytes), maxBytes)
   } catch (error) {
     throw asKafkaError(error, codec, maxBytes)
   }
@@ -113,7 +127,7 @@ export function decompress(codec: Codec, bytes: Buffer, maxBytes: number): Buffe
 /** Like decompress(), but in the background. `bytes` must not change meanwhile. */
 export async function decompressInBackground(codec: Codec, bytes: Buffer, maxBytes: number): Promise<Buffer> {
   try {
-    return checkBound(await IMPLEMENTATIONS[codec].decompressInBackground(bytes, maxBytes), maxBytes)
+    return checkBound(await implementationOf(codec).decompressInBackground(bytes, maxBytes), maxBytes)
   } catch (error) {
     throw asKafkaError(error, codec, maxBytes)
   }

@@ -18,9 +18,16 @@ const POLYNOMIAL = 0x82f6_3b78
 
 export const hasCrcInstruction = allowsCrcInstruction(cpuInfo())
 
-export const crc32c: Checksum = hasCrcInstruction
-  ? (createRequire(import.meta.filename)('@node-rs/crc32') as Package).crc32c
-  : crc32cByTables()
+export const crc32c: Checksum = (hasCrcInstruction ? crc32cOfPackage() : undefined) ?? crc32cByTables()
+
+/** Undefined if the package is missing, as in an application that is bundled into one file. */
+function crc32cOfPackage(): Checksum | undefined {
+  try {
+    return (createRequire(import.meta.filename)('@node-rs/crc32') as Package).crc32c
+  } catch {
+    return undefined
+  }
+}
 
 /** Empty on systems other than Linux. */
 function cpuInfo(): string {

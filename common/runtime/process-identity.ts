@@ -16,12 +16,15 @@ export interface ProcessIdentity {
 
 /** Returns the process that has this pid now. Undefined if there is none, or if it has ended and is a zombie. */
 export function identify(pid: number): ProcessIdentity | undefined {
-  const startTime = process.platform === 'linux' ? linuxStartTime(pid) : psStartTime(pid)
+  const startTime =
+    process.platform === 'linux' ? linuxStartTime(pid) : psStartTime(pid, { TZ: 'UTC', LC_ALL: 'C' })
   return startTime === undefined ? undefined : { pid, startTime }
 }
 
-export function isRunning(identity: ProcessIdentity): boolean {
-  return identify(identity.pid)?.startTime === identity.startTime
+export function isRunning({ pid, startTime }: ProcessIdentity): boolean {
+  if (identify(pid)?.startTime === startTime) return true
+  // Earlier releases recorded what ps printed in the user's time zone and language.
+  return process.platform !== 'linux' && psStartTime(pid, {}) === startTime
 }
 
 function linuxStartTime(pid: number): string | undefined {
@@ -29,10 +32,11 @@ function linuxStartTime(pid: number): string | undefined {
   return ticks === undefined ? undefined : `${bootId()}:${ticks}`
 }
 
-function psStartTime(pid: number): string | undefined {
+function psStartTime(pid: number, locale: NodeJS.ProcessEnv): string | undefined {
   try {
     const [state, ...started] = execFileSync('ps', ['-o', 'state=,lstart=', '-p', String(pid)], {
       encoding: 'utf8',
+      env: { ...process.env, ...locale },
     })
       .trim()
       .split(/\s+/)

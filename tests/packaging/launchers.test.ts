@@ -18,8 +18,8 @@ function run(program: string, args: readonly string[], env: Record<string, strin
   return execa(program, args, { reject: false, stdin: 'ignore', env: { XDG_CACHE_HOME, ...env } })
 }
 
-test('the launchers and package.json are in step with the tools and the library (`npm run launchers` updates them)', () => {
-  const files = [...globSync('bin/**/*.*', { cwd: ROOT }), 'packaging/client.cjs']
+test('the launchers and package.json are in step with the tools (`npm run generate` updates them)', () => {
+  const files = globSync('bin/**/*.*', { cwd: ROOT })
   const read = (file: string): string => readFileSync(path.join(ROOT, file), 'utf8')
   expect(Object.fromEntries(files.map((file) => [file, read(file)]))).toEqual(launchers())
   expect(JSON.parse(read('package.json'))).toHaveProperty('bin', commands())

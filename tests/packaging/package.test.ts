@@ -23,12 +23,12 @@ function readJson(file: string): unknown {
 test('sources in the package import only sources in the package', () => {
   const { files } = readJson(path.join(ROOT, 'package.json')) as { files: string[] }
   const sources = globSync(
-    files.map((name) => `${name}/**/*.ts`),
+    files.map((name) => `${name}/**/!(*.d).ts`),
     { cwd: ROOT },
   )
   const imported = sources.flatMap((source) =>
     importedModules(readFileSync(path.join(ROOT, source), 'utf8'))
-      .filter((module) => module.startsWith('.'))
+      .filter((module) => module.startsWith('.') && module !== '../package.json')
       .map((module) => path.join(path.dirname(source), module)),
   )
   expect(imported.length).toBeGreaterThan(1000)

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import process from 'node:process'
 
@@ -18,4 +18,28 @@ test('a process is recognized while it runs, but not after it has ended', async 
 test('another process with the same pid is not mistaken for the first one', () => {
   const own = identify(process.pid)!
   expect(isRunning({ ...own, startTime: `${own.startTime}0` })).toBe(false)
+})
+
+describe('on macOS', () => {
+  const source = new URL('../../../common/runtime/process-identity.ts', import.meta.url).href
+  const inZone = (TZ: string, program: string, ...args: string[]): string =>
+    execFileSync(program, args, { env: { ...process.env, TZ }, encoding: 'utf8' }).trim()
+  const call = (zone: string, expression: string): string =>
+    inZone(
+      zone,
+      process.execPath,
+      '--eval',
+      `const { identify, isRunning } = await import("${source}")
+      Object.defineProperty(process, 'platform', { value: 'darwin' })
+      console.log(JSON.stringify(${expression}))`,
+    )
+
+  test('a process is recognized from another time zone', () => {
+    expect(call('EST5', `isRunning(${call('JST-9', `identify(${process.pid})`)})`)).toBe('true')
+  })
+
+  test('a process that an earlier release recorded in local time is recognized', () => {
+    const startTime = inZone('JST-9', 'ps', '-o', 'lstart=', '-p', String(process.pid)).replaceAll(/ +/g, ' ')
+    expect(call('JST-9', `isRunning(${JSON.stringify({ pid: process.pid, startTime })})`)).toBe('true')
+  })
 })

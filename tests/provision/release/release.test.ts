@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, readdirSync, rmSync, utimesSync } from 'node:fs'
+import { mkdtempSync, readFileSync, globSync, readdirSync, rmSync, utimesSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -129,12 +129,8 @@ test('an installed package with another version than in package-lock.json is ref
 
 test('the broker needs its native CRC32C package, but no CDKTF, SSH or compiler', () => {
   const root = path.resolve(import.meta.dirname, '../../..')
-  const sources = readdirSync(path.join(root, 'broker'), { recursive: true, encoding: 'utf8' }).filter(
-    (name) => name.endsWith('.ts'),
-  )
-  const imported = sources.flatMap((name) =>
-    importedPackages(readFileSync(path.join(root, 'broker', name), 'utf8')),
-  )
+  const sources = globSync('{broker,common}/**/*.ts', { cwd: root })
+  const imported = sources.flatMap((name) => importedPackages(readFileSync(path.join(root, name), 'utf8')))
   const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8')) as Lock
   const names = neededPackages(lock, imported, 'arm64').map(({ name }) => name)
   expect(names).toEqual(expect.arrayContaining(['@node-rs/crc32', '@node-rs/crc32-linux-arm64-gnu', 'pino']))

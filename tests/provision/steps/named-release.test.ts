@@ -141,7 +141,7 @@ test('a release that is too old to plan settings keeps those on the host', async
 
 test('the planning program of a release gives the same plan as its checkout', async () => {
   const folder = newPath('release')
-  for (const name of ['broker', 'provision', 'systemd'])
+  for (const name of ['broker', 'common', 'provision', 'systemd'])
     await cp(path.join(ROOT, name), path.join(folder, name), { recursive: true })
   await symlink(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'))
   await writeFile(path.join(folder, 'package.json'), '{"type":"module"}')

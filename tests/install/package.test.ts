@@ -14,53 +14,24 @@ import {
   writeFileSync,
 } from 'node:fs'
 import path from 'node:path'
-import process from 'node:process'
 
 import { jest } from '@jest/globals'
 import { execa } from 'execa'
 
-import { freePorts } from './support/free-ports.ts'
-import { isSoak } from './support/soak.ts'
-import { tempFolder } from './support/temp-folder.ts'
+import { toolNames } from '../../cli/names.ts'
+import MANIFEST from '../../package.json' with { type: 'json' }
+import { runOurs } from '../cli/harness/in-process.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { isSoak } from '../support/soak.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+import { type Ended, installIn, makeRepository, NODE_PACKAGE, pathWith, runIn } from './user.ts'
 
 // npm takes most of the time to unpack Node. That takes minutes while a machine is busy with other tests.
 jest.setTimeout(600_000)
 
-interface Manifest {
-  readonly files: readonly string[]
-  readonly optionalDependencies: Readonly<Record<string, string>>
-}
-
-interface Ended {
-  readonly exitCode?: number | undefined
-  readonly stdout: string
-  readonly stderr: string
-}
-
-const ROOT = path.resolve(import.meta.dirname, '..')
-const MANIFEST = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8')) as Manifest
-const NODE_PACKAGE = `node-${process.platform}-${process.arch}`
 const MAX_INSTALLED_MB = 300
-/** Environment variables with which this machine reaches npm's registry. */
-const OF_NETWORK = /^(https?_proxy|no_proxy|npm_config_registry|NODE_EXTRA_CA_CERTS|SSL_CERT_(FILE|DIR))$/i
 /** The program that npx runs. npx itself takes another second. */
 const COMMAND = 'node_modules/.bin/brokerkit'
-/** An application of a user, for the tests of `brokerkit/client`. The address of a broker is its argument. */
-const APPLICATION = `
-import { Cluster, Consumer, createTopics, type Delivery, Producer } from 'brokerkit/client'
-
-const cluster = new Cluster({ bootstrap: process.argv.slice(2) })
-await createTopics(cluster, [{ name: 'library', partitions: 1 }])
-const [producer, consumer] = [new Producer(cluster), new Consumer(cluster)]
-const { offset }: Delivery = await producer.send({ topic: 'library', value: 'from the library' })
-consumer.assign([{ topic: 'library', partition: 0, offset }])
-for await (const { value } of consumer) {
-  console.log(String(value))
-  break
-}
-await Promise.all([producer.close(), consumer.close()])
-cluster.close()
-`
 const newPath = tempFolder()
 
 let programs: string
@@ -70,34 +41,12 @@ let checkout: string
 let project: string
 let tarball: string
 
-/** Creates a folder with only these programs, for use as the whole PATH. */
-function pathWith(names: readonly string[]): string {
-  const folder = newPath('bin')
-  mkdirSync(folder)
-  for (const name of names) {
-    const places = process.env['PATH']!.split(':').map((place) => path.join(place, name))
-    symlinkSync(
-      places.find((place) => existsSync(place))!,
-      path.join(folder, name),
-    )
-  }
-  return folder
-}
-
-async function run(cwd: string, program: string, ...args: readonly string[]): Promise<Ended> {
-  return execa(program, args, {
-    cwd,
-    env: {
-      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => OF_NETWORK.test(name))),
-      PATH: programs,
-      HOME: process.env['HOME'],
-      XDG_CACHE_HOME: path.join(project, '.cache'),
-    },
-    extendEnv: false,
-    reject: false,
-    stdin: 'ignore',
-    timeout: 240_000,
-  })
+function run(cwd: string, program: string, ...args: readonly string[]): Promise<Ended> {
+  return runIn(
+    { cwd, env: { PATH: programs, XDG_CACHE_HOME: path.join(project, '.cache') } },
+    program,
+    ...args,
+  )
 }
 
 /** Starts the README's cluster with `brokerkit`, calls `use` with a broker's address, and stops the cluster. */
@@ -133,56 +82,16 @@ echo 'first record' | "$0/kafka-console-producer" "$@" &&
   })
 }
 
-async function install(what: string, ...options: readonly string[]): Promise<void> {
-  const { exitCode, stderr } = await run(
-    project,
-    'npm',
-    'install',
-    what,
-    ...options,
-    '--ignore-scripts',
-    '--no-audit',
-    '--prefer-offline',
-    // If the registry cannot be reached, the installation must fail soon and not delay all tests.
-    '--fetch-retries=1',
-    '--fetch-timeout=60000',
-  )
-  expect(stderr).not.toContain('npm error')
-  expect(exitCode).toBe(0)
+function install(...words: readonly string[]): Promise<void> {
+  return installIn({ cwd: project, env: { PATH: programs } }, ...words)
 }
 
 beforeAll(async () => {
-  programs = pathWith([
-    'node',
-    'npm',
-    'npx',
-    'sh',
-    'env',
-    'git',
-    'sed',
-    'basename',
-    'uname',
-    'readlink',
-    'dirname',
-  ])
+  programs = pathWith(newPath('bin'), ['node', 'npm', 'npx'])
   checkout = newPath('checkout')
-  project = newPath('project')
+  project = newPath('my project')
   mkdirSync(project)
-  const folders = new Set(MANIFEST.files.map((name) => name.split('/')[0]!).filter((name) => name !== 'dist'))
-  for (const name of [
-    ...folders,
-    'package.json',
-    'package-lock.json',
-    'tsconfig.json',
-    '.npmrc',
-    '.gitignore',
-  ])
-    cpSync(path.join(ROOT, name), path.join(checkout, name), { recursive: true })
-  await execa('git', ['init', '--quiet'], { cwd: checkout })
-  await execa('git', ['add', '.'], { cwd: checkout })
-  const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost']
-  await execa('git', [...author, 'commit', '--quiet', '--message', 'all'], { cwd: checkout })
-  symlinkSync(path.join(ROOT, 'node_modules'), path.join(checkout, 'node_modules'))
+  await makeRepository(checkout)
 })
 
 test('installs from a tarball without a compiler, in under 300 MB, and runs a cluster, tools and the library', async () => {
@@ -194,15 +103,25 @@ test('installs from a tarball without a compiler, in under 300 MB, and runs a cl
   await install(tarball)
   const { stdout } = await execa('du', ['--summarize', '--block-size=1M', path.join(project, 'node_modules')])
   expect(Number.parseInt(stdout, 10)).toBeLessThan(MAX_INSTALLED_MB)
-  const shown = await execa(path.join(project, 'node_modules/.bin/node'), ['--version'])
+  const shown = await execa(path.join(project, 'node_modules', NODE_PACKAGE, 'bin/node'), ['--version'])
   expect(shown.stdout).toBe(`v${MANIFEST.optionalDependencies[NODE_PACKAGE]}`)
 
   const packaged = readdirSync(path.join(project, 'node_modules/brokerkit'))
-  writeFileSync(path.join(project, 'application.mts'), APPLICATION)
+  cpSync(path.join(import.meta.dirname, 'application.ts'), path.join(project, 'application.mts'))
   await withCluster(['npx', 'brokerkit'], async (address) => {
     expect(await run(project, COMMAND, 'status')).toMatchObject({ exitCode: 0, stderr: '' })
     await useTools('node_modules/.bin', address)
-    expect(await run(project, 'node', 'application.mts', address)).toMatchObject({
+    expect(await run(project, COMMAND, 'kafka-topics', '--cluster', 'local', '--list')).toMatchObject({
+      stdout: expect.stringContaining('hello'),
+    })
+    expect(
+      await run(
+        project,
+        'node',
+        '--eval',
+        `import('./application.mts').then(({ roundTrip }) => roundTrip('${address}')).then(console.log)`,
+      ),
+    ).toMatchObject({
       exitCode: 0,
       stdout: 'from the library',
       stderr: '',
@@ -211,22 +130,21 @@ test('installs from a tarball without a compiler, in under 300 MB, and runs a cl
   expect(readdirSync(path.join(project, 'node_modules/brokerkit'))).toEqual(packaged)
 })
 
-test('TypeScript knows the types of the library, and files can still be named by their paths', async () => {
-  writeFileSync(
-    path.join(project, 'wrong.mts'),
-    `${APPLICATION}new Producer(cluster, { lingerMs: 'soon' })\n`,
-  )
-  const options = ['--noEmit', '--strict', '--module', 'nodenext', '--types', 'node']
-  const typeRoots = ['--typeRoots', path.join(ROOT, 'node_modules/@types')]
-  const { stdout } = await run(
-    project,
-    path.join(ROOT, 'node_modules/.bin/tsc'),
-    ...options,
-    ...typeRoots,
-    'wrong.mts',
-  )
-  expect(stdout).toMatch(/^wrong\.mts.*Type 'string' is not assignable to type 'number'\.$/)
-  const resolve = "require.resolve('brokerkit/broker/server.ts'); require('brokerkit/package.json').name"
+test('the bundled tools answer as their sources do', async () => {
+  const bundle = path.join(project, 'node_modules/brokerkit/dist/tools.cjs')
+  expect(existsSync(bundle)).toBe(true)
+  for (const name of toolNames()) {
+    const { stdout } = await runOurs(`${name} --help`)
+    expect(await run(project, COMMAND, name, '--help')).toMatchObject({
+      stdout: stdout.trimEnd(),
+      stderr: '',
+    })
+  }
+})
+
+test('files can be named by their paths, also by the paths that they had before', async () => {
+  const resolve =
+    "require.resolve('brokerkit/broker/server.ts'); require.resolve('brokerkit/broker/protocol/errors.ts'); require('brokerkit/package.json').name"
   expect(await run(project, 'node', '--print', resolve)).toMatchObject({ stdout: 'brokerkit' })
 })
 
@@ -260,7 +178,7 @@ test('an older Node starts the Node that npm installed, or reports that it is mi
   }
 })
 
-test('runs from a git URL without built files', async () => {
+test('runs from a git URL, where no script has run', async () => {
   await install(`git+file://${checkout}`)
   expect(existsSync(path.join(project, 'node_modules/brokerkit/dist'))).toBe(false)
   expect(await run(project, COMMAND, 'destroy', '--yes')).toMatchObject({

@@ -1,0 +1,10 @@
+/** Lists, creates and deletes ACLs. Every change is safe to repeat. */
+import { type Acl, type AclFilter } from '../../common/protocol/acl-codes.js';
+import type { Cluster } from '../cluster.js';
+import { type AnyBrokerOptions } from './any-broker.js';
+/** `filterOf` in acl-codes.ts makes a filter. */
+export declare function describeAcls(cluster: Cluster, filter: AclFilter, options?: AnyBrokerOptions): Promise<Acl[]>;
+/** Throws the error of the first ACL that the broker refuses. The broker may have created the others. */
+export declare function createAcls(cluster: Cluster, acls: readonly Acl[], options?: AnyBrokerOptions): Promise<void>;
+/** Deletes the ACLs that match one of the filters, and returns them. It fails like `createAcls`. */
+export declare function deleteAcls(cluster: Cluster, filters: readonly AclFilter[], options?: AnyBrokerOptions): Promise<Acl[]>;

@@ -1,0 +1,35 @@
+/// <reference types="node" />
+/** What applications get from `brokerkit/client`. After a change, run `npm run generate`. */
+export { KafkaError, type ErrorName } from '../common/protocol/errors.js';
+export type { Address } from './address.js';
+export { Cluster } from './cluster.js';
+export type { Broker, ClusterMetadata, ClusterOptions, RetryOptions, TopicMetadata, TopicPartition, } from './cluster.js';
+export { ClosedError, TlsError } from './errors.js';
+export { ClientProperties, clusterOptionsOf } from './properties.js';
+export { Producer, producerOptionsOf } from './producer/producer.js';
+export type * from './producer/producer.js';
+export { partitionOfKey, type Partitioner, roundRobin } from './producer/partitioner.js';
+export { Consumer, consumerOptionsOf } from './consumer/consumer.js';
+export type * from './consumer/consumer.js';
+export { CommitFailedError } from './consumer/group/offsets.js';
+export { NoPositionError } from './consumer/start-offsets.js';
+export { type Assignor, cooperativeStickyAssignor, rangeAssignor, roundRobinAssignor, } from './consumer/group/assignors.js';
+export type { PartitionResult } from './admin/leaders.js';
+export { describeAcls, createAcls, deleteAcls } from './admin/acls.js';
+export { describeCluster, describeVersions, brokerWithId, unregisterBroker, type ClusterDescription, type DescribeClusterOptions, } from './admin/brokers.js';
+export { listConfigResources } from './admin/config-resources.js';
+export { RESOURCE_TYPES, describeConfigs, alterConfigs, type ConfigResource, type ConfigValue, type ConfigEntry, type ConfigChange, type ConfigResult, } from './admin/configs.js';
+export { electLeaders, type ElectionType } from './admin/elections.js';
+export { describeFeatures, updateFeatures, type Features, type UpdateKind } from './admin/features.js';
+export { listGroups, isConsumerGroup, describeGroup, deleteGroup, listGroupOffsets, alterGroupOffsets, deleteGroupOffsets, type GroupListing, type GroupDescription, type GroupMember, type GroupOffset, } from './admin/groups.js';
+export { describeLogDirs, alterReplicaLogDirs, type LogDir, type StoredReplica } from './admin/log-dirs.js';
+export { LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD, listOffsets, type OffsetQuery, type FoundOffset, } from './admin/offsets.js';
+export { describeQuorum, addVoter, removeVoter, type Voter, type QuorumMember, type Quorum, } from './admin/quorum.js';
+export { ANY_NAME, describeQuotas, alterQuotas, type QuotaEntityType, type QuotaEntity, type QuotaFilter, type Quota, } from './admin/quotas.js';
+export { listReassignments, alterReassignments, type Reassignment } from './admin/reassignments.js';
+export { deleteRecords, type RecordsToDelete } from './admin/records.js';
+export { createToken, describeTokens, renewToken, expireToken, type DelegationToken, type NewToken, } from './admin/tokens.js';
+export { createTopics, createPartitions, deleteTopics, type NewTopic, type MorePartitions, type TopicResult, } from './admin/topic-changes.js';
+export { listTopics, describeTopics, type TopicListing, type TopicDescription, type PartitionDescription, } from './admin/topics.js';
+export { listTransactions, describeTransaction, describeProducers, findHangingTransactions, abortTransaction, fenceProducer, type TransactionListing, type TransactionDescription, type TransactionFilter, type ProducerState, type ReplicaChoice, } from './admin/transactions.js';
+export { MECHANISMS, salted, describeUsers, alterPasswords, type User, type SaltedPassword, type PasswordChange, MAX_ITERATIONS, MIN_ITERATIONS, } from './admin/users.js';

@@ -1,0 +1,36 @@
+export declare const ApiVersions: import("../schema.js").Api<{
+    readonly clientSoftwareName: import("../schema.js").Field<string, string, true>;
+    readonly clientSoftwareVersion: import("../schema.js").Field<string, string, true>;
+}, {
+    readonly errorCode: import("../schema.js").Field<number, number, false>;
+    readonly apiKeys: import("../schema.js").Field<import("../schema.js").Decoded<{
+        apiKey: import("../schema.js").Field<number, number, false>;
+        minVersion: import("../schema.js").Field<number, number, false>;
+        maxVersion: import("../schema.js").Field<number, number, false>;
+    }>[], readonly {
+        readonly apiKey: number;
+        readonly maxVersion: number;
+        readonly minVersion: number;
+    }[], false>;
+    readonly throttleTimeMs: import("../schema.js").Field<number, number, true>;
+    readonly supportedFeatures: import("../schema.js").Field<import("../schema.js").Decoded<{
+        name: import("../schema.js").Field<string, string, false>;
+        minVersion: import("../schema.js").Field<number, number, false>;
+        maxVersion: import("../schema.js").Field<number, number, false>;
+    }>[], readonly {
+        readonly maxVersion: number;
+        readonly minVersion: number;
+        readonly name: string;
+    }[], true>;
+    readonly finalizedFeaturesEpoch: import("../schema.js").Field<number, number, true>;
+    readonly finalizedFeatures: import("../schema.js").Field<import("../schema.js").Decoded<{
+        name: import("../schema.js").Field<string, string, false>;
+        maxVersionLevel: import("../schema.js").Field<number, number, false>;
+        minVersionLevel: import("../schema.js").Field<number, number, false>;
+    }>[], readonly {
+        readonly maxVersionLevel: number;
+        readonly minVersionLevel: number;
+        readonly name: string;
+    }[], true>;
+    readonly zkMigrationReady: import("../schema.js").Field<boolean, boolean, true>;
+}>;

@@ -1,0 +1,34 @@
+/** Codecs by their number in a batch's attributes. */
+export declare const CODECS: readonly ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+export type Codec = (typeof CODECS)[number];
+/** Kafka's levels and defaults. Snappy has no levels. */
+export declare const COMPRESSION_LEVELS: {
+    readonly gzip: {
+        readonly min: 1;
+        readonly max: 9;
+        readonly default: number;
+    };
+    readonly lz4: {
+        readonly min: 1;
+        readonly max: 17;
+        readonly default: 9;
+    };
+    readonly zstd: {
+        readonly min: -131072;
+        readonly max: 22;
+        readonly default: 3;
+    };
+};
+/** Throws UNSUPPORTED_COMPRESSION_TYPE if this Node lacks the codec. The client runs on the application's Node. */
+export declare function checkCodec(codec: Codec): void;
+/** Compresses `bytes`. `level`: see COMPRESSION_LEVELS. */
+export declare function compress(codec: Codec, bytes: Buffer, level?: number): Buffer;
+/** Like compress(), but in the background. `bytes` must not change meanwhile. */
+export declare function compressInBackground(codec: Codec, bytes: Buffer, level?: number): Promise<Buffer>;
+/**
+ * Decompresses `bytes`. Throws CORRUPT_MESSAGE if they are damaged or incomplete, and OutputBoundError if the result
+ * is larger than `maxBytes`, which must be at least 1.
+ */
+export declare function decompress(codec: Codec, bytes: Buffer, maxBytes: number): Buffer;
+/** Like decompress(), but in the background. `bytes` must not change meanwhile. */
+export declare function decompressInBackground(codec: Codec, bytes: Buffer, maxBytes: number): Promise<Buffer>;

@@ -1,0 +1,82 @@
+/**
+ * Builds lib/: what applications import, as plain JavaScript with declarations. lib/ is committed, because npm cannot be relied on to
+ * build a package from a git URL (docs/design/package.md).
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+
+import { build, type Plugin } from 'esbuild'
+import { execa } from 'execa'
+
+const ROOT = path.resolve(import.meta.dirname, '..')
+
+const BANNER = `// npm run generate writes this file from client/api.ts.
+"use strict";
+if (!process.getBuiltinModule)
+  throw new Error(\`brokerkit/client needs Node 20.18, 22.9 or newer, and this is Node \${process.versions.node}.\`);
+var libraryFile = typeof __filename === "string" ? __filename : process.argv[1];`
+
+/** An application that is bundled as an ES module has no `require`. */
+const builtinsWithoutRequire: Plugin = {
+  name: 'builtins without require',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^node:/ }, ({ path: name }) => ({ path: name, namespace: 'builtin' }))
+    bundler.onLoad({ filter: /^/, namespace: 'builtin' }, ({ path: name }) => ({
+      contents: `module.exports = process.getBuiltinModule('${name}')`,
+    }))
+  },
+}
+
+/** The text of each file, by its path. */
+export async function libraries(): Promise<Record<string, string>> {
+  return {
+    'lib/package.json': '{ "type": "commonjs" }\n',
+    'lib/client.js': await bundleOf('client/api.ts'),
+    ...(await declarationsOf('client/api.d.ts')),
+  }
+}
+
+/** One CommonJS file serves `import` and `require`, so an application never has two classes `KafkaError`. */
+async function bundleOf(source: string): Promise<string> {
+  const { outputFiles } = await build({
+    absWorkingDir: ROOT,
+    entryPoints: [source],
+    bundle: true,
+    write: false,
+    platform: 'node',
+    format: 'cjs',
+    target: 'node20',
+    inject: ['packaging/node-20.ts'],
+    define: { 'import.meta.filename': 'libraryFile' },
+    plugins: [builtinsWithoutRequire],
+    banner: { js: BANNER },
+    // A test can replace plain properties, but not esbuild's getters.
+    footer: { js: 'module.exports = Object.assign({}, module.exports);' },
+  })
+  return outputFiles[0]!.text
+}
+
+/** TypeScript declares every source of a library. Only the files that `first` leads to are kept. */
+async function declarationsOf(first: string): Promise<Record<string, string>> {
+  const folder = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-types-'))
+  try {
+    await execa({ cwd: ROOT, preferLocal: true })`tsc -p packaging/tsconfig.types.json --outDir ${folder}`
+    const files: Record<string, string> = {}
+    const names = new Set([first])
+    for (const name of names) {
+      const text = readFileSync(path.join(folder, name), 'utf8')
+      files[`lib/types/${name}`] = text.replaceAll(
+        /(?<=['"])(\.[\w./-]+)\.ts(?=['"])/g,
+        (_, module: string) => {
+          names.add(path.posix.join(name, '..', `${module}.d.ts`))
+          return `${module}.js`
+        },
+      )
+    }
+    const entry = `lib/types/${first}`
+    return { ...files, [entry]: `/// <reference types="node" />\n${files[entry]}` }
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}

@@ -1,0 +1,42 @@
+/** Joins the sources of the tools into one file for the tarball. Node's loader spends half a millisecond on each module. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+
+import { build, type Plugin } from 'esbuild'
+
+const ROOT = path.resolve(import.meta.dirname, '..')
+
+const BANNER = `"use strict";
+function importMetaOf(source) {
+  const { dirname, join } = require("node:path"), filename = join(__dirname, "..", source);
+  return { filename, dirname: dirname(filename), get url() { return require("node:url").pathToFileURL(filename).href } };
+}`
+
+/** A source finds other files by its own place, so it keeps its `import.meta`. */
+const placesOfSources: Plugin = {
+  name: 'places of sources',
+  setup(bundler) {
+    bundler.onLoad({ filter: /\.ts$/ }, async ({ path: file }) => {
+      const meta = `importMetaOf(${JSON.stringify(path.relative(ROOT, file))})`
+      const source = await readFile(file, 'utf8')
+      return { loader: 'ts', contents: source.replaceAll(/import\.meta(?=\.(dirname|filename|url))/g, meta) }
+    })
+  },
+}
+
+/** Writes dist/tools.cjs. */
+export async function bundleTools(): Promise<void> {
+  await build({
+    absWorkingDir: ROOT,
+    entryPoints: ['cli/main.ts'],
+    outfile: 'dist/tools.cjs',
+    bundle: true,
+    platform: 'node',
+    packages: 'external',
+    // Only kafka-server-start loads the broker, and that tool runs from the sources.
+    external: ['./broker/run.ts'],
+    minifyWhitespace: true,
+    plugins: [placesOfSources],
+    banner: { js: BANNER },
+  })
+}

@@ -1,0 +1,24 @@
+/** `npm run check`: types, lint, format, generated files, and who imports whom. It runs every step, and prints the steps that fail. */
+import path from 'node:path'
+
+import { execa } from 'execa'
+
+const STEPS = [
+  ['tsc'],
+  ['oxlint', '--type-aware', '--deny-warnings'],
+  ['oxfmt', '--check', '.'],
+  ['node', 'packaging/generate.ts', '--check'],
+  ['node', '--experimental-vm-modules', 'node_modules/jest/bin/jest.js', 'tests/layers.test.ts'],
+] as const
+
+const run = execa({
+  cwd: path.resolve(import.meta.dirname, '..'),
+  preferLocal: true,
+  all: true,
+  reject: false,
+})
+for (const [program, ...args] of STEPS) {
+  const { failed, command, all, shortMessage } = await run(program, args)
+  console.log(failed ? `FAILED  ${command}\n${all || shortMessage}` : `ok      ${command}`)
+  if (failed) process.exitCode = 1
+}

@@ -1,0 +1,142 @@
+/** `brokerkit/client` works with the tools that applications use. */
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import process from 'node:process'
+
+import { jest } from '@jest/globals'
+
+import { testAuthority, tlsSettings } from '../support/certificates.ts'
+import { ADMIN, saslSettings } from '../support/logins.ts'
+import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+import { installIn, makeRepository, NODE_PACKAGE, outputIn, ROOT, runIn } from './user.ts'
+
+jest.setTimeout(600_000)
+
+const newPath = tempFolder()
+const [repository, older] = [newPath('repository'), newPath('older-tools')]
+const NODE_20 = path.join(older, 'node_modules', NODE_PACKAGE, 'bin/node')
+const TSC = { 5: path.join(older, 'node_modules/.bin/tsc'), 7: path.join(ROOT, 'node_modules/.bin/tsc') }
+const ESBUILD = path.join(ROOT, 'node_modules/.bin/esbuild')
+const JEST = path.join(ROOT, 'node_modules/jest/bin/jest.js')
+const RECORD = 'from the library'
+const leaf = await (await testAuthority()).issue('broker', { addresses: ['127.0.0.1'] })
+const SECURITY = JSON.stringify({
+  'security.protocol': 'SASL_SSL',
+  'ssl.truststore.certificates': leaf.ca,
+  'sasl.mechanism': 'PLAIN',
+  'sasl.jaas.config': `PlainLoginModule required username="${ADMIN.user}" password="${ADMIN.password}";`,
+})
+
+let broker: BrokerProcess
+const call = (compression = 'lz4'): string =>
+  `roundTrip('${broker.address}', { compression: '${compression}' }, ${SECURITY})`
+
+beforeAll(async () => {
+  await makeRepository(repository)
+  await installIn({ cwd: repository }, '--prefix', older, `${NODE_PACKAGE}@20.18.0`, 'typescript@5.9.3')
+  broker = await startBroker({
+    overrides: {
+      ...saslSettings({}, 'SASL_SSL'),
+      ...tlsSettings(leaf),
+      'group.initial.rebalance.delay.ms': '0',
+    },
+  })
+})
+
+afterAll(() => broker.stop())
+
+/** A project with the application as TypeScript, as CommonJS and as an ES module. */
+function useProject(source: () => Promise<string> | string) {
+  const cwd = newPath('my project')
+  const run = (program: string, ...args: string[]): Promise<string> => outputIn({ cwd }, program, ...args)
+  const write = (name: string, text: string): void => writeFileSync(path.join(cwd, name), text)
+  beforeAll(async () => {
+    mkdirSync(cwd)
+    write('package.json', '{}')
+    await installIn({ cwd }, await source())
+    for (const ending of ['ts', 'mts'])
+      cpSync(path.join(import.meta.dirname, 'application.ts'), path.join(cwd, `application.${ending}`))
+    await run(ESBUILD, 'application.ts', '--format=cjs', '--outfile=application.cjs')
+    await run(ESBUILD, 'application.ts', '--outfile=application.mjs')
+    write('main.mjs', `import { roundTrip } from './application.mjs'\n${call()}.then(console.log)`)
+  })
+  return { cwd, run, write }
+}
+
+describe('from a git URL', () => {
+  const { cwd, run, write } = useProject(() => `git+file://${repository}`)
+
+  test.each([
+    ['cjs', "const { roundTrip } = require('./application.cjs')", NODE_20, []],
+    ['mjs', "import { roundTrip } from './application.mjs'", process.execPath, ['--experimental-vm-modules']],
+  ])('it runs in a jest test (%s)', async (ending, line, node, flags) => {
+    const file = `user.test.${ending}`
+    write(file, `${line}\ntest('works', async () => expect(await ${call()}).toBe('${RECORD}'), 120000)`)
+    const results = await run(node, ...flags, JEST, '--json', '--cacheDirectory=cache', file)
+    expect(JSON.parse(results)).toMatchObject({ numPassedTests: 1 })
+  })
+
+  test.each([
+    ['cjs', 'bundle.cjs'],
+    ['esm', 'bundle.mjs'],
+  ])('it runs in an esbuild bundle (%s), far from its packages', async (format, name) => {
+    const file = newPath(name)
+    await run(
+      ESBUILD,
+      'main.mjs',
+      '--bundle',
+      '--minify',
+      '--platform=node',
+      `--format=${format}`,
+      `--outfile=${file}`,
+    )
+    expect(await run(process.execPath, file)).toBe(RECORD)
+  })
+
+  test.each([
+    [7, 'nodenext'],
+    [7, 'preserve'],
+    [5, 'commonjs'],
+    [5, 'node16'],
+  ] as const)(
+    'TypeScript %i with the module %s finds only the mistake of the user',
+    async (version, module) => {
+      write('wrong.ts', "import { roundTrip } from './application.js'\nroundTrip('', { lingerMs: 'soon' })")
+      const options = `--noEmit --strict --target es2022 --lib es2022 --module ${module} --types node`.split(
+        ' ',
+      )
+      const types = ['--typeRoots', path.join(ROOT, 'node_modules/@types')]
+      const { stdout } = await runIn(
+        { cwd },
+        TSC[version],
+        ...options,
+        ...types,
+        'application.mts',
+        'wrong.ts',
+      )
+      expect(stdout).toMatch(/^wrong\.ts.*Type 'string' is not assignable to type 'number'\.$/)
+    },
+  )
+})
+
+describe('from the tarball of the libraries', () => {
+  const { cwd, run } = useProject(async () => {
+    const name = await outputIn({ cwd: repository }, 'npm', 'run', '--silent', 'package', '--', '--libraries')
+    return path.join(repository, name)
+  })
+
+  test('the project gets no Node and no commands', () => {
+    expect(readdirSync(path.join(cwd, 'node_modules'))).toEqual([
+      '.package-lock.json',
+      '@node-rs',
+      'brokerkit',
+    ])
+  })
+
+  test('it runs on Node 20, and says that zstd needs a newer one', async () => {
+    expect(await run(NODE_20, 'main.mjs')).toBe(RECORD)
+    const withZstd = run(NODE_20, '--eval', `require('./application.cjs').${call('zstd')}`)
+    await expect(withZstd).rejects.toThrow('zstd needs Node 22.15 or newer, and this is Node 20.18.0')
+  })
+})
