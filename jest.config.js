@@ -6,6 +6,7 @@ export default {
   testEnvironment: 'node',
   // Machines are slow at times, and a test that hangs is rare: what fails by luck costs more than waiting for it.
   testTimeout: 60_000,
+  cacheDirectory: '<rootDir>/node_modules/.cache/jest',
   extensionsToTreatAsEsm: ['.ts'],
   testMatch: ['<rootDir>/tests/**/*.test.ts'],
   transform: { '\\.ts$': '<rootDir>/tests/runner/strip-types.ts' },

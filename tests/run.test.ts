@@ -1,12 +1,12 @@
-/** Tests `npm test` itself: how it reads the results of jest, and which prerequisites it installs for which tests. */
-import { existsSync } from 'node:fs'
+/** Tests `npm test` itself: how it reads the results of jest, and which suites it chooses. */
+import { globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
 
 import { concernedBy } from './runner/concerned.ts'
-import { prerequisitesOf, weightOf } from './runner/needs.ts'
+import { HEAVY, laneOf, SLOW } from './runner/lanes.ts'
+import { prerequisitesOf } from './runner/needs.ts'
 import { NOT_FINISHED, readResults } from './runner/results.ts'
-import { notDueAt, SLOW_GROUPS } from './runner/slow-suites.ts'
 import { readWords } from './runner/words.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
@@ -119,20 +119,40 @@ test('installs only prerequisites that the chosen tests import', async () => {
   expect(await names('layers.test.ts')).toEqual([])
 })
 
-test('distinguishes suites with hosts, long suites, suites with clusters and light suites', () => {
-  const weight = (name: string): string => weightOf(path.join(import.meta.dirname, name))
-  expect(weight('hosts/three-hosts.test.ts')).toBe('hosts')
-  expect(weight('chaos/chaos.test.ts')).toBe('long')
-  expect(weight('compat/kcat.test.ts')).toBe('clusters')
-  expect(weight('provision/local/lifecycle.test.ts')).toBe('clusters')
-  expect(weight('layers.test.ts')).toBe('light')
+const SUITES = globSync('**/*.test.ts', { cwd: import.meta.dirname }).map((name) =>
+  path.join(import.meta.dirname, name),
+)
+
+test.each([
+  ['main-job', 'quick'],
+  ['client/producer/transactions', 'quick'],
+  ['simulation/simulation', 'heavy'],
+  ['install/first-start', 'install'],
+  ['cluster/etcd-failover', 'real'],
+  ['infra/deploy', 'real'],
+  ['hosts/three-hosts', 'hosts'],
+  ['hosts/recovery', 'hosts'],
+  ['chaos/chaos', 'slow'],
+])('%s is in the lane %s', (name, lane) => {
+  const suite = path.join(import.meta.dirname, `${name}.test.ts`)
+  expect(SUITES).toContain(suite)
+  expect(laneOf(suite)).toBe(lane)
 })
 
-test('each slow suite exists, and runs once before the groups repeat', () => {
-  const slow = SLOW_GROUPS.flat()
-  expect(slow.filter((file) => !existsSync(file))).toEqual([])
-  const days = SLOW_GROUPS.map((_group, day) => notDueAt(Date.UTC(2030, 0, 30 + day)))
-  const run = days.flatMap((notDue) => slow.filter((file) => !notDue.includes(file)))
-  expect(run.toSorted()).toEqual(slow.toSorted())
-  expect(readWords(['--all', '-i'])).toMatchObject({ all: true, options: ['-i'] })
+test('each pattern of the lanes names a suite', () => {
+  const isUsed = (pattern: string): boolean =>
+    globSync(`${pattern}.test.ts`, { cwd: import.meta.dirname }).length > 0
+  expect([...SLOW, ...HEAVY].filter((pattern) => !isUsed(pattern))).toEqual([])
+})
+
+test('runs the quick lane unless the words choose something else', () => {
+  expect(readWords(['-t', 'a name']).lanes).toEqual(['quick'])
+  expect(readWords(['--lane=real,hosts', 'kcat']).lanes).toEqual(['real', 'hosts'])
+  for (const word of ['--all', '--changed', 'tests/hosts']) expect(readWords([word]).lanes).toBeUndefined()
+  expect(() => readWords(['--lane=fast'])).toThrow('--lane=fast: must be one of quick, heavy')
+})
+
+test('no suite takes its seed from the clock or from fast-check', () => {
+  const drawsSeed = /from 'fast-chec[k]'|Date\.now\(\) %/
+  expect(SUITES.filter((suite) => drawsSeed.test(readFileSync(suite, 'utf8')))).toEqual([])
 })

@@ -1,11 +1,9 @@
 /**
- * `npm test [-- paths] [--all] [--changed[=commit]] [--minutes=n] [jest's options]`: runs the tests. Tests that concern
- * uncommitted changes run first. Prerequisites beyond npm's packages are installed as far as this machine allows. The
- * output ends with the slowest suites, the skipped tests with reasons, the failures, and the counts alone on the last
- * line.
+ * `npm test`: runs the tests. Tests that concern uncommitted changes run first. The output ends with the slowest suites, the skipped
+ * tests with reasons, the failures, and the counts alone on the last line.
  */
 import { spawn } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
@@ -13,11 +11,11 @@ import process from 'node:process'
 import { execa } from 'execa'
 
 import { changedFiles, concernedBy } from './runner/concerned.ts'
-import { MINUTES_VARIABLE } from './runner/lanes.ts'
-import { prerequisitesOf, weightOf } from './runner/needs.ts'
+import { laneOf, LANES } from './runner/lanes.ts'
 import { readResults, type TestResults } from './runner/results.ts'
-import { notDueAt } from './runner/slow-suites.ts'
+import { MINUTES_VARIABLE } from './runner/side-by-side.ts'
 import { readWords, type Words } from './runner/words.ts'
+import { IN_LANE_VARIABLE } from './support/slow-test.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
 const JEST = [
@@ -28,66 +26,93 @@ const JEST = [
 /** Time for jest to end by itself after the time limit. */
 const GRACE_MS = 60_000
 const SLOWEST = 20
-/** Number of workers for the suites that run no hosts. */
-const WORKERS = Math.max(2, os.availableParallelism())
+/** Number of workers for the suites that run no hosts. Suites often wait, so there is one more than there are cores. */
+const WORKERS = os.availableParallelism() + 1
+/**
+ * jest never frees the ES modules of a suite. With a gigabyte of them, garbage collection makes later suites several times slower. So
+ * a new worker takes over.
+ */
+const WORKER_HEAP = '250MB'
+
+const USAGE = `Usage: npm test [-- OPTIONS]. Without options, it runs the lane quick. See docs/testing.md.
+
+  PATH…               the suites with PATH in their names
+  --lane=A,B          these lanes: ${LANES.join(', ')}
+  --all               every test
+  --changed[=COMMIT]  the suites that your changes may affect
+  --minutes=N         the time limit
+
+Other options go to jest, such as -t NAME.`
 
 async function main(): Promise<number> {
+  if (process.argv.includes('--help')) {
+    console.log(USAGE)
+    return 0
+  }
+  if (process.platform !== 'linux') throw new Error(`The tests need Linux, and this is ${process.platform}.`)
   const words = readWords(process.argv.slice(2))
-  const isEverydayRun = words.all !== true && words.patterns.length === 0 && words.changedSince === undefined
-  const notDue = isEverydayRun ? notDueAt(Date.now()) : []
-  const files = (await chooseTests(words)).filter((file) => !notDue.includes(file))
+  const files = await chooseTests(words)
   if (files.length === 0) {
     console.log(`no test matches ${process.argv.slice(2).join(' ')}`)
     return 1
   }
-  return reportResults(await runJest(files, words), words, notDue)
+  return reportResults(await runJest(files, words), words)
 }
 
 /** Returns the test files in the order in which they will run. */
-async function chooseTests({ patterns, changedSince, options }: Words): Promise<string[]> {
+async function chooseTests({ patterns, changedSince, lanes, options }: Words): Promise<string[]> {
   const listed = await execa(process.execPath, [...JEST, '--listTests', ...patterns, ...options], {
     cwd: ROOT,
     reject: false,
   })
   if (listed.failed && listed.stdout === '') console.error(listed.stderr)
-  const files = listed.stdout.split('\n').filter((line) => line.endsWith('.test.ts'))
+  const files = listed.stdout
+    .split('\n')
+    .filter((line) => line.endsWith('.test.ts'))
+    .toSorted()
   // Without git, no suites are preferred. But a commit that was given as an option must exist.
   const changed = await (changedSince === undefined
     ? changedFiles('HEAD').catch(() => [])
     : changedFiles(changedSince))
   const concerned = concernedBy(changed, files)
-  const chosen = changedSince === undefined ? files : files.filter((file) => concerned.has(file))
-  const effort = new Map(await Promise.all(chosen.map(async (file) => [file, await effortOf(file)] as const)))
-  return chosen.toSorted(
-    (a, b) =>
-      (concerned.get(a) ?? Infinity) - (concerned.get(b) ?? Infinity) || effort.get(a)! - effort.get(b)!,
-  )
+  const chosen = files
+    .filter((file) => changedSince === undefined || concerned.has(file))
+    .map((file) => ({ file, lane: laneOf(file), distance: concerned.get(file) ?? Infinity }))
+    .filter(({ lane }) => lanes?.includes(lane) ?? true)
+  // The lanes with long suites come first, so that no long suite runs alone at the end.
+  return chosen
+    .toSorted((a, b) => a.distance - b.distance || LANES.indexOf(b.lane) - LANES.indexOf(a.lane))
+    .map(({ file }) => file)
 }
 
-/**
- * Suites without prerequisites are quick, so they run first, while others wait for installations. After them, the
- * longest suites start first, so that none of them runs alone at the end.
- */
-async function effortOf(file: string): Promise<number> {
-  const weight = weightOf(file)
-  if (weight === 'light') return (await prerequisitesOf([file])).length > 0 ? 3 : 0
-  return weight === 'long' ? 1 : 2
+/** Keeps what the tests and their programs write in `folder`, or in the checkout. */
+function placesIn(folder: string): NodeJS.ProcessEnv {
+  return {
+    TMPDIR: folder,
+    XDG_CACHE_HOME: path.join(folder, 'cache'),
+    XDG_STATE_HOME: path.join(folder, 'state'),
+    npm_config_cache: path.join(folder, 'npm'),
+    npm_config_update_notifier: 'false',
+    NODE_COMPILE_CACHE: path.join(ROOT, 'node_modules/.cache/brokerkit'),
+  }
 }
 
-async function runJest(files: readonly string[], { options, minutes }: Words): Promise<TestResults> {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-tests-'))
+async function runJest(files: readonly string[], { options, minutes, lanes }: Words): Promise<TestResults> {
+  const folder = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-'))
+  // As root, some tests run programs as another user.
+  chmodSync(folder, 0o711)
   const outputFile = path.join(folder, 'results.json')
   const runner = path.join(import.meta.dirname, 'runner')
   const child = spawn(
     process.execPath,
     [
       ...JEST,
-      `--runner=${path.join(runner, 'lanes.ts')}`,
+      `--runner=${path.join(runner, 'side-by-side.ts')}`,
       `--testSequencer=${path.join(runner, 'given-order.ts')}`,
       `--reporters=${path.join(runner, 'progress.ts')}`,
       ...(options.some((option) => /^(-i|-w|--runInBand|--maxWorkers)\b/.test(option))
         ? []
-        : [`--maxWorkers=${WORKERS}`]),
+        : [`--maxWorkers=${WORKERS}`, `--workerIdleMemoryLimit=${WORKER_HEAP}`]),
       ...options,
       // A failed test may leave a connection open. The run must end anyway.
       '--forceExit',
@@ -99,7 +124,12 @@ async function runJest(files: readonly string[], { options, minutes }: Words): P
     {
       cwd: ROOT,
       stdio: ['ignore', 'ignore', 'inherit'],
-      env: { ...process.env, [MINUTES_VARIABLE]: String(minutes) },
+      env: {
+        ...process.env,
+        ...placesIn(folder),
+        [IN_LANE_VARIABLE]: String(lanes !== undefined),
+        [MINUTES_VARIABLE]: String(minutes),
+      },
       // jest gets its own process group, so that all processes that its tests started can be ended with it.
       detached: true,
     },
@@ -112,16 +142,18 @@ async function runJest(files: readonly string[], { options, minutes }: Words): P
     return readResults(readFileSync(outputFile, { encoding: 'utf8', flag: 'a+' }), exitCode)
   } finally {
     clearTimeout(timer)
-    rmSync(folder, { recursive: true })
     try {
       end('SIGKILL')
     } catch {
       // The process group no longer exists.
     }
+    // An interrupted suite may have left file systems mounted there.
+    if (!readFileSync('/proc/mounts', 'utf8').includes(folder))
+      rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
   }
 }
 
-function reportResults(results: TestResults, { options }: Words, notDue: readonly string[]): number {
+function reportResults(results: TestResults, { options }: Words): number {
   const list = (title: string, lines: readonly string[]): void => {
     if (lines.length > 0) console.log(`\n${title}:\n${lines.map((line) => `  ${line}`).join('\n')}`)
   }
@@ -130,13 +162,9 @@ function reportResults(results: TestResults, { options }: Words, notDue: readonl
     'Slowest',
     slowest.map(({ suite, seconds }) => `${seconds.toFixed(1).padStart(6)} s  ${suite}`),
   )
-  list(
-    'Slow suites that run on other days, or with --all',
-    notDue.map((file) => path.relative(ROOT, file)),
-  )
   // With a name pattern, jest reports all other tests as skipped. A list of them would be useless.
   const isByName = options.some((argument) => /^(-t|--testNamePattern)/.test(argument))
-  if (!isByName) list('Skipped', results.skipped)
+  if (!isByName) list('Skipped (npm run test:setup installs what is missing)', results.skipped)
   list('Failed', results.failures)
   console.log(
     `\n${results.passed} passed, ${results.failures.length} failed, ${results.skipped.length} skipped`,

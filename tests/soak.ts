@@ -2,11 +2,12 @@
  * `npm run soak [-- --hours H] [--only parts]`: finds problems that only appear in long runs, with new seeds each time.
  * A failure prints the seed that repeats it. The exit code is 1 if a part failed, otherwise 0.
  */
+import { randomInt } from 'node:crypto'
 import process from 'node:process'
 import { Command, InvalidArgumentError } from 'commander'
 import { execa } from 'execa'
 
-import { SOAK_VARIABLE } from './support/soak.ts'
+import { SEED_VARIABLE, SOAK_VARIABLE } from './support/soak.ts'
 import { positiveNumber } from './support/whole-number.ts'
 
 interface Part {
@@ -19,22 +20,11 @@ interface Part {
 }
 
 const PARTS: readonly Part[] = [
+  { name: 'setup', doc: 'installs the real parts that the suites need', words: () => ['test:setup'] },
   {
     name: 'suites',
-    doc: 'all slow suites; the longest request of each kind; every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
-    words: () => [
-      'test',
-      'tests/broker/longest-requests.test.ts',
-      'tests/broker/worst-clients.test.ts',
-      'tests/compat',
-      'tests/simulation',
-      'tests/provision',
-      'tests/packaging',
-      'tests/broker/security',
-      'tests/broker/network/tls',
-      'tests/hosts',
-      '--minutes=180',
-    ],
+    doc: 'every test, with a new seed; the longest request of each kind; every client against one broker and three; runs of the kit that die at each command; each fault that doctor knows; all logins, and LUKS in a virtual machine; a Node that is out of date',
+    words: () => ['test', '--all', '--minutes=240'],
   },
   {
     name: 'sim',
@@ -102,6 +92,13 @@ const { hours, only: parts } = new Command('npm run soak --')
   .parse()
   .opts<{ hours: number; only: readonly Part[] }>()
 
+const env = { [SOAK_VARIABLE]: 'true', [SEED_VARIABLE]: String(randomInt(3, 1_000_000)) }
+console.log(
+  `To repeat a suite of this run: ${Object.entries(env)
+    .map((pair) => pair.join('='))
+    .join(' ')} npm test -- PATH`,
+)
+
 const whole = parts.reduce((sum, { share = 0 }) => sum + share, 0)
 const verdicts: string[] = []
 for (const { name, share = 0, words } of parts) {
@@ -110,7 +107,7 @@ for (const { name, share = 0, words } of parts) {
   const startedMs = performance.now()
   const { exitCode } = await execa(process.execPath, ['--run', script!, '--', ...options], {
     cwd: import.meta.dirname,
-    env: { [SOAK_VARIABLE]: 'true' },
+    env,
     stdio: 'inherit',
     reject: false,
   })

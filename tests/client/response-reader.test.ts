@@ -1,6 +1,5 @@
-import * as fc from 'fast-check'
-
 import { ResponseReader } from '../../client/response-reader.ts'
+import * as fc from '../support/fast-check.ts'
 
 function framed(body: Buffer): Buffer {
   const size = Buffer.alloc(4)

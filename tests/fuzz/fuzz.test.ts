@@ -6,13 +6,14 @@
 import path from 'node:path'
 
 import { runProgram } from '../support/run-program.ts'
+import { SEED } from '../support/soak.ts'
 
 const PROGRAM = path.join(import.meta.dirname, 'main.ts')
 const CASES = '6000'
 
 test.each([
   ['the fixed seed', 1],
-  ['a seed of this run', 1 + (Date.now() % 1_000_000)],
+  ['a seed of this run', SEED],
 ])('decoders handle hostile bytes, with %s', async (_name, seed) => {
   const said = await runProgram(process.execPath, [PROGRAM, '--seed', String(seed), '--cases', CASES])
   expect(said).toContain(`${CASES} cases, none failed`)

@@ -14,6 +14,7 @@ import { WireClient } from '../support/wire-client.ts'
 import { generateStruct } from './generate.ts'
 import { mutate } from './mutate.ts'
 import { Random } from './random.ts'
+import { SEED } from '../support/soak.ts'
 
 const REQUESTS = 1500
 const AT_ONCE = 150
@@ -58,7 +59,7 @@ describe('a broker under random requests', () => {
 
   test.each([
     ['the fixed seed', 1],
-    ['a seed of this run', Date.now() % 1_000_000],
+    ['a seed of this run', SEED],
   ])(
     'logs no error and continues to serve, with %s',
     async (_name, seed) => {

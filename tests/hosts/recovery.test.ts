@@ -22,6 +22,7 @@ import { describeWith } from '../support/requires.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
+import { slowTest } from '../support/slow-test.ts'
 
 const NODES = [1, 2, 3]
 const META = '/home/kafka/logs/meta.properties'
@@ -126,60 +127,72 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     )
   })
 
-  test('a broker refuses to start with a reset quorum, and recover-meta names recover-quorum', async () => {
-    await used.trial.onHost(3, 'systemctl stop broker')
-    await used.client.waitForIsr(TOPIC, 2)
-    await used.ledger.write(500)
-    await loseQuorum()
-    await onAll('systemctl start quorum')
-    expect(await refusedAt(1, 'systemctl restart --no-block broker')).toContain('recover-quorum')
-    await expect(recoverMeta(used.trial.target(), 1, QUIET)).rejects.toThrow(
-      /the quorum has no cluster id: [\s\S]* recover-quorum/,
-    )
-  })
+  slowTest(
+    'a broker refuses to start with a reset quorum, and recover-meta names recover-quorum',
+    async () => {
+      await used.trial.onHost(3, 'systemctl stop broker')
+      await used.client.waitForIsr(TOPIC, 2)
+      await used.ledger.write(500)
+      await loseQuorum()
+      await onAll('systemctl start quorum')
+      expect(await refusedAt(1, 'systemctl restart --no-block broker')).toContain('recover-quorum')
+      await expect(recoverMeta(used.trial.target(), 1, QUIET)).rejects.toThrow(
+        /the quorum has no cluster id: [\s\S]* recover-quorum/,
+      )
+    },
+  )
 
-  test('recover-quorum shows its plan, and changes nothing without --yes', async () => {
+  slowTest('recover-quorum shows its plan, and changes nothing without --yes', async () => {
     await expect(recoverQuorum.perform(used.trial.place(), {})).rejects.toThrow(
       /ledger +\S+ +1 +3 +1500 +known[\s\S]*Nothing was changed[\s\S]*--yes/,
     )
     expect(await onAll('ls -I planted /home/kafka/quorum')).toEqual(['member', 'member', 'member'])
   })
 
-  test('recover-quorum, killed three times, restores topic settings and elects an up-to-date leader', async () => {
-    const before = used.ledger.acknowledged.length
-    // The kills come when all services are stopped, when the new quorum is still empty, and when it has the metadata but no
-    // broker runs.
-    for (const step of [/✓ stop/, /✓ quorum/, /✓ load/]) await used.trial.killedAt(step, 'recover-quorum')
-    const recovered = await recoverQuorum.perform(used.trial.place(), { yes: true })
-    expect(recovered).toMatchObject({ exitCode: 0, json: { written: true, losses: [] } })
-    expect(before).toBe(1_500)
-    expect((await used.client.partitions(TOPIC))[0]!.leader).not.toBe(3)
-    await allIsWell()
-    const newest = decodeSnapshot(
-      await readFile(((await backup.perform(used.trial.place(), {})).json as { here: string }).here, 'utf8'),
-    )
-    expect(new Map(newest.entries).get(`/config/topics/${TOPIC}`)).toContain('"retention.ms":"-1"')
-  })
+  slowTest(
+    'recover-quorum, killed three times, restores topic settings and elects an up-to-date leader',
+    async () => {
+      const before = used.ledger.acknowledged.length
+      // The kills come when all services are stopped, when the new quorum is still empty, and when it has the metadata but no
+      // broker runs.
+      for (const step of [/✓ stop/, /✓ quorum/, /✓ load/]) await used.trial.killedAt(step, 'recover-quorum')
+      const recovered = await recoverQuorum.perform(used.trial.place(), { yes: true })
+      expect(recovered).toMatchObject({ exitCode: 0, json: { written: true, losses: [] } })
+      expect(before).toBe(1_500)
+      expect((await used.client.partitions(TOPIC))[0]!.leader).not.toBe(3)
+      await allIsWell()
+      const newest = decodeSnapshot(
+        await readFile(
+          ((await backup.perform(used.trial.place(), {})).json as { here: string }).here,
+          'utf8',
+        ),
+      )
+      expect(new Map(newest.entries).get(`/config/topics/${TOPIC}`)).toContain('"retention.ms":"-1"')
+    },
+  )
 
-  test('recover-quorum rebuilds the topics from the logs alone, keeps the users, and loses no record', async () => {
-    used.ledger.startWriting()
-    await loseQuorum({ brokersLive: true })
-    const before = used.ledger.acknowledged.length
-    await waitUntil(
-      () => used.ledger.acknowledged.length > before + 100,
-      'writing goes on without a quorum',
-      60_000,
-    )
-    await onAll(`rm -rf /home/kafka/backups/*; ${KILL} broker)`)
-    const recovered = await recoverQuorum.perform(used.trial.place(), {
-      yes: true,
-      snapshot: false,
-      keepUsers: true,
-    })
-    expect(recovered.json).toMatchObject({ snapshot: null, written: true, losses: [] })
-    await used.ledger.stopWriting()
-    await allIsWell()
-  })
+  slowTest(
+    'recover-quorum rebuilds the topics from the logs alone, keeps the users, and loses no record',
+    async () => {
+      used.ledger.startWriting()
+      await loseQuorum({ brokersLive: true })
+      const before = used.ledger.acknowledged.length
+      await waitUntil(
+        () => used.ledger.acknowledged.length > before + 100,
+        'writing goes on without a quorum',
+        60_000,
+      )
+      await onAll(`rm -rf /home/kafka/backups/*; ${KILL} broker)`)
+      const recovered = await recoverQuorum.perform(used.trial.place(), {
+        yes: true,
+        snapshot: false,
+        keepUsers: true,
+      })
+      expect(recovered.json).toMatchObject({ snapshot: null, written: true, losses: [] })
+      await used.ledger.stopWriting()
+      await allIsWell()
+    },
+  )
 
   test('restore, killed twice, brings back deleted topics and users, and keeps newer topics and records', async () => {
     // restore takes the newest backup, so the timer must not make another one.
@@ -224,14 +237,14 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
 
   const recover = (): ReturnType<typeof recoverMeta> => recoverMeta(used.trial.target(), 3, QUIET)
 
-  test('a broker without meta.properties writes a new one', async () => {
+  slowTest('a broker without meta.properties writes a new one', async () => {
     await used.trial.onHost(3, `rm ${META}; systemctl restart broker`)
     await used.trial.waitUntilHealthy()
     expect(await used.trial.onHost(3, `cat ${META}`)).toMatch(/cluster\.id=\S+\nnode\.id=3/)
     expect(await recover()).toMatchObject({ restarted: false, verdict: { action: 'none' } })
   })
 
-  test('recover-meta waits for a broker that is still starting', async () => {
+  slowTest('recover-meta waits for a broker that is still starting', async () => {
     const folder = '/run/systemd/system/broker.service.d'
     await used.trial.onHost(
       3,
@@ -242,7 +255,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     expect(await used.trial.onHost(3, `systemctl is-active broker; ${undo}`)).toBe('active')
   })
 
-  test('recover-meta sets an empty meta.properties aside, and the broker writes a new one', async () => {
+  slowTest('recover-meta sets an empty meta.properties aside, and the broker writes a new one', async () => {
     await breakMeta(`: > ${META}`)
     const { verdict, backups } = await recover()
     expect(verdict).toMatchObject({ action: 'repair', because: expect.stringContaining('is empty') })
@@ -251,7 +264,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     )
   })
 
-  test("recover-meta refuses another node's disk, and starts the broker with its own disk", async () => {
+  slowTest("recover-meta refuses another node's disk, and starts the broker with its own disk", async () => {
     await breakMeta(
       `sed -i 's/^node.id=.*/node.id=1/; s/^directory.id=.*/directory.id=${FOREIGN_ID}/' ${META}`,
     )
@@ -263,7 +276,7 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     expect(await recover()).toMatchObject({ restarted: true, verdict: { action: 'none' } })
   })
 
-  test('recover-meta repairs only the log directory whose meta.properties differs', async () => {
+  slowTest('recover-meta repairs only the log directory whose meta.properties differs', async () => {
     const second = '/home/kafka/logs/second'
     await used.trial.onHost(
       3,
@@ -276,16 +289,19 @@ await describeWith(hostsWithEtcd, 'recovery of three hosts', (needed) => {
     await used.trial.onHost(3, `cp -p /root/server.properties ${PROPERTIES}`)
   })
 
-  test('recover-meta refuses a cloned disk, and a broker with an empty folder copies its partitions', async () => {
-    const original = await used.trial.onHost(1, `cat ${META}`)
-    await breakMeta(`printf '%s\\n' '${original}' > ${META}`)
-    await expect(recover()).rejects.toThrow(
-      /is a copy of a disk of node 1, .*cloned[\s\S]*mv \/home\/kafka\/logs /,
-    )
-    await used.trial.onHost(3, 'systemctl stop broker; mv /home/kafka/logs /home/kafka/logs.clone')
-    await used.trial.provision()
-    await allIsWell()
-  })
+  slowTest(
+    'recover-meta refuses a cloned disk, and a broker with an empty folder copies its partitions',
+    async () => {
+      const original = await used.trial.onHost(1, `cat ${META}`)
+      await breakMeta(`printf '%s\\n' '${original}' > ${META}`)
+      await expect(recover()).rejects.toThrow(
+        /is a copy of a disk of node 1, .*cloned[\s\S]*mv \/home\/kafka\/logs /,
+      )
+      await used.trial.onHost(3, 'systemctl stop broker; mv /home/kafka/logs /home/kafka/logs.clone')
+      await used.trial.provision()
+      await allIsWell()
+    },
+  )
 
   if (!isSoak) return
 

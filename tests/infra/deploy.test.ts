@@ -13,6 +13,7 @@ import { moveState } from '../../stacks/state-move.ts'
 import { describeWith } from '../support/requires.ts'
 import { machinesNode, ROOT, runStep, StandInAws, standInTools } from '../support/stand-in-aws.ts'
 import type { XmlValue } from '../support/xml.ts'
+import { slowTest } from '../support/slow-test.ts'
 
 const DEPLOY_TIMEOUT_MS = 600_000
 const PLAN_TIMEOUT_MS = 120_000
@@ -256,7 +257,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     expect(state).not.toContain(privateKey.split('\n')[2])
   })
 
-  test(
+  slowTest(
     'a new instance type stops one node at a time, and replaces no node or data',
     async () => {
       const before = await inventoryOf(await readClusterFile(clusterFile))
@@ -293,7 +294,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     5 * PLAN_TIMEOUT_MS,
   )
 
-  test(
+  slowTest(
     'a plan refuses another processor architecture for existing nodes, and the destruction of their data',
     async () => {
       await writeFile(clusterFile, clusterYaml({ aws: { instanceType: 'c8g.2xlarge' } }))
@@ -309,7 +310,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     4 * PLAN_TIMEOUT_MS,
   )
 
-  test(
+  slowTest(
     'a new cluster gets the image for its processor architecture',
     async () => {
       const changes = await planOfAnother('c8g.2xlarge')
@@ -321,7 +322,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     4 * PLAN_TIMEOUT_MS,
   )
 
-  test(
+  slowTest(
     'move-state moves the state to S3, and the next plan makes and destroys nothing',
     async () => {
       const before = await inventoryOf(await readClusterFile(clusterFile))
@@ -343,7 +344,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     4 * PLAN_TIMEOUT_MS,
   )
 
-  test(
+  slowTest(
     'a plan fails while the state is locked, and names the owner of the lock',
     async () => {
       const lock = { ID: 'a1b2', Operation: 'OperationTypeApply', Who: 'ann@desk', Version: '1.11.4' }
@@ -354,7 +355,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
     2 * PLAN_TIMEOUT_MS,
   )
 
-  test(
+  slowTest(
     'destroys everything except snapshots of the data, if dataVolume.protect is false',
     async () => {
       const data = await aws.ec2(REGION, 'DescribeVolumes', 'volumeSet')

@@ -5,7 +5,7 @@
 import path from 'node:path'
 import { execa } from 'execa'
 
-import { weightOf } from './needs.ts'
+import { needsHosts } from './needs.ts'
 import { reachable, sourcesOf } from './sources.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
@@ -41,8 +41,7 @@ export function concernedBy(
   const isOnHosts = changed.some((file) => ON_HOSTS.test(file))
   return new Map(
     suites.flatMap((suite) => {
-      const distance =
-        distances.get(suite) ?? (isOnHosts && weightOf(suite) === 'hosts' ? Infinity : undefined)
+      const distance = distances.get(suite) ?? (isOnHosts && needsHosts(suite) ? Infinity : undefined)
       return distance === undefined ? [] : [[suite, distance]]
     }),
   )

@@ -3,11 +3,11 @@ import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 const TYPE_IMPORT = /^(?:import|export) type [^'"]*from '[^']*'/gm
-const IMPORTED = /(?:from|import|import\()\s*'(\.[^']+\.ts)'/g
+const IMPORTED = /(?:from|import)\s*'(\.[^']+\.ts)'/g
 /** Matches the path in `path.resolve(import.meta.dirname, '../../broker/main.ts')`. */
 const NAMED = /'([\w./-]+\.ts)'/g
 
-/** The modules that a file imports. */
+/** The modules that a file always imports. A suite loads an optional prerequisite with `import()`. */
 export const importsOf = finder(IMPORTED)
 
 /** The modules that a file imports, and the sources whose paths stand in it. */

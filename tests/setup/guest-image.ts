@@ -8,7 +8,6 @@ import path from 'node:path'
 
 import { execa } from 'execa'
 
-import { isSoak } from '../support/soak.ts'
 import { aptInstall } from './apt.ts'
 import { TOOLS_FOLDER, type Availability, type Prerequisite } from './prerequisite.ts'
 
@@ -64,11 +63,11 @@ async function build(report: (line: string) => void): Promise<string | undefined
 
 export const guestImage: Prerequisite<GuestImage> = {
   name: 'a virtual machine',
+  isForSoak: true,
   find,
   async ensure(report) {
     const found = await find()
     if (found.available) return found
-    if (!isSoak) return { available: false, missing: 'only npm run soak needs it' }
     const failure = (await aptInstall(TOOLS, report)) ?? (await build(report))
     return failure === undefined ? find() : { available: false, missing: failure }
   },

@@ -1,6 +1,6 @@
 /**
  * What some tests need beyond npm packages: etcd, Java tools, systemd hosts, Terraform. Each prerequisite is
- * one file of this folder. `tests/run.ts` ensures all of them before jest starts, so that a test file merely
+ * one file of this folder. `npm run test:setup` ensures all of them, and a test file merely
  * finds them.
  */
 import path from 'node:path'
@@ -18,6 +18,8 @@ export type Availability<T> =
 
 export interface Prerequisite<T> {
   readonly name: string
+  /** Only `npm run soak` needs it. */
+  readonly isForSoak?: true
   /** Looks for the prerequisite without changing anything. */
   find(): Promise<Availability<T>>
   /**

@@ -32,7 +32,7 @@ export async function describeWith<T>(
     describe(title, () => define(found.value))
   } else if (process.env['CI'] === 'true') {
     test(`${title}: ${prerequisite.name} is there`, () => {
-      throw new Error(`${prerequisite.name} is missing: ${found.missing}`)
+      throw new Error(`${prerequisite.name} is missing: ${found.missing}. Type: npm run test:setup`)
     })
   } else {
     test.skip(`${title} (skipped: ${prerequisite.name} is missing: ${found.missing})`, () => {})

@@ -3,3 +3,7 @@ import process from 'node:process'
 
 export const SOAK_VARIABLE = 'BROKERKIT_SOAK'
 export const isSoak = process.env[SOAK_VARIABLE] === 'true'
+
+/** Random tests start from this seed. Only the soak draws a new one, and prints it. */
+export const SEED_VARIABLE = 'BROKERKIT_SEED'
+export const SEED = Number(process.env[SEED_VARIABLE] ?? 2)

@@ -1,7 +1,7 @@
-import * as fc from 'fast-check'
 import { RE2JS } from 're2js'
 
 import { compilePattern, estimatedSize } from '../../../broker/coordinator/patterns.ts'
+import * as fc from '../../support/fast-check.ts'
 
 test.each([
   ['a'.repeat(12), 12],

@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import { brokerIdsOf } from '../../../broker/config/node-brokers.ts'
 import { assignReplicas } from '../../../broker/metadata/assignment.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const brokers = (racks: readonly (string | null)[]) => racks.map((rack, i) => ({ id: i + 1, rack }))
 const withoutRacks = (count: number) => brokers(Array<null>(count).fill(null))

@@ -1,9 +1,9 @@
-import * as fc from 'fast-check'
 import { ImageFold } from '../../../broker/metadata/image-fold.ts'
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
 import * as keys from '../../../broker/metadata/keys.ts'
 import type { Entry, TreeChange } from '../../../broker/metadata/store.ts'
 import { silentLogger, type Logger } from '../../../common/runtime/logger.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const endpoint = { listener: 'PLAINTEXT', securityProtocol: 'PLAINTEXT', host: 'h', port: 9092 }
 const brokerValue = keys.encodeBroker({

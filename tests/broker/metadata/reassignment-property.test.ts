@@ -6,7 +6,6 @@
  * has none. A broker that loses power loses its records. This happens to one broker at most, and only while another one
  * is in sync.
  */
-import * as fc from 'fast-check'
 import {
   decide,
   type Decision,
@@ -24,6 +23,7 @@ import {
   targetOf,
 } from '../../../broker/metadata/reassignment.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
 

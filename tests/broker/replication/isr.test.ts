@@ -1,5 +1,5 @@
-import * as fc from 'fast-check'
 import { decideIsr, Follower, type IsrView, lowestInSyncOffset } from '../../../broker/replication/isr.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const LAG_MAX_MS = 30_000
 

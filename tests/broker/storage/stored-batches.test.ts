@@ -2,7 +2,6 @@
  * A large read leaves its batches in the log until they are sent. Sending them gives the bytes of a normal read, or
  * fails if the batches are gone.
  */
-import * as fc from 'fast-check'
 import { splitBatches } from '../../../common/protocol/record-batch.ts'
 import { inMemory } from '../../../common/protocol/writer.ts'
 import type { StoredRecords } from '../../../broker/storage/log/log-reader.ts'
@@ -10,6 +9,7 @@ import type { LogManager } from '../../../broker/storage/directories/log-manager
 import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'
 import { CrashingFiles } from '../../support/crashing-files.ts'
 import { clientBatch, openLogs, storageConfig, TOPIC_ID } from '../../support/log-scene.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const KIB = 1024
 

@@ -7,7 +7,6 @@ import process from 'node:process'
 import { createTopics, type NewTopic } from '../../../client/admin/topic-changes.ts'
 import { Cluster, type ClusterOptions } from '../../../client/cluster.ts'
 import { Producer, type ProducerOptions } from '../../../client/producer/producer.ts'
-import { kafkaTools } from '../../setup/kafka-tools.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { startKafkaServer } from '../../support/kafka-server.ts'
 import { startBroker } from '../../support/start-broker.ts'
@@ -94,6 +93,7 @@ async function startServer(
   overrides: Record<string, string>,
 ): Promise<{ stop(): Promise<unknown> }> {
   if (process.env['BROKERKIT_ON_KAFKA'] !== 'true') return startBroker({ port, overrides })
+  const { kafkaTools } = await import('../../setup/kafka-tools.ts')
   const tools = await kafkaTools.find()
   if (!tools.available) throw new Error(`Apache Kafka is missing: ${tools.missing}`)
   return startKafkaServer(tools.value, { port, overrides })

@@ -1,9 +1,9 @@
-import * as fc from 'fast-check'
 import {
   formatProperties,
   parseProperties,
   parsePropertyLines,
 } from '../../../common/properties/properties-file.ts'
+import * as fc from '../../support/fast-check.ts'
 
 describe('a properties file', () => {
   test.each([

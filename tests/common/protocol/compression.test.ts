@@ -1,7 +1,6 @@
 /** Tests every codec with round trips, data that other programs compressed, and hostile input. */
 import { readFileSync } from 'node:fs'
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib'
-import * as fc from 'fast-check'
 import {
   CODECS,
   compress,
@@ -13,6 +12,7 @@ import {
 import { OutputBoundError } from '../../../common/protocol/compression/output-bound.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { BatchView } from '../../../common/protocol/record-batch.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const MiB = 1024 * 1024
 const COMPRESSING = CODECS.filter((codec) => codec !== 'none')

@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import { FrameReader } from '../../../common/protocol/frame-reader.ts'
 import { MalformedFrameError } from '../../../common/protocol/reader.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const MAX_BYTES = 8 * 1024 * 1024
 

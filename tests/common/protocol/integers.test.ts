@@ -1,7 +1,7 @@
 /** Integers are written and read without Buffer's own methods, which are slower. The bytes must be equal. */
-import * as fc from 'fast-check'
 import { ByteReader } from '../../../common/protocol/reader.ts'
 import { ByteWriter } from '../../../common/protocol/writer.ts'
+import * as fc from '../../support/fast-check.ts'
 
 test('writes and reads an int32 like Buffer does', () => {
   fc.assert(

@@ -1,10 +1,10 @@
 /** Reads batches that the Java client wrote, and batches that this code wrote. */
 import { readFileSync } from 'node:fs'
-import * as fc from 'fast-check'
 import { CODECS } from '../../../common/protocol/compression.ts'
 import { crc32c } from '../../../common/protocol/crc32c.ts'
 import { addSequence, BatchView, splitBatches, stampBatch } from '../../../common/protocol/record-batch.ts'
 import { decodeRecords, encodeBatch } from '../../../common/protocol/record-codec.ts'
+import * as fc from '../../support/fast-check.ts'
 
 interface Fixture {
   name: string

@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process'
 
-import * as fc from 'fast-check'
-
 import { asRoot, asUser, command, commandLine, quote, script } from '../../../provision/commands/shell.ts'
+import * as fc from '../../support/fast-check.ts'
 
 test('a shell returns every quoted word unchanged', () => {
   const words = fc.array(

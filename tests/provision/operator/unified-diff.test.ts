@@ -1,10 +1,9 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 
-import * as fc from 'fast-check'
-
 import { unifiedDiff } from '../../../provision/operator/unified-diff.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
+import * as fc from '../../support/fast-check.ts'
 
 const newPath = tempFolder()
 

@@ -1,6 +1,6 @@
 /**
  * Crashes each participant of a transaction at each of its steps: during the step and after it. A normal run makes all
- * crashes during a step and a third of those after a step, with another third each day. `npm run soak` makes all
+ * crashes during a step and a third of those after a step. `npm run soak` makes all
  * crashes.
  */
 import { deathsAmong } from '../../support/deaths.ts'
@@ -31,12 +31,12 @@ const crashes: Crash[] = VERSIONS.flatMap((version) =>
   ),
 )
 
-const today = new Set(deathsAmong(crashes.length))
+const chosen = new Set(deathsAmong(crashes.length))
 
 test.each(
   crashes
     .map((crash, at) => ({ ...crash, seed: at + 1 }))
-    .filter(({ moment, seed }) => moment === 'during' || today.has(seed)),
+    .filter(({ moment, seed }) => moment === 'during' || chosen.has(seed)),
 )(
   'transaction version $version stays atomic when $victim is killed $moment "$step"',
   async ({ seed, ...crash }) => {

@@ -1,6 +1,5 @@
 /** Rules that hold for a classic group with random requests, timeouts and failures of the log. */
 import assert from 'node:assert/strict'
-import * as fc from 'fast-check'
 import { ClassicGroup } from '../../../../broker/coordinator/groups/classic-group.ts'
 import type {
   Action,
@@ -9,6 +8,7 @@ import type {
   Replies,
   Request,
 } from '../../../../broker/coordinator/groups/messages.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 const INSTANCES = [null, null, 'i1', 'i2'] as const
 

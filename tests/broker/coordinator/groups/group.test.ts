@@ -3,7 +3,6 @@
  * moves. The members behave like real clients: they give up a revoked partition before they confirm it.
  */
 import assert from 'node:assert/strict'
-import * as fc from 'fast-check'
 import type { TopicPartitions } from '../../../../broker/coordinator/groups/consumer/assignment.ts'
 import { ConsumerGroup } from '../../../../broker/coordinator/groups/consumer/consumer-group.ts'
 import { rangeAssignor } from '../../../../broker/coordinator/groups/consumer/assignors/range-assignor.ts'
@@ -20,6 +19,7 @@ import type {
 } from '../../../../broker/coordinator/groups/messages.ts'
 import type { GroupStateRecord } from '../../../../broker/coordinator/groups/state-records.ts'
 import { StoredStates } from '../../../../broker/coordinator/groups/stored-state.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 const TOPICS = ['a', 'b'] as const
 const MEMBERS = ['m0', 'm1', 'm2', 'm3', 'm4']

@@ -1,5 +1,4 @@
 /** The fast encoder of committed offsets must produce the same bytes as the message tables. */
-import * as fc from 'fast-check'
 import { decodeGroupRecord } from '../../../../broker/coordinator/groups/group-records.ts'
 import { offsetBatch, type OffsetRecord } from '../../../../broker/coordinator/groups/offset-records.ts'
 import type { PlainRecord } from '../../../../common/protocol/plain-batch.ts'
@@ -8,6 +7,7 @@ import { decodeRecords, encodeBatch } from '../../../../common/protocol/record-c
 import { OffsetCommitKey, OffsetCommitValue } from '../../../../common/protocol/records/group-records.ts'
 import { type Encodable, type Fields, type Message, ZERO_UUID } from '../../../../common/protocol/schema.ts'
 import { ByteWriter } from '../../../../common/protocol/writer.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 const NOW_MS = 1_700_000_000_000
 const PRODUCER = { producerId: 7, producerEpoch: 3, baseSequence: 0, isTransactional: true }

@@ -2,9 +2,9 @@
  * After any order of appends, transactions, compactions and restarts, a reader that applies the records in order has
  * the right last value of each key.
  */
-import * as fc from 'fast-check'
 import type { BatchView } from '../../../../common/protocol/record-batch.ts'
 import { batchesOf, CompactedLog, committedRecords, lastValues } from '../../../support/compacted-log.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 const KEYS = 6
 const PRODUCERS = 3

@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import { OffsetMap, SLOT_BYTES } from '../../../../broker/storage/cleaner/offset-map.ts'
 import type { PlacedKey } from '../../../../broker/storage/cleaner/recent-keys.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 /** Returns a key as in a batch, with other bytes around it. */
 function key(text: string): PlacedKey {

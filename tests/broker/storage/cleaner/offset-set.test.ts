@@ -1,5 +1,5 @@
-import * as fc from 'fast-check'
 import { MAX_SET_RANGE, OffsetSet } from '../../../../broker/storage/cleaner/offset-set.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 const FIRST = 2 ** 40 + 3
 const RANGE = 100

@@ -1,19 +1,11 @@
 import { existsSync, lchownSync, mkdirSync, symlinkSync } from 'node:fs'
 import { claimDefaultDirectory } from '../../../../broker/storage/directories/log-directories.ts'
-import type { Availability } from '../../../setup/prerequisite.ts'
+import { root } from '../../../setup/root.ts'
 import { describeWith } from '../../../support/requires.ts'
 import { tempFolder } from '../../../support/temp-folder.ts'
 
 const OTHER_USER = 4242
 const newPath = tempFolder()
-
-const root = {
-  name: 'root',
-  find: async (): Promise<Availability<void>> =>
-    process.getuid?.() === 0
-      ? { available: true, value: undefined }
-      : { available: false, missing: 'root, to give a folder to another user' },
-}
 
 test('the default log directory is made, and used again at the next start', () => {
   const directory = newPath('logs')

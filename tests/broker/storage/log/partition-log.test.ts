@@ -5,7 +5,6 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import * as fc from 'fast-check'
 import { encodeBatch } from '../../../../common/protocol/record-codec.ts'
 import type { LogManager } from '../../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../../broker/storage/log/partition-log.ts'
@@ -18,6 +17,7 @@ import {
   TOPIC_ID,
   valuesOf,
 } from '../../../support/log-scene.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 const folders: string[] = []
 

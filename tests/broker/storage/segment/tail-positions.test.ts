@@ -1,5 +1,5 @@
-import * as fc from 'fast-check'
 import { TailPositions } from '../../../../broker/storage/segment/tail-positions.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 interface Batch {
   readonly lastOffset: number

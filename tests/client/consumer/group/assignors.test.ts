@@ -1,5 +1,3 @@
-import * as fc from 'fast-check'
-
 import { partitionName } from '../../../../client/admin/leaders.ts'
 import {
   type Assignor,
@@ -9,6 +7,7 @@ import {
   type Subscriber,
 } from '../../../../client/consumer/group/assignors.ts'
 import { decodeShare, encodeShares } from '../../../../client/consumer/group/classic-messages.ts'
+import * as fc from '../../../support/fast-check.ts'
 
 type Counts = Readonly<Record<string, number>>
 

@@ -1,6 +1,5 @@
 /** Rules that hold for the assignors with random subscriptions and previous assignments. */
 import assert from 'node:assert/strict'
-import * as fc from 'fast-check'
 import {
   type Assignment,
   countPartitions,
@@ -11,6 +10,7 @@ import type {
 } from '../../../../../broker/coordinator/groups/consumer/assignors/assignor.ts'
 import { rangeAssignor } from '../../../../../broker/coordinator/groups/consumer/assignors/range-assignor.ts'
 import { uniformAssignor } from '../../../../../broker/coordinator/groups/consumer/assignors/uniform-assignor.ts'
+import * as fc from '../../../../support/fast-check.ts'
 
 const TOPICS = ['a', 'b', 'c', 'd']
 const NOTHING: Assignment = new Map()
