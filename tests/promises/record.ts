@@ -1,19 +1,36 @@
 /**
  * `node tests/promises/record.ts COMMIT [NAME]` runs a release in a temporary folder, and stores its samples in
  * tests/fixtures/releases/NAME. The default of NAME is the commit's short name. Record each published release once. Samples never
- * change.
+ * change. The release runs with today's node_modules. If it needs other packages, `--packages FOLDER` names its own node_modules.
  */
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
+import { parseArgs } from 'node:util'
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
+import { sourcesIn } from './offer/imports.ts'
+import { fileBehind, ROOT } from './offer/package.ts'
+
 const RELEASES = path.join(ROOT, 'tests/fixtures/releases')
 
-const [commit, given] = process.argv.slice(2)
-if (commit === undefined) throw new Error('usage: node tests/promises/record.ts COMMIT [NAME]')
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: { packages: { type: 'string', default: path.join(ROOT, 'node_modules') } },
+})
+const [commit, given] = positionals
+if (commit === undefined)
+  throw new Error('usage: node tests/promises/record.ts COMMIT [NAME] [--packages FOLDER]')
 const git = (...args: readonly string[]): Buffer =>
   execFileSync('git', ['-C', ROOT, ...args], { maxBuffer: 1024 ** 3 })
 const name = given ?? git('rev-parse', '--short=7', commit).toString().trim()
@@ -23,12 +40,34 @@ if (existsSync(output)) throw new Error(`${output} is there: what a release has 
 const checkout = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-recorded-'))
 try {
   execFileSync('tar', ['-x', '-C', checkout], { input: git('archive', commit) })
-  for (const linked of ['node_modules', '.test-tools'])
-    symlinkSync(path.join(ROOT, linked), path.join(checkout, linked))
+  symlinkSync(path.resolve(values.packages), path.join(checkout, 'node_modules'))
+  symlinkSync(path.join(ROOT, '.test-tools'), path.join(checkout, '.test-tools'))
   // The release may lack these programs. They import the release's own code.
   const own = path.join(checkout, 'tests/promises')
   cpSync(import.meta.dirname, own, { recursive: true })
-  execFileSync(process.execPath, [path.join(own, 'recorder.ts'), output], { cwd: checkout, stdio: 'inherit' })
+  importFormerPaths(own)
+  const samples = path.join(checkout, 'samples')
+  // The samples must not depend on this machine's cores or on its temporary folder.
+  const env = { ...process.env, BROKERKIT_CORES: '2', TMPDIR: '/tmp' }
+  execFileSync(process.execPath, [path.join(own, 'recorder.ts'), samples], {
+    cwd: checkout,
+    env,
+    stdio: 'inherit',
+  })
+  cpSync(samples, output, { recursive: true })
 } finally {
   rmSync(checkout, { recursive: true })
+}
+
+/** Files may have moved since the release. Today's `exports` say where, so the programs in `folder` get the former paths. */
+function importFormerPaths(folder: string): void {
+  const formerPaths = new Map(sourcesIn(checkout).map((former) => [fileBehind(former), former]))
+  for (const program of globSync('**/*.ts', { cwd: folder })) {
+    const file = path.join(folder, program)
+    const text = readFileSync(file, 'utf8').replaceAll(
+      /(?<=from '(?:\.\.\/)+)\w[^']*/g,
+      (present) => formerPaths.get(present) ?? present,
+    )
+    writeFileSync(file, text)
+  }
 }

@@ -1,7 +1,16 @@
 /** The data of one broker of an earlier release opens completely, and clients continue with it. */
 import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
 import { tempFolder } from '../support/temp-folder.ts'
-import { expectWhole, openSample, RELEASES, settingsIn, use } from './stored/samples.ts'
+import { expectSecureNode, readableLogsIn } from './stored/go-on-secure.ts'
+import {
+  expectWhole,
+  openSample,
+  openSecureSample,
+  RELEASES,
+  SECURE_RELEASES,
+  settingsIn,
+  use,
+} from './stored/samples.ts'
 import { viewOf } from './stored/view.ts'
 
 const TIMEOUT_MS = 300_000
@@ -21,6 +30,16 @@ test.each(RELEASES)(
     const later = await expectWhole(sample, opened)
     // Data that this release has migrated opens again.
     expect(await use(opened, viewOf)).toEqual(later)
+  },
+  TIMEOUT_MS,
+)
+
+test.each(SECURE_RELEASES)(
+  'a node of release %s restarts with its users, tokens, ACLs, encrypted records and extra broker',
+  async (release) => {
+    const folder = newPath('secure')
+    await expectSecureNode(openSecureSample(release, 'broker', folder), folder)
+    expect(readableLogsIn(folder)).toEqual([])
   },
   TIMEOUT_MS,
 )

@@ -3,24 +3,44 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { loadConfig } from '../../broker/config/config.ts'
+import { parseProperties } from '../../common/properties/properties-file.ts'
 import { Authority } from '../../provision/certificates/authority.ts'
 import { AUDIT_LOG } from '../../provision/commands/audit.ts'
+import { readClusterFile } from '../../provision/cluster-file/cluster-file.ts'
 import { readInventory } from '../../provision/cluster-file/inventory.ts'
 import {
   BROKER_UNIT,
   CERTIFICATES_FOLDER,
   CONFIG_FILES,
+  HOME,
   STARTED_WITH,
 } from '../../provision/commands/host-layout.ts'
 import { buildRelease } from '../../provision/release/release.ts'
+import { KEYS_FOLDER } from '../../provision/steps/master-keys.ts'
+import { RecoveryKeys } from '../../provision/steps/recovery-keys.ts'
 import { ProvisioningTrial } from '../support/provisioning-trial.ts'
 import { smallCheckout } from '../support/small-checkout.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { readingsOf } from './stored/cluster-files.ts'
 import { becomeMachine } from './stored/machines.ts'
-import { FOLDER, openSample, RELEASES } from './stored/samples.ts'
+import { FOLDER, offerOf, openSample, openSecureSample, RELEASES, SECURE_RELEASES } from './stored/samples.ts'
+import { secureHosts, VOLUME } from './stored/secure-hosts.ts'
 
 const newPath = tempFolder()
+
+/** Makes the hosts of an unpacked sample. */
+async function hostsIn(folder: string) {
+  const authority = await Authority.load({ cluster: 'demo', folder: path.join(folder, '.brokerkit/demo') })
+  const trial = new ProvisioningTrial(undefined, authority)
+  for (const machine of trial.machines)
+    becomeMachine(machine, readFileSync(path.join(folder, `node-${machine.id}.json`), 'utf8'), trial.fate)
+  /** The texts of the files that match, by host. */
+  const texts = (isMeant: (file: string) => boolean): string[][] =>
+    trial.machines.map(({ entries }) =>
+      [...entries].flatMap(([file, { text }]) => (isMeant(file) ? [text] : [])),
+    )
+  return { trial, texts }
+}
 
 describe.each(RELEASES)('the files of release %s', (release) => {
   const folder = newPath('hosts')
@@ -30,15 +50,7 @@ describe.each(RELEASES)('the files of release %s', (release) => {
   })
 
   test('apply upgrades the hosts once and keeps their certificates, and rollback restores the release', async () => {
-    const authority = await Authority.load({ cluster: 'demo', folder: path.join(folder, '.brokerkit/demo') })
-    const trial = new ProvisioningTrial(undefined, authority)
-    for (const machine of trial.machines)
-      becomeMachine(machine, readFileSync(path.join(folder, `node-${machine.id}.json`), 'utf8'), trial.fate)
-    /** The texts of the files that match, by host. */
-    const texts = (isMeant: (file: string) => boolean): string[][] =>
-      trial.machines.map(({ entries }) =>
-        [...entries].flatMap(([file, { text }]) => (isMeant(file) ? [text] : [])),
-      )
+    const { trial, texts } = await hostsIn(folder)
     const certificates = (): string[][] => texts((file) => file.startsWith(CERTIFICATES_FOLDER))
     const startedWith = (): string[][] => texts((file) => STARTED_WITH.includes(file))
     const audit = (): string[] => texts((file) => file === AUDIT_LOG).flat()
@@ -73,9 +85,53 @@ describe.each(RELEASES)('the files of release %s', (release) => {
   })
 
   test('cluster.yaml files keep their meaning', async () => {
-    const before = JSON.parse(
-      readFileSync(path.join(FOLDER, release, 'cluster-files.json'), 'utf8'),
-    ) as object
+    const text = readFileSync(path.join(FOLDER, release, 'cluster-files.json'), 'utf8')
+    // The samples differ in their name for the home folder.
+    const before = JSON.parse(text.replaceAll(/"\/home\/\w+\/\.ssh/g, '"/home/user/.ssh')) as object
     expect(await readingsOf(path.join(FOLDER, release, 'cluster-files'))).toMatchObject(before)
+  })
+})
+
+describe.each(SECURE_RELEASES)('the secure hosts of release %s', (release) => {
+  const folder = newPath('secure')
+  const clusterFile = () => readClusterFile(path.join(folder, 'cluster.yaml'))
+
+  beforeAll(() => {
+    openSecureSample(release, 'hosts', folder)
+  })
+
+  test('apply keeps their certificates, master keys, security and extra brokers, and rollback restores the release', async () => {
+    const { trial, texts } = await hostsIn(folder)
+    const apply = async () =>
+      trial.apply({}, false, await secureHosts(trial, await clusterFile(), 'release-of-today'))
+    const state = () => ({
+      certificates: texts((file) => file.startsWith(CERTIFICATES_FOLDER)),
+      masterKeys: texts((file) => file === `${KEYS_FOLDER}/main.key`).flat(),
+      settings: texts((file) => file === CONFIG_FILES[BROKER_UNIT]).map(([text]) =>
+        Object.fromEntries(parseProperties(text!)),
+      ),
+    })
+    const before = state()
+    expect(before.masterKeys).toHaveLength(3)
+    expect(before.settings[0]).toMatchObject({
+      'broker.processes': '2',
+      'delegation.token.secret.key': expect.any(String),
+    })
+
+    expect((await apply()).changes).not.toEqual([])
+    expect(await apply()).toMatchObject({ changes: [], deeds: [] })
+    expect(state()).toMatchObject(before)
+
+    // Rollback tells by the names of a release's files what that release can do. Machines in memory unpack no files.
+    for (const source of Object.keys(offerOf(release).package!.imports))
+      for (const { entries } of trial.machines)
+        entries.set(`${HOME}/releases/release-1/${source}`, { kind: 'file', text: '', owner: '', mode: '' })
+    expect(await trial.rollBack()).toMatchObject({ release: 'release-1' })
+    expect(state()).toEqual(before)
+  })
+
+  test('provisioning finds the recovery key of a volume', async () => {
+    const key = readFileSync(path.join(folder, 'key-of-volume'), 'utf8')
+    expect(await new RecoveryKeys(await clusterFile()).read(VOLUME)).toBe(key)
   })
 })

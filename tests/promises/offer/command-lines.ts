@@ -7,8 +7,8 @@ import { type Argument, Command, type Option } from 'commander'
 import { execa } from 'execa'
 
 import { VERBS } from '../../../provision/verbs/registry.ts'
+import { ROOT } from './package.ts'
 
-const ROOT = path.resolve(import.meta.dirname, '../../..')
 /** The npm scripts for operators, with the arguments that make them print their options. */
 const ASKED: Readonly<Record<string, readonly string[]>> = {
   provision: ['--help'],

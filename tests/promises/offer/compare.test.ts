@@ -1,5 +1,5 @@
 /** The comparison names each broken promise, and accepts promises that are kept or extended. */
-import { lostFields, lostIn, lostOutcomes } from './compare.ts'
+import { lostFields, lostIn, lostOutcomes, lostWords } from './compare.ts'
 
 const SETTING = { type: 'int', default: 3, min: 1, max: 9 }
 
@@ -54,4 +54,13 @@ test('lostOutcomes accepts more outcomes, and names the fields that an outcome h
     'plan --json > brokers is missing',
   ])
   expect(lostOutcomes([onHosts], [], 'plan --json')).toEqual(['plan --json is missing'])
+})
+
+test('lostWords names missing entries and missing words, and accepts new ones', () => {
+  const before = { imports: { 'a.ts': 'read write', 'main.ts': '', 'gone.ts': '' } }
+  const now = { imports: { 'a.ts': 'readAll write', 'main.ts': 'run', 'new.ts': '' } }
+  expect(lostWords(before, now, 'package')).toEqual([
+    'package > imports > a.ts > read is missing',
+    'package > imports > gone.ts is missing',
+  ])
 })

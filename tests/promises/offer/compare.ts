@@ -5,6 +5,11 @@ import type { JsonFields } from './json-fields.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
+/** A tree whose leaves are words with spaces between them. A record in this form has one line for each leaf. */
+export interface Words {
+  readonly [name: string]: string | Words
+}
+
 /** A later release may lower these bounds. */
 const LOWER_BOUNDS: ReadonlySet<string> = new Set(['min', 'minimum', 'minLength', 'minItems'])
 /** A later release may raise these bounds. */
@@ -73,6 +78,17 @@ export function lostFields(before: JsonFields, now: JsonFields, place: string): 
       ...gone.map((word) => `${place} > ${name} is never ${word} now`),
       ...strange.map((word) => `${place} > ${name} may be ${word} now`),
     ]
+  })
+}
+
+/** Each earlier name must still be there, with each of its words. */
+export function lostWords(before: Words, now: Words, place: string): string[] {
+  return Object.entries(before).flatMap(([name, was]) => {
+    const [is, inner] = [now[name], `${place} > ${name}`]
+    if (typeof was === 'object' && typeof is === 'object') return lostWords(was, is, inner)
+    if (typeof was !== 'string' || typeof is !== 'string') return [`${inner} is missing`]
+    const there = new Set(['', ...is.split(' ')])
+    return was.split(' ').flatMap((word) => (there.has(word) ? [] : [`${inner} > ${word} is missing`]))
   })
 }
 

@@ -6,12 +6,14 @@ import path from 'node:path'
 
 import type { Node, PropertyAssignment } from 'typescript/unstable/ast'
 import { isCallExpression, isIdentifier, isPropertyAssignment } from 'typescript/unstable/ast/is'
-import { API, type Checker, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync'
+import { type Checker, type Project, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync'
 
-const ROOT = path.resolve(import.meta.dirname, '../../..')
+import { ROOT } from './package.ts'
+
 const VERBS = path.join(ROOT, 'provision/verbs')
-/** Verbs whose outcomes are in a shared file. */
+/** Verbs whose outcomes are in a shared file. `add-user` stands for all verbs of its file. */
 const SHARED: Readonly<Record<string, string>> = {
+  'add-user': 'users',
   restore: 'recovery-outcome',
   'recover-quorum': 'recovery-outcome',
 }
@@ -24,21 +26,17 @@ const MAX_DEPTH = 8
 export type JsonFields = Readonly<Record<string, readonly string[]>>
 
 /** The fields of each outcome, by verb. A verb may have one outcome for hosts and another one for this machine. */
-export function jsonFieldsOf(verbs: readonly string[]): Record<string, readonly JsonFields[]> {
-  const api = new API({ cwd: ROOT })
-  try {
-    const config = path.join(import.meta.dirname, 'tsconfig.json')
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config)!
-    const fieldsIn = (name: string): JsonFields[] => {
-      const source = project.program.getSourceFile(path.join(VERBS, `${name}.ts`))
-      const outcomes = source === undefined ? [] : outcomesIn(source)
-      const fields = outcomes.map((outcome) => new Reading(project.checker).fieldsOf(outcome))
-      return fields.filter((one) => Object.keys(one).length > 0)
-    }
-    return Object.fromEntries(verbs.map((verb) => [verb, fieldsIn(SHARED[verb] ?? verb)]))
-  } finally {
-    api.close()
+export function jsonFieldsOf(
+  project: Project,
+  verbs: readonly string[],
+): Record<string, readonly JsonFields[]> {
+  const fieldsIn = (name: string): JsonFields[] => {
+    const source = project.program.getSourceFile(path.join(VERBS, `${name}.ts`))
+    const outcomes = source === undefined ? [] : outcomesIn(source)
+    const fields = outcomes.map((outcome) => new Reading(project.checker).fieldsOf(outcome))
+    return fields.filter((one) => Object.keys(one).length > 0)
   }
+  return Object.fromEntries(verbs.map((verb) => [verb, fieldsIn(SHARED[verb] ?? verb)]))
 }
 
 /** The values of every `json: …`, and of every `JSON.stringify(…)`, which prints during the run. */

@@ -6,19 +6,29 @@ import { BROKER_UNIT } from '../../../provision/commands/host-layout.ts'
 import { entryJson } from '../../../provision/watch/log-text.ts'
 import { PROBLEM_KINDS } from '../../../provision/watch/known-problems.ts'
 import { offeredScripts, offeredUnits, offeredVerbs } from './command-lines.ts'
+import { offeredClient, offeredImports } from './imports.ts'
 import { jsonFieldsOf } from './json-fields.ts'
+import { offeredCommands } from './package.ts'
 import { offeredClusterFile, offeredSettings } from './settings.ts'
+import { withSources } from './sources.ts'
+import { offeredTools } from './tools.ts'
 
 export type Offer = Awaited<ReturnType<typeof offerOfThis>>
 
-export async function offerOfThis() {
+/** `importPaths` are the paths below `brokerkit/` whose exports the offer lists. */
+export async function offerOfThis(importPaths: readonly string[]) {
   const verbs = offeredVerbs()
+  const { json, ...exported } = withSources((project) => ({
+    json: jsonFieldsOf(project, Object.keys(verbs)),
+    client: offeredClient(project),
+    imports: offeredImports(project, importPaths),
+  }))
   return {
     scripts: await offeredScripts(),
     verbs,
     units: offeredUnits(),
     exitCodes: EXIT_CODES,
-    json: jsonFieldsOf(Object.keys(verbs)),
+    json,
     /** The fields of each line of `logs --json`. */
     logLine: Object.keys(entryJson({ node: 1, unit: BROKER_UNIT, timeMs: 0, text: '{"level":"info"}' })),
     findings: PROBLEM_KINDS,
@@ -36,5 +46,6 @@ export async function offerOfThis() {
         { key, min: minVersion, max: maxVersion },
       ]),
     ),
+    package: { bin: offeredCommands().join(' '), tools: await offeredTools(), ...exported },
   }
 }

@@ -5,7 +5,7 @@ import path from 'node:path'
 
 import { readClusterFiles } from '../../../provision/cluster-file/cluster-file.ts'
 
-/** The readings by file and environment. In paths, /demo stands for the folder, and /home/ann for the home folder. */
+/** The readings by file and environment. In paths, /demo stands for the folder, and /home/user for the home folder. */
 export async function readingsOf(folder: string): Promise<Record<string, object>> {
   const readings: Record<string, object> = {}
   for (const name of readdirSync(folder).toSorted()) {
@@ -18,7 +18,7 @@ export async function readingsOf(folder: string): Promise<Record<string, object>
       }
       const text = JSON.stringify(reading)
         .replaceAll(`"${folder}`, '"/demo')
-        .replaceAll(`"${os.homedir()}`, '"/home/ann')
+        .replaceAll(`"${path.join(os.homedir(), '.ssh')}`, '"/home/user/.ssh')
       readings[[name, ...(file.environment === undefined ? [] : [file.environment])].join(' ')] = JSON.parse(
         text,
       ) as object

@@ -259,6 +259,6 @@ export async function append(
   return baseOffset
 }
 
-function expectNone(what: string, errorCode: number): void {
+export function expectNone(what: string, errorCode: number): void {
   if (errorCode !== 0) throw new Error(`${what}: ${errorName(errorCode)}`)
 }

@@ -1,11 +1,13 @@
 /** Opens copies of the samples in tests/fixtures/releases. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { parseProperties } from '../../../common/properties/properties-file.ts'
 import { WireClient } from '../../support/wire-client.ts'
+import type { Offer } from '../offer/offer.ts'
 import { unpack } from './archive.ts'
 import { goBackTo } from './clock.ts'
+import type { SecureView } from './fill-secure.ts'
 import type { Remembered } from './fill.ts'
 import { goOn } from './go-on.ts'
 import { viewOf, type View } from './view.ts'
@@ -17,6 +19,16 @@ export const RELEASES: readonly string[] = readdirSync(FOLDER, { withFileTypes: 
   .flatMap((entry) => (entry.isDirectory() ? [entry.name] : []))
   .toSorted()
 
+/** The releases that have users, ACLs, topic keys and extra brokers. */
+export const SECURE_RELEASES = RELEASES.filter((release) =>
+  existsSync(path.join(FOLDER, release, 'secure-broker.json')),
+)
+
+/** What a release offered. Release 5d4c42a had no commands, tools or exports, so its record has no `package`. */
+export function offerOf(release: string): Omit<Offer, 'package'> & Partial<Offer> {
+  return JSON.parse(readFileSync(path.join(FOLDER, release, 'offer.json'), 'utf8')) as Offer
+}
+
 export interface Sample {
   readonly remembered: Remembered
   /** What clients saw when the sample was recorded. */
@@ -25,11 +37,25 @@ export interface Sample {
   readonly port: number
 }
 
-/** Unpacks a sample into `folder`, and sets the clock back to the time of its recording. */
+export interface SecureSample {
+  readonly view: SecureView
+  /** The port of the first broker. Only samples of a local cluster have it. */
+  readonly port: number
+}
+
 export function openSample(release: string, name: string, folder: string): Sample {
+  return open(release, name, folder) as Sample
+}
+
+export function openSecureSample(release: string, name: string, folder: string): SecureSample {
+  return open(release, `secure-${name}`, folder) as SecureSample
+}
+
+/** Unpacks a sample into `folder`, and sets the clock back to the time of its recording. */
+function open(release: string, name: string, folder: string): object {
   const file = path.join(FOLDER, release, name)
   unpack(`${file}.tar.br`, folder)
-  const sample = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Sample & { takenAtMs: number }
+  const sample = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as { takenAtMs: number }
   goBackTo(sample.takenAtMs)
   return sample
 }

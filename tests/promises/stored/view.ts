@@ -39,9 +39,21 @@ interface LogView {
 }
 
 export async function viewOf(client: WireClient) {
-  const { clusterId, topics } = await client.sendToAny(Metadata, 12, { topics: null })
-  const own = topics.filter(({ isInternal }) => !isInternal).toSorted((a, b) => order(a.name!, b.name!))
+  const { clusterId } = await client.sendToAny(Metadata, 12, { topics: [] })
   const groups = await groupsOf(client)
+  return {
+    clusterId,
+    topics: await topicsOf(client),
+    groups,
+    transactions: await transactionsOf(client),
+    settings: await settingsOf(client, BROKER, '1'),
+    quotas: await quotasOf(client),
+  }
+}
+
+export async function topicsOf(client: WireClient): Promise<Record<string, TopicView>> {
+  const { topics } = await client.sendToAny(Metadata, 12, { topics: null })
+  const own = topics.filter(({ isInternal }) => !isInternal).toSorted((a, b) => order(a.name!, b.name!))
   const described: Record<string, TopicView> = {}
   for (const { name, topicId, partitions } of own) {
     await client.waitUntilServed(name!)
@@ -51,14 +63,7 @@ export async function viewOf(client: WireClient) {
       logs.push(await logOf(client, name!, partitionIndex, settings['cleanup.policy'] === 'compact'))
     described[name!] = { topicId, settings, partitions: logs }
   }
-  return {
-    clusterId,
-    topics: described,
-    groups,
-    transactions: await transactionsOf(client),
-    settings: await settingsOf(client, BROKER, '1'),
-    quotas: await quotasOf(client),
-  }
+  return described
 }
 
 async function logOf(

@@ -1,0 +1,70 @@
+/** The names that programs can import: from `brokerkit/client`, and from each `brokerkit/FILE.ts`. */
+import { globSync } from 'node:fs'
+import path from 'node:path'
+
+import { type Project, type Symbol as Named, SymbolFlags } from 'typescript/unstable/sync'
+
+import type { Words } from './compare.ts'
+import { fileBehind, ROOT } from './package.ts'
+
+/** The sources of a checkout, relative to it. */
+export function sourcesIn(checkout: string): string[] {
+  return globSync('{broker,cli,client,common,provision,tools}/**/*.ts', { cwd: checkout }).toSorted()
+}
+
+/** The exported values, by import path. The result lacks each path that leads to no file. */
+export function offeredImports(project: Project, paths: readonly string[]): Words {
+  return Object.fromEntries(
+    paths.flatMap((name) => {
+      const file = fileBehind(name)
+      return file === undefined ? [] : [[name, namesOf(valuesIn(project, moduleOf(project, file)))]]
+    }),
+  )
+}
+
+/** The values and the types of `brokerkit/client`, and the public members of its classes. */
+export function offeredClient(project: Project): Words {
+  if (fileBehind('client') === undefined) return {}
+  const { checker } = project
+  const api = moduleOf(project, 'client/api.ts')
+  const declared = (one: Named): Named =>
+    (one.flags & SymbolFlags.Alias) === 0 ? one : checker.getAliasedSymbol(one)
+  const exported = (kind: SymbolFlags): Named[] =>
+    checker.getExportsOfModule(api).filter((one) => (declared(one).flags & kind) !== 0)
+  const membersOf = (one: Named): Words => ({
+    members: namesOf(checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(one)).filter(isOurs)),
+    static: namesOf(valuesIn(project, one).filter(isOurs)),
+  })
+  return {
+    values: namesOf(valuesIn(project, api)),
+    types: namesOf(exported(SymbolFlags.Type)),
+    classes: Object.fromEntries(
+      exported(SymbolFlags.Class).map((one) => [one.name, membersOf(declared(one))]),
+    ),
+  }
+}
+
+function moduleOf({ program, checker }: Project, file: string): Named {
+  const source = program.getSourceFile(path.join(ROOT, file))
+  const found = source && checker.getSymbolAtLocation(source)
+  if (found === undefined) throw new Error(`${file} is no module of tests/promises/offer/tsconfig.json`)
+  return found
+}
+
+/** The properties that a module or a class has at run time. */
+function valuesIn({ checker }: Project, owner: Named): readonly Named[] {
+  return checker.getPropertiesOfType(checker.getTypeOfSymbol(owner)!)
+}
+
+/** False for private members, and for members that a class inherits from JavaScript or Node. */
+function isOurs({ name, declarations }: Named): boolean {
+  return !name.includes('#') && declarations.some((one) => !one.path.endsWith('.d.ts'))
+}
+
+/** The compiler calls `[Symbol.asyncIterator]` "__@asyncIterator@12". The number differs from run to run. */
+function namesOf(symbols: readonly Named[]): string {
+  return symbols
+    .map(({ name }) => name.replace(/^.*@(\w+)@\d+$/, '[$1]'))
+    .toSorted()
+    .join(' ')
+}
