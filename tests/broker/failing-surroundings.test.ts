@@ -14,7 +14,7 @@ import { tempFolder } from '../support/temp-folder.ts'
 import { TestClient } from '../support/test-client.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
-import { namespaces } from '../chaos/namespaces.ts'
+import { namespaces } from '../setup/namespaces.ts'
 
 const newPath = tempFolder()
 

@@ -40,17 +40,6 @@ export async function namespacesUnusable(): Promise<string | undefined> {
   return tried.failed ? `network namespaces cannot be made: ${tried.stderr || tried.shortMessage}` : undefined
 }
 
-/** For `describeWith`. */
-export const namespaces = {
-  name: 'network namespaces',
-  async find() {
-    const missing = await namespacesUnusable()
-    return missing === undefined
-      ? { available: true as const, value: undefined }
-      : { available: false as const, missing }
-  },
-}
-
 export function isInsideNamespaces(): boolean {
   return process.env[INSIDE] === 'yes'
 }

@@ -8,7 +8,7 @@ import path from 'node:path'
 
 import { execa, type ResultPromise } from 'execa'
 
-import { namespaces } from '../chaos/namespaces.ts'
+import { namespaces } from '../setup/namespaces.ts'
 import { describeWith } from '../support/requires.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'

@@ -17,7 +17,27 @@ export const SLOW = [
 ]
 
 /** These suites need nothing but the packages, and take too long for `npm test`. */
-export const HEAVY = ['cluster/*', 'simulation/{simulation,planted-bugs}']
+export const HEAVY = [
+  'broker/{extra-brokers,longest-requests,main,throttling}',
+  'broker/coordinator/{consumer-failover,consumers,failover}',
+  'broker/handlers/{alter-replica-log-dirs,incremental-alter-configs,long-messages,reassignments,rights}',
+  'broker/metadata/{drivers/embedded,large-tree}',
+  'broker/network/hostile-*',
+  'broker/storage/{crash,kill,start,log/append-preparation}',
+  'broker/storage/cleaner/{compaction-property,disturbed-compaction}',
+  'cli/like-kafka',
+  'client/*/failover',
+  'cluster/*',
+  'compat/platformatic',
+  'fuzz/*',
+  'promises/{offer,stored-local-cluster}',
+  'provision/apply/rotation',
+  'provision/local/{lifecycle,set-brokers-local,several-brokers-status}',
+  'provision/membership/{add-node,remove-node,set-address,set-brokers}',
+  'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/users,watch/client-problems}',
+  'simulation/{planted-bugs,simulation,transactions/crash-matrix}',
+  'stacks/{main,operations}',
+]
 
 export function laneOf(suite: string): Lane {
   if (isAmong(SLOW, suite)) return 'slow'

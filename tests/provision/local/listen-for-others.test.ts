@@ -9,7 +9,7 @@ import process from 'node:process'
 import { jest } from '@jest/globals'
 import { execa } from 'execa'
 
-import { namespaces } from '../../chaos/namespaces.ts'
+import { namespaces } from '../../setup/namespaces.ts'
 import { kcat } from '../../setup/kcat.ts'
 import { freePorts } from '../../support/free-ports.ts'
 import { both, describeWith } from '../../support/requires.ts'
