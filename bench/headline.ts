@@ -42,7 +42,7 @@ const HEADLINES: readonly Headline[] = [
   },
   { what: 'start of a broker, s', part: 'resources', row: ['one server', 'start-up'] },
   {
-    what: 'processor time of `kafka-topics --list`, ms',
+    what: 'processor time of `kafka-topics --list` from the tarball, ms',
     part: 'tools',
     row: ['kafka-topics --list', 'processor'],
     inReadme: true,

@@ -35,7 +35,10 @@ function prepareLibraries(): string {
     name,
     version: `${version}-libraries`,
     license,
-    exports: { './client': exports['./client'], './package.json': './package.json' },
+    exports: {
+      './client': { ...exports['./client'], default: './lib/client.js' },
+      './package.json': './package.json',
+    },
     typesVersions,
     optionalDependencies: { '@node-rs/crc32': dependencies['@node-rs/crc32'] },
   })

@@ -35,7 +35,9 @@ export async function bundleTools(): Promise<void> {
     packages: 'external',
     // Only kafka-server-start loads the broker, and that tool runs from the sources.
     external: ['./broker/run.ts'],
-    minifyWhitespace: true,
+    minify: true,
+    // Each `import()` that is left would start Node's loader of ES modules.
+    supported: { 'dynamic-import': false },
     plugins: [placesOfSources],
     banner: { js: BANNER },
   })

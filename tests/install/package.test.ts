@@ -143,9 +143,10 @@ test('the bundled tools answer as their sources do', async () => {
 })
 
 test('files can be named by their paths, also by the paths that they had before', async () => {
-  const resolve =
-    "require.resolve('brokerkit/broker/server.ts'); require.resolve('brokerkit/broker/protocol/errors.ts'); require('brokerkit/package.json').name"
+  const resolve = "require.resolve('brokerkit/broker/server.ts'); require('brokerkit/package.json').name"
   expect(await run(project, 'node', '--print', resolve)).toMatchObject({ stdout: 'brokerkit' })
+  const load = "require('brokerkit/client'); require('brokerkit/broker/protocol/errors.ts').errorName(0)"
+  expect(await run(project, 'node', '--print', load)).toMatchObject({ stdout: 'NONE', stderr: '' })
 })
 
 test('an older Node starts the Node that npm installed, or reports that it is missing', async () => {
