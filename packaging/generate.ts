@@ -1,5 +1,5 @@
 /**
- * `npm run generate`: writes bin/, lib/ and the commands in package.json. Run it after a change of client/, of common/ or of the list of
+ * `npm run generate`: writes bin/, lib/ and the commands in package.json. Run it after a change of client/, of common/, of a dependency or of the list of
  * tools. With `--check` it only names the files that are out of date.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,17 +10,27 @@ import { libraries } from './libraries.ts'
 
 process.chdir(path.resolve(import.meta.dirname, '..'))
 
-function withCommands(file: string, manifestIn: (content: Record<string, never>) => object): string {
-  const content = JSON.parse(readFileSync(file, 'utf8')) as Record<string, never>
-  Object.assign(manifestIn(content), { bin: commands() })
+interface Lock {
+  readonly packages: Record<string, { dev?: true; optional?: true; engines?: object; bin?: object }>
+}
+
+function editedJson(file: string, edit: (content: never) => unknown): string {
+  const content = JSON.parse(readFileSync(file, 'utf8')) as never
+  edit(content)
   return `${JSON.stringify(content, undefined, 2)}\n`
+}
+
+function editLock({ packages }: Lock): void {
+  packages['']!.bin = commands()
+  // On an older Node, npm silently leaves out the native parts of the linter and the formatter. But they run on the packaged Node.
+  for (const entry of Object.values(packages)) if (entry.dev && entry.optional) delete entry.engines
 }
 
 const texts: Record<string, string> = {
   ...launchers(),
   ...(await libraries()),
-  'package.json': withCommands('package.json', (manifest) => manifest),
-  'package-lock.json': withCommands('package-lock.json', (lock) => lock['packages']!['']),
+  'package.json': editedJson('package.json', (manifest) => Object.assign(manifest, { bin: commands() })),
+  'package-lock.json': editedJson('package-lock.json', editLock),
 }
 const stale = [...new Set([...Object.keys(texts), ...globSync('{bin,lib}/**/*.*')])].filter(
   (file) => !existsSync(file) || readFileSync(file, 'utf8') !== texts[file],

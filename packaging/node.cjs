@@ -11,6 +11,7 @@ const OLDEST_NODE = 24
 
 /** Ends this process as the other Node ends. Programs that it starts find it first on the path. */
 function runNode(args) {
+  if (!resolved('zx')) refuse('The packages of brokerkit are not installed. First type: npm ci --omit=dev')
   const node = chosenNode()
   if (node !== process.execPath) process.env.PATH = path.dirname(node) + path.delimiter + process.env.PATH
   // From Node 22.15 on, the other Node can replace this process.
@@ -62,7 +63,6 @@ function refuse(sentence) {
 function runScript(args) {
   const isDev = args[0] === '--dev'
   if (isDev && !resolved('cdktf')) refuse('This command needs the development packages. First type: npm ci')
-  if (!resolved('zx')) refuse('The packages of brokerkit are not installed. First type: npm ci --omit=dev')
   runNode(args.slice(isDev ? 1 : 0))
 }
 

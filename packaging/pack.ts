@@ -1,11 +1,10 @@
-/**
- * `npm run package [-- --libraries]`: makes a tarball to install, and prints its name. Other arguments go to `npm pack`, such as
- * `--pack-destination FOLDER`.
- */
+/** `npm run package`: makes a tarball to install, and prints its name. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import path from 'node:path'
+
+import { Command } from 'commander'
 
 import manifest from '../package.json' with { type: 'json' }
 import { releaseLock } from '../provision/release/release.ts'
@@ -49,12 +48,18 @@ function writeJson(file: string, content: object): void {
   writeFileSync(file, `${JSON.stringify(content, undefined, 2)}\n`)
 }
 
+const command = new Command('npm run package --')
+  .description('Makes a tarball to install. Other options go to npm pack, such as --pack-destination FOLDER.')
+  .option('--libraries', 'only brokerkit/client, without commands and without Node')
+  .allowUnknownOption()
+  .allowExcessArguments()
+  .parse()
+
 process.chdir(ROOT)
 rmSync('dist', { recursive: true, force: true })
 try {
-  const folder = process.argv.includes('--libraries') ? prepareLibraries() : await prepareWhole()
-  const options = process.argv.slice(2).filter((word) => word !== '--libraries')
-  execFileSync('npm', ['pack', folder, '--loglevel=error', ...options], { stdio: 'inherit' })
+  const folder = command.opts()['libraries'] ? prepareLibraries() : await prepareWhole()
+  execFileSync('npm', ['pack', folder, '--loglevel=error', ...command.args], { stdio: 'inherit' })
 } finally {
   rmSync('dist', { recursive: true, force: true })
 }

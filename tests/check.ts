@@ -1,6 +1,7 @@
 /** `npm run check`: types, lint, format, generated files, and who imports whom. It runs every step, and prints the steps that fail. */
 import path from 'node:path'
 
+import { Command } from 'commander'
 import { execa } from 'execa'
 
 const STEPS = [
@@ -10,6 +11,8 @@ const STEPS = [
   ['node', 'packaging/generate.ts', '--check'],
   ['node', '--experimental-vm-modules', 'node_modules/jest/bin/jest.js', 'tests/layers.test.ts'],
 ] as const
+
+new Command('npm run check').description('Checks types, lint, format, generated files and layers.').parse()
 
 const run = execa({
   cwd: path.resolve(import.meta.dirname, '..'),

@@ -148,6 +148,7 @@ test('each pattern of the lanes names a suite', () => {
 test('runs the quick lane unless the words choose something else', () => {
   expect(readWords(['-t', 'a name']).lanes).toEqual(['quick'])
   expect(readWords(['--lane=real,hosts', 'kcat']).lanes).toEqual(['real', 'hosts'])
+  expect(readWords(['--lane', 'heavy'])).toMatchObject({ lanes: ['heavy'], patterns: [] })
   for (const word of ['--all', '--changed', 'tests/hosts']) expect(readWords([word]).lanes).toBeUndefined()
   expect(() => readWords(['--lane=fast'])).toThrow('--lane=fast: must be one of quick, heavy')
 })

@@ -57,8 +57,9 @@ describe.each(isSoak ? PAIRS : PAIRS.slice(0, 2))('with Node $node and npm $npm'
 
   if (!isSoak && pair !== PAIRS[0]) return
 
-  test('cdktf and the tests run too', async () => {
+  test('cdktf, the development tools and the tests run too', async () => {
     await type('npm ci')
+    await type('npm run format -- --version && npm run generate -- --check')
     await type(`ssh-keygen -q -t ed25519 -N '' -f key`)
     await type('npm run provision -- init --aws eu-central-1 --ssh-from 203.0.113.0/24 --ssh-key key')
     await type('CHECKPOINT_DISABLE=1 npx cdktf synth')

@@ -23,11 +23,12 @@ export function readWords(words: readonly string[]): Words {
   let changedSince: string | undefined
   const lanes: Lane[] = []
   let minutes = DEFAULT_MINUTES
-  for (const word of words) {
+  const rest = words.values()
+  for (const word of rest) {
     const [name, value] = word.split('=', 2)
     if (name === '--changed') changedSince = value ?? 'HEAD'
-    else if (name === '--lane') lanes.push(...(value ?? '').split(',').map(laneNamed))
-    else if (name === '--minutes') minutes = positive(value)
+    else if (name === '--lane') lanes.push(...(value ?? rest.next().value ?? '').split(',').map(laneNamed))
+    else if (name === '--minutes') minutes = positive(value ?? rest.next().value)
     // After an option of jest, a word may be the value of that option.
     else if (options.length === 0 && !word.startsWith('-')) patterns.push(word)
     else if (word !== '--all') options.push(word)
