@@ -15,6 +15,7 @@ import type { Given } from '../options.ts'
 import { chooseMetadataFile, quorumAddressOf } from '../servers/metadata-file.ts'
 import { type NodeSettings, nodeSettingsOf } from '../servers/node-settings.ts'
 import { ServerList } from '../servers/server-list.ts'
+import { brokerStartLine, controllerStartLine } from '../servers/start-line.ts'
 import { DAEMON_OPTION, reportStarted, settingsFileOf, standIn, startDaemon } from '../servers/starting.ts'
 import { defineTool } from '../tool.ts'
 
@@ -40,9 +41,13 @@ export const tool = defineTool({
     if (given.has('daemon')) return startDaemon('kafka-server-start', 'kafkaServer.out', terminal)
     const metadataFile = await enlist(node, new ServerList(terminal.streams.env))
     if (isOnlyController(node.settings))
-      return standIn('No controller is needed: one of the brokers does that work.', terminal)
+      return standIn(
+        'No controller is needed: one of the brokers does that work.',
+        terminal,
+        controllerStartLine(node.nodeId),
+      )
     if (metadataFile !== undefined) overrides.set('quorum.connect', `embedded:${metadataFile}`)
-    await serve(file, text, overrides, metadataFile)
+    await serve(node, text, overrides, metadataFile)
   },
   report(error, terminal) {
     const isMissing = error instanceof ToolError && error.javaClass.endsWith('NoSuchFileException')
@@ -89,7 +94,7 @@ async function locked(folder: string): Promise<DirectoryLock> {
 }
 
 async function serve(
-  file: string,
+  { file, nodeId }: NodeSettings,
   text: string,
   overrides: ReadonlyMap<string, string>,
   metadataFile: string | undefined,
@@ -106,5 +111,7 @@ async function serve(
     loadSettings: () => loadConfig(text, { file, overrides: Object.fromEntries(overrides) }),
     logger,
   })
-  if (server !== undefined) reportStarted()
+  if (server === undefined) return
+  logger.info({}, brokerStartLine(nodeId))
+  reportStarted()
 }

@@ -82,10 +82,11 @@ export function reportStarted(): void {
 }
 
 /** Does nothing until SIGTERM or Ctrl+C, for scripts and systemd units that expect a process. */
-export async function standIn(reason: string, terminal: Terminal): Promise<void> {
+export async function standIn(reason: string, terminal: Terminal, startLine?: string): Promise<void> {
   const keepAlive = setInterval(() => {}, 2 ** 30)
   const stopped = new Promise((resolve) => process.once('SIGTERM', resolve).once('SIGINT', resolve))
   terminal.out(`${reason} This process only waits until it is stopped.`)
+  if (startLine !== undefined) terminal.out(startLine)
   reportStarted()
   await stopped
   clearInterval(keepAlive)

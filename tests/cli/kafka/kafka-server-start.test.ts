@@ -1,7 +1,9 @@
 /** The four server tools as processes, through the scripts in bin/. Each test has its own list of servers. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
+import { text as textOf } from 'node:stream/consumers'
 
 import { execa } from 'execa'
 
@@ -57,8 +59,9 @@ test('config/server.properties listens on the loopback only, and has no idle set
 test(
   "the quickstart's four lines start and stop both servers",
   async () => {
-    const port = await freePorts(1)
-    const zooKeeper = script('zookeeper-server-start', 'config/zookeeper.properties')
+    const port = await freePorts(2)
+    const sample = readFileSync(path.join(CHECKOUT, 'config/zookeeper.properties'), 'utf8')
+    const zooKeeper = script('zookeeper-server-start', fileWith(sample.replace('2181', `${port + 1}`)))
     const own = overrides(`listeners=PLAINTEXT://127.0.0.1:${port}`, `log.dirs=${temp('logs')}`)
     const broker = script('kafka-server-start', 'config/server.properties', ...own)
     expect((await metadataAt(port)).brokers).toMatchObject([{ nodeId: 0, port }])
@@ -81,6 +84,22 @@ test(
 )
 
 test(
+  'zookeeper-server-start answers health checks, and also runs without its port',
+  async () => {
+    const port = await freePorts(1)
+    const file = fileWith(`clientPort=${port}\nclientPortAddress=127.0.0.1\n`)
+    for (const one of [file, file, temp('missing')])
+      expect(await script('zookeeper-server-start', '-daemon', one)).toMatchObject({ exitCode: 0 })
+    const answers = ['ruok\n', 'srvr', 'other'].map((word) => textOf(connect(port, '127.0.0.1').end(word)))
+    expect(await Promise.all(answers)).toEqual(['imok', expect.stringContaining('Mode: standalone'), ''])
+    expect(readFileSync(path.join(env.LOG_DIR, 'zookeeper.out'), 'utf8')).toMatch(
+      /binding to port 127\.0\.0\.1:.*EADDRINUSE.*does not exist/s,
+    )
+  },
+  TIMEOUT_MS,
+)
+
+test(
   'brokers that name the same ZooKeeper are one cluster, and --node-id stops one of them',
   async () => {
     const port = await freePorts(2)
@@ -92,7 +111,14 @@ test(
     const started = await Promise.all(files.map((file) => script('kafka-server-start', '-daemon', file)))
     expect(started).toMatchObject([0, 1].map(() => ({ exitCode: 0, stdout: '', stderr: '' })))
     await waitUntil(async () => (await metadataAt(port)).brokers.length === 2, 'both brokers are listed')
-    expect(readFileSync(path.join(env.LOG_DIR, 'kafkaServer.out'), 'utf8')).toContain('broker started')
+    const output = (): string => readFileSync(path.join(env.LOG_DIR, 'kafkaServer.out'), 'utf8')
+    for (const phrase of [
+      'broker started',
+      'Kafka Server started',
+      'Transitioning from RECOVERY to RUNNING',
+      'started (kafka.server.KafkaServer)',
+    ])
+      await waitUntil(() => output().split(phrase).length === 3, `each broker has said "${phrase}" once`)
     for (const filter of ['1', '--node-id=7', '--process-role=controller'])
       expect((await runOurs(`kafka-server-stop ${filter}`, { env })).code).toBe(1)
     expect((await runOurs('kafka-server-stop --node-id=1', { env })).code).toBe(0)
@@ -151,7 +177,7 @@ test(
     expect((await runOurs('kafka-server-stop --process-role=controller', { env })).code).toBe(0)
     expect(await controller).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringContaining('No controller is needed'),
+      stdout: expect.stringMatching(/No controller is needed.*Kafka Server started/s),
     })
   },
   TIMEOUT_MS,
