@@ -4,7 +4,7 @@ import { ClientProperties, clusterOptionsOf } from '../client/properties.ts'
 import { UsageError } from './failures.ts'
 import { readProperties } from './files.ts'
 import type { Given, OptionTable } from './options.ts'
-import type { Terminal } from './tool.ts'
+import type { Streams, Terminal } from './tool.ts'
 
 export const CONNECTION_OPTIONS = {
   'bootstrap-server': { value: 'HOST:PORT,…', help: 'Some brokers of the cluster.' },
@@ -48,6 +48,13 @@ const SOURCES_OF_BROKERS = [
 
 export type Pairs = Iterable<readonly [string, string]>
 
+interface OfTool {
+  readonly defaults?: Pairs
+  readonly overrides?: Pairs
+  /** Like `--zookeeper`, but every other source of brokers wins. */
+  readonly zookeeper?: string
+}
+
 export function wantsJson<Name extends string>(given: Given<Name | 'output'>): boolean {
   const format = given.text('output')?.toLowerCase() ?? 'text'
   if (format !== 'text' && format !== 'json')
@@ -62,10 +69,9 @@ export function wantsJson<Name extends string>(given: Given<Name | 'output'>): b
 export async function clientProperties(
   given: Given,
   terminal: Terminal,
-  { defaults = [], overrides = [] }: { readonly defaults?: Pairs; readonly overrides?: Pairs } = {},
+  { defaults = [], overrides = [], zookeeper }: OfTool = {},
 ): Promise<ClientProperties> {
   const [name, file] = [given.text('cluster'), given.text('command-config')]
-  const bootstrap = given.text('bootstrap-server') ?? brokersForZooKeeper(given.text('zookeeper'), terminal)
   const settings = new Map([
     ...defaults,
     ...(name === undefined
@@ -73,8 +79,12 @@ export async function clientProperties(
       : await (await import('./named-clusters.ts')).settingsOf(name, terminal.streams.env)),
     ...(file === undefined ? [] : await readProperties(file)),
     ...overrides,
-    ...(bootstrap === undefined ? [] : [['bootstrap.servers', bootstrap] as const]),
   ])
+  const ensemble = given.text('zookeeper') ?? (settings.has('bootstrap.servers') ? undefined : zookeeper)
+  const bootstrap =
+    given.text('bootstrap-server') ??
+    brokersForZooKeeper(ensemble, terminal, settings.get('security.protocol'))
+  if (bootstrap !== undefined) settings.set('bootstrap.servers', bootstrap)
   const server = terminal.streams.env[SERVER_PROPERTIES]
   const beside = server ? await (await import('./own-broker.ts')).settingsBeside(server, settings) : []
   return new ClientProperties([...settings, ...beside]).resolve(terminal.streams.env)
@@ -86,13 +96,31 @@ export function namesBrokers(given: Given, { streams }: Terminal): boolean {
 }
 
 /** `HOST:2181,…[/chroot]` stands for the brokers on the same hosts. */
-export function brokersForZooKeeper(connect: string | undefined, { streams }: Terminal): string | undefined {
+export function brokersForZooKeeper(
+  connect: string | undefined,
+  { streams }: { readonly streams: Pick<Streams, 'env'> },
+  protocol = 'PLAINTEXT',
+): string | undefined {
   if (connect === undefined) return undefined
   const hosts = connect.replace(/\/.*/s, '').split(',')
   return (
     streams.env['BROKERKIT_BOOTSTRAP_SERVERS'] ||
+    brokerOfContainer(streams.env['BROKERKIT_ADDRESSES_FILE'], protocol) ||
     hosts.map((host) => `${host.trim().replace(/:\d+$/, '')}:9092`).join()
   )
+}
+
+/** The image names a file in which its broker has an address for each protocol (container/addresses.ts). */
+function brokerOfContainer(file: string | undefined, protocol: string): string | undefined {
+  if (!file) return undefined
+  try {
+    const text = process.getBuiltinModule('node:fs').readFileSync(file, 'utf8')
+    const addresses = JSON.parse(text) as Record<string, string>
+    return addresses[protocol.trim().toUpperCase()] ?? Object.values(addresses)[0]
+  } catch {
+    // The broker has not begun, or it runs in another container.
+    return 'localhost:9092'
+  }
 }
 
 /** Returns a client that is closed when the tool ends. While brokers cannot be reached, it says so once for each reason. */

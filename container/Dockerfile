@@ -9,12 +9,16 @@ COPY . .
 RUN node container/fetch-etcd.ts /usr/local/bin/etcd
 
 FROM debian:13-slim
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates tini && rm -rf /var/lib/apt/lists/*
+# The second line of packages is for the health checks and start commands of compose files.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates tini \
+    curl jq net-tools netcat-openbsd procps \
+    && rm -rf /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/etcd /usr/local/bin/etcd
 COPY --from=build /opt/kafka /opt/kafka
 ENV PATH=/opt/kafka/bin:$PATH \
     NODE_COMPILE_CACHE=/var/cache/brokerkit/tools \
-    BROKERKIT_BOOTSTRAP_SERVERS=localhost:9092
+    KAFKA_HOME=/opt/kafka \
+    BROKERKIT_ADDRESSES_FILE=/dev/shm/brokerkit-addresses.json
 RUN /opt/kafka/container/install.sh
 USER 1001:0
 WORKDIR /opt/kafka

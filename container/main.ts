@@ -8,7 +8,9 @@ import path from 'node:path'
 import { type Config, loadConfig } from '../broker/config/config.ts'
 import { usesTls } from '../broker/config/listeners.ts'
 import { askedLogLevel, runBroker } from '../broker/run.ts'
+import { brokerStartLine, controllerStartLine } from '../cli/servers/start-line.ts'
 import { createLogger, type Logger } from '../common/runtime/logger.ts'
+import { addressesFileOf, addressesForTools, isEveryAddress } from './addresses.ts'
 import { checkWritable, formatIfUnused, writeSettingsCopy } from './data.ts'
 import type { EtcdMember } from './etcd-member.ts'
 import { createFirstTopics } from './first-topics.ts'
@@ -25,9 +27,14 @@ async function main(): Promise<void> {
   const plan = planOf(process.env, machine)
   const { broker } = plan
   for (const note of plan.notes) logger.info({}, note)
+  for (const warning of plan.warnings) logger.warn({}, warning)
   for (const directory of plan.directories) checkWritable(directory)
-  if (broker === undefined) return runAlone((await memberOf(plan, logger))!)
+  if (broker === undefined) return runAlone((await memberOf(plan, logger))!, plan.member!.own.id, logger)
   const config = loadConfig(Object.fromEntries(broker.settings), { file: 'variables' })
+  if (broker.jaasFile !== undefined)
+    process.env['KAFKA_OPTS'] =
+      `${process.env['KAFKA_OPTS'] ?? ''} -Djava.security.auth.login.config=${broker.jaasFile}`
+  writeJson(addressesFileOf(machine.root), addressesForTools(config))
   writeSettingsCopy(broker, machine)
   await formatIfUnused(broker, config, logger)
   const server = await runBroker({
@@ -36,6 +43,8 @@ async function main(): Promise<void> {
     companion: await memberOf(plan, logger),
   })
   if (server === undefined) return
+  // The topics may need brokers that start only after this line.
+  logger.info({}, brokerStartLine(config.brokerId))
   await createFirstTopics(broker.topics, server.topics, logger)
   reportReady(probeOf(config))
 }
@@ -45,10 +54,11 @@ async function memberOf({ member }: Plan, logger: Logger): Promise<EtcdMember | 
 }
 
 /** Runs a node that is only a controller. */
-async function runAlone(member: EtcdMember): Promise<void> {
+async function runAlone(member: EtcdMember, nodeId: number, logger: Logger): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'])
     process.on(signal, () => void member.stop().then(() => process.exit(0)))
   reportReady({ ...member.address, speaks: 'etcd' })
+  logger.info({}, controllerStartLine(nodeId))
   throw await member.failure
 }
 
@@ -60,9 +70,12 @@ function probeOf({ listeners }: Config): Probe {
 }
 
 function reportReady(probe: Probe): void {
-  const host = ['', '0.0.0.0', '::'].includes(probe.host) ? '127.0.0.1' : probe.host
-  mkdirSync(path.dirname(readyFile), { recursive: true })
-  writeFileSync(readyFile, JSON.stringify({ ...probe, host }))
+  writeJson(readyFile, { ...probe, host: isEveryAddress(probe.host) ? '127.0.0.1' : probe.host })
+}
+
+function writeJson(file: string, value: object): void {
+  mkdirSync(path.dirname(file), { recursive: true })
+  writeFileSync(file, JSON.stringify(value))
 }
 
 await main().catch((error: Error) => {

@@ -6,17 +6,18 @@ import type { FirstPassword } from '../broker/security/first-users.ts'
 import { takeFirstTopics } from './first-topics.ts'
 import { completeListeners, restoreListenerNames, takeControllerListener } from './listeners.ts'
 import type { Machine } from './machine.ts'
-import { completeQuorum, type MemberPlan, VOTERS_EXAMPLE } from './quorum.ts'
-import { completeSecurity } from './security.ts'
+import { completeQuorum, type MemberPlan } from './quorum.ts'
+import { completeSecurity, unnamedJaasFile } from './security.ts'
 import { readSettings, type Settings, variableOf, type Variables } from './variables.ts'
+import { checkAlone } from './zookeeper.ts'
 
 /** Where Apache's and Confluent's, Bitnami's, and wurstmeister's images keep records. */
 const DATA_FOLDERS = ['/var/lib/kafka/data', '/bitnami/kafka/data', '/kafka/kafka-logs']
 /** These keys have done their work here. */
-const USED = /^(process\.roles|controller\.quorum\.(voters|bootstrap\.servers)|metadata\.log\.dir|opts)$/
+const USED = /^(process\.roles|controller\.quorum\.(voters|bootstrap\.servers)|metadata\.log\.dir|opts|home)$/
 /** These keys are for Java, ZooKeeper or the scripts of other images. */
 const IDLE =
-  /^(zookeeper|jmx|log4j|tools\.log4j|gc\.log|heap|jvm|confluent|controller\.(user|password)|sasl\.mechanism\.controller|client\.(listener|sasl)|enable\.kraft|kraft\.mode|skip\.kraft|version|home|debug)(\.|$)/
+  /^(zookeeper|jmx|log4j|tools\.log4j|gc\.log|heap|jvm|confluent|controller\.(user|password)|sasl\.mechanism\.controller|client\.(listener|sasl)|enable\.kraft|kraft\.mode|skip\.kraft|version|debug)(\.|$)/
 const IDLE_VARIABLES = /^(ALLOW_PLAINTEXT_LISTENER|JMX_PORT|LOG4J_\w+|CUSTOM_INIT_SCRIPT)$/
 
 export interface BrokerPlan {
@@ -25,6 +26,8 @@ export interface BrokerPlan {
   readonly clusterId: string | undefined
   readonly passwords: readonly FirstPassword[]
   readonly topics: readonly NewTopic[]
+  /** The broker must read it, although KAFKA_OPTS does not name it. */
+  readonly jaasFile: string | undefined
 }
 
 export interface Plan {
@@ -35,11 +38,13 @@ export interface Plan {
   readonly directories: readonly string[]
   /** Sentences for the log. */
   readonly notes: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 /** Throws a ConfigError. */
 export function planOf(variables: Variables, machine: Machine): Plan {
   const settings = readSettings(variables, machine)
+  const { warnings } = settings
   const nodeId = completeNodeId(settings)
   if (!settings.has('log.dir')) settings.setDefault('log.dirs', dataFolderOf(machine))
   const logDirs = listOf(settings.get('log.dirs') ?? settings.get('log.dir'))
@@ -48,20 +53,27 @@ export function planOf(variables: Variables, machine: Machine): Plan {
   const controllerListener = takeControllerListener(settings)
   const hadQuorum = settings.has('quorum.connect')
   const member = completeQuorum(settings, { nodeId, directory, controllerListener })
-  if (isOnlyController(settings)) return { broker: undefined, member, directories: [directory], notes: [] }
+  if (isOnlyController(settings))
+    return { broker: undefined, member, directories: [directory], notes: [], warnings }
   const notes = completeListeners(settings, machine.hostname)
   restoreListenerNames(settings)
   const passwords = completeSecurity(settings, machine)
+  const jaasFile = unnamedJaasFile(settings, machine)
+  if (jaasFile !== undefined) notes.push(`Listeners without users in variables take them from ${jaasFile}.`)
   const topics = takeFirstTopics(settings)
   const isAlone = !hadQuorum && settings.get('quorum.connect')!.startsWith('embedded:')
-  if (isAlone && settings.has('zookeeper.connect')) notes.push(aloneWithoutZooKeeper(settings, topics))
+  if (isAlone && settings.has('zookeeper.connect')) {
+    const hasData = machine.exists(`${directory}/metadata.db`)
+    notes.push(...checkAlone(settings, { nodeId, topics, hasData }))
+  }
   const clusterId = settings.take('cluster.id')?.trim()
   notes.push(...takeIdle(settings, variables))
   return {
-    broker: { settings, clusterId, passwords, topics },
+    broker: { settings, clusterId, passwords, topics, jaasFile },
     member,
     directories: [...logDirs, directory],
     notes,
+    warnings,
   }
 }
 
@@ -80,19 +92,6 @@ function dataFolderOf(machine: Machine): string {
     machine.mounts.some((mount) => `${folder}/`.startsWith(`${mount}/`))
   const used = DATA_FOLDERS.find((folder) => machine.exists(`${machine.root}${folder}/meta.properties`))
   return machine.root + (used ?? DATA_FOLDERS.find(isOnVolume) ?? DATA_FOLDERS[0]!)
-}
-
-/** Brokers that shared a ZooKeeper cannot find each other. This throws if the variables show that there are several. */
-function aloneWithoutZooKeeper(settings: Settings, topics: readonly NewTopic[]): string {
-  const advice = `For a cluster, give each broker a line such as ${VOTERS_EXAMPLE}`
-  const key = ['default.replication.factor', 'offsets.topic.replication.factor'].find(
-    (one) => Number(settings.get(one)) > 1,
-  )
-  if (key === undefined && topics.every(({ replicationFactor }) => replicationFactor === 1))
-    return `There is no ZooKeeper, so this broker is a cluster of its own. ${advice}`
-  throw new ConfigError(
-    `${variableOf(key ?? 'create.topics')} asks for several brokers, but brokers do not find each other by KAFKA_ZOOKEEPER_CONNECT. ${advice}`,
-  )
 }
 
 /** Removes the keys that are not for the broker. Returns one sentence about those without effect. */

@@ -14,7 +14,8 @@ import type { Machine } from './machine.ts'
 import { readValue, type Settings, variableOf } from './variables.ts'
 
 const APACHE_SECRETS = '/etc/kafka/secrets'
-const BITNAMI_CERTIFICATES = ['/opt/bitnami/kafka/config/certs', '/bitnami/kafka/config/certs']
+const BITNAMI_FOLDERS = ['/opt/bitnami/kafka/config', '/bitnami/kafka/config']
+const BITNAMI_CERTIFICATES = BITNAMI_FOLDERS.map((folder) => `${folder}/certs`)
 const BITNAMI_USER = 'user'
 const BITNAMI_MECHANISMS = 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512'
 const OF_LISTENERS =
@@ -34,6 +35,14 @@ export function completeSecurity(settings: Settings, machine: Machine): FirstPas
   takeApacheStores(settings, machine)
   takeBitnamiStores(settings, config, machine)
   return takeBitnamiUsers(settings, config)
+}
+
+/** Bitnami's image finds a JAAS file by its name. A file in KAFKA_OPTS wins. */
+export function unnamedJaasFile(settings: Settings, machine: Machine): string | undefined {
+  if (settings.get('opts')?.includes('java.security.auth.login.config')) return undefined
+  return BITNAMI_FOLDERS.map((folder) => `${machine.root}${folder}/kafka_jaas.conf`).find((file) =>
+    machine.exists(file),
+  )
 }
 
 function refuseCredentials(settings: Settings): void {

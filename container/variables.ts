@@ -6,6 +6,7 @@
 import { ConfigError } from '../common/properties/config-error.ts'
 import { rowOfSetting } from '../broker/config/listener-keys.ts'
 import { parseProperties } from '../common/properties/properties-file.ts'
+import { readBackslashes } from './backslashes.ts'
 import type { Machine } from './machine.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>
@@ -49,6 +50,9 @@ const COMMANDS = {
 }
 
 export class Settings extends Map<string, string> {
+  /** Sentences for the log, about what the user may have meant differently. */
+  readonly warnings: string[] = []
+
   /** Returns the value and removes the key, so that the broker does not get it. */
   take(key: string): string | undefined {
     const value = this.get(key)
@@ -78,7 +82,9 @@ export function readSettings(variables: Variables, machine: Machine): Settings {
   const isStronger = (name: string): number => Number(name.startsWith('KAFKA_CFG_'))
   if (variables['CLUSTER_ID']) settings.set('cluster.id', variables['CLUSTER_ID'])
   for (const name of names.toSorted((a, b) => isStronger(a) - isStronger(b))) {
-    const text = variables[name]!.replaceAll(
+    const reading = readBackslashes(name, keyOf(name), variables[name]!)
+    if (reading.warning !== undefined) settings.warnings.push(reading.warning)
+    const text = reading.value.replaceAll(
       /_\{(\w+_COMMAND)\}/g,
       (all, command: string) => outputs.get(command) ?? all,
     )

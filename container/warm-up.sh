@@ -6,6 +6,8 @@ set -eu
 trial=$(mktemp -d)
 KAFKA_HOST_NAME=127.0.0.1 /opt/kafka/container/run.sh "$trial" &
 broker=$!
+cub kafka-ready -b 127.0.0.1:9092 1 300
+nc -z 127.0.0.1 9092
 kafka-topics --bootstrap-server 127.0.0.1:9092 --create --topic trial
 echo record | kafka-console-producer --bootstrap-server 127.0.0.1:9092 --topic trial
 node /opt/kafka/container/health.ts "$trial"

@@ -66,6 +66,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/metadata',
     'broker/security',
     'broker/run.ts',
+    'cli',
     'client',
     'provision/release',
   ],

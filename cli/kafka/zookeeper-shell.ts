@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline'
 
 import type { Cluster } from '../../client/cluster.ts'
-import { brokersForZooKeeper, clientProperties, connect, CONNECTION_OPTIONS } from '../connect.ts'
+import { clientProperties, connect, CONNECTION_OPTIONS } from '../connect.ts'
 import { messageOf, ToolError, UsageError } from '../failures.ts'
 import { defineTool, type Terminal } from '../tool.ts'
 import { readTree, type Znode, znodeAt } from './zookeeper-shell/znodes.ts'
@@ -34,11 +34,10 @@ export const tool = defineTool({
   async run(given, terminal) {
     const [zookeeper, ...command] = given.words
     if (zookeeper === undefined) throw new UsageError('Name the address first, such as localhost:2181.')
-    const defaults = [['bootstrap.servers', brokersForZooKeeper(zookeeper, terminal)!]] as const
     const cluster = await connect(
       given,
       terminal,
-      await clientProperties(given, terminal, { defaults }),
+      await clientProperties(given, terminal, { zookeeper }),
       true,
     )
     terminal.out(`Connecting to ${zookeeper}`)

@@ -3,6 +3,8 @@ import { readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 
 import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
+import { addressesFileOf } from '../../container/addresses.ts'
+import { runOurs } from '../cli/harness/in-process.ts'
 import { etcd } from '../setup/etcd.ts'
 import { testAuthority } from '../support/certificates.ts'
 import { describeWith } from '../support/requires.ts'
@@ -71,6 +73,40 @@ test(
     const copy = readFileSync(`${kafka.root}/opt/kafka/config/server.properties`, 'utf8')
     expect(copy).toContain('node.id=0')
     expect(copy + kafka.output).not.toContain('planted')
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  "Bitnami's JAAS file gives the users, and cub and --zookeeper find the listener of their protocol",
+  async () => {
+    const kafka = await single({
+      KAFKA_LISTENERS: 'SASL_PLAINTEXT://kafka:9092,PLAINTEXT://kafka:19092',
+      KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN',
+      KAFKA_CREATE_TOPICS: 'hello:1:1',
+    })
+    const module = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
+    kafka.mount('/bitnami/kafka/config/kafka_jaas.conf', `KafkaServer { ${module} user_a="b"; };`)
+    kafka.mount(
+      '/client',
+      `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${module} username="a" password="b";`,
+    )
+    await kafka.start()
+    const env = { BROKERKIT_ADDRESSES_FILE: addressesFileOf(kafka.root) }
+    for (const line of [
+      'kafka-topics --zookeeper localhost:2181 --list',
+      `zookeeper-shell localhost:2181 --command-config ${kafka.root}/client ls /brokers/topics`,
+    ])
+      expect(await runOurs(line, { env })).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining('hello'),
+      })
+    const cub = (...args: string[]) => kafka.node('cub.ts', ['kafka-ready', '-z', 'localhost:2181', ...args])
+    expect(await cub('-c', `${kafka.root}/client`, '1', '60')).toMatchObject({ exitCode: 0 })
+    expect(await cub('2', '1')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('not ready after 1 s'),
+    })
   },
   TIMEOUT_MS,
 )

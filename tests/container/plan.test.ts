@@ -1,7 +1,8 @@
 import { loadConfig } from '../../broker/config/config.ts'
+import { addressesForTools } from '../../container/addresses.ts'
 import type { Machine } from '../../container/machine.ts'
 import { type Plan, planOf } from '../../container/plan.ts'
-import { COPY_HEADER, type Variables } from '../../container/variables.ts'
+import { COPY_HEADER, variableOf, type Variables } from '../../container/variables.ts'
 import {
   APACHE,
   APACHE_WITH_TLS,
@@ -65,7 +66,7 @@ describe('settings', () => {
   })
 
   test('one line names the variables without effect', () => {
-    expect(plan({ ...BITNAMI, KAFKA_HEAP_OPTS: '-Xmx1G' }).notes).toContain(
+    expect(plan({ ...BITNAMI, KAFKA_HEAP_OPTS: '-Xmx1G', KAFKA_HOME: '/opt/kafka' }).notes).toContain(
       'These variables have no effect: KAFKA_ZOOKEEPER_CONNECT, KAFKA_HEAP_OPTS, ALLOW_PLAINTEXT_LISTENER.',
     )
   })
@@ -134,6 +135,107 @@ describe('settings', () => {
       { name: 'b', partitions: 1, replicationFactor: 1, configs: new Map() },
     ])
   })
+})
+
+describe('backslashes', () => {
+  const { raw } = String
+  const [JAAS, RULES] = ['sasl.jaas.config', 'ssl.principal.mapping.rules']
+  const read = (key: string, text: string) => {
+    const { broker, warnings } = plan({ [variableOf(key)]: text })
+    return { value: broker!.settings.get(key), warnings }
+  }
+
+  test.each([
+    [JAAS, 'M required \\\n  user_a="b\\\\\\\\c";\n', 'M required user_a="b\\\\c";\n'],
+    [JAAS, raw`M required \ user_a=\"b\";`, 'M required  user_a="b";'],
+    [JAAS, raw`M required\nuser_a="b";`, 'M required\nuser_a="b";'],
+    ['ssl.truststore.certificates', 'A\\nB\nC', 'A\nB\nC'],
+    ['super.users', 'User\\:gr\\u00fcn;\\\r\n  User\\:CN\\=b', 'User:grün;User:CN=b'],
+  ])('%s=%j has the escapes of a properties file', (key, text, value) => {
+    expect(read(key, text)).toEqual({ value, warnings: [] })
+  })
+
+  test.each([
+    [RULES, raw`RULE:^CN=(\\w+).*$/$1/,DEFAULT`],
+    [RULES, raw`RULE:^CN=(.*)\\.example$/$1/`],
+    ['super.users', raw`User:CN=Doe\\, Jo`],
+  ])('in %s=%s, two are one, and the log says so', (key, text) => {
+    expect(read(key, text)).toEqual({
+      value: text.replace('\\\\', '\\'),
+      warnings: [expect.stringContaining('counts as one')],
+    })
+  })
+
+  test.each([
+    [RULES, raw`RULE:^CN=(\w+).*$/$1/`],
+    [RULES, raw`RULE:^CN=(.*)\\, (.*)$/$1/`],
+    [RULES, raw`RULE:^CN=((?:\\.|[^,])*).*/DOMAIN\\$1/`],
+    ['super.users', raw`User:CN=Doe\, Jo`],
+    ['super.users', raw`User:DOMAIN\tom;User:DOMAIN\ute`],
+    ['ssl.key.password', 'planted\\\\a\\n\\'],
+    [JAAS, raw`M required user_a="planted\\b\"";`],
+  ])('%s=%s stays as it is, with a warning', (key, text) => {
+    const { value, warnings } = read(key, text)
+    expect(value).toBe(text)
+    expect(warnings).toEqual([expect.stringContaining(`${variableOf(key)} keeps its backslashes`)])
+    expect(warnings[0]).not.toContain('planted')
+  })
+
+  test("files, the output of commands and the images' own variables have no escapes", () => {
+    const text = raw`a\\b`
+    const variables = {
+      ...BITNAMI_WITH_LOGINS,
+      KAFKA_SSL_KEY_PASSWORD_FILE: '/secret',
+      RACK_COMMAND: text,
+      KAFKA_BROKER_RACK: '_{RACK_COMMAND}',
+    }
+    const files = { '/secret': text }
+    expect(settings(variables, files)).toMatchObject({ 'ssl.key.password': text, 'broker.rack': text })
+    expect(plan(variables, files).warnings).toEqual([])
+  })
+})
+
+describe('a broker with ZooKeeper', () => {
+  const SECOND = {
+    KAFKA_BROKER_ID: '2',
+    KAFKA_ZOOKEEPER_CONNECT: 'zk:2181',
+    KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://k2:19092',
+  }
+  const WARNED = [expect.stringMatching(/a cluster of its own.*QUORUM_VOTERS/)]
+
+  test('ends if it is the second of several, unless it has data', () => {
+    expect(() => plan(SECOND)).toThrow(/Broker 2 at k2 .*QUORUM_VOTERS/)
+    expect(plan(SECOND, { '/var/lib/kafka/data/metadata.db': '' }).warnings).toEqual(WARNED)
+  })
+
+  test.each([
+    { KAFKA_BROKER_ID: '1', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://k1:19092' },
+    { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:9092' },
+    { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://10.0.0.2:9092' },
+    { KAFKA_ZOOKEEPER_CONNECT: 'zk-2:2181' },
+    { KAFKA_ZOOKEEPER_CONNECT: 'zk:2181/second' },
+    { KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '1' },
+    { ...CONFLUENT, KAFKA_MIN_INSYNC_REPLICAS: '2' },
+  ])('starts with a warning if it may be alone: %j', (variables) => {
+    expect(plan({ ...SECOND, ...variables }).warnings).toEqual(WARNED)
+  })
+
+  test('gives no warning if it is the first and asks for one replica', () => {
+    expect(plan(CONFLUENT).warnings).toEqual([])
+  })
+})
+
+test.each<[string, Variables, object]>([
+  ['port 9092 of one broker', APACHE, { PLAINTEXT: 'localhost:9092' }],
+  ['the listener for brokers in a cluster', { ...APACHE, ...THREE }, { PLAINTEXT: 'localhost:19092' }],
+  ['no port that only the host has', { KAFKA_ADVERTISED_PORT: '5000' }, { PLAINTEXT: 'localhost:29092' }],
+  [
+    'a listener for each protocol',
+    { KAFKA_LISTENERS: 'SASL_PLAINTEXT://:9092,PLAINTEXT://k2:9095' },
+    { SASL_PLAINTEXT: 'localhost:9092', PLAINTEXT: 'k2:9095' },
+  ],
+])('tools with --zookeeper get %s', (_name, variables, addresses) => {
+  expect(addressesForTools(loadConfig(settings(variables)))).toEqual(addresses)
 })
 
 describe('the quorum', () => {

@@ -7,6 +7,7 @@ import { execa } from 'execa'
 import { parse } from 'yaml'
 
 import { Cluster, type ClusterOptions } from '../../client/cluster.ts'
+import { addressesFileOf } from '../../container/addresses.ts'
 import { readyFileOf } from '../../container/machine.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { waitUntil } from '../support/wait-until.ts'
@@ -88,12 +89,13 @@ export class StandIn {
   }
 
   /** Runs a program of container/. */
-  node(program: string) {
+  node(program: string, args = [this.root]) {
     const env = {
       NODE_COMPILE_CACHE: path.join(CHECKOUT, 'node_modules/.cache/brokerkit-container'),
+      BROKERKIT_ADDRESSES_FILE: addressesFileOf(this.root),
       ...this.#env,
     }
-    return execa(process.execPath, [path.join(CHECKOUT, 'container', program), this.root], {
+    return execa(process.execPath, [path.join(CHECKOUT, 'container', program), ...args], {
       env,
       reject: false,
       all: true,
@@ -111,7 +113,7 @@ export class StandIn {
     started.all.on('data', (chunk: Buffer) => (this.output += chunk.toString()))
     const isReady = (): boolean => {
       if (started.exitCode !== null) throw new Error(`the container has ended: ${this.output}`)
-      return /broker started|starting a member/.test(this.output) && existsSync(readyFileOf(this.root))
+      return this.output.includes('Kafka Server started') && existsSync(readyFileOf(this.root))
     }
     await waitUntil(isReady, 'the container is ready', START_TIMEOUT_MS)
   }
