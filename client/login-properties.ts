@@ -1,7 +1,7 @@
 /** Turns Java's `sasl.*` settings into the client's login. */
 import { ConfigError } from '../common/properties/config-error.ts'
 import type { Environment } from '../common/properties/config-providers.ts'
-import { type LoginModule, modulesInFile, parseJaas } from '../common/security/jaas.ts'
+import { filledOptions, type LoginModule, modulesInFile, parseJaas } from '../common/security/jaas.ts'
 import type { ConnectionSettings } from './connection.ts'
 import type { ClientProperties } from './properties.ts'
 
@@ -21,10 +21,8 @@ export async function loginOf(
   environment: Environment,
 ): Promise<ConnectionSettings['login']> {
   const mechanism = mechanismOf(properties)
-  const [place, modules] = modulesOf(properties, environment)
   const className = `org.apache.kafka.common.security.${MODULES[mechanism]}`
-  // Java's clients take the options of the first module, whatever its class.
-  const options = (modules.find((module) => module.className === className) ?? modules[0])?.options
+  const [place, options] = optionsOf(className, properties, environment['KAFKA_OPTS'] ?? '')
   if (mechanism === 'OAUTHBEARER')
     return (await import('./oauth/properties.ts')).bearerLoginOf(
       properties,
@@ -49,13 +47,16 @@ function mechanismOf(properties: ClientProperties): Mechanism {
   return properties.choice('sasl.mechanism', MECHANISMS)!
 }
 
-/** Also returns where the modules come from, for messages. */
-function modulesOf(properties: ClientProperties, environment: Environment): [string, LoginModule[]] {
+/** Also returns where the options come from, for messages. */
+function optionsOf(
+  className: string,
+  properties: ClientProperties,
+  kafkaOpts: string,
+): [string, LoginModule['options'] | undefined] {
   const text = properties.text('sasl.jaas.config')
-  if (text) return ['sasl.jaas.config', parseJaas(text, 'sasl.jaas.config')]
-  const modules = modulesInFile(environment['KAFKA_OPTS'] ?? '', ['KafkaClient'])
-  return [
-    modules.length > 0 ? 'The section KafkaClient of the JAAS file in KAFKA_OPTS' : 'sasl.jaas.config',
-    modules,
-  ]
+  const modules = text ? parseJaas(text, 'sasl.jaas.config') : modulesInFile(kafkaOpts, ['KafkaClient'])
+  // Java's clients take the options of the first module, whatever its class.
+  const module = modules.find((one) => one.className === className) ?? modules[0]
+  if (text || module === undefined) return ['sasl.jaas.config', module?.options]
+  return ['The section KafkaClient of the JAAS file in KAFKA_OPTS', filledOptions(module, kafkaOpts)]
 }

@@ -2074,9 +2074,38 @@ var init_tls_properties = __esm({
   }
 });
 
+// builtin:node:os
+var require_node_os = __commonJS({
+  "builtin:node:os"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:os");
+  }
+});
+
+// common/properties/system-properties.ts
+function systemProperty(kafkaOpts, name) {
+  const given2 = [...kafkaOpts.matchAll(OPTION)].findLast((option) => option[1] === name);
+  return given2?.[2] ?? BUILT_IN.get(name)?.();
+}
+var import_node_os, OPTION, BUILT_IN;
+var init_system_properties = __esm({
+  "common/properties/system-properties.ts"() {
+    "use strict";
+    init_node_20();
+    import_node_os = __toESM(require_node_os(), 1);
+    OPTION = /(?<!\S)["']?-D([^\s=]+)=?(\S*)/g;
+    BUILT_IN = /* @__PURE__ */ new Map([
+      ["file.separator", () => "/"],
+      ["user.dir", () => process.cwd()],
+      ["user.home", import_node_os.homedir],
+      ["user.name", () => (0, import_node_os.userInfo)().username]
+    ]);
+  }
+});
+
 // common/security/jaas.ts
 function modulesInFile(kafkaOpts, wanted) {
-  const file = FILE_OPTION.exec(kafkaOpts)?.[1];
+  const file = FILE.exec(systemProperty(kafkaOpts, "java.security.auth.login.config") ?? "")?.[1];
   if (file === void 0) return [];
   let text;
   try {
@@ -2086,6 +2115,21 @@ function modulesInFile(kafkaOpts, wanted) {
   }
   const sections = groupBy(parseJaas(text, file), ({ section }) => section);
   return wanted.map((name) => sections.get(name)).find(Boolean) ?? [];
+}
+function filledOptions({ section, options }, kafkaOpts) {
+  const fill = (option, text) => {
+    const refuse = (problem) => {
+      throw new ConfigError(
+        `KAFKA_OPTS: ${option} in the section ${section} of the JAAS file has a placeholder \${NAME} ${problem}. Add -DNAME=VALUE to KAFKA_OPTS. If it is no placeholder, write \${dollar} for its $, and add -Ddollar=$`
+      );
+    };
+    const value = text.replaceAll(PLACEHOLDER, (all, name) => {
+      if (name === void 0) return all;
+      return name === "/" ? name : systemProperty(kafkaOpts, name) ?? refuse("without a value");
+    });
+    return value === "" && text !== "" ? refuse("with an empty value") : value;
+  };
+  return new Map(Array.from(options, ([option, text]) => [option, fill(option, text)]));
 }
 function parseJaas(source, place) {
   let position = 0;
@@ -2106,7 +2150,7 @@ function parseJaas(source, place) {
   };
   const text = (what) => {
     const [, double, single, word] = expect(TEXT, what);
-    return word ?? (double ?? single).replaceAll(/\\(.)/g, (_all, letter) => ESCAPES[letter] ?? letter);
+    return word ?? unescaped(double ?? single);
   };
   const module2 = (section, className) => {
     expect(FLAG, "the word required");
@@ -2122,24 +2166,34 @@ function parseJaas(source, place) {
   while (!take(/$/y)) {
     const name = text("the name of a login module");
     if (take(/\{/y)) {
-      while (!take(/\}\s*;?/y)) modules.push(module2(name, text("a login module or a closing brace")));
+      while (!take(/\}/y)) modules.push(module2(name, text("a login module or a closing brace")));
+      take(/;/y);
     } else {
       modules.push(module2("", name));
     }
   }
   return modules;
 }
-var import_node_fs2, FILE_OPTION, SPACE, TEXT, FLAG, ESCAPES;
+function unescaped(text) {
+  return text.replaceAll(
+    ESCAPE,
+    (_all, octal, letter) => octal === void 0 ? ESCAPES[letter] ?? letter : String.fromCharCode(Number.parseInt(octal, 8))
+  );
+}
+var import_node_fs2, FILE, PLACEHOLDER, SPACE, TEXT, ESCAPE, FLAG, ESCAPES;
 var init_jaas = __esm({
   "common/security/jaas.ts"() {
     "use strict";
     init_node_20();
     import_node_fs2 = __toESM(require_node_fs(), 1);
     init_config_error();
+    init_system_properties();
     init_text_file();
-    FILE_OPTION = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/;
-    SPACE = /(?:\s|\/\/.*|\/\*[^]*?\*\/)*/y;
-    TEXT = /"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|([^\s"'=;{}/]+)/y;
+    FILE = /^=?["']?(?:file:)?([^"']+)/;
+    PLACEHOLDER = /\$\{\{.*?(?:\}\}|$)|\$\{([^}]*)\}/gs;
+    SPACE = /(?:\s|\/\/.*|\/\*[^]*?\*\/|(?<!\S)\/(?!\*).*)*/y;
+    TEXT = /"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|([^\s"'=;{}/]+)/sy;
+    ESCAPE = /\\(?:([0-3][0-7]{2}|[0-7]{1,2})|(.))/gs;
     FLAG = /(?:required|requisite|sufficient|optional)\b/iy;
     ESCAPES = {
       a: "\x07",
@@ -2370,9 +2424,8 @@ __export(login_properties_exports, {
 });
 async function loginOf(properties, environment) {
   const mechanism = mechanismOf(properties);
-  const [place, modules] = modulesOf(properties, environment);
   const className = `org.apache.kafka.common.security.${MODULES[mechanism]}`;
-  const options = (modules.find((module2) => module2.className === className) ?? modules[0])?.options;
+  const [place, options] = optionsOf(className, properties, environment["KAFKA_OPTS"] ?? "");
   if (mechanism === "OAUTHBEARER")
     return (await Promise.resolve().then(() => (init_properties(), properties_exports))).bearerLoginOf(
       properties,
@@ -2395,14 +2448,12 @@ function mechanismOf(properties) {
     throw new ConfigError(`sasl.mechanism=GSSAPI is Kerberos, which this client does not have. ${advice}`);
   return properties.choice("sasl.mechanism", MECHANISMS);
 }
-function modulesOf(properties, environment) {
+function optionsOf(className, properties, kafkaOpts) {
   const text = properties.text("sasl.jaas.config");
-  if (text) return ["sasl.jaas.config", parseJaas(text, "sasl.jaas.config")];
-  const modules = modulesInFile(environment["KAFKA_OPTS"] ?? "", ["KafkaClient"]);
-  return [
-    modules.length > 0 ? "The section KafkaClient of the JAAS file in KAFKA_OPTS" : "sasl.jaas.config",
-    modules
-  ];
+  const modules = text ? parseJaas(text, "sasl.jaas.config") : modulesInFile(kafkaOpts, ["KafkaClient"]);
+  const module2 = modules.find((one) => one.className === className) ?? modules[0];
+  if (text || module2 === void 0) return ["sasl.jaas.config", module2?.options];
+  return ["The section KafkaClient of the JAAS file in KAFKA_OPTS", filledOptions(module2, kafkaOpts)];
 }
 var MODULES, MECHANISMS;
 var init_login_properties = __esm({

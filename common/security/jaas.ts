@@ -8,6 +8,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { ConfigError } from '../properties/config-error.ts'
+import { systemProperty } from '../properties/system-properties.ts'
 import { decodeText } from '../runtime/text-file.ts'
 
 export interface LoginModule {
@@ -17,9 +18,13 @@ export interface LoginModule {
   readonly options: ReadonlyMap<string, string>
 }
 
-const FILE_OPTION = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/
-const SPACE = /(?:\s|\/\/.*|\/\*[^]*?\*\/)*/y
-const TEXT = /"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|([^\s"'=;{}/]+)/y
+const FILE = /^=?["']?(?:file:)?([^"']+)/
+/** Java leaves `${{…}}` as it is. */
+const PLACEHOLDER = /\$\{\{.*?(?:\}\}|$)|\$\{([^}]*)\}/gs
+/** Java also takes one slash as the start of a comment. Here it needs a blank before it, so that `a=b/c` is an error. */
+const SPACE = /(?:\s|\/\/.*|\/\*[^]*?\*\/|(?<!\S)\/(?!\*).*)*/y
+const TEXT = /"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|([^\s"'=;{}/]+)/sy
+const ESCAPE = /\\(?:([0-3][0-7]{2}|[0-7]{1,2})|(.))/gs
 const FLAG = /(?:required|requisite|sufficient|optional)\b/iy
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\x07',
@@ -33,7 +38,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 
 /** The modules of the first of the sections `wanted` that the file has. Throws a ConfigError. */
 export function modulesInFile(kafkaOpts: string, wanted: readonly string[]): LoginModule[] {
-  const file = FILE_OPTION.exec(kafkaOpts)?.[1]
+  const file = FILE.exec(systemProperty(kafkaOpts, 'java.security.auth.login.config') ?? '')?.[1]
   if (file === undefined) return []
   let text: string
   try {
@@ -43,6 +48,27 @@ export function modulesInFile(kafkaOpts: string, wanted: readonly string[]): Log
   }
   const sections = Map.groupBy(parseJaas(text, file), ({ section }) => section)
   return wanted.map((name) => sections.get(name)).find(Boolean) ?? []
+}
+
+/**
+ * The options of a module from the JAAS file, with the system property for each `${name}`. Java does not do this for
+ * `sasl.jaas.config`. Throws a ConfigError, because a placeholder must never become a password.
+ */
+export function filledOptions({ section, options }: LoginModule, kafkaOpts: string): Map<string, string> {
+  const fill = (option: string, text: string): string => {
+    const refuse = (problem: string): never => {
+      throw new ConfigError(
+        `KAFKA_OPTS: ${option} in the section ${section} of the JAAS file has a placeholder \${NAME} ${problem}. ` +
+          'Add -DNAME=VALUE to KAFKA_OPTS. If it is no placeholder, write ${dollar} for its $, and add -Ddollar=$',
+      )
+    }
+    const value = text.replaceAll(PLACEHOLDER, (all, name: string | undefined) => {
+      if (name === undefined) return all
+      return name === '/' ? name : (systemProperty(kafkaOpts, name) ?? refuse('without a value'))
+    })
+    return value === '' && text !== '' ? refuse('with an empty value') : value
+  }
+  return new Map(Array.from(options, ([option, text]) => [option, fill(option, text)]))
 }
 
 /** `place` is for error messages. */
@@ -65,9 +91,7 @@ export function parseJaas(source: string, place: string): LoginModule[] {
   }
   const text = (what: string): string => {
     const [, double, single, word] = expect(TEXT, what)
-    return (
-      word ?? (double ?? single!).replaceAll(/\\(.)/g, (_all, letter: string) => ESCAPES[letter] ?? letter)
-    )
+    return word ?? unescaped(double ?? single!)
   }
   const module = (section: string, className: string): LoginModule => {
     expect(FLAG, 'the word required')
@@ -84,10 +108,17 @@ export function parseJaas(source: string, place: string): LoginModule[] {
   while (!take(/$/y)) {
     const name = text('the name of a login module')
     if (take(/\{/y)) {
-      while (!take(/\}\s*;?/y)) modules.push(module(name, text('a login module or a closing brace')))
+      while (!take(/\}/y)) modules.push(module(name, text('a login module or a closing brace')))
+      take(/;/y)
     } else {
       modules.push(module('', name))
     }
   }
   return modules
+}
+
+function unescaped(text: string): string {
+  return text.replaceAll(ESCAPE, (_all, octal: string | undefined, letter: string) =>
+    octal === undefined ? (ESCAPES[letter] ?? letter) : String.fromCharCode(Number.parseInt(octal, 8)),
+  )
 }

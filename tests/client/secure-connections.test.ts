@@ -175,6 +175,18 @@ describe('logins', () => {
     expect(await userAt('SECURE', settings, { KAFKA_OPTS })).toBe('User:alice')
   })
 
+  test('KAFKA_OPTS fills the placeholders of the JAAS file', async () => {
+    const file = fileWith(`KafkaClient { ${jaas('username="alice" password="${pw}"')} };`)
+    const userWith = (option: string): Promise<string> =>
+      userAt(
+        'SECURE',
+        { ...login('PLAIN', ''), 'sasl.jaas.config': '' },
+        { KAFKA_OPTS: `-Djava.security.auth.login.config=${file} ${option}` },
+      )
+    expect(await userWith(`-Dpw=${PASSWORD}`)).toBe('User:alice')
+    await expect(userWith('')).rejects.toThrow('password in the section KafkaClient')
+  })
+
   test('a delegation token, until it is expired', async () => {
     const tokens = async (args: string): Promise<string> =>
       (await runWith('SECURE', login('PLAIN', ALICE), `kafka-delegation-tokens ${args}`)).stdout

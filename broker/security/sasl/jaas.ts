@@ -1,10 +1,10 @@
 /** Finds the login module of a listener, where Kafka's brokers have their users and their own password. */
-import { modulesInFile, parseJaas } from '../../../common/security/jaas.ts'
+import { filledOptions, modulesInFile, parseJaas } from '../../../common/security/jaas.ts'
 import type { Config } from '../../config/config.ts'
 
 export * from '../../../common/security/jaas.ts'
 
-/** The options for PLAIN or SCRAM on a listener. Throws a ConfigError. */
+/** The options for PLAIN or SCRAM on a listener. If several modules have an option, the first counts. Throws a ConfigError. */
 export function jaasOptions(
   config: Config,
   listener: string,
@@ -17,5 +17,8 @@ export function jaasOptions(
       ? modulesInFile(kafkaOpts, [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer'])
       : parseJaas(text, `sasl.jaas.config of listener ${listener}`)
   const wanted = mechanism === 'PLAIN' ? 'PlainLoginModule' : 'ScramLoginModule'
-  return modules.find(({ className }) => className.endsWith(wanted))?.options ?? new Map()
+  const options = modules
+    .filter(({ className }) => className.endsWith(wanted))
+    .flatMap((module) => Array.from(text === null ? filledOptions(module, kafkaOpts) : module.options))
+  return new Map(options.toReversed())
 }

@@ -82,10 +82,17 @@ export class SaslSettings {
 
   /** A listener with its own list of users takes the cluster's users only if SCRAM would let them in anyway. */
   #plain(listener: string): Step {
-    const { config } = this.#options
+    const { config, logger } = this.#options
     const listed = new Map<string, string>()
     for (const [option, password] of jaasOptions(config, listener, 'PLAIN'))
       if (option.startsWith(JAAS_USER)) listed.set(option.slice(JAAS_USER.length), password)
+    const users = [...listed].filter(([, password]) => /^\$\{.+\}$/.test(password)).map(([user]) => user)
+    if (users.length > 0) {
+      logger.warn(
+        { listener, users, advice: 'in sasl.jaas.config, write ${env:NAME} and set config.providers' },
+        'a password looks like a placeholder, and counts as it is written',
+      )
+    }
     const hasScram = config.ofListener(listener).get('sasl.enabled.mechanisms').some(isScramMechanism)
     return this.#passwords.plain(listed, listed.size > 0 && !hasScram)
   }

@@ -3,12 +3,13 @@ import type { Credentials } from '../../../../broker/metadata/security-keys.ts'
 import { ShardedMap } from '../../../../broker/metadata/sharded-map.ts'
 import { atOnce } from '../../../../common/protocol/steps.ts'
 import { systemClock as clock } from '../../../../common/runtime/clock.ts'
-import { silentLogger as logger } from '../../../../common/runtime/logger.ts'
+import { silentLogger } from '../../../../common/runtime/logger.ts'
 import { AuditLog } from '../../../../broker/security/audit.ts'
 import { credentialFrom, saltPassword } from '../../../../broker/security/credentials.ts'
 import type { LoginRules } from '../../../../broker/security/sasl/login.ts'
 import { SaslSettings } from '../../../../broker/security/sasl/settings.ts'
 import { ADMIN, saslSettings } from '../../../support/logins.ts'
+import { recordingLogger } from '../../../support/recording-logger.ts'
 import { TestCluster } from '../../../support/start-cluster.ts'
 import { waitUntil } from '../../../support/wait-until.ts'
 import { WireClient } from '../../../support/wire-client.ts'
@@ -16,7 +17,7 @@ import { WireClient } from '../../../support/wire-client.ts'
 const { signal } = new AbortController()
 
 /** The cluster has the user alice with the password pw. */
-async function rulesWith(settings: Record<string, string>): Promise<LoginRules> {
+async function rulesWith(settings: Record<string, string>, logger = silentLogger): Promise<LoginRules> {
   const config = loadConfig({
     'node.id': '1',
     'quorum.connect': 'embedded:/unused',
@@ -69,6 +70,13 @@ test("a listener with only PLAIN and its own users does not take the cluster's u
   }
   await expect(logIn('PLAIN')).rejects.toThrow('unknown user')
   expect(await logIn('PLAIN,SCRAM-SHA-256')).toHaveProperty('proof')
+})
+
+test('a placeholder in sasl.jaas.config gets a warning that names only the user', async () => {
+  const { logger, lines } = recordingLogger()
+  await rulesWith(saslSettings({ shop: '${hush}' }), logger)
+  expect(lines).toMatchObject([{ fields: { users: ['shop'] } }])
+  expect(JSON.stringify(lines)).not.toContain('hush')
 })
 
 test('brokers of a new cluster replicate over SCRAM, and log in again on their connections', async () => {
