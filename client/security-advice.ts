@@ -1,6 +1,7 @@
 /** What to change when TLS or a login fails. The advice names the settings of Kafka's Java clients. */
 import { KafkaError } from '../common/protocol/errors.ts'
 import type { ClientLogin } from '../common/security/log-in.ts'
+import { STRONG_ENOUGH, TOO_WEAK } from '../common/security/weak-keys.ts'
 import { TlsError } from './errors.ts'
 
 /** A broker that expects something else just closes the connection. These are the likely reasons at each step. */
@@ -16,8 +17,12 @@ export const HINTS = {
   },
 } as const
 
-/** The advice for each code of Node's errors. The first row that fits counts. */
+/** The advice for each code or reason of Node's errors. The first row that fits counts. */
 const TLS_ADVICE: readonly (readonly [RegExp, string])[] = [
+  [
+    /ALERT_UNSUPPORTED_CERTIFICATE/,
+    'Set ssl.keystore.location to a certificate with the extended key usage clientAuth.',
+  ],
   [
     /ALERT_(CERTIFICATE_|BAD_CERTIFICATE|UNKNOWN_CA)/,
     "Set ssl.keystore.location to a valid client's certificate that the broker trusts.",
@@ -43,12 +48,16 @@ const TLS_ADVICE: readonly (readonly [RegExp, string])[] = [
     /SELF_SIGNED|UNABLE_TO_|CERT_SIGNATURE|UNTRUSTED/,
     "Set ssl.truststore.location to the authority that has signed the broker's certificate.",
   ],
+  [
+    TOO_WEAK,
+    `Give the broker a new certificate: ${STRONG_ENOUGH}. Until then, see "Older keys and certificates" in docs/security/tls.md.`,
+  ],
 ]
 
 export function tlsFailure(address: string, code: string, message: string): TlsError {
   // Node's advice about its own options does not apply here.
   const reason = /SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message.replace(/; if the root CA.*/s, '')
-  const advice = TLS_ADVICE.find(([codes]) => codes.test(code))?.[1] ?? ''
+  const advice = TLS_ADVICE.find(([codes]) => codes.test(code) || codes.test(reason))?.[1] ?? ''
   return new TlsError(`The TLS handshake with ${address} failed: ${reason.trim()}. ${advice}`.trim())
 }
 

@@ -10,6 +10,7 @@ import { ConfigError } from '../common/properties/config-error.ts'
 import type { Environment } from '../common/properties/config-providers.ts'
 import { KEY_EXCHANGE, openSslName } from '../common/security/ciphers.ts'
 import { readKeystore, readTruststore, type StoreSettings } from '../common/security/keystores.ts'
+import { whyRefused } from '../common/security/weak-keys.ts'
 import type { ClientProperties } from './properties.ts'
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
@@ -60,7 +61,7 @@ function contextOf(options: SecureContextOptions): ReturnType<typeof createSecur
   try {
     return createSecureContext(options)
   } catch (error) {
-    throw new ConfigError(`OpenSSL refuses the keystore or the truststore: ${(error as Error).message}`)
+    throw new ConfigError(`OpenSSL refuses the keystore or the truststore: ${whyRefused(error as Error)}`)
   }
 }
 

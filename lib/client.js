@@ -1149,6 +1149,20 @@ var require_node_net = __commonJS({
   }
 });
 
+// common/security/weak-keys.ts
+function whyRefused({ message }) {
+  return TOO_WEAK.test(message) ? `${message}; issue a new certificate: ${STRONG_ENOUGH}` : message;
+}
+var TOO_WEAK, STRONG_ENOUGH;
+var init_weak_keys = __esm({
+  "common/security/weak-keys.ts"() {
+    "use strict";
+    init_node_20();
+    TOO_WEAK = /too weak|(ee|ca) key too small/i;
+    STRONG_ENOUGH = "a certificate and its authorities need EC keys or RSA keys of at least 2048 bits, and signatures with SHA-256 or better";
+  }
+});
+
 // builtin:node:tls
 var require_node_tls = __commonJS({
   "builtin:node:tls"(exports2, module2) {
@@ -1787,7 +1801,7 @@ function nameOf(algorithm) {
 }
 function unknown(algorithm) {
   return new ConfigError(
-    `it uses the unknown algorithm ${algorithm.at(0).oid.slice(0, 40)}; convert it to PEM with openssl pkcs12`
+    `it uses the unknown algorithm ${algorithm.at(0).oid.slice(0, 40)}; convert it to PEM with openssl pkcs12 -legacy -in FILE`
   );
 }
 function iterationsOf(value) {
@@ -1944,10 +1958,20 @@ function readPem(text) {
     `-----END ${block.label}-----`
   ];
   return {
-    openKey: key && ((passphrase) => (0, import_node_crypto4.createPrivateKey)({ key: key.join("\n"), passphrase })),
+    openKey: key && ((passphrase) => openPemKey(key.join("\n"), passphrase)),
     certificates,
     trusted: certificates
   };
+}
+function openPemKey(key, passphrase) {
+  try {
+    return (0, import_node_crypto4.createPrivateKey)({ key, passphrase });
+  } catch (error) {
+    if (error.code !== "ERR_OSSL_EVP_UNSUPPORTED") throw error;
+    throw new ConfigError(
+      "its private key is encrypted with an old cipher, such as DES, RC2 or RC4; replace the key with the output of openssl pkcs8 -topk8 -v2 aes256 -provider legacy -provider default -in FILE"
+    );
+  }
 }
 async function parseAll(certificates) {
   const parsed = [];
@@ -2032,7 +2056,7 @@ function contextOf(options) {
   try {
     return (0, import_node_tls2.createSecureContext)(options);
   } catch (error) {
-    throw new ConfigError(`OpenSSL refuses the keystore or the truststore: ${error.message}`);
+    throw new ConfigError(`OpenSSL refuses the keystore or the truststore: ${whyRefused(error)}`);
   }
 }
 function versionsAndCiphersOf(properties) {
@@ -2066,6 +2090,7 @@ var init_tls_properties = __esm({
     init_config_error();
     init_ciphers();
     init_keystores();
+    init_weak_keys();
     VERSIONS = ["TLSv1.2", "TLSv1.3"];
     JVM_OPTIONS = {
       "ssl.truststore.location": /-Djavax\.net\.ssl\.trustStore=["']?([^\s"']+)/,
@@ -2926,6 +2951,7 @@ var ResponseReader = class {
 // client/security-advice.ts
 init_node_20();
 init_errors();
+init_weak_keys();
 var HINTS = {
   needsTls: " If the broker expects TLS, set security.protocol=SSL or SASL_SSL.",
   needsPlainText: " If the broker expects plain text, set security.protocol=PLAINTEXT or SASL_PLAINTEXT.",
@@ -2936,6 +2962,10 @@ var HINTS = {
   }
 };
 var TLS_ADVICE = [
+  [
+    /ALERT_UNSUPPORTED_CERTIFICATE/,
+    "Set ssl.keystore.location to a certificate with the extended key usage clientAuth."
+  ],
   [
     /ALERT_(CERTIFICATE_|BAD_CERTIFICATE|UNKNOWN_CA)/,
     "Set ssl.keystore.location to a valid client's certificate that the broker trusts."
@@ -2960,11 +2990,15 @@ var TLS_ADVICE = [
   [
     /SELF_SIGNED|UNABLE_TO_|CERT_SIGNATURE|UNTRUSTED/,
     "Set ssl.truststore.location to the authority that has signed the broker's certificate."
+  ],
+  [
+    TOO_WEAK,
+    `Give the broker a new certificate: ${STRONG_ENOUGH}. Until then, see "Older keys and certificates" in docs/security/tls.md.`
   ]
 ];
 function tlsFailure(address, code, message) {
   const reason = /SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message.replace(/; if the root CA.*/s, "");
-  const advice = TLS_ADVICE.find(([codes]) => codes.test(code))?.[1] ?? "";
+  const advice = TLS_ADVICE.find(([codes]) => codes.test(code) || codes.test(reason))?.[1] ?? "";
   return new TlsError(`The TLS handshake with ${address} failed: ${reason.trim()}. ${advice}`.trim());
 }
 function loginFailure(error, address, login) {

@@ -219,7 +219,7 @@ function nameOf(algorithm: Der): string {
 
 function unknown(algorithm: Der): ConfigError {
   return new ConfigError(
-    `it uses the unknown algorithm ${algorithm.at(0).oid.slice(0, 40)}; convert it to PEM with openssl pkcs12`,
+    `it uses the unknown algorithm ${algorithm.at(0).oid.slice(0, 40)}; convert it to PEM with openssl pkcs12 -legacy -in FILE`,
   )
 }
 

@@ -147,9 +147,21 @@ function readPem(text: string): Store {
     `-----END ${block.label}-----`,
   ]
   return {
-    openKey: key && ((passphrase) => createPrivateKey({ key: key.join('\n'), passphrase })),
+    openKey: key && ((passphrase) => openPemKey(key.join('\n'), passphrase)),
     certificates,
     trusted: certificates,
+  }
+}
+
+function openPemKey(key: string, passphrase: string): KeyObject {
+  try {
+    return createPrivateKey({ key, passphrase })
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_OSSL_EVP_UNSUPPORTED') throw error
+    throw new ConfigError(
+      'its private key is encrypted with an old cipher, such as DES, RC2 or RC4; replace the key with the output of ' +
+        'openssl pkcs8 -topk8 -v2 aes256 -provider legacy -provider default -in FILE',
+    )
   }
 }
 

@@ -16,6 +16,8 @@ import { ConfigError } from '../../../common/properties/config-error.ts'
 import type { ListenerConfig } from '../../config/listeners.ts'
 import type { TlsInfo } from '../../../common/protocol/connection-info.ts'
 import { cipherOptions } from '../../../common/security/ciphers.ts'
+import { whyRefused } from '../../../common/security/weak-keys.ts'
+import { sendAlert } from './alert.ts'
 import { HandshakeError, problemOf } from './problems.ts'
 import { type Keystore, readKeystore, readTruststore } from '../../../common/security/keystores.ts'
 
@@ -84,7 +86,7 @@ export class TlsContext {
         secureOptions: constants.SSL_OP_NO_RENEGOTIATION | (isMutual ? constants.SSL_OP_NO_TICKET : 0),
       })
     } catch (error) {
-      throw new ConfigError(`OpenSSL refuses the keystore of listener ${name}: ${(error as Error).message}`)
+      throw new ConfigError(`OpenSSL refuses the keystore of listener ${name}: ${whyRefused(error as Error)}`)
     }
   }
 
@@ -105,7 +107,11 @@ export class TlsContext {
       report = undefined
       first?.(result)
     }
-    socket.once('secure', () => settle(this.#verify(socket)))
+    socket.once('secure', () => {
+      const result = this.#verify(socket)
+      if (result instanceof HandshakeError) sendAlert(socket, result.problem)
+      settle(result)
+    })
     socket.once('end', () => settle(new HandshakeError('hung up')))
     // This event also brings the errors after the handshake, which would leave the socket open.
     socket.on('_tlsError', (error: Error) => {

@@ -1,5 +1,6 @@
 /** Explains why a client's TLS handshake has failed, and what to do. */
 import type { X509Certificate } from 'node:crypto'
+import { STRONG_ENOUGH, TOO_WEAK } from '../../../common/security/weak-keys.ts'
 
 const REASONS = {
   'plain text': 'the client speaks PLAINTEXT; set its security.protocol to the protocol of this listener',
@@ -18,6 +19,7 @@ const REASONS = {
     "the client's certificate is of another authority; add that authority to the truststore",
   'wrong purpose':
     "the client's certificate is not meant for clients; issue it with the extended key usage clientAuth",
+  'too weak': `the client's certificate is too weak; issue a new one: ${STRONG_ENOUGH}`,
   'not a broker':
     'this listener accepts only brokers (inter.broker.certificate.name); use the port for clients',
   timeout: 'the client has not finished the handshake in time',
@@ -39,6 +41,7 @@ const CODES: readonly (readonly [RegExp, HandshakeProblem])[] = [
   [/CERT_NOT_YET_VALID/, 'not yet valid'],
   [/UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|SELF_SIGNED|CERT_SIGNATURE_FAILURE/, 'foreign authority'],
   [/INVALID_PURPOSE/, 'wrong purpose'],
+  [TOO_WEAK, 'too weak'],
 ]
 
 interface Details {
@@ -59,7 +62,7 @@ export class HandshakeError extends Error {
 }
 
 export function problemOf(error: NodeJS.ErrnoException, certificate?: X509Certificate): HandshakeError {
-  const code = error.code ?? error.message
+  const code = error.code === undefined || error.code === 'UNSPECIFIED' ? error.message : error.code
   return new HandshakeError(CODES.find(([codes]) => codes.test(code))?.[1] ?? 'other', { code, certificate })
 }
 

@@ -56,6 +56,14 @@ function pkcs12(options = '', password = PASSWORD): string {
   return 's.p12'
 }
 
+/** Runs the command in the error for this file. */
+async function convertedAsAdvised(file: string): Promise<string> {
+  const error = String(await chainIn(file).catch(String))
+  expect(error).toMatch(/openssl .* FILE$/)
+  const command = error.slice(error.lastIndexOf('openssl')).replace('FILE', file)
+  return run(`${command} -passin pass:${PASSWORD} -passout pass:${PASSWORD}`)
+}
+
 /** Damages the file at random, and returns the errors that do not name it, or that show its content. */
 async function badErrorsOf(file: string): Promise<unknown[]> {
   const original = readFileSync(at(file))
@@ -113,6 +121,18 @@ describe('PEM', () => {
     },
   )
 
+  test.each(['pkcs8 -topk8 -v1 PBE-MD5-DES', 'pkcs8 -topk8 -v1 PBE-SHA1-RC4-128', 'rsa -traditional -des'])(
+    'with a key of "openssl %s" is refused with a command that converts it',
+    async (command) => {
+      const old = run(
+        `openssl ${command} -provider legacy -provider default -in leaf.key -passout pass:${PASSWORD}`,
+      )
+      expect(await chainIn(fileWith((await convertedAsAdvised(fileWith(old))) + text('leaf.crt')))).toEqual([
+        'CN=leaf',
+      ])
+    },
+  )
+
   test("is inline without line breaks, and a listener's own key comes before the common file", async () => {
     const inline = {
       'listener.name.ssl.ssl.keystore.key': text('leaf.key').replaceAll('\n', ''),
@@ -157,6 +177,12 @@ describe('PKCS12 of openssl', () => {
   test.each(['', 'pässwörd€'])('has the password "%s"', async (password) => {
     for (const options of ['', '-legacy'])
       expect(await chainIn(pkcs12(options, password), { 'ssl.keystore.password': password })).toEqual(CHAIN)
+  })
+
+  test('with RC4 is refused with a command that converts it', async () => {
+    expect(
+      await chainIn(fileWith(await convertedAsAdvised(pkcs12('-legacy -keypbe PBE-SHA1-RC4-128')))),
+    ).toEqual(CHAIN)
   })
 
   test('may have values without a length', async () => {

@@ -1,6 +1,6 @@
 /** One TLS listener in this process, with real sockets and files, and a clock that the tests move. */
 import { once } from 'node:events'
-import { rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect as connectTcp, type Socket } from 'node:net'
 import { type Duplex, duplexPair } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -18,6 +18,7 @@ import type { BrokerRegistration } from '../../../../broker/metadata/image.ts'
 import { PeerWatch } from '../../../../broker/replication/failure-detector.ts'
 import { systemClock } from '../../../../common/runtime/clock.ts'
 import { BufferPool } from '../../../../common/runtime/buffer-pool.ts'
+import { Cluster } from '../../../../client/cluster.ts'
 import { kcat } from '../../../setup/kcat.ts'
 import { endingIn, testAuthority, type TestLeaf, tlsSettings } from '../../../support/certificates.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'
@@ -128,10 +129,12 @@ function ask(socket: Duplex): Promise<string> {
 }
 
 describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
+  const refused = maxVersion === 'TLSv1.2' ? expect.stringContaining('alert unknown ca') : 'closed'
+
   test.each([
     ['none', ['nameless', 'nameless', 'nameless']],
-    ['requested', ['CN=alice', 'nameless', 'closed']],
-    ['required', ['CN=alice', expect.stringMatching(/certificate required|handshake failure/), 'closed']],
+    ['requested', ['CN=alice', 'nameless', refused]],
+    ['required', ['CN=alice', expect.stringMatching(/certificate required|handshake failure/), refused]],
   ])(
     'ssl.client.auth=%s decides about a good, a missing and a foreign certificate',
     async (mode, answers) => {
@@ -172,7 +175,45 @@ test.each([
   expect(socket.getEphemeralKeyInfo()).toMatchObject({ name })
 })
 
+describe('a certificate that only Java finds strong enough', () => {
+  async function issued(...options: string[]): Promise<TestLeaf> {
+    const [issuer, keyFile] = [newPath('authority.pem'), newPath('key.pem')]
+    writeFileSync(issuer, authority.key + ca)
+    const { stdout } =
+      await execa`openssl req -x509 -nodes -subj /CN=old -CA ${issuer} -keyout ${keyFile} -newkey ${options}`
+    return { key: readFileSync(keyFile, 'utf8'), cert: stdout, ca }
+  }
+  const SHA1 = ['ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-sha1']
+
+  test.each([
+    ['digest algorithm too weak', SHA1],
+    ['key too weak', ['rsa:1024']],
+  ])('is refused from a client: %s', async (reason, options) => {
+    const server = await listen(MUTUAL)
+    await ask(server.secure({ ...(await issued(...options)), ciphers: 'DEFAULT@SECLEVEL=0' }))
+    expect(await server.line()).toMatchObject({ problem: 'too weak', code: expect.stringContaining(reason) })
+  })
+
+  test("is the broker's, and the start or our client says what it needs", async () => {
+    await expect(listen({}, await issued('rsa:1024'))).rejects.toThrow('at least 2048 bits')
+    const { address } = await listen({}, await issued(...SHA1))
+    const cluster = new Cluster({ bootstrap: [`${address.host}:${address.port}`], tls: { ca } })
+    cleanUps.push(() => cluster.close())
+    await expect(cluster.refresh([])).rejects.toThrow(/too weak.*SHA-256/)
+  })
+})
+
 describe('a failed handshake', () => {
+  test.each([
+    ['certificate expired', MUTUAL, endingIn(-1)],
+    ['unsupported certificate', MUTUAL, { uses: ['server'] }],
+    ['bad certificate', FOR_BROKERS, {}],
+  ] as const)('of TLS 1.2 ends with the alert "%s"', async (alert, settings, request) => {
+    const { secure } = await listen(settings)
+    const leaf = await authority.issue('web', request)
+    expect(await ask(secure({ ...leaf, maxVersion: 'TLSv1.2' }))).toContain(`alert ${alert}`)
+  })
+
   test.each<[string, ConnectionOptions, string]>([
     ['hung up', { ...alice, ca: foreign.certificate }, 'self-signed certificate'],
     ['no certificate', {}, 'certificate required'],
