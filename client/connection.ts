@@ -4,6 +4,7 @@
  * Requests leave in the order of the calls, also if they had to wait for a login. Several may be in flight. A connection
  * that has failed stays closed, and all its requests fail with the same error. `cluster.ts` then makes a new one.
  */
+import type { X509Certificate } from 'node:crypto'
 import { connect, isIP, type Socket } from 'node:net'
 import type { ConnectionOptions as TlsOptions } from 'node:tls'
 
@@ -17,7 +18,7 @@ import type { ClientLogin } from '../common/security/log-in.ts'
 import { type Address, addressText } from './address.ts'
 import { checked, ClosedError, TlsError } from './errors.ts'
 import { ResponseReader } from './response-reader.ts'
-import { HINTS, loginFailure, tlsFailure } from './security-advice.ts'
+import { HINTS, loginFailure, tlsFailure, withCertificate } from './security-advice.ts'
 
 export interface ConnectionSettings {
   readonly clientId: string
@@ -181,8 +182,13 @@ export class Connection {
       : connect(options)
     this.#socket = socket.setNoDelay().setKeepAlive(true, 60_000)
     if (secure) socket.on('connect', () => (this.#hint = HINTS.needsPlainText))
-    socket.on('error', (error: NodeJS.ErrnoException) => this.close(this.#socketError(socket, error)))
-    socket.on('close', () => this.close(this.#lost(`closed the connection.${this.#hint}`)))
+    // Keys exist only after the broker has spoken TLS.
+    if (secure) socket.once('keylog', () => (this.#hint = HINTS.needsCertificate))
+    const own = secure && socket instanceof secure.TLSSocket ? socket.getX509Certificate() : undefined
+    socket.on('error', (error: NodeJS.ErrnoException) => this.close(this.#socketError(socket, error, own)))
+    socket.on('close', () =>
+      this.close(this.#lost(`closed the connection.${withCertificate(this.#hint, own)}`)),
+    )
     return new Promise((resolve) => socket.once(secure ? 'secureConnect' : 'connect', resolve))
   }
 
@@ -278,14 +284,19 @@ export class Connection {
     )
   }
 
-  #socketError(socket: Socket, { code = '', message }: NodeJS.ErrnoException): KafkaError {
+  #socketError(
+    socket: Socket,
+    { code = '', message }: NodeJS.ErrnoException,
+    own?: X509Certificate,
+  ): KafkaError {
     const address = addressText(this.address)
     if (code === 'ECONNREFUSED') return new KafkaError('NETWORK_EXCEPTION', `Nothing listens at ${address}.`)
     if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
       return new KafkaError('NETWORK_EXCEPTION', `The host of ${address} has no address in DNS.`)
     if (code.startsWith('ERR_SSL_') || ('authorizationError' in socket && socket.authorizationError))
-      return tlsFailure(address, code, message)
-    if (code === 'ECONNRESET' || code === 'EPIPE') return this.#lost(`closed the connection.${this.#hint}`)
+      return tlsFailure(address, code, message, own)
+    if (code === 'ECONNRESET' || code === 'EPIPE')
+      return this.#lost(`closed the connection.${withCertificate(this.#hint, own)}`)
     return this.#lost(`cannot be reached: ${message || code}.${this.#hint}`)
   }
 

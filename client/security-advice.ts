@@ -1,4 +1,5 @@
 /** What to change when TLS or a login fails. The advice names the settings of Kafka's Java clients. */
+import type { X509Certificate } from 'node:crypto'
 import { KafkaError } from '../common/protocol/errors.ts'
 import type { ClientLogin } from '../common/security/log-in.ts'
 import { STRONG_ENOUGH, TOO_WEAK } from '../common/security/weak-keys.ts'
@@ -54,11 +55,20 @@ const TLS_ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
-export function tlsFailure(address: string, code: string, message: string): TlsError {
+/** Adds the client's certificate to advice about the keystore. Java picks one of several keys, and Node cannot. */
+export function withCertificate(advice: string, own: X509Certificate | undefined): string {
+  if (own === undefined || !advice.includes('ssl.keystore.location')) return advice
+  const names = `"${own.subject ?? ''}", issued by "${own.issuer}"`.replaceAll('\n', ', ')
+  return `${advice} The client uses the first key of its keystore: ${names}.`
+}
+
+export function tlsFailure(address: string, code: string, message: string, own?: X509Certificate): TlsError {
   // Node's advice about its own options does not apply here.
   const reason = /SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message.replace(/; if the root CA.*/s, '')
   const advice = TLS_ADVICE.find(([codes]) => codes.test(code) || codes.test(reason))?.[1] ?? ''
-  return new TlsError(`The TLS handshake with ${address} failed: ${reason.trim()}. ${advice}`.trim())
+  return new TlsError(
+    `The TLS handshake with ${address} failed: ${reason.trim()}. ${withCertificate(advice, own)}`.trim(),
+  )
 }
 
 /** Adds advice to the broker's refusal of a login. Returns other errors as they are. */

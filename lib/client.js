@@ -2996,10 +2996,17 @@ var TLS_ADVICE = [
     `Give the broker a new certificate: ${STRONG_ENOUGH}. Until then, see "Older keys and certificates" in docs/security/tls.md.`
   ]
 ];
-function tlsFailure(address, code, message) {
+function withCertificate(advice, own) {
+  if (own === void 0 || !advice.includes("ssl.keystore.location")) return advice;
+  const names = `"${own.subject ?? ""}", issued by "${own.issuer}"`.replaceAll("\n", ", ");
+  return `${advice} The client uses the first key of its keystore: ${names}.`;
+}
+function tlsFailure(address, code, message, own) {
   const reason = /SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message.replace(/; if the root CA.*/s, "");
   const advice = TLS_ADVICE.find(([codes]) => codes.test(code) || codes.test(reason))?.[1] ?? "";
-  return new TlsError(`The TLS handshake with ${address} failed: ${reason.trim()}. ${advice}`.trim());
+  return new TlsError(
+    `The TLS handshake with ${address} failed: ${reason.trim()}. ${withCertificate(advice, own)}`.trim()
+  );
 }
 function loginFailure(error, address, login) {
   if (!(error instanceof KafkaError)) return error;
@@ -3126,8 +3133,13 @@ var Connection = class {
     const socket = secure ? secure.connect({ ...options, ...(0, import_node_net.isIP)(host) === 0 && { servername: host }, ...tls }) : (0, import_node_net.connect)(options);
     this.#socket = socket.setNoDelay().setKeepAlive(true, 6e4);
     if (secure) socket.on("connect", () => this.#hint = HINTS.needsPlainText);
-    socket.on("error", (error) => this.close(this.#socketError(socket, error)));
-    socket.on("close", () => this.close(this.#lost(`closed the connection.${this.#hint}`)));
+    if (secure) socket.once("keylog", () => this.#hint = HINTS.needsCertificate);
+    const own = secure && socket instanceof secure.TLSSocket ? socket.getX509Certificate() : void 0;
+    socket.on("error", (error) => this.close(this.#socketError(socket, error, own)));
+    socket.on(
+      "close",
+      () => this.close(this.#lost(`closed the connection.${withCertificate(this.#hint, own)}`))
+    );
     return new Promise((resolve) => socket.once(secure ? "secureConnect" : "connect", resolve));
   }
   async #logIn() {
@@ -3204,14 +3216,15 @@ var Connection = class {
       Math.min(timeoutMs + throttledMs, MAX_TIMER_MS)
     );
   }
-  #socketError(socket, { code = "", message }) {
+  #socketError(socket, { code = "", message }, own) {
     const address = addressText(this.address);
     if (code === "ECONNREFUSED") return new KafkaError("NETWORK_EXCEPTION", `Nothing listens at ${address}.`);
     if (code === "ENOTFOUND" || code === "EAI_AGAIN")
       return new KafkaError("NETWORK_EXCEPTION", `The host of ${address} has no address in DNS.`);
     if (code.startsWith("ERR_SSL_") || "authorizationError" in socket && socket.authorizationError)
-      return tlsFailure(address, code, message);
-    if (code === "ECONNRESET" || code === "EPIPE") return this.#lost(`closed the connection.${this.#hint}`);
+      return tlsFailure(address, code, message, own);
+    if (code === "ECONNRESET" || code === "EPIPE")
+      return this.#lost(`closed the connection.${withCertificate(this.#hint, own)}`);
     return this.#lost(`cannot be reached: ${message || code}.${this.#hint}`);
   }
   #lost(problem) {

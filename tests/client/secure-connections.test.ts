@@ -531,7 +531,33 @@ describe('a mistake says what to change', () => {
       'security.protocol': 'SSL',
     }
     await expect((await clusterAt('MUTUAL', settings)).refresh([])).rejects.toThrow(
-      'et ssl.keystore.location',
+      /et ssl.keystore.location.* first key of its keystore: "CN=mallory", issued by "CN=stranger"/,
     )
+  })
+
+  test('a certificate for servers ends a tool with TLS 1.2 at once', async () => {
+    const leaf = await authority.issue('web', { uses: ['server'] })
+    const settings = { ...tlsSettings(leaf), 'security.protocol': 'SSL', 'ssl.enabled.protocols': 'TLSv1.2' }
+    expect((await runWith('MUTUAL', settings)).stderr).toMatch(
+      /SslAuthenticationException.*clientAuth.*CN=web/,
+    )
+  })
+
+  test('a server that has spoken TLS 1.2 and closes without an alert is not taken for plain text', async () => {
+    const silent = createServer({
+      ...server,
+      ca: stranger.certificate,
+      requestCert: true,
+      maxVersion: 'TLSv1.2',
+    })
+    await once(silent.listen(0, '127.0.0.1'), 'listening')
+    const bootstrap = [`127.0.0.1:${(silent.address() as AddressInfo).port}`]
+    clusters.push(new Cluster({ bootstrap, tls: client }))
+    await expect(
+      clusters
+        .at(-1)!
+        .refresh([])
+        .finally(() => silent.close()),
+    ).rejects.toThrow(/closed the connection.*set ssl.keystore.location/)
   })
 })
