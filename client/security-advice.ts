@@ -71,6 +71,9 @@ export function tlsFailure(address: string, code: string, message: string, own?:
   )
 }
 
+const OUTSIDE_ASCII =
+  ' Java reads characters outside ASCII in properties files differently. Write them like \\u00fc in the files of the broker and of all its clients.'
+
 /** Adds advice to the broker's refusal of a login. Returns other errors as they are. */
 export function loginFailure(error: unknown, address: string, login: ClientLogin): unknown {
   if (!(error instanceof KafkaError)) return error
@@ -88,5 +91,6 @@ export function loginFailure(error: unknown, address: string, login: ClientLogin
   const what = login.isToken
     ? 'that the token in sasl.jaas.config is still valid'
     : 'the username and the password in sasl.jaas.config'
-  return saying(`${reason}. Check ${what}.`)
+  const encoding = /\P{ASCII}/u.test(login.user + login.password) ? OUTSIDE_ASCII : ''
+  return saying(`${reason}. Check ${what}.${encoding}`)
 }

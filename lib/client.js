@@ -3008,6 +3008,7 @@ function tlsFailure(address, code, message, own) {
     `The TLS handshake with ${address} failed: ${reason.trim()}. ${withCertificate(advice, own)}`.trim()
   );
 }
+var OUTSIDE_ASCII = " Java reads characters outside ASCII in properties files differently. Write them like \\u00fc in the files of the broker and of all its clients.";
 function loginFailure(error, address, login) {
   if (!(error instanceof KafkaError)) return error;
   const saying = (text) => new KafkaError(error.error, text);
@@ -3022,7 +3023,8 @@ function loginFailure(error, address, login) {
   if (login.mechanism === "OAUTHBEARER")
     return saying(`${reason}. Check that the token is meant for this cluster.`);
   const what = login.isToken ? "that the token in sasl.jaas.config is still valid" : "the username and the password in sasl.jaas.config";
-  return saying(`${reason}. Check ${what}.`);
+  const encoding = new RegExp("\\P{ASCII}", "u").test(login.user + login.password) ? OUTSIDE_ASCII : "";
+  return saying(`${reason}. Check ${what}.${encoding}`);
 }
 
 // client/connection.ts

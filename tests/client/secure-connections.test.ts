@@ -425,6 +425,12 @@ describe('a mistake says what to change', () => {
       /SaslAuthenticationException: .* Check the username and the password/,
     ],
     [
+      'a password with an accent',
+      'SECURE',
+      login('PLAIN', `username="alice" password="${PASSWORD}é"`),
+      /Write them like \\u00fc/,
+    ],
+    [
       'a wrong authority',
       'TLS',
       { ...SSL, ...strangerTrust },

@@ -102,6 +102,7 @@ export class Passwords {
 
   /** `listed`: passwords by user, from the JAAS options. `onlyListed`: the cluster's users cannot log in. */
   plain(listed: ReadonlyMap<string, string>, onlyListed: boolean): Step {
+    const namesFromJava = new Map(Array.from(listed.keys(), (name) => [asJavaReads(name), name]))
     return async (message, { clientHost, signal }) => {
       const [authorizationId = '', user, password, ...rest] = textOf(message).split('\0')
       if (!user || !password || rest.length > 0)
@@ -111,8 +112,11 @@ export class Passwords {
         if (signal.aborted)
           throw new LoginUnavailableError('the connection closed before the password was checked')
         const expected = listed.get(user)
-        if (expected !== undefined && timingSafeEqual(this.#hashed(expected), this.#hashed(password)))
+        if (expected !== undefined && this.#isSame(expected, password))
           return passwordProof(user, () => undefined)
+        const meant = namesFromJava.get(user)
+        if (meant !== undefined && this.#isSame(asJavaReads(listed.get(meant)!), password))
+          return passwordProof(meant, () => undefined)
         const mechanism = this.#mechanismOf(user)
         const { credential, proof, failure } =
           expected === undefined && !onlyListed
@@ -142,6 +146,10 @@ export class Passwords {
     if (!(await isPassword(mechanism, credential, password))) return false
     this.#remembered.set(credential, hashed)
     return true
+  }
+
+  #isSame(expected: string, password: string): boolean {
+    return timingSafeEqual(this.#hashed(expected), this.#hashed(password))
   }
 
   #hashed(password: string): Buffer {
@@ -221,6 +229,14 @@ export class Passwords {
     const iterations = model?.iterations ?? MIN_ITERATIONS
     return { credential: { salt, iterations, storedKey: key, serverKey: key }, failure }
   }
+}
+
+/**
+ * Java reads a properties file as Latin-1, also if it is saved as UTF-8. Kafka's broker and its clients then agree on
+ * the same wrong text, so such clients must get in here too.
+ */
+function asJavaReads(text: string): string {
+  return Buffer.from(text).toString('latin1')
 }
 
 function passwordProof(user: string, whyRevoked: Proof['whyRevoked']): Proof {

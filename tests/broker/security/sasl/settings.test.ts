@@ -72,6 +72,17 @@ test("a listener with only PLAIN and its own users does not take the cluster's u
   expect(await logIn('PLAIN,SCRAM-SHA-256')).toHaveProperty('proof')
 })
 
+test('PLAIN takes a listed login also as Java reads it from a file in UTF-8', async () => {
+  const { mechanisms } = await rulesWith(saslSettings({ a: 'grün', jörg: 'pw' }))
+  const logIn = async (user: string, password: string): Promise<unknown> =>
+    mechanisms.get('PLAIN')!.start(Buffer.from(`\0${user}\0${password}`), { clientHost: '', signal })
+  expect(await logIn('a', 'grün')).toHaveProperty('proof.identity.user', 'a')
+  expect(await logIn('a', 'grÃ¼n')).toHaveProperty('proof.identity.user', 'a')
+  expect(await logIn('jÃ¶rg', 'pw')).toHaveProperty('proof.identity.user', 'jörg')
+  await expect(logIn('a', 'grÃ¶n')).rejects.toThrow('wrong password')
+  await expect(logIn('jÃ¶rg', 'grÃ¼n')).rejects.toThrow('unknown user')
+})
+
 test('a placeholder in sasl.jaas.config gets a warning that names only the user', async () => {
   const { logger, lines } = recordingLogger()
   await rulesWith(saslSettings({ shop: '${hush}' }), logger)
