@@ -1464,7 +1464,9 @@ function resolveReferences(given2, environment) {
   const names = (own.get(PROVIDERS)?.value ?? "").split(",").map((name) => name.trim());
   const resolve = (name, wanted, isSecret) => {
     if (!names.includes(name))
-      throw new Error(`${PROVIDERS} does not name ${isSecret ? "the provider in its ${\u2026}" : name}`);
+      throw new Error(
+        `${PROVIDERS} does not name ${isSecret ? "the provider in its ${\u2026}" : name}. ${IF_NO_REFERENCE}`
+      );
     const providerClass = own.get(`${PROVIDERS}.${name}.class`)?.value.trim() ?? "";
     const read2 = KINDS[providerClass.replace("org.apache.kafka.common.config.provider.", "")];
     if (read2 === void 0)
@@ -1494,7 +1496,7 @@ function textOf(file, { param }) {
   if (!isAllowed) throw new Error(`${file} is not in allowed.paths`);
   return decodeText((0, import_node_fs.readFileSync)(file));
 }
-var import_node_fs, import_node_path, KINDS, REFERENCE, PROVIDERS, SECRET_KEY;
+var import_node_fs, import_node_path, KINDS, REFERENCE, PROVIDERS, IF_NO_REFERENCE, SECRET_KEY;
 var init_config_providers = __esm({
   "common/properties/config-providers.ts"() {
     "use strict";
@@ -1513,6 +1515,7 @@ var init_config_providers = __esm({
     };
     REFERENCE = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g;
     PROVIDERS = "config.providers";
+    IF_NO_REFERENCE = "If this text is no reference, put the value into an environment variable, write ${env:VARIABLE}, and set config.providers=env and config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider";
     SECRET_KEY = /\.(password|secret|token|key|jaas\.config|certificates|certificate\.chain)$/;
   }
 });

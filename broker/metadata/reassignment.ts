@@ -101,7 +101,10 @@ function checkTarget(target: readonly number[], origin: readonly number[], { bro
   const list = `[${target.join(', ')}]`
   if (new Set(target).size !== target.length) throw invalid(`the replicas ${list} name a broker twice`)
   const together = whyNotApart(target, brokers)
-  if (together !== undefined) throw invalid(`the replicas ${list}: ${together}`)
+  if (together !== undefined)
+    throw invalid(
+      `the replicas ${list}: ${together}; make the plan with brokerkit's kafka-reassign-partitions --generate, which knows the nodes`,
+    )
   const unknown = target.find((id) => !brokers.has(id) && !origin.includes(id))
   if (unknown === undefined) return
   const alive = [...brokers.keys()].toSorted((a, b) => a - b).join(', ')

@@ -34,6 +34,10 @@ const KINDS: Readonly<Record<string, (wanted: Wanted) => string | undefined>> = 
 
 const REFERENCE = /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 const PROVIDERS = 'config.providers'
+/** Kafka takes such a value as it is. Then a forgotten provider would turn a reference into a password. */
+const IF_NO_REFERENCE =
+  'If this text is no reference, put the value into an environment variable, write ${env:VARIABLE}, and set ' +
+  'config.providers=env and config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider'
 /** A password may look like a reference by chance, so messages quote no part of the values of these keys. */
 const SECRET_KEY = /\.(password|secret|token|key|jaas\.config|certificates|certificate\.chain)$/
 
@@ -47,7 +51,9 @@ export function resolveReferences<Entry extends Resolvable>(
   const names = (own.get(PROVIDERS)?.value ?? '').split(',').map((name) => name.trim())
   const resolve = (name: string, wanted: Pick<Wanted, 'path' | 'key'>, isSecret: boolean): string => {
     if (!names.includes(name))
-      throw new Error(`${PROVIDERS} does not name ${isSecret ? 'the provider in its ${…}' : name}`)
+      throw new Error(
+        `${PROVIDERS} does not name ${isSecret ? 'the provider in its ${…}' : name}. ${IF_NO_REFERENCE}`,
+      )
     const providerClass = own.get(`${PROVIDERS}.${name}.class`)?.value.trim() ?? ''
     const read = KINDS[providerClass.replace('org.apache.kafka.common.config.provider.', '')]
     if (read === undefined)

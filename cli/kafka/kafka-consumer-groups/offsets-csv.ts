@@ -23,10 +23,12 @@ export function toCsv(offsets: readonly NewOffset[], withGroup: boolean): string
 /** Lines without a group belong to `onlyGroup`. */
 export function fromCsv(text: string, file: string, onlyGroup: string | undefined): NewOffset[] {
   return text.split(/\r\n?|\n/).flatMap((line, index) => {
-    if (line.trim() === '') return []
     const fields = [...`${line},`.matchAll(FIELD)].map(
       ([, inQuotes, plain]) => inQuotes?.replaceAll('""', '"') ?? plain!.trim(),
     )
+    // Spreadsheets write commas for empty cells.
+    while (fields.at(-1) === '') fields.pop()
+    if (fields.length === 0) return []
     const [groupId, topic, partition = '', offset = '', extra] =
       fields.length === 3 ? [onlyGroup, ...fields] : fields
     if (

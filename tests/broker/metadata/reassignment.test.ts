@@ -217,3 +217,12 @@ test('completes only as many reassignments at once as fit into a transaction', (
   const partitions = Array.from({ length: 90 }, (_, index) => partition('1@5 [1 2 3] of [1 2 3] +[3]', index))
   expect(decideReassignments(imageOf('1 2 3', topicOf(partitions)))).toHaveLength(40)
 })
+
+test('refuses two replicas on one node, and names the tool that plans by nodes', () => {
+  const topic = topicOf([partition('1@5 [1 2] of [1 2]')])
+  const onNodes = brokers('1 2 1002')
+  onNodes.set(1002, { ...onNodes.get(1002)!, node: 2 })
+  expect(() =>
+    reassign({ ...imageOf('', topic), brokers: onNodes }, topic, topic.partitions[0]!, [1002, 2]),
+  ).toThrow(/1002 and 2 run on node 2.*brokerkit's kafka-reassign-partitions --generate/)
+})

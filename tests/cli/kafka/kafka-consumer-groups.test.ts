@@ -124,6 +124,13 @@ describe('kafka-consumer-groups', () => {
     expect([await offsetsOf('a "b", c'), await offsetsOf('plain')]).toEqual([[1, 2], [3]])
   })
 
+  test('a file may have the empty cells of a spreadsheet', async () => {
+    await groups(
+      `--reset-offsets --group sheet --from-file ${fileWith('orders,0,3,\n,,,\nsheet,orders,1,2,,\n')} --execute`,
+    )
+    expect(await offsetsOf('sheet')).toEqual([3, 2])
+  })
+
   test('an export has no warning between its lines', async () => {
     const line = '--reset-offsets --group new --topic orders:0 --by-duration PT1M --dry-run --export'
     expect(await groups(line)).toMatchObject({

@@ -57,7 +57,21 @@ test('no message quotes a password that looks like a reference', () => {
   const keys = Object.entries(BROKER_KEYS).flatMap(([key, { type }]) => (type === 'password' ? [key] : []))
   const given = new Map<string, Resolvable>(keys.map((key) => [key, { value: '${hush:hush}' }]))
   resolveReferences(given, {})
-  expect(new Set(given.values().map(({ problem }) => problem))).toEqual(
-    new Set(['config.providers does not name the provider in its ${…}']),
+  expect([...new Set(given.values().map(({ problem }) => problem))]).toEqual([
+    expect.stringMatching(/^config.providers does not name the provider in its (?!.*hush)/),
+  ])
+})
+
+test('the advice for a password that looks like a reference works', () => {
+  const password = 'a${b:c}d'
+  const [advice] = load({ 'ssl.key.password': password }).warnings
+  const lines = [
+    'node.id=1',
+    'quorum.connect=a:1',
+    'ssl.key.password=${env:VARIABLE}',
+    ...advice!.match(/config\S+=\S+/g)!,
+  ]
+  expect(loadConfig(lines.join('\n'), { environment: { VARIABLE: password } }).get('ssl.key.password')).toBe(
+    password,
   )
 })
