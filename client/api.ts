@@ -12,6 +12,7 @@ export type {
 } from './cluster.ts'
 export { ClosedError, TlsError } from './errors.ts'
 export { ClientProperties, clusterOptionsOf } from './properties.ts'
+export { readClientProperties } from './properties-file.ts'
 
 export { Producer, producerOptionsOf } from './producer/producer.ts'
 export type * from './producer/producer.ts'

@@ -1591,8 +1591,8 @@ var init_der = __esm({
         return children;
       }
       /** The element at this index. Each further index goes one level deeper. */
-      at(...path2) {
-        return path2.reduce((parent, index) => {
+      at(...path3) {
+        return path3.reduce((parent, index) => {
           const child = parent.children[index];
           if (child === void 0) throw new RangeError("a value is missing");
           return child;
@@ -1913,23 +1913,23 @@ function sourceOf(settings, kind) {
 async function read(settings, kind, use) {
   const source = sourceOf(settings, kind);
   if (source === void 0) return void 0;
-  const { setting, path: path2 } = source;
+  const { setting, path: path3 } = source;
   try {
-    if (path2 === void 0)
+    if (path3 === void 0)
       return await use(readPem(KEYS[kind].inline.map((key) => settings.get(key)).join("\n")));
-    return await use(await readStore(await contentOf(path2), settings, kind));
+    return await use(await readStore(await contentOf(path3), settings, kind));
   } catch (error) {
     const isFromSystem = "syscall" in error;
     const reason = error instanceof ConfigError || isFromSystem ? error.message : "it is damaged";
-    const where = path2 === void 0 ? setting : `${setting}=${path2}`;
+    const where = path3 === void 0 ? setting : `${setting}=${path3}`;
     throw new ConfigError(`${where} cannot be used: ${reason}`, isFromSystem ? { cause: error } : {});
   }
 }
-async function contentOf(path2) {
-  const found = await (0, import_promises3.stat)(path2);
+async function contentOf(path3) {
+  const found = await (0, import_promises3.stat)(path3);
   if (!found.isFile() || found.size > MAX_FILE_BYTES)
     throw new ConfigError("it must be a file of at most 4 MiB");
-  return (0, import_promises3.readFile)(path2);
+  return (0, import_promises3.readFile)(path3);
 }
 async function readStore(bytes, settings, kind) {
   const { password } = KEYS[kind];
@@ -2674,6 +2674,7 @@ __export(api_exports, {
   partitionOfKey: () => partitionOfKey,
   producerOptionsOf: () => producerOptionsOf,
   rangeAssignor: () => rangeAssignor,
+  readClientProperties: () => readClientProperties,
   removeVoter: () => removeVoter,
   renewToken: () => renewToken,
   roundRobin: () => roundRobin,
@@ -3437,6 +3438,35 @@ var Cluster = class {
 // client/api.ts
 init_properties2();
 
+// client/properties-file.ts
+init_node_20();
+var import_node_fs3 = __toESM(require_node_fs(), 1);
+var import_node_path2 = __toESM(require_node_path(), 1);
+init_config_error();
+init_config_providers();
+init_properties_file();
+init_text_file();
+init_properties2();
+function readClientProperties(file, environment = process.env) {
+  const name = typeof file === "string" ? import_node_path2.default.resolve(file) : String(file);
+  const entries = /* @__PURE__ */ new Map();
+  for (const [key, value] of parseProperties(textOf2(file, name))) entries.set(key, { value });
+  if (entries.has("config.providers")) resolveReferences(entries, environment);
+  for (const [key, { problem }] of entries)
+    if (problem !== void 0)
+      throw new ConfigError(`The value of ${key} in ${name} cannot be resolved: ${problem}`);
+  return new ClientProperties(Array.from(entries, ([key, { value }]) => [key, value]));
+}
+function textOf2(file, name) {
+  try {
+    return decodeText((0, import_node_fs3.readFileSync)(file));
+  } catch (cause) {
+    const { code, message } = cause;
+    const why = code === "ENOENT" ? "does not exist. To write it: brokerkit connect --output FILE" : `cannot be read: ${message}`;
+    throw new ConfigError(`The file of client settings ${name} ${why}`, { cause });
+  }
+}
+
 // client/producer/producer.ts
 init_node_20();
 init_errors();
@@ -4075,7 +4105,7 @@ var BoundedOutput = class {
 
 // common/protocol/crc32c.ts
 init_node_20();
-var import_node_fs3 = __toESM(require_node_fs(), 1);
+var import_node_fs4 = __toESM(require_node_fs(), 1);
 var import_node_module = __toESM(require_node_module(), 1);
 var POLYNOMIAL = 2197175160;
 var hasCrcInstruction = allowsCrcInstruction(cpuInfo());
@@ -4089,7 +4119,7 @@ function crc32cOfPackage() {
 }
 function cpuInfo() {
   try {
-    return (0, import_node_fs3.readFileSync)("/proc/cpuinfo", "latin1");
+    return (0, import_node_fs4.readFileSync)("/proc/cpuinfo", "latin1");
   } catch {
     return "";
   }
@@ -9403,7 +9433,7 @@ function keyOf({ type, name }) {
   return { resourceType: RESOURCE_TYPES[type], resourceName: name };
 }
 async function askOwners(cluster, api, resources, call) {
-  const textOf2 = ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`;
+  const textOf3 = ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`;
   const byOwner = groupBy(
     resources,
     ({ type, name }) => type.startsWith("broker") && /^\d+$/.test(name) ? Number(name) : void 0
@@ -9419,8 +9449,8 @@ async function askOwners(cluster, api, resources, call) {
       return answers2;
     })
   );
-  const answers = new Map((await Promise.all(asked)).flat().map((answer) => [textOf2(answer), answer]));
-  return resources.map((resource) => answers.get(textOf2(keyOf(resource))));
+  const answers = new Map((await Promise.all(asked)).flat().map((answer) => [textOf3(answer), answer]));
+  return resources.map((resource) => answers.get(textOf3(keyOf(resource))));
 }
 
 // client/admin/config-resources.ts
@@ -10009,8 +10039,8 @@ function describeLogDirs(cluster, nodeId, options = {}) {
   return cluster.retry("DescribeLogDirs", attempt, options);
 }
 function alterReplicaLogDirs(cluster, nodeId, moves, options = {}) {
-  const dirs = [...groupBy(moves, ({ path: path2 }) => path2)].map(([path2, own]) => ({
-    path: path2,
+  const dirs = [...groupBy(moves, ({ path: path3 }) => path3)].map(([path3, own]) => ({
+    path: path3,
     topics: byTopic(own, ({ partition }) => partition)
   }));
   const attempt = async () => {
@@ -11183,6 +11213,7 @@ async function alterPasswords(cluster, name, changes, options = {}) {
   partitionOfKey,
   producerOptionsOf,
   rangeAssignor,
+  readClientProperties,
   removeVoter,
   renewToken,
   roundRobin,

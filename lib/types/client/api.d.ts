@@ -6,6 +6,7 @@ export { Cluster } from './cluster.js';
 export type { Broker, ClusterMetadata, ClusterOptions, RetryOptions, TopicMetadata, TopicPartition, } from './cluster.js';
 export { ClosedError, TlsError } from './errors.js';
 export { ClientProperties, clusterOptionsOf } from './properties.js';
+export { readClientProperties } from './properties-file.js';
 export { Producer, producerOptionsOf } from './producer/producer.js';
 export type * from './producer/producer.js';
 export { partitionOfKey, type Partitioner, roundRobin } from './producer/partitioner.js';
