@@ -4,6 +4,7 @@
  */
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../operator/printable.ts'
+import { KAFKAJS_GUARD } from './kafkajs-guard.ts'
 
 export const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'] as const
 export type Mechanism = (typeof MECHANISMS)[number]
@@ -42,7 +43,7 @@ const TOKEN_URL = 'KAFKA_TOKEN_URL'
 const CLIENT_ID = 'KAFKA_CLIENT_ID'
 const CLIENT_SECRET = 'KAFKA_CLIENT_SECRET'
 
-const WRITERS = { java, kcat, kafkajs, platformatic, python, go }
+const WRITERS = { java, kcat, kafkajs, platformatic, python, go, brokerkit }
 export type Client = keyof typeof WRITERS
 export const CLIENT_NAMES = Object.keys(WRITERS) as readonly Client[]
 
@@ -92,7 +93,7 @@ function java({ bootstrap, login, trust, topic, group, isOnlyGroup }: Connection
   return [
     ...heading('#', login, [
       "client.properties, for Java clients and Kafka's tools:",
-      `  kafka-console-producer.sh ${common}`,
+      `  kafka-console-producer.sh ${common} --sync`,
       `  kafka-console-consumer.sh ${common} --group ${quote(group)} --from-beginning`,
       login.by === 'oauth' &&
         `Start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=$${TOKEN_URL}`,
@@ -192,12 +193,19 @@ async function token() {
 }`
 
 function kafkajs(connection: Connection): Lines {
-  const { bootstrap, login, group } = connection
+  const { bootstrap, login, topic, group } = connection
   return [
     ...heading('//', login, [
       'kafka-config.mjs, for kafkajs:',
-      "  import { config } from './kafka-config.mjs'",
-      `  const consumer = new Kafka(config).consumer({ groupId: ${JSON.stringify(group)} })`,
+      "  import kafkajs from 'kafkajs'",
+      "  import { createKafka } from './kafka-config.mjs'",
+      '  const kafka = createKafka(kafkajs)',
+      '  const producer = kafka.producer()',
+      '  await producer.connect()',
+      `  await producer.send({ topic: '${topic}', messages: [{ value: 'first record' }] })`,
+      '  await producer.disconnect()',
+      `  const consumer = kafka.consumer({ groupId: ${JSON.stringify(group)} })`,
+      'Do not write through new Kafka(config): its producers drop records without an error when a leader moves.',
     ]),
     'export const config = {',
     `  brokers: [${quoted(bootstrap, "'")}],`,
@@ -207,16 +215,23 @@ function kafkajs(connection: Connection): Lines {
     ...javascriptTls('ssl', connection),
     '}',
     login.by === 'oauth' && JAVASCRIPT_TOKEN,
+    KAFKAJS_GUARD,
   ]
 }
 
 function platformatic(connection: Connection): Lines {
-  const { bootstrap, login, group } = connection
+  const library = '@platformatic/kafka'
+  const { bootstrap, login, topic, group } = connection
   return [
     ...heading('//', login, [
-      'kafka-config.mjs, for @platformatic/kafka:',
+      `kafka-config.mjs, for ${library}:`,
+      `  import { Consumer, Producer } from '${library}'`,
       "  import { config } from './kafka-config.mjs'",
+      '  const producer = new Producer(config)',
+      `  await producer.send({ acks: -1, messages: [{ topic: '${topic}', value: Buffer.from('first record') }] })`,
+      '  await producer.close()',
       `  const consumer = new Consumer({ ...config, groupId: ${JSON.stringify(group)} })`,
+      'Give acks: -1 to every send. Without it, records can be lost when a leader moves. The constructor ignores acks.',
     ]),
     'export const config = {',
     "  clientId: 'app',",
@@ -229,9 +244,41 @@ function platformatic(connection: Connection): Lines {
   ]
 }
 
-function javascriptSasl(mechanism: string, { user, password }: PasswordLogin): string {
-  const value = password === undefined ? `process.env.${PASSWORD}` : `'${password}'`
-  return `  sasl: { mechanism: '${mechanism}', username: '${user}', password: ${value} },`
+function brokerkit(connection: Connection): Lines {
+  const { bootstrap, login, topic, group } = connection
+  return [
+    ...heading('//', login, [
+      'kafka-config.mjs, for brokerkit/client:',
+      "  import { Cluster, Consumer, Producer } from 'brokerkit/client'",
+      "  import { config } from './kafka-config.mjs'",
+      '  const cluster = new Cluster(config)',
+      '  const producer = new Producer(cluster)',
+      `  await producer.send({ topic: '${topic}', value: 'first record' })`,
+      `  const consumer = new Consumer(cluster, { groupId: ${JSON.stringify(group)}, autoOffsetReset: 'earliest' })`,
+      `  consumer.subscribe(['${topic}'])`,
+      '  for await (const record of consumer) console.log(String(record.value))',
+    ]),
+    ...variablesOf(login).map(
+      (name) => `if (!process.env.${name}) throw new Error('Set ${name} in the environment.')`,
+    ),
+    "/** @type {import('brokerkit/client').ClusterOptions} */",
+    'export const config = {',
+    `  bootstrap: [${quoted(bootstrap, "'")}],`,
+    login.by === 'password' &&
+      `  login: { mechanism: '${login.mechanism}', user: '${login.user}', password: ${javascriptPassword(login)} },`,
+    login.by === 'oauth' && "  login: async () => ({ mechanism: 'OAUTHBEARER', token: await token() }),",
+    ...javascriptTls('tls', connection),
+    '}',
+    login.by === 'oauth' && JAVASCRIPT_TOKEN,
+  ]
+}
+
+function javascriptSasl(mechanism: string, login: PasswordLogin): string {
+  return `  sasl: { mechanism: '${mechanism}', username: '${login.user}', password: ${javascriptPassword(login)} },`
+}
+
+function javascriptPassword({ password }: PasswordLogin): string {
+  return password === undefined ? `process.env.${PASSWORD}` : `'${password}'`
 }
 
 function javascriptTls(field: string, { login, trust }: Connection): Lines {
@@ -266,7 +313,10 @@ function python({ bootstrap, login, trust, topic, group }: Connection): Lines {
   return [
     ...heading('#', login, [
       'kafka_config.py, for kafka-python:',
+      '  from kafka import KafkaConsumer, KafkaProducer',
       '  from kafka_config import config',
+      '  producer = KafkaProducer(**config)',
+      `  producer.send("${topic}", b"first record").get()  # get() raises a failed delivery; flush() does not`,
       `  consumer = KafkaConsumer("${topic}", group_id=${JSON.stringify(group)}, **config)`,
     ]),
     login.by === 'oauth' && 'import json',
@@ -362,7 +412,10 @@ function go({ bootstrap, login, trust, topic, group }: Connection): Lines {
   return [
     ...heading('//', login, [
       'kafka_options.go, for franz-go:',
-      `kgo.NewClient(append(kafkaOptions(), kgo.ConsumerGroup(${JSON.stringify(group)}), kgo.ConsumeTopics("${topic}"))...)`,
+      `  client, err := kgo.NewClient(append(kafkaOptions(), kgo.ConsumerGroup(${JSON.stringify(group)}), kgo.ConsumeTopics("${topic}"))...)`,
+      '  if err != nil { panic(err) }',
+      `  err = client.ProduceSync(context.Background(), &kgo.Record{Topic: "${topic}", Value: []byte("first record")}).FirstErr()`,
+      '  if err != nil { panic(err) }',
     ]),
     'package main\n\nimport (',
     ...GO_PACKAGES.map((name) => used.has(name.split('/').at(-1)!) && `\t"${name}"`),

@@ -294,7 +294,10 @@ function passwordOption(): Option {
 
 function clientOptions(): Option[] {
   return [
-    new Option('--client <name>', 'the client; python is kafka-python, go is franz-go')
+    new Option(
+      '--client <name>',
+      'the client; python is kafka-python, go is franz-go, brokerkit is brokerkit/client',
+    )
       .choices(CLIENT_NAMES)
       .default('java'),
     new Option('--mechanism <name>', 'the SASL mechanism, if not the first of these').choices(MECHANISMS),

@@ -1,9 +1,9 @@
 /**
  * Real clients write, and read in a group, with the files that `connect` prints, exactly as they are. Each client uses one kind of
- * login. With `npm run soak`, each uses all of them, and plain text.
+ * login. With `npm run soak`, each uses all of them, and plain text. The example at the top of each file must report a refused record.
  */
 import { once } from 'node:events'
-import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
@@ -15,6 +15,7 @@ import { execa } from 'execa'
 import { SignJWT, exportJWK, generateKeyPair } from 'jose'
 import { stringify } from 'yaml'
 
+import { Cluster, clusterOptionsOf, listTopics, readClientProperties } from '../../client/api.ts'
 import { CLIENT_NAMES, type Client } from '../../provision/users/snippets.ts'
 import { confluentKafka } from '../setup/confluent-kafka.ts'
 import { buildWithFranzGo, franzGo } from '../setup/franz-go.ts'
@@ -29,6 +30,9 @@ import { useLocalCluster } from '../support/use-local-cluster.ts'
 
 jest.setTimeout(300_000)
 
+const ROOT = path.resolve(import.meta.dirname, '../..')
+/** The examples name this topic and this group. The topic refuses every record. */
+const EXAMPLE = 'by-1'
 const PROGRAMS = path.join(import.meta.dirname, 'clients/snippets')
 /** The words after `connect`. */
 const LOGINS = {
@@ -46,6 +50,7 @@ const DIAGONAL: Readonly<Record<Client, Login>> = {
   platformatic: 'SCRAM-SHA-256',
   python: 'PLAIN',
   go: 'SCRAM-SHA-512',
+  brokerkit: 'SCRAM-SHA-512',
 }
 const loginsOf = (client: Client): Login[] =>
   isSoak ? [...(Object.keys(LOGINS) as Login[]), 'nothing'] : [DIAGONAL[client]]
@@ -96,7 +101,10 @@ beforeAll(async () => {
       robot: { ...rights, login: 'oauth' },
       sensor: { ...rights, login: 'certificate' },
     },
-    topics: Object.fromEntries(topics),
+    topics: {
+      ...Object.fromEntries(topics),
+      [EXAMPLE]: { partitions: 1, settings: { 'max.message.bytes': 20 } },
+    },
   }
   writeFileSync(secure.usersFile, stringify(file))
   await secure.run('apply')
@@ -114,6 +122,41 @@ async function run(program: string, args: readonly string[], input = '', more = 
   return (await execa(program, args, { input, env: { ...env, ...more }, timeout: 120_000 })).stdout
 }
 
+async function saved(client: Client, login: Login, fileName: string): Promise<string> {
+  const file = path.join(newPath(client), fileName)
+  mkdirSync(path.dirname(file))
+  const snippet = await (login === 'nothing'
+    ? plain!.run(`connect --client ${client}`)
+    : secure.run(`connect ${LOGINS[login]} --client ${client}`))
+  writeFileSync(file, `${snippet}\n`)
+  return file
+}
+
+/** The indented lines of the comment at the top. */
+function exampleIn(file: string): string[] {
+  return readFileSync(file, 'utf8').match(/(?<=^(?:#|\/\/) {3}).*/gm)!
+}
+
+/** Saves the example as a program beside the file, with the packages that it imports. */
+function javascriptExample(file: string, name = EXAMPLE): string {
+  const modules = path.join(file, '../node_modules')
+  mkdirSync(modules)
+  symlinkSync(ROOT, path.join(modules, 'brokerkit'))
+  for (const one of ['kafkajs', '@platformatic'])
+    symlinkSync(path.join(ROOT, 'node_modules', one), path.join(modules, one))
+  const program = path.join(file, '../main.mjs')
+  writeFileSync(program, exampleIn(file).join('\n').replaceAll(EXAMPLE, name))
+  return program
+}
+
+function testRefusal(client: Client, fileName: string, runExample: (file: string) => Promise<string>): void {
+  test('the example fails if the broker refuses the record', async () => {
+    await expect(runExample(await saved(client, 'PLAIN', fileName))).rejects.toThrow(
+      /exit code.*(too.?large|larger than)/is,
+    )
+  })
+}
+
 /** `use` writes `name` into the topic of this name, reads it in the group of this name, and returns it. */
 function testLogins(
   client: Client,
@@ -121,14 +164,9 @@ function testLogins(
   use: (file: string, name: string, bootstrap: string) => Promise<string>,
 ): void {
   test.each(loginsOf(client))('writes and reads, logged in by %s', async (login) => {
-    const file = path.join(newPath(client), fileName)
-    mkdirSync(path.dirname(file))
-    const snippet = await (login === 'nothing'
-      ? plain!.run(`connect --client ${client}`)
-      : secure.run(`connect ${LOGINS[login]} --client ${client}`))
-    writeFileSync(file, `${snippet}\n`)
+    const file = await saved(client, login, fileName)
     const name = `by-${client}-${login}`
-    expect(await use(file, name, /127\.0\.0\.1:\d+/.exec(snippet)![0])).toBe(name)
+    expect(await use(file, name, /127\.0\.0\.1:\d+/.exec(readFileSync(file, 'utf8'))![0])).toBe(name)
   })
 }
 
@@ -151,6 +189,14 @@ await describeWith(kafkaTools, "Kafka's own tools", ({ java, classPath }) => {
     ])
     return printed.split('\n').at(-1)!
   })
+  testRefusal('java', 'client.properties', (file) => {
+    const args = exampleIn(file)[0]!.replace('client.properties', file).split(' ').slice(1)
+    return run(
+      java,
+      [...JVM, '-cp', classPath, 'org.apache.kafka.tools.ConsoleProducer', ...args],
+      'record\n',
+    )
+  })
 })
 
 await describeWith(both(kcat, confluentKafka), 'kcat', ([, python]) => {
@@ -170,12 +216,37 @@ await describeWith(both(kcat, confluentKafka), 'kcat', ([, python]) => {
       more,
     )
   })
+  testRefusal('kcat', 'kcat.sh', (file) =>
+    run('timeout', ['100', 'sh', '-c', exampleIn(file)[0]!.replace('kcat.sh', file)]),
+  )
 })
 
 describe.each(['kafkajs', 'platformatic'] as const)('%s', (client) => {
   testLogins(client, 'kafka-config.mjs', (file, name) =>
     run(process.execPath, [path.join(PROGRAMS, 'main.ts'), client, file, name, name, name]),
   )
+  testRefusal(client, 'kafka-config.mjs', (file) => run(process.execPath, [javascriptExample(file)]))
+})
+
+describe('brokerkit/client', () => {
+  testLogins('brokerkit', 'kafka-config.mjs', async (file, name) => {
+    const example = execa(process.execPath, [javascriptExample(file, name)], {
+      env,
+      timeout: 120_000,
+      reject: false,
+    })
+    example.stdout.once('data', () => example.kill())
+    const { stdout, stderr } = await example
+    return stdout.replace('first record', name) || stderr
+  })
+  testRefusal('brokerkit', 'kafka-config.mjs', (file) => run(process.execPath, [javascriptExample(file)]))
+
+  test.each(loginsOf('brokerkit'))('reads the file for Java, logged in by %s', async (login) => {
+    const file = await saved('java', login, 'client.properties')
+    const cluster = new Cluster(await clusterOptionsOf(readClientProperties(file, env)))
+    const topics = await listTopics(cluster).finally(() => cluster.close())
+    expect(topics.map(({ name }) => name)).toContain(EXAMPLE)
+  })
 })
 
 await describeWith(kafkaPython, 'kafka-python', (python) => {
@@ -183,6 +254,9 @@ await describeWith(kafkaPython, 'kafka-python', (python) => {
     run(python.path, [path.join(PROGRAMS, 'main.py'), name, name, name], '', {
       PYTHONPATH: path.dirname(file),
     }),
+  )
+  testRefusal('python', 'kafka_config.py', (file) =>
+    run(python.path, ['-c', exampleIn(file).join('\n')], '', { PYTHONPATH: path.dirname(file) }),
   )
 })
 
@@ -192,5 +266,12 @@ await describeWith(franzGo, 'franz-go', () => {
     copyFileSync(path.join(PROGRAMS, 'main.go'), `${program}.go`)
     await buildWithFranzGo([`${program}.go`, file], program)
     return run(program, [name, name, name])
+  })
+  testRefusal('go', 'kafka_options.go', async (file) => {
+    const program = path.join(path.dirname(file), 'main')
+    const start = ['package main', 'import ("context"; "github.com/twmb/franz-go/pkg/kgo")', 'func main() {']
+    writeFileSync(`${program}.go`, [...start, ...exampleIn(file), '}'].join('\n'))
+    await buildWithFranzGo([`${program}.go`, file], program)
+    return run(program, [])
   })
 })

@@ -2,7 +2,7 @@
 import process from 'node:process'
 
 import type { BaseOptions } from '@platformatic/kafka'
-import type { KafkaConfig } from 'kafkajs'
+import type { Kafka, KafkaConfig } from 'kafkajs'
 
 const [client, snippet, topic, groupId, value] = process.argv.slice(2) as [
   string,
@@ -11,13 +11,16 @@ const [client, snippet, topic, groupId, value] = process.argv.slice(2) as [
   string,
   string,
 ]
-const { config } = (await import(snippet)) as { config: unknown }
+const { config, createKafka } = (await import(snippet)) as {
+  config: unknown
+  createKafka(this: void, kafkajs: unknown, more: Partial<KafkaConfig>): Kafka
+}
 const read = await (client === 'kafkajs' ? withKafkajs() : withPlatformatic())
 process.stdout.write(String(read), () => process.exit(0))
 
 async function withKafkajs(): Promise<Buffer | null> {
-  const { Kafka, logLevel } = (await import('kafkajs')).default
-  const kafka = new Kafka({ ...(config as KafkaConfig), logLevel: logLevel.NOTHING })
+  const kafkajs = (await import('kafkajs')).default
+  const kafka = createKafka(kafkajs, { logLevel: kafkajs.logLevel.NOTHING })
   const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId })]
   await producer.connect()
   await producer.send({ topic, messages: [{ value }] })
