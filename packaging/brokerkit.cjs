@@ -69,5 +69,5 @@ function handOver(words) {
   require('./node.cjs').runNode([require.main === module ? process.argv[1] : __filename, ...words])
 }
 
-module.exports = { launch }
+module.exports = { importSource, IS_INSTALLED, keepCompiled, launch }
 if (require.main === module) launch(process.argv.slice(2))

@@ -1,6 +1,6 @@
 /**
- * `npm run generate`: writes bin/, lib/ and the commands in package.json. Run it after a change of client/, of common/, of a dependency or of the list of
- * tools. With `--check` it only names the files that are out of date.
+ * `npm run generate`: writes bin/, lib/ and the commands in package.json. Run it after a change of client/, common/ or testing/, of a
+ * dependency or of the list of tools. With `--check` it only names the files that are out of date.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

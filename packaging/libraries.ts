@@ -11,10 +11,10 @@ import { execa } from 'execa'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
 
-const BANNER = `// npm run generate writes this file from client/api.ts.
+const bannerOf = (name: string): string => `// npm run generate writes this file from ${name}/api.ts.
 "use strict";
 if (!process.getBuiltinModule)
-  throw new Error(\`brokerkit/client needs Node 20.18, 22.9 or newer, and this is Node \${process.versions.node}.\`);
+  throw new Error(\`brokerkit/${name} needs Node 20.18, 22.9 or newer, and this is Node \${process.versions.node}.\`);
 var libraryFile = typeof __filename === "string" ? __filename : process.argv[1];`
 
 /** An application that is bundled as an ES module has no `require`. */
@@ -32,16 +32,17 @@ const builtinsWithoutRequire: Plugin = {
 export async function libraries(): Promise<Record<string, string>> {
   return {
     'lib/package.json': '{ "type": "commonjs" }\n',
-    'lib/client.js': await bundleOf('client/api.ts'),
-    ...(await declarationsOf('client/api.d.ts')),
+    'lib/client.js': await bundleOf('client'),
+    'lib/testing.js': await bundleOf('testing'),
+    ...(await declarationsOf(['client/api.d.ts', 'testing/api.d.ts'])),
   }
 }
 
 /** One CommonJS file serves `import` and `require`, so an application never has two classes `KafkaError`. */
-async function bundleOf(source: string): Promise<string> {
+async function bundleOf(name: string): Promise<string> {
   const { outputFiles } = await build({
     absWorkingDir: ROOT,
-    entryPoints: [source],
+    entryPoints: [`${name}/api.ts`],
     bundle: true,
     write: false,
     platform: 'node',
@@ -50,20 +51,20 @@ async function bundleOf(source: string): Promise<string> {
     inject: ['packaging/node-20.ts'],
     define: { 'import.meta.filename': 'libraryFile' },
     plugins: [builtinsWithoutRequire],
-    banner: { js: BANNER },
+    banner: { js: bannerOf(name) },
     // A test can replace plain properties, but not esbuild's getters.
     footer: { js: 'module.exports = Object.assign({}, module.exports);' },
   })
   return outputFiles[0]!.text
 }
 
-/** TypeScript declares every source of a library. Only the files that `first` leads to are kept. */
-async function declarationsOf(first: string): Promise<Record<string, string>> {
+/** TypeScript declares every source of a library. Only the files that the entries lead to are kept. */
+async function declarationsOf(entries: readonly string[]): Promise<Record<string, string>> {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-types-'))
   try {
     await execa({ cwd: ROOT, preferLocal: true })`tsc -p packaging/tsconfig.types.json --outDir ${folder}`
     const files: Record<string, string> = {}
-    const names = new Set([first])
+    const names = new Set(entries)
     for (const name of names) {
       const text = readFileSync(path.join(folder, name), 'utf8')
       files[`lib/types/${name}`] = text.replaceAll(
@@ -74,8 +75,9 @@ async function declarationsOf(first: string): Promise<Record<string, string>> {
         },
       )
     }
-    const entry = `lib/types/${first}`
-    return { ...files, [entry]: `/// <reference types="node" />\n${files[entry]}` }
+    for (const entry of entries.map((name) => `lib/types/${name}`))
+      files[entry] = `/// <reference types="node" />\n${files[entry]}`
+    return files
   } finally {
     rmSync(folder, { recursive: true })
   }

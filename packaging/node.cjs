@@ -12,7 +12,7 @@ const OLDEST_NODE = 24
 /** Ends this process as the other Node ends. Programs that it starts find it first on the path. */
 function runNode(args) {
   if (!resolved('zx')) refuse('The packages of brokerkit are not installed. First type: npm ci --omit=dev')
-  const node = chosenNode()
+  const node = chosenOrRefused()
   if (node !== process.execPath) process.env.PATH = path.dirname(node) + path.delimiter + process.env.PATH
   // From Node 22.15 on, the other Node can replace this process.
   if (process.execve && process.platform !== 'win32') process.execve(node, [node, ...args], process.env)
@@ -25,15 +25,24 @@ function runNode(args) {
   )
 }
 
-function chosenNode() {
+function chosenOrRefused() {
+  try {
+    return chosenNode(process.env)
+  } catch (error) {
+    return refuse(error.message)
+  }
+}
+
+/** Returns the path of a Node that is new enough and starts with these variables. Throws if there is none. */
+function chosenNode(env) {
   const name = Object.keys(require('../package.json').optionalDependencies).find((one) =>
     one.endsWith(`-${process.platform.replace('win32', 'win')}-${process.arch}`),
   )
   const packaged = name && resolved(`${name}/bin/node${process.platform === 'win32' ? '.exe' : ''}`)
-  if (packaged && (packaged === process.execPath || spawnSync(packaged, ['--version']).status === 0))
+  if (packaged && (packaged === process.execPath || spawnSync(packaged, ['--version'], { env }).status === 0))
     return packaged
   if (parseInt(process.versions.node, 10) >= OLDEST_NODE) return process.execPath
-  return refuse(
+  throw new Error(
     `brokerkit needs Node ${OLDEST_NODE} or newer, and this is Node ${process.versions.node}. ${advice(name, packaged)}`,
   )
 }
@@ -66,5 +75,5 @@ function runScript(args) {
   runNode(args.slice(isDev ? 1 : 0))
 }
 
-module.exports = { runNode }
+module.exports = { chosenNode, runNode }
 if (require.main === module) runScript(process.argv.slice(2))

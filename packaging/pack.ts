@@ -21,8 +21,11 @@ async function prepareWhole(): Promise<string> {
     mkdirSync(path.dirname(`dist/${source}`), { recursive: true })
     writeFileSync(`dist/${source}`, stripTypeScriptTypes(readFileSync(source, 'utf8')))
   }
-  if (existsSync('node_modules/esbuild')) await (await import('./tools-bundle.ts')).bundleTools()
-  else process.stderr.write('The tools in the tarball start a little faster if you first type: npm ci\n')
+  if (existsSync('node_modules/esbuild')) {
+    const { bundleTesting, bundleTools } = await import('./tools-bundle.ts')
+    await Promise.all([bundleTools(), bundleTesting()])
+  } else
+    process.stderr.write('Tools and test brokers of the tarball start faster if you first type: npm ci\n')
   return '.'
 }
 
@@ -36,6 +39,8 @@ function prepareLibraries(): string {
     license,
     exports: {
       './client': { ...exports['./client'], default: './lib/client.js' },
+      // It only says what to install.
+      './testing': exports['./testing'],
       './package.json': './package.json',
     },
     typesVersions,

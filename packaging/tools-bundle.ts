@@ -1,8 +1,8 @@
-/** Joins the sources of the tools into one file for the tarball. Node's loader spends half a millisecond on each module. */
+/** Joins the sources of a program into one file for the tarball. Node's loader spends half a millisecond on each module. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { build, type Plugin } from 'esbuild'
+import { build, type BuildOptions, type Plugin } from 'esbuild'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
 
@@ -25,20 +25,28 @@ const placesOfSources: Plugin = {
 }
 
 /** Writes dist/tools.cjs. */
-export async function bundleTools(): Promise<void> {
+export function bundleTools(): Promise<void> {
+  // Only kafka-server-start loads the broker, and that tool runs from the sources.
+  return bundle('cli/main.ts', 'tools', { external: ['./broker/run.ts'], minify: true })
+}
+
+/** Writes the programs of testing.cjs. They keep their names, for the stack traces in a broker's log. */
+export async function bundleTesting(): Promise<void> {
+  for (const name of ['keeper', 'broker']) await bundle(`testing/${name}/main.ts`, `testing-${name}`)
+}
+
+async function bundle(source: string, name: string, options: BuildOptions = {}): Promise<void> {
   await build({
     absWorkingDir: ROOT,
-    entryPoints: ['cli/main.ts'],
-    outfile: 'dist/tools.cjs',
+    entryPoints: [source],
+    outfile: `dist/${name}.cjs`,
     bundle: true,
     platform: 'node',
     packages: 'external',
-    // Only kafka-server-start loads the broker, and that tool runs from the sources.
-    external: ['./broker/run.ts'],
-    minify: true,
     // Each `import()` that is left would start Node's loader of ES modules.
     supported: { 'dynamic-import': false },
     plugins: [placesOfSources],
     banner: { js: BANNER },
+    ...options,
   })
 }

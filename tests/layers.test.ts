@@ -70,6 +70,10 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'client',
     'provision/release',
   ],
+  // lib/testing.js has the files of testing/ itself, and must stay small.
+  testing: [],
+  'testing/broker': ['testing', 'broker/config', 'broker/run.ts'],
+  'testing/keeper': ['testing', 'client'],
   docs: ['broker/config', 'provision/cluster-file'],
   ...inOrder(
     'provision',
@@ -117,7 +121,18 @@ function inOrder(
   return Object.fromEntries(names.map((name, index) => [name, [...others, ...names.slice(0, index)]]))
 }
 
-const FOLDERS = ['broker', 'cli', 'client', 'common', 'container', 'docs', 'packaging', 'provision', 'stacks']
+const FOLDERS = [
+  'broker',
+  'cli',
+  'client',
+  'common',
+  'container',
+  'docs',
+  'packaging',
+  'provision',
+  'stacks',
+  'testing',
+]
 
 /** Packages that only these files may import. The rest of the code uses our own types. */
 const packageHomes: Readonly<Record<string, readonly string[]>> = {

@@ -1,5 +1,5 @@
-/** `brokerkit/client` works with the tools that applications use. */
-import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+/** `brokerkit/client` and `brokerkit/testing` work with the tools that applications use. */
+import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
@@ -9,6 +9,7 @@ import { testAuthority, tlsSettings } from '../support/certificates.ts'
 import { ADMIN, saslSettings } from '../support/logins.ts'
 import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
 import { tempFolder } from '../support/temp-folder.ts'
+import { writePageExamples } from './page-examples.ts'
 import { installIn, makeRepository, NODE_PACKAGE, outputIn, ROOT, runIn } from './user.ts'
 
 jest.setTimeout(600_000)
@@ -19,6 +20,8 @@ const NODE_20 = path.join(older, 'node_modules', NODE_PACKAGE, 'bin/node')
 const TSC = { 5: path.join(older, 'node_modules/.bin/tsc'), 7: path.join(ROOT, 'node_modules/.bin/tsc') }
 const ESBUILD = path.join(ROOT, 'node_modules/.bin/esbuild')
 const JEST = path.join(ROOT, 'node_modules/jest/bin/jest.js')
+/** Newer versions of vitest and vite do not run on Node 20.18. */
+const OLDER_TOOLS = [`${NODE_PACKAGE}@20.18.0`, 'typescript@5.9.3', 'vitest@3.2.4', 'vite@6.4.1']
 const RECORD = 'from the library'
 const leaf = await (await testAuthority()).issue('broker', { addresses: ['127.0.0.1'] })
 const SECURITY = JSON.stringify({
@@ -34,7 +37,7 @@ const call = (compression = 'lz4'): string =>
 
 beforeAll(async () => {
   await makeRepository(repository)
-  await installIn({ cwd: repository }, '--prefix', older, `${NODE_PACKAGE}@20.18.0`, 'typescript@5.9.3')
+  await installIn({ cwd: repository }, '--prefix', older, ...OLDER_TOOLS)
   broker = await startBroker({
     overrides: {
       ...saslSettings({}, 'SASL_SSL'),
@@ -49,7 +52,9 @@ afterAll(() => broker.stop())
 /** A project with the application as TypeScript, as CommonJS and as an ES module. */
 function useProject(source: () => Promise<string> | string) {
   const cwd = newPath('my project')
-  const run = (program: string, ...args: string[]): Promise<string> => outputIn({ cwd }, program, ...args)
+  const env = { XDG_CACHE_HOME: newPath('cache') }
+  const run = (program: string, ...args: string[]): Promise<string> =>
+    outputIn({ cwd, env }, program, ...args)
   const write = (name: string, text: string): void => writeFileSync(path.join(cwd, name), text)
   beforeAll(async () => {
     mkdirSync(cwd)
@@ -103,6 +108,10 @@ describe('from a git URL', () => {
     'TypeScript %i with the module %s finds only the mistake of the user',
     async (version, module) => {
       write('wrong.ts', "import { roundTrip } from './application.js'\nroundTrip('', { lingerMs: 'soon' })")
+      write(
+        'typed.ts',
+        "import { startCluster } from 'brokerkit/testing'\nstartCluster({ brokers: 2 }).then((one) => one.leaderOf('a'))",
+      )
       const options = `--noEmit --strict --target es2022 --lib es2022 --module ${module} --types node`.split(
         ' ',
       )
@@ -113,11 +122,49 @@ describe('from a git URL', () => {
         ...options,
         ...types,
         'application.mts',
+        'typed.ts',
         'wrong.ts',
       )
       expect(stdout).toMatch(/^wrong\.ts.*Type 'string' is not assignable to type 'number'\.$/)
     },
   )
+
+  describe('test brokers on Node 20', () => {
+    beforeAll(() => {
+      writePageExamples(cwd)
+      rmSync(path.join(cwd, 'node_modules/.bin/node'), { force: true })
+      for (const [name, from] of Object.entries({ kafkajs: ROOT, vitest: older }))
+        symlinkSync(path.join(from, 'node_modules', name), path.join(cwd, 'node_modules', name))
+    })
+
+    test('jest runs its example, and a test with fake timers that forgets to stop', async () => {
+      write(
+        'fake.test.cjs',
+        `jest.useFakeTimers()
+      test('works', async () => (await require('brokerkit/testing').startBroker()).restart(), 120000)`,
+      )
+      const flags = [
+        '--json',
+        '--runInBand',
+        '--detectOpenHandles',
+        '--cacheDirectory=cache',
+        '--testTimeout=60000',
+      ]
+      const results = await run(NODE_20, JEST, ...flags, 'jest.test.cjs', 'fake.test.cjs')
+      expect(JSON.parse(results)).toMatchObject({ numPassedTests: 2, openHandles: [] })
+    })
+
+    test('vitest runs its example', async () => {
+      const results = await run(
+        NODE_20,
+        'node_modules/vitest/vitest.mjs',
+        'run',
+        '--reporter=json',
+        'vitest.test.mjs',
+      )
+      expect(JSON.parse(results)).toMatchObject({ numPassedTests: 1 })
+    })
+  })
 })
 
 describe('from the tarball of the libraries', () => {
@@ -132,6 +179,11 @@ describe('from the tarball of the libraries', () => {
       '@node-rs',
       'brokerkit',
     ])
+  })
+
+  test('brokerkit/testing says what to install', async () => {
+    const start = run(NODE_20, '--eval', "require('brokerkit/testing').startBroker()")
+    await expect(start).rejects.toThrow(/only in the whole package.*npm install/)
   })
 
   test('it runs on Node 20, and says that zstd needs a newer one', async () => {

@@ -24,6 +24,7 @@ import { runOurs } from '../cli/harness/in-process.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { isSoak } from '../support/soak.ts'
 import { tempFolder } from '../support/temp-folder.ts'
+import { writePageExamples } from './page-examples.ts'
 import { type Ended, installIn, makeRepository, NODE_PACKAGE, pathWith, runIn } from './user.ts'
 
 // npm takes most of the time to unpack Node. That takes minutes while a machine is busy with other tests.
@@ -140,6 +141,15 @@ test('the bundled tools answer as their sources do', async () => {
       stderr: '',
     })
   }
+})
+
+test('the bundled test brokers run the example for node:test', async () => {
+  expect(existsSync(path.join(project, 'node_modules/brokerkit/dist/testing-broker.cjs'))).toBe(true)
+  writePageExamples(project)
+  expect(await run(project, 'node', '--test', 'node.test.mjs')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('orders outlive their leader'),
+  })
 })
 
 test('files can be named by their paths, also by the paths that they had before', async () => {

@@ -37,6 +37,7 @@ export const HEAVY = [
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/users,watch/client-problems}',
   'simulation/{planted-bugs,simulation,transactions/crash-matrix}',
   'stacks/{main,operations}',
+  'testing/*',
 ]
 
 export function laneOf(suite: string): Lane {

@@ -1,0 +1,60 @@
+/// <reference types="node" />
+/** Values by Kafka's keys, such as `{ 'num.partitions': 3 }`. */
+export type Settings = Readonly<Record<string, string | number | boolean>>;
+export interface TestTopic {
+    readonly name: string;
+    /** Default: `num.partitions`, which is 1. */
+    readonly partitions?: number | undefined;
+    /** Default: the number of brokers, at most 3. */
+    readonly replicationFactor?: number | undefined;
+    readonly configs?: Settings | undefined;
+}
+export interface TestOptions {
+    /** Entries of server.properties, for each broker. */
+    readonly settings?: Settings | undefined;
+    /** Topics that exist from the start. */
+    readonly topics?: readonly (string | TestTopic)[] | undefined;
+}
+export interface TestBrokerOptions extends TestOptions {
+    /** Default: a free port. */
+    readonly port?: number | undefined;
+}
+export interface TestClusterOptions extends TestOptions {
+    /** Default: 3. */
+    readonly brokers?: number | undefined;
+}
+export interface ClusterBroker {
+    /** 1, 2, 3, … */
+    readonly id: number;
+    /** `127.0.0.1:port`. It never changes. */
+    readonly address: string;
+    /** Ends the process as `kill -9` does. The data stays. Resolves when the other brokers have taken over. */
+    kill(): Promise<void>;
+    /** Kills the broker if it runs, and starts it with its data. Resolves when its replicas are in sync. */
+    restart(): Promise<void>;
+    /** Makes the broker hang: its connections stay open, and it answers nothing. */
+    freeze(): Promise<void>;
+    /** Ends a freeze. Resolves when the broker's replicas are in sync. */
+    thaw(): Promise<void>;
+    /** All that the broker has logged, with a line of JSON for each event. It also works after `stop`. */
+    logs(): string;
+}
+export interface TestKafka {
+    /** The address of each broker. */
+    readonly bootstrap: string[];
+    /** Ends all processes, and removes the data. */
+    stop(): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
+}
+export interface TestBroker extends TestKafka, ClusterBroker {
+}
+export interface TestCluster extends TestKafka {
+    /** In the order of their ids. */
+    readonly brokers: readonly ClusterBroker[];
+    /** Waits until the partition has a leader that is neither killed nor frozen. The default is partition 0. */
+    leaderOf(topic: string, partition?: number): Promise<ClusterBroker>;
+}
+/** Starts one broker. Resolves when it takes records, groups and transactions. */
+export declare function startBroker(options?: TestBrokerOptions): Promise<TestBroker>;
+/** Starts several brokers, any of which may fail. Resolves when they take records, groups and transactions. */
+export declare function startCluster(options?: TestClusterOptions): Promise<TestCluster>;
