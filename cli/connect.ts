@@ -146,6 +146,7 @@ export async function connect(
   const cluster = new Cluster({
     clientId: 'adminclient-1',
     ...options,
+    onWarning: (message) => terminal.log('WARN', message),
     onRetry({ error, text }) {
       if (
         (error !== 'NETWORK_EXCEPTION' && error !== 'REQUEST_TIMED_OUT') ||

@@ -57,8 +57,19 @@ export function openConsumer(cluster: Cluster, terminal: Terminal, properties: C
     ...consumerOptionsOf(properties),
     onWarning: (message) => terminal.log('WARN', message),
   })
-  terminal.atEnd(() => consumer.close({ timeoutMs: CLOSE_TIMEOUT_MS }))
+  terminal.atEnd(() => closeConsumer(consumer, terminal))
   return consumer
+}
+
+const closed = new WeakSet<Consumer>()
+
+/** A tool has dealt with the records before its position. As with Kafka's tools, a failed last commit is only a warning. */
+export async function closeConsumer(consumer: Consumer, terminal: Terminal): Promise<void> {
+  if (closed.has(consumer)) return
+  closed.add(consumer)
+  await consumer
+    .close({ timeoutMs: CLOSE_TIMEOUT_MS, commit: true })
+    .catch((error: Error) => terminal.log('WARN', error.message))
 }
 
 const POSITION_EXCEPTIONS = {

@@ -1,4 +1,5 @@
 /** What applications get from `brokerkit/client`. After a change, run `npm run generate`. */
+export { ConfigError } from '../common/properties/config-error.ts'
 export { KafkaError, type ErrorName } from '../common/protocol/errors.ts'
 export type { Address } from './address.ts'
 export { Cluster } from './cluster.ts'
@@ -29,8 +30,11 @@ export {
   roundRobinAssignor,
 } from './consumer/group/assignors.ts'
 
+export { transform, type Transformer, type TransformOptions } from './transform.ts'
+
 export type { PartitionResult } from './admin/leaders.ts'
-export { describeAcls, createAcls, deleteAcls } from './admin/acls.ts'
+export type { Acl, AclFilter } from '../common/protocol/acl-codes.ts'
+export { describeAcls, createAcls, deleteAcls, filterOf } from './admin/acls.ts'
 export {
   describeCluster,
   describeVersions,

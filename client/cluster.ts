@@ -2,26 +2,24 @@
  * What a client knows of a cluster: its brokers, the leaders of the topics that it has asked for, the coordinators, and
  * the connections to them. Admin calls, producers and consumers all send through a Cluster, and may share one.
  *
- * Nothing here refreshes in the background. A caller that gets a retriable error asks again, usually inside `retry`.
+ * Topics are not refreshed in the background. A caller that gets a retriable error asks again, usually inside `retry`.
  */
 import { FindCoordinator } from '../common/protocol/apis/find-coordinator.ts'
 import { Metadata } from '../common/protocol/apis/metadata.ts'
 import { KafkaError } from '../common/protocol/errors.ts'
 import type { AnyApi, DecodedResponse } from '../common/protocol/schema.ts'
 import { type Address, addressText, parseAddress } from './address.ts'
-import { type Body, Connection, type ConnectionSettings, type RequestOptions } from './connection.ts'
+import {
+  type ClusterOptions,
+  type ClusterSettings,
+  type GivenClusterOptions,
+  settingsOf,
+} from './cluster-options.ts'
+import { type Body, Connection, type RequestOptions } from './connection.ts'
 import { checked, ClosedError } from './errors.ts'
+import { SilenceWatch } from './silence-watch.ts'
 
-export interface ClusterOptions extends Partial<ConnectionSettings> {
-  /** `host:port` of some brokers. */
-  readonly bootstrap: readonly string[]
-  /** The time for one call with all its retries. Default: 60 s. */
-  readonly callTimeoutMs?: number
-  /** The first pause between two tries. It doubles up to one second. Default: 50 ms. */
-  readonly retryBackoffMs?: number
-  /** Gets each error after which a call is tried again. */
-  readonly onRetry?: (error: KafkaError) => void
-}
+export type { ClusterOptions }
 
 export interface TopicPartition {
   readonly topic: string
@@ -43,36 +41,41 @@ export interface RetryOptions {
 const COORDINATOR_KEY_TYPES = { group: 0, transaction: 1 } as const
 export type CoordinatorKind = keyof typeof COORDINATOR_KEY_TYPES
 
-const DEFAULTS = {
-  clientId: 'brokerkit',
-  connectTimeoutMs: 10_000,
-  requestTimeoutMs: 30_000,
-  callTimeoutMs: 60_000,
-  retryBackoffMs: 50,
-}
 const MAX_BACKOFF_MS = 1000
 const MAX_TIMER_MS = 2 ** 31 - 1
 const MAX_KNOWN_COORDINATORS = 10_000
 
 export class Cluster {
-  readonly settings: ClusterOptions & typeof DEFAULTS
+  readonly settings: ClusterSettings
   readonly #bootstrap: readonly Address[]
   readonly #connections = new Map<string, Connection>()
   readonly #topics = new Map<string, TopicMetadata>()
   readonly #coordinators = new Map<string, Address>()
   readonly #calls = new Set<(reason: unknown) => void>()
+  readonly #silenceWatch = new SilenceWatch({
+    connections: () => [...this.#connections.values()].filter(({ isClosed }) => !isClosed),
+    candidates: () => this.#candidates(),
+    connection: (address, lane) => this.connection(address, lane),
+    replaceBrokers: (brokers) => {
+      const former = this.#brokers
+      this.#brokers = brokers
+      return former
+    },
+    turnTo: (address) => {
+      this.#anyAddress = { ...address }
+      this.#coordinators.clear()
+    },
+  })
   #brokers: readonly Broker[] = []
   /** The broker that gets the requests that any broker can answer, until it fails. */
   #anyAddress: Address
   #anyFailures = 0
   #isClosed = false
 
-  /** Connects only when a call needs it. Throws a RangeError if an address is wrong. */
-  constructor(options: ClusterOptions) {
-    this.settings = { ...DEFAULTS, ...options }
-    this.#bootstrap = options.bootstrap.map(parseAddress)
-    if (this.#bootstrap.length === 0)
-      throw new RangeError('A client needs the address of at least one broker.')
+  /** Connects only when a call needs it. Throws a RangeError if an option is wrong. */
+  constructor(options: GivenClusterOptions) {
+    this.settings = settingsOf(options)
+    this.#bootstrap = this.settings.bootstrap.map(parseAddress)
     this.#anyAddress = this.#bootstrap[0]!
   }
 
@@ -131,6 +134,7 @@ export class Cluster {
       for (const [other, { isClosed }] of this.#connections) if (isClosed) this.#connections.delete(other)
       connection = new Connection({ host: address.host, port: address.port }, this.settings)
       this.#connections.set(key, connection)
+      this.#silenceWatch.start()
     }
     return connection
   }
@@ -235,17 +239,20 @@ export class Cluster {
   /** Closes all connections. Calls that are under way fail. Close producers and consumers first. */
   close(): void {
     this.#isClosed = true
+    this.#silenceWatch.stop()
     for (const reject of this.#calls) reject(new ClosedError())
     for (const connection of this.#connections.values()) connection.close()
   }
 
   /** The bootstrap addresses stay among the candidates, because all known brokers may have moved (KIP-899). */
+  #candidates(): Address[] {
+    const all = [...this.#bootstrap, ...this.#brokers]
+    return [...new Map(all.map((address) => [addressText(address), address])).values()]
+  }
+
   #passOver(failed: Address): void {
     if (failed !== this.#anyAddress) return
-    const all = new Map(
-      [...this.#bootstrap, ...this.#brokers].map((address) => [addressText(address), address]),
-    )
-    const candidates = [...all.values()]
+    const candidates = this.#candidates()
     this.#anyFailures += 1
     this.#anyAddress = { ...candidates[this.#anyFailures % candidates.length]! }
   }
@@ -256,4 +263,12 @@ export class Cluster {
     const { host, port } = checked(response.coordinators[0] ?? response)
     return { host, port }
   }
+}
+
+/** Other clients take their addresses among the options, so people leave the cluster out. */
+export function checkCluster(cluster: Cluster, call: string): void {
+  if (typeof cluster?.retry !== 'function')
+    throw new TypeError(
+      `The first argument must be a Cluster. Write ${call}(new Cluster({ bootstrap }), options).`,
+    )
 }

@@ -16,6 +16,7 @@ import { ByteReader } from '../common/protocol/reader.ts'
 import type { AnyApi, DecodedResponse, RequestToSend } from '../common/protocol/schema.ts'
 import type { ClientLogin } from '../common/security/log-in.ts'
 import { type Address, addressText } from './address.ts'
+import { checkLogin } from './cluster-options.ts'
 import { checked, ClosedError, TlsError } from './errors.ts'
 import { ResponseReader } from './response-reader.ts'
 import { HINTS, loginFailure, tlsFailure, withCertificate } from './security-advice.ts'
@@ -24,7 +25,10 @@ export interface ConnectionSettings {
   readonly clientId: string
   /** Options of `tls.connect`, such as `ca`, `cert` and `key`. Without them, the connection is plain text. */
   readonly tls?: TlsOptions | undefined
-  /** A function is called for each login, so it can return a fresh token. */
+  /**
+   * A function is called for each login, so it can return a fresh token. If it throws or takes too long, the client tries again.
+   * To end the call instead, throw a KafkaError with SASL_AUTHENTICATION_FAILED.
+   */
   readonly login?: ClientLogin | (() => Promise<ClientLogin>) | undefined
   /** The time for connecting, including the handshake and the login. */
   readonly connectTimeoutMs: number
@@ -39,8 +43,10 @@ export interface RequestOptions {
   /** The request fails with UNSUPPORTED_VERSION if the broker knows only older versions. */
   readonly minVersion?: number
   readonly maxVersion?: number
-  /** Replaces `requestTimeoutMs`, for requests that the broker holds for a while. */
+  /** Replaces `requestTimeoutMs`. */
   readonly timeoutMs?: number
+  /** The broker may hold the request for this long. The timeout begins afterwards. */
+  readonly heldMs?: number
 }
 
 export type BrokerVersions = DecodedResponse<typeof ApiVersions>
@@ -49,6 +55,7 @@ interface InFlight {
   readonly correlationId: number
   readonly api: AnyApi
   readonly version: number
+  readonly dueMs: number
   readonly timer: NodeJS.Timeout
   readonly resolve: (response: never) => void
   readonly reject: (error: Error) => void
@@ -56,6 +63,8 @@ interface InFlight {
 
 /** The share of a session's lifetime after which the next request logs in again (KIP-368). */
 const LOG_IN_AGAIN_AFTER = 0.75
+/** The share of `connectTimeoutMs` for the application's login function, so that a slow function gets the blame. */
+const LOGIN_FUNCTION_SHARE = 0.9
 export const SOFTWARE = { clientSoftwareName: 'brokerkit', clientSoftwareVersion: '1' }
 /** Kafka knows this version from 2.4 on. Older brokers refuse it, and get version 0. */
 const API_VERSIONS_VERSION = 3
@@ -76,6 +85,8 @@ export class Connection {
   readonly #failed = Promise.withResolvers<never>()
   #failure: KafkaError | undefined
   #correlationId = 0
+  /** When the last bytes came, or the connection was begun. */
+  #heardMs = nowMs()
   #logInAgainMs = Infinity
   /** A broker that throttles a client does not read its requests until this time (KIP-219). */
   #throttledUntilMs = 0
@@ -92,6 +103,13 @@ export class Connection {
     return this.#failure !== undefined
   }
 
+  /** For how long the broker has owed an answer and sent nothing. */
+  get silentMs(): number {
+    const isConnecting = this.#correlationId === 0
+    const dueMs = isConnecting ? 0 : (this.#inFlight[0]?.dueMs ?? Infinity)
+    return Math.max(0, nowMs() - Math.max(dueMs, this.#heardMs, this.#throttledUntilMs))
+  }
+
   /** The APIs and features of the broker. */
   versions(): Promise<BrokerVersions> {
     return this.#ready
@@ -104,7 +122,7 @@ export class Connection {
     options: RequestOptions = {},
   ): Promise<DecodedResponse<A>> {
     const version = this.#versionOf(api, await this.#loggedIn(), options)
-    return this.#exchange(api, version, typeof body === 'function' ? body(version) : body, options.timeoutMs)
+    return this.#exchange(api, version, typeof body === 'function' ? body(version) : body, options)
   }
 
   /** Sends a request that gets no response: a produce with acks=0. Resolves when the system has taken its bytes. */
@@ -136,8 +154,7 @@ export class Connection {
   #loggedIn(): Promise<BrokerVersions> {
     if (nowMs() >= this.#logInAgainMs) {
       this.#logInAgainMs = Infinity
-      this.#ready = this.#ready.then((versions) => this.#logIn().then(() => versions))
-      this.#ready.catch((error: unknown) => this.close(this.#asKafkaError(error)))
+      this.#ready = this.#orClose(this.#ready.then((versions) => this.#logIn().then(() => versions)))
     }
     return this.#ready
   }
@@ -145,11 +162,16 @@ export class Connection {
   #inTime(opening: Promise<BrokerVersions>): Promise<BrokerVersions> {
     const { connectTimeoutMs } = this.#settings
     const timer = this.#timer(connectTimeoutMs, `did not answer within ${connectTimeoutMs} ms`)
-    opening.catch((error: unknown) => this.close(this.#asKafkaError(error)))
-    const ready = Promise.race([opening.catch(() => this.#failed.promise), this.#failed.promise])
+    const ready = this.#orClose(opening)
     const stop = (): void => clearTimeout(timer)
     ready.then(stop, stop)
     return ready
+  }
+
+  /** A step that fails closes the connection, and a closed connection ends the step. */
+  #orClose<T>(step: Promise<T>): Promise<T> {
+    step.catch((error: unknown) => this.close(this.#asKafkaError(error)))
+    return Promise.race([step.catch(() => this.#failed.promise), this.#failed.promise])
   }
 
   async #open(): Promise<BrokerVersions> {
@@ -196,7 +218,8 @@ export class Connection {
     const { login } = this.#settings
     if (login === undefined) return
     const { logIn } = await import('../common/security/log-in.ts')
-    const credentials = typeof login === 'function' ? await login() : login
+    const credentials = typeof login === 'function' ? await this.#call(login) : login
+    checkLogin(credentials)
     const startedMs = nowMs()
     const lifetimeMs = await logIn((...request) => this.#exchange(...request), credentials).catch(
       (error: unknown) => {
@@ -204,6 +227,23 @@ export class Connection {
       },
     )
     if (lifetimeMs > 0) this.#logInAgainMs = startedMs + lifetimeMs * LOG_IN_AGAIN_AFTER
+  }
+
+  async #call(login: () => Promise<ClientLogin>): Promise<ClientLogin> {
+    const limitMs = Math.min(Math.ceil(this.#settings.connectTimeoutMs * LOGIN_FUNCTION_SHARE), MAX_TIMER_MS)
+    const late = new KafkaError(
+      'REQUEST_TIMED_OUT',
+      `The login function did not answer within ${limitMs} ms.`,
+    )
+    const timer = setTimeout(() => this.close(late), limitMs)
+    try {
+      return await Promise.race([login(), this.#failed.promise])
+    } catch (error) {
+      if (error instanceof KafkaError) throw error
+      throw new KafkaError('NETWORK_EXCEPTION', `The login function has failed: ${String(error)}`)
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   #versionOf(api: AnyApi, { apiKeys }: BrokerVersions, options: RequestOptions): number {
@@ -222,12 +262,15 @@ export class Connection {
     api: A,
     version: number,
     request: RequestToSend<A>,
-    timeoutMs = this.#settings.requestTimeoutMs,
+    { timeoutMs = this.#settings.requestTimeoutMs, heldMs = 0 }: RequestOptions = {},
   ): Promise<DecodedResponse<A>> {
     return new Promise((resolve, reject) => {
       const correlationId = this.#write(api, version, request)
-      const timer = this.#timer(timeoutMs, `did not answer ${api.name} within ${timeoutMs} ms`)
-      this.#inFlight.push({ correlationId, api, version, timer, resolve, reject })
+      const timer = this.#timer(
+        heldMs + timeoutMs,
+        `did not answer ${api.name} within ${heldMs + timeoutMs} ms`,
+      )
+      this.#inFlight.push({ correlationId, api, version, dueMs: nowMs() + heldMs, timer, resolve, reject })
     })
   }
 
@@ -252,6 +295,7 @@ export class Connection {
   }
 
   #receive(count: number): void {
+    this.#heardMs = nowMs()
     try {
       for (const frame of this.#frames.received(count)) {
         const due = this.#inFlight[0]
@@ -304,7 +348,7 @@ export class Connection {
     return new KafkaError('NETWORK_EXCEPTION', `The broker at ${addressText(this.address)} ${problem}`)
   }
 
-  /** Other errors come from the application's function for the login, or from its options for TLS. */
+  /** Other errors come from the application's login, or from its options for TLS. */
   #asKafkaError(error: unknown): KafkaError {
     if (error instanceof KafkaError) return error
     const { message } = error as Error

@@ -9,9 +9,23 @@ import type { ClusterOptions } from './cluster.ts'
 export class ClientProperties {
   readonly #values: Map<string, Resolvable>
 
-  /** Of two entries with the same key, the later one counts. */
-  constructor(entries: Iterable<readonly [string, string]>) {
-    this.#values = new Map(Array.from(entries, ([key, value]) => [key, { value }]))
+  /** Takes an object, or pairs of key and value. Of two pairs with the same key, the later one counts. */
+  constructor(
+    settings:
+      | Iterable<readonly [string, string]>
+      | Readonly<Record<string, string | number | boolean | undefined>>,
+  ) {
+    const isObject = typeof settings === 'object' && settings !== null
+    const pairs = isObject && (Symbol.iterator in settings ? [...settings] : Object.entries(settings))
+    if (!pairs || !pairs.every((pair) => Array.isArray(pair)))
+      throw new TypeError(
+        "ClientProperties needs an object such as { 'client.id': 'shop' }, or pairs of key and value. For a file, call readClientProperties(path).",
+      )
+    this.#values = new Map(
+      pairs.flatMap(([key, value]) =>
+        value === undefined || value === null ? [] : [[key, { value: String(value) }]],
+      ),
+    )
   }
 
   /**

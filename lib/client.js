@@ -70,6 +70,18 @@ var init_node_20 = __esm({
   }
 });
 
+// common/properties/config-error.ts
+var ConfigError;
+var init_config_error = __esm({
+  "common/properties/config-error.ts"() {
+    "use strict";
+    init_node_20();
+    ConfigError = class extends Error {
+      name = "ConfigError";
+    };
+  }
+});
+
 // common/protocol/errors.ts
 function errorCode(name) {
   return ERRORS[name].code;
@@ -1359,18 +1371,6 @@ var init_log_in = __esm({
   }
 });
 
-// common/properties/config-error.ts
-var ConfigError;
-var init_config_error = __esm({
-  "common/properties/config-error.ts"() {
-    "use strict";
-    init_node_20();
-    ConfigError = class extends Error {
-      name = "ConfigError";
-    };
-  }
-});
-
 // builtin:node:fs
 var require_node_fs = __commonJS({
   "builtin:node:fs"(exports2, module2) {
@@ -1468,10 +1468,10 @@ function resolveReferences(given2, environment) {
         `${PROVIDERS} does not name ${isSecret ? "the provider in its ${\u2026}" : name}. ${IF_NO_REFERENCE}`
       );
     const providerClass = own.get(`${PROVIDERS}.${name}.class`)?.value.trim() ?? "";
-    const read2 = KINDS[providerClass.replace("org.apache.kafka.common.config.provider.", "")];
+    const read2 = KINDS2[providerClass.replace("org.apache.kafka.common.config.provider.", "")];
     if (read2 === void 0)
       throw new Error(
-        `${PROVIDERS}.${name}.class=${providerClass} is none of ${Object.keys(KINDS).join(", ")}`
+        `${PROVIDERS}.${name}.class=${providerClass} is none of ${Object.keys(KINDS2).join(", ")}`
       );
     const param = (key) => own.get(`${PROVIDERS}.${name}.param.${key}`)?.value;
     const value = read2({ ...wanted, param, environment });
@@ -1496,7 +1496,7 @@ function textOf(file, { param }) {
   if (!isAllowed) throw new Error(`${file} is not in allowed.paths`);
   return decodeText((0, import_node_fs.readFileSync)(file));
 }
-var import_node_fs, import_node_path, KINDS, REFERENCE, PROVIDERS, IF_NO_REFERENCE, SECRET_KEY;
+var import_node_fs, import_node_path, KINDS2, REFERENCE, PROVIDERS, IF_NO_REFERENCE, SECRET_KEY;
 var init_config_providers = __esm({
   "common/properties/config-providers.ts"() {
     "use strict";
@@ -1505,7 +1505,7 @@ var init_config_providers = __esm({
     import_node_path = __toESM(require_node_path(), 1);
     init_text_file();
     init_properties_file();
-    KINDS = {
+    KINDS2 = {
       EnvVarConfigProvider({ key, param, environment }) {
         const allowed = new RegExp(`^(?:${param("allowlist.pattern") ?? ".*"})$`);
         return allowed.test(key) ? environment[key] : void 0;
@@ -1744,8 +1744,8 @@ async function readPkcs12(file, password) {
     openKey: key && ((keyPassword) => keyIn(key, keyPassword))
   };
 }
-function isOfType(...types) {
-  return (value) => types.includes(value.at(0).oid);
+function isOfType(...types2) {
+  return (value) => types2.includes(value.at(0).oid);
 }
 function certificateIn(bag) {
   return bag.at(1, 0, 1, 0).octets;
@@ -1821,7 +1821,7 @@ async function derive({ digest: digest2, password, salt, iterations }, purpose, 
     let hashed = Buffer.concat([Buffer.alloc(blockBytes, PURPOSES[purpose]), input]);
     for (let round = 1; round <= iterations; round += 1) {
       hashed = (0, import_node_crypto3.hash)(digest2, hashed, "buffer");
-      if (round % ITERATIONS_PER_TURN === 0) await (0, import_promises2.setImmediate)();
+      if (round % ITERATIONS_PER_TURN === 0) await (0, import_promises3.setImmediate)();
     }
     derived = Buffer.concat([derived, hashed]);
     for (let start = 0; start < input.length; start += blockBytes) {
@@ -1833,13 +1833,13 @@ async function derive({ digest: digest2, password, salt, iterations }, purpose, 
   }
   return derived.subarray(0, sizeBytes);
 }
-var import_node_crypto3, import_promises2, import_node_util2, PasswordError, utf16, sha1, privateKey, SHA1_BYTES, JKS_KEY_ENTRY, JKS_CHECKSUM_TEXT, OID, ALGORITHMS, SEQUENCE, MAX_ITERATIONS2, ITERATIONS_PER_TURN, PURPOSES;
+var import_node_crypto3, import_promises3, import_node_util2, PasswordError, utf16, sha1, privateKey, SHA1_BYTES, JKS_KEY_ENTRY, JKS_CHECKSUM_TEXT, OID, ALGORITHMS, SEQUENCE, MAX_ITERATIONS2, ITERATIONS_PER_TURN, PURPOSES;
 var init_java_stores = __esm({
   "common/security/java-stores.ts"() {
     "use strict";
     init_node_20();
     import_node_crypto3 = __toESM(require_node_crypto(), 1);
-    import_promises2 = __toESM(require_promises(), 1);
+    import_promises3 = __toESM(require_promises(), 1);
     import_node_util2 = __toESM(require_node_util(), 1);
     init_config_error();
     init_der();
@@ -1926,10 +1926,10 @@ async function read(settings, kind, use) {
   }
 }
 async function contentOf(path3) {
-  const found = await (0, import_promises3.stat)(path3);
+  const found = await (0, import_promises4.stat)(path3);
   if (!found.isFile() || found.size > MAX_FILE_BYTES)
     throw new ConfigError("it must be a file of at most 4 MiB");
-  return (0, import_promises3.readFile)(path3);
+  return (0, import_promises4.readFile)(path3);
 }
 async function readStore(bytes, settings, kind) {
   const { password } = KEYS[kind];
@@ -1978,7 +1978,7 @@ function openPemKey(key, passphrase) {
 }
 async function parseAll(certificates) {
   const parsed = [];
-  for (const der of certificates) parsed.push(await (0, import_promises4.setImmediate)(new import_node_crypto4.X509Certificate(der)));
+  for (const der of certificates) parsed.push(await (0, import_promises5.setImmediate)(new import_node_crypto4.X509Certificate(der)));
   return parsed;
 }
 function chainOf(key, certificates) {
@@ -1993,14 +1993,14 @@ function chainOf(key, certificates) {
   }
   return chain;
 }
-var import_node_crypto4, import_promises3, import_promises4, MAX_FILE_BYTES, FORMATS, KEYS, PEM_BLOCK;
+var import_node_crypto4, import_promises4, import_promises5, MAX_FILE_BYTES, FORMATS, KEYS, PEM_BLOCK;
 var init_keystores = __esm({
   "common/security/keystores.ts"() {
     "use strict";
     init_node_20();
     import_node_crypto4 = __toESM(require_node_crypto(), 1);
-    import_promises3 = __toESM(require_promises2(), 1);
-    import_promises4 = __toESM(require_promises(), 1);
+    import_promises4 = __toESM(require_promises2(), 1);
+    import_promises5 = __toESM(require_promises(), 1);
     init_config_error();
     init_text_file();
     init_java_stores();
@@ -2063,10 +2063,10 @@ function contextOf(options) {
   }
 }
 function versionsAndCiphersOf(properties) {
-  const listed = (properties.list("ssl.enabled.protocols") ?? []).map((name) => name.toLowerCase());
-  const highest = properties.text("ssl.protocol") === "TLSv1.2" && listed.length === 0 ? "TLSv1.2" : "TLSv1.3";
+  const listed2 = (properties.list("ssl.enabled.protocols") ?? []).map((name) => name.toLowerCase());
+  const highest = properties.text("ssl.protocol") === "TLSv1.2" && listed2.length === 0 ? "TLSv1.2" : "TLSv1.3";
   const enabled = VERSIONS.filter(
-    (version) => listed.length === 0 ? version <= highest : listed.includes(version.toLowerCase())
+    (version) => listed2.length === 0 ? version <= highest : listed2.includes(version.toLowerCase())
   );
   if (enabled.length === 0) throw new ConfigError(`ssl.enabled.protocols must name ${VERSIONS.join(" or ")}.`);
   const named = properties.list("ssl.cipher.suites") ?? [];
@@ -2359,7 +2359,11 @@ async function bearerLoginOf(properties, options, environment) {
   const extensions = Object.fromEntries(withPrefix(options, url ? "extension_" : "unsecuredLoginExtension_"));
   return async () => {
     const token = await tokens();
-    if (!BEARER_TOKEN.test(token)) throw new Error(`${ENDPOINT} has given something that is not a token.`);
+    if (!BEARER_TOKEN.test(token))
+      throw new KafkaError(
+        "SASL_AUTHENTICATION_FAILED",
+        `${ENDPOINT} has given something that is not a token.`
+      );
     return { mechanism: "OAUTHBEARER", token, extensions };
   };
 }
@@ -2384,9 +2388,12 @@ function urlOf(properties) {
 }
 async function tokenInFile(url) {
   try {
-    return decodeText(await (0, import_promises5.readFile)(url)).trim();
+    return decodeText(await (0, import_promises6.readFile)(url)).trim();
   } catch (error) {
-    throw new Error(`The file of ${ENDPOINT} cannot be read: ${error.message}`, { cause: error });
+    throw new KafkaError(
+      "SASL_AUTHENTICATION_FAILED",
+      `The file of ${ENDPOINT} cannot be read: ${error.message}`
+    );
   }
 }
 async function providerTokens(url, properties, options, environment) {
@@ -2429,13 +2436,14 @@ function unsecuredTokens(options) {
 function withPrefix(options, prefix) {
   return [...options].filter(([name]) => name.startsWith(prefix)).map(([name, value]) => [name.slice(prefix.length), value]);
 }
-var import_promises5, ENDPOINT, OF_KAFKA, BEARER_TOKEN;
+var import_promises6, ENDPOINT, OF_KAFKA, BEARER_TOKEN;
 var init_properties = __esm({
   "client/oauth/properties.ts"() {
     "use strict";
     init_node_20();
-    import_promises5 = __toESM(require_promises2(), 1);
+    import_promises6 = __toESM(require_promises2(), 1);
     init_config_error();
+    init_errors();
     init_text_file();
     init_properties2();
     init_token_endpoint();
@@ -2468,13 +2476,13 @@ async function loginOf(properties, environment) {
   return { mechanism, user, password, isToken: options?.get("tokenauth")?.toLowerCase() === "true" };
 }
 function mechanismOf(properties) {
-  const advice = `Set sasl.mechanism to one of ${MECHANISMS.join(", ")}.`;
+  const advice = `Set sasl.mechanism to one of ${MECHANISMS2.join(", ")}.`;
   const text = properties.text("sasl.mechanism");
   if (!text)
     throw new ConfigError(`security.protocol asks for a login, and sasl.mechanism is missing. ${advice}`);
   if (text.toUpperCase() === "GSSAPI")
     throw new ConfigError(`sasl.mechanism=GSSAPI is Kerberos, which this client does not have. ${advice}`);
-  return properties.choice("sasl.mechanism", MECHANISMS);
+  return properties.choice("sasl.mechanism", MECHANISMS2);
 }
 function optionsOf(className, properties, kafkaOpts) {
   const text = properties.text("sasl.jaas.config");
@@ -2483,7 +2491,7 @@ function optionsOf(className, properties, kafkaOpts) {
   if (text || module2 === void 0) return ["sasl.jaas.config", module2?.options];
   return ["The section KafkaClient of the JAAS file in KAFKA_OPTS", filledOptions(module2, kafkaOpts)];
 }
-var MODULES, MECHANISMS;
+var MODULES, MECHANISMS2;
 var init_login_properties = __esm({
   "client/login-properties.ts"() {
     "use strict";
@@ -2496,7 +2504,7 @@ var init_login_properties = __esm({
       "SCRAM-SHA-512": "scram.ScramLoginModule",
       OAUTHBEARER: "oauthbearer.OAuthBearerLoginModule"
     };
-    MECHANISMS = Object.keys(MODULES);
+    MECHANISMS2 = Object.keys(MODULES);
   }
 });
 
@@ -2531,9 +2539,19 @@ var init_properties2 = __esm({
     init_config_error();
     ClientProperties = class {
       #values;
-      /** Of two entries with the same key, the later one counts. */
-      constructor(entries) {
-        this.#values = new Map(Array.from(entries, ([key, value]) => [key, { value }]));
+      /** Takes an object, or pairs of key and value. Of two pairs with the same key, the later one counts. */
+      constructor(settings) {
+        const isObject = typeof settings === "object" && settings !== null;
+        const pairs = isObject && (Symbol.iterator in settings ? [...settings] : Object.entries(settings));
+        if (!pairs || !pairs.every((pair) => Array.isArray(pair)))
+          throw new TypeError(
+            "ClientProperties needs an object such as { 'client.id': 'shop' }, or pairs of key and value. For a file, call readClientProperties(path)."
+          );
+        this.#values = new Map(
+          pairs.flatMap(
+            ([key, value]) => value === void 0 || value === null ? [] : [[key, { value: String(value) }]]
+          )
+        );
       }
       /**
        * Replaces references such as `${env:PASSWORD}` and `${file:PATH:KEY}`, if `config.providers` is set (KIP-297). A
@@ -2601,6 +2619,14 @@ var require_node_events = __commonJS({
   }
 });
 
+// builtin:node:async_hooks
+var require_node_async_hooks = __commonJS({
+  "builtin:node:async_hooks"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:async_hooks");
+  }
+});
+
 // client/api.ts
 var api_exports = {};
 __export(api_exports, {
@@ -2609,6 +2635,7 @@ __export(api_exports, {
   ClosedError: () => ClosedError,
   Cluster: () => Cluster,
   CommitFailedError: () => CommitFailedError,
+  ConfigError: () => ConfigError,
   Consumer: () => Consumer,
   EARLIEST: () => EARLIEST,
   EARLIEST_LOCAL: () => EARLIEST_LOCAL,
@@ -2618,7 +2645,7 @@ __export(api_exports, {
   LATEST_TIERED: () => LATEST_TIERED,
   MAX_ITERATIONS: () => MAX_ITERATIONS,
   MAX_TIMESTAMP: () => MAX_TIMESTAMP2,
-  MECHANISMS: () => MECHANISMS2,
+  MECHANISMS: () => MECHANISMS3,
   MIN_ITERATIONS: () => MIN_ITERATIONS,
   NoPositionError: () => NoPositionError,
   Producer: () => Producer,
@@ -2662,6 +2689,7 @@ __export(api_exports, {
   electLeaders: () => electLeaders,
   expireToken: () => expireToken,
   fenceProducer: () => fenceProducer,
+  filterOf: () => filterOf2,
   findHangingTransactions: () => findHangingTransactions,
   isConsumerGroup: () => isConsumerGroup,
   listConfigResources: () => listConfigResources,
@@ -2680,11 +2708,13 @@ __export(api_exports, {
   roundRobin: () => roundRobin,
   roundRobinAssignor: () => roundRobinAssignor,
   salted: () => salted,
+  transform: () => transform,
   unregisterBroker: () => unregisterBroker,
   updateFeatures: () => updateFeatures
 });
 module.exports = __toCommonJS(api_exports);
 init_node_20();
+init_config_error();
 init_errors();
 
 // client/cluster.ts
@@ -2784,6 +2814,163 @@ function parseAddress(text) {
 }
 function addressText({ host, port }) {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+// client/cluster-options.ts
+init_node_20();
+
+// client/option-check.ts
+init_node_20();
+
+// common/properties/nearest-key.ts
+init_node_20();
+var MAX_EDITS = 2;
+function nearestKey(key, known) {
+  const ranked = known.filter((candidate) => Math.abs(candidate.length - key.length) <= MAX_EDITS).map((candidate) => ({ candidate, edits: editDistance(key, candidate) })).filter(({ edits }) => edits <= MAX_EDITS).toSorted((a, b) => a.edits - b.edits);
+  return ranked[0]?.candidate;
+}
+function editDistance(from, to) {
+  let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
+  for (let row = 1; row <= from.length; row += 1) {
+    const current = [row];
+    for (let column = 1; column <= to.length; column += 1) {
+      const replaced = previous[column - 1] + (to[column - 1] === from[row - 1] ? 0 : 1);
+      current.push(Math.min(replaced, previous[column] + 1, current[column - 1] + 1));
+    }
+    previous = current;
+  }
+  return previous[to.length];
+}
+
+// client/option-check.ts
+var warnByDefault = (message) => process.emitWarning(message, "BrokerkitWarning");
+var KINDS = {
+  text: ["a string", (value) => typeof value === "string"],
+  number: ["a number from 0 on", (value) => typeof value === "number" && value >= 0],
+  flag: ["true or false", (value) => typeof value === "boolean"],
+  function: ["a function", (value) => typeof value === "function"],
+  list: ["an array", Array.isArray],
+  object: ["an object", (value) => typeof value === "object" && !(Symbol.iterator in value)],
+  signal: ["an AbortSignal", (value) => typeof value.aborted === "boolean"],
+  /** The owner checks the value. */
+  own: ["", () => true]
+};
+function checkedOptions(rules, options, onWarning) {
+  const warn = typeof onWarning === "function" ? onWarning : warnByDefault;
+  if (typeof options !== "object" || options === null)
+    throw new RangeError(`${rules.owner} needs an object with options, not ${kindOf(options)}.`);
+  const result = {};
+  for (const [name, value] of Object.entries(options)) {
+    const kind = Object.hasOwn(rules.kinds, name) ? rules.kinds[name] : void 0;
+    if (value === void 0 || value === null && kind !== "flag" || value === false && kind === "function")
+      continue;
+    if (kind === void 0) warn(aboutUnknown(rules, options, name, value));
+    const [rule, fits] = KINDS[kind ?? "own"];
+    result[name] = fits(value) ? value : meaningOf(value, kind);
+    if (fits(value)) continue;
+    const problem = `The option ${name} of ${rules.owner} is ${shown(value, kind)}. It must be ${rule}.`;
+    if (result[name] === void 0) throw new RangeError(problem);
+    warn(problem);
+  }
+  return result;
+}
+function kindOf(value) {
+  if (value === null || value === void 0) return String(value);
+  const kind = typeof value === "object" ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
+  return `${/^[AO]/.test(kind) ? "an" : "a"} ${kind}`;
+}
+function shown(value, kind) {
+  if (typeof value === "number" || typeof value === "boolean") return String(value);
+  return typeof value === "string" && kind !== "object" ? JSON.stringify(value) : kindOf(value);
+}
+function meaningOf(value, kind) {
+  if (kind === "flag" && [null, 0, 1, "", "1", "true"].includes(value)) return Boolean(value);
+  return kind === "number" && typeof value === "string" && /^-?\d+$/.test(value) ? Number(value) : void 0;
+}
+function aboutUnknown(rules, options, name, value) {
+  const plain = (text) => text.toLowerCase().replaceAll(/[._-]/g, "");
+  const known = Object.keys(rules.kinds);
+  const foreign = rules.foreign?.find(({ names }) => names.test(plain(name)));
+  const write = foreign?.write ?? known.find((one) => plain(one).startsWith(plain(name))) ?? nearestKey(name, known);
+  const advice = write === void 0 ? `Its options are ${known.join(", ")}.` : `Write ${write}.`;
+  if (foreign?.harms?.(value, options))
+    throw new RangeError(`${rules.owner} has no option ${name}. ${advice}`);
+  return `${rules.owner} has no option ${name}, and ignores it. ${advice}`;
+}
+
+// client/cluster-options.ts
+var DEFAULTS = {
+  clientId: "brokerkit",
+  connectTimeoutMs: 1e4,
+  requestTimeoutMs: 3e4,
+  callTimeoutMs: 6e4,
+  retryBackoffMs: 50
+};
+var RULES = {
+  owner: "Cluster",
+  kinds: {
+    bootstrap: "own",
+    clientId: "text",
+    tls: "own",
+    login: "own",
+    connectTimeoutMs: "number",
+    requestTimeoutMs: "number",
+    callTimeoutMs: "number",
+    retryBackoffMs: "number",
+    onRetry: "function",
+    onWarning: "function"
+  },
+  foreign: [
+    {
+      names: /^(brokers|bootstrap.+|metadatabrokerlist)$/,
+      write: "bootstrap: ['host:9092']",
+      harms: (_, { bootstrap }) => !bootstrap
+    },
+    {
+      names: /^(use)?(ssl|tls)/,
+      write: "tls: {}, or tls: { ca, cert, key }",
+      harms: (value, { tls }) => !!value && !tls
+    },
+    {
+      names: /^(sasl|username$|password$)/,
+      write: "login: { mechanism, user, password }",
+      harms: (value, { login }) => !!value && !login
+    },
+    {
+      names: /^securityprotocol$/,
+      write: "tls and login, or let clusterOptionsOf read Java's settings",
+      harms: (value, { tls, login }) => /ssl/i.test(String(value)) && !tls || /sasl/i.test(String(value)) && !login
+    }
+  ]
+};
+var IN_CLUSTER = {
+  names: /^(tls|ssl|sasl|login|clientid|brokers|bootstrap.*)$/,
+  write: "it among the options of the Cluster"
+};
+function settingsOf(given2) {
+  const options = checkedOptions(RULES, given2, given2?.onWarning);
+  const { tls, login } = options;
+  const bootstrap = typeof options.bootstrap === "string" ? options.bootstrap.split(",") : options.bootstrap;
+  if (!Array.isArray(bootstrap) || bootstrap.length === 0 || bootstrap.some((one) => typeof one !== "string"))
+    throw new RangeError("A client needs the address of at least one broker. Write bootstrap: ['host:9092'].");
+  if (typeof tls === "string" && !["", "true"].includes(tls))
+    throw new RangeError("The option tls of Cluster is a string. Write tls: {}, or tls: { ca, cert, key }.");
+  if (login !== void 0 && typeof login !== "function") checkLogin(login);
+  return { ...DEFAULTS, ...options, bootstrap };
+}
+var MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"];
+function checkLogin(login) {
+  if (typeof login !== "object" || login === null)
+    throw new RangeError(
+      `The login is ${kindOf(login)}. It must be { mechanism, user, password } or { mechanism, token }.`
+    );
+  if (!MECHANISMS.includes(login.mechanism))
+    throw new RangeError(
+      `The mechanism of the login is ${login.mechanism}. It must be one of ${MECHANISMS.join(", ")}.`
+    );
+  for (const field of login.mechanism === "OAUTHBEARER" ? ["token"] : ["user", "password"])
+    if ((Reflect.get(login, field) ?? void 0) === void 0)
+      throw new RangeError(`A login with ${login.mechanism} needs the field ${field}.`);
 }
 
 // client/connection.ts
@@ -3033,6 +3220,7 @@ function loginFailure(error, address, login) {
 
 // client/connection.ts
 var LOG_IN_AGAIN_AFTER = 0.75;
+var LOGIN_FUNCTION_SHARE = 0.9;
 var SOFTWARE = { clientSoftwareName: "brokerkit", clientSoftwareVersion: "1" };
 var API_VERSIONS_VERSION = 3;
 var UNSUPPORTED_VERSION = errorCode("UNSUPPORTED_VERSION");
@@ -3049,6 +3237,8 @@ var Connection = class {
   #failed = withResolvers();
   #failure;
   #correlationId = 0;
+  /** When the last bytes came, or the connection was begun. */
+  #heardMs = nowMs();
   #logInAgainMs = Infinity;
   /** A broker that throttles a client does not read its requests until this time (KIP-219). */
   #throttledUntilMs = 0;
@@ -3062,6 +3252,12 @@ var Connection = class {
   get isClosed() {
     return this.#failure !== void 0;
   }
+  /** For how long the broker has owed an answer and sent nothing. */
+  get silentMs() {
+    const isConnecting = this.#correlationId === 0;
+    const dueMs = isConnecting ? 0 : this.#inFlight[0]?.dueMs ?? Infinity;
+    return Math.max(0, nowMs() - Math.max(dueMs, this.#heardMs, this.#throttledUntilMs));
+  }
   /** The APIs and features of the broker. */
   versions() {
     return this.#ready;
@@ -3069,7 +3265,7 @@ var Connection = class {
   /** Sends a request in the newest version that both sides know. Error codes in the response are the caller's business. */
   async request(api, body, options = {}) {
     const version = this.#versionOf(api, await this.#loggedIn(), options);
-    return this.#exchange(api, version, typeof body === "function" ? body(version) : body, options.timeoutMs);
+    return this.#exchange(api, version, typeof body === "function" ? body(version) : body, options);
   }
   /** Sends a request that gets no response: a produce with acks=0. Resolves when the system has taken its bytes. */
   async tell(api, body, options = {}) {
@@ -3098,19 +3294,22 @@ var Connection = class {
   #loggedIn() {
     if (nowMs() >= this.#logInAgainMs) {
       this.#logInAgainMs = Infinity;
-      this.#ready = this.#ready.then((versions) => this.#logIn().then(() => versions));
-      this.#ready.catch((error) => this.close(this.#asKafkaError(error)));
+      this.#ready = this.#orClose(this.#ready.then((versions) => this.#logIn().then(() => versions)));
     }
     return this.#ready;
   }
   #inTime(opening) {
     const { connectTimeoutMs } = this.#settings;
     const timer = this.#timer(connectTimeoutMs, `did not answer within ${connectTimeoutMs} ms`);
-    opening.catch((error) => this.close(this.#asKafkaError(error)));
-    const ready = Promise.race([opening.catch(() => this.#failed.promise), this.#failed.promise]);
+    const ready = this.#orClose(opening);
     const stop = () => clearTimeout(timer);
     ready.then(stop, stop);
     return ready;
+  }
+  /** A step that fails closes the connection, and a closed connection ends the step. */
+  #orClose(step) {
+    step.catch((error) => this.close(this.#asKafkaError(error)));
+    return Promise.race([step.catch(() => this.#failed.promise), this.#failed.promise]);
   }
   async #open() {
     const { tls, login } = this.#settings;
@@ -3152,7 +3351,8 @@ var Connection = class {
     const { login } = this.#settings;
     if (login === void 0) return;
     const { logIn: logIn2 } = await Promise.resolve().then(() => (init_log_in(), log_in_exports));
-    const credentials = typeof login === "function" ? await login() : login;
+    const credentials = typeof login === "function" ? await this.#call(login) : login;
+    checkLogin(credentials);
     const startedMs = nowMs();
     const lifetimeMs = await logIn2((...request) => this.#exchange(...request), credentials).catch(
       (error) => {
@@ -3160,6 +3360,22 @@ var Connection = class {
       }
     );
     if (lifetimeMs > 0) this.#logInAgainMs = startedMs + lifetimeMs * LOG_IN_AGAIN_AFTER;
+  }
+  async #call(login) {
+    const limitMs = Math.min(Math.ceil(this.#settings.connectTimeoutMs * LOGIN_FUNCTION_SHARE), MAX_TIMER_MS);
+    const late = new KafkaError(
+      "REQUEST_TIMED_OUT",
+      `The login function did not answer within ${limitMs} ms.`
+    );
+    const timer = setTimeout(() => this.close(late), limitMs);
+    try {
+      return await Promise.race([login(), this.#failed.promise]);
+    } catch (error) {
+      if (error instanceof KafkaError) throw error;
+      throw new KafkaError("NETWORK_EXCEPTION", `The login function has failed: ${String(error)}`);
+    } finally {
+      clearTimeout(timer);
+    }
   }
   #versionOf(api, { apiKeys }, options) {
     const offered = apiKeys.find(({ apiKey }) => apiKey === api.key);
@@ -3172,11 +3388,14 @@ var Connection = class {
       `The broker at ${addressText(this.address)} does not serve ${lacks}.`
     );
   }
-  #exchange(api, version, request, timeoutMs = this.#settings.requestTimeoutMs) {
+  #exchange(api, version, request, { timeoutMs = this.#settings.requestTimeoutMs, heldMs = 0 } = {}) {
     return new Promise((resolve, reject) => {
       const correlationId = this.#write(api, version, request);
-      const timer = this.#timer(timeoutMs, `did not answer ${api.name} within ${timeoutMs} ms`);
-      this.#inFlight.push({ correlationId, api, version, timer, resolve, reject });
+      const timer = this.#timer(
+        heldMs + timeoutMs,
+        `did not answer ${api.name} within ${heldMs + timeoutMs} ms`
+      );
+      this.#inFlight.push({ correlationId, api, version, dueMs: nowMs() + heldMs, timer, resolve, reject });
     });
   }
   /** Returns the correlation id. */
@@ -3194,6 +3413,7 @@ var Connection = class {
     return correlationId;
   }
   #receive(count) {
+    this.#heardMs = nowMs();
     try {
       for (const frame of this.#frames.received(count)) {
         const due = this.#inFlight[0];
@@ -3236,7 +3456,7 @@ var Connection = class {
   #lost(problem) {
     return new KafkaError("NETWORK_EXCEPTION", `The broker at ${addressText(this.address)} ${problem}`);
   }
-  /** Other errors come from the application's function for the login, or from its options for TLS. */
+  /** Other errors come from the application's login, or from its options for TLS. */
   #asKafkaError(error) {
     if (error instanceof KafkaError) return error;
     const { message } = error;
@@ -3244,15 +3464,93 @@ var Connection = class {
   }
 };
 
+// client/silence-watch.ts
+init_node_20();
+var import_promises2 = __toESM(require_promises(), 1);
+init_errors();
+var OVERDUE_MS = 1e3;
+var CHECK_MS = 500;
+var LANE = "watch";
+var SilenceWatch = class {
+  #cluster;
+  #ownConnections = /* @__PURE__ */ new WeakSet();
+  /** The unanswered questions, by address. */
+  #questions = /* @__PURE__ */ new Map();
+  /** The broker that has answered the latest question. */
+  #witness;
+  #turn = 0;
+  #timer;
+  constructor(cluster) {
+    this.#cluster = cluster;
+  }
+  /** The watch stops by itself when no connection is left. */
+  start() {
+    this.#timer ??= setInterval(() => this.#check(), CHECK_MS).unref();
+  }
+  stop() {
+    clearInterval(this.#timer);
+    this.#timer = void 0;
+  }
+  #check() {
+    if (this.#cluster.connections().length === 0) return this.stop();
+    const candidates = this.#overdue().size === 0 ? [] : this.#cluster.candidates();
+    if (candidates.length < 2) return;
+    const witnesses = this.#witness ? [this.#witness] : this.#someOf(candidates);
+    this.#witness = void 0;
+    for (const witness of witnesses) void this.#consult(witness);
+  }
+  /** Several, because the brokers of one machine go silent together. */
+  #someOf(candidates) {
+    const free = candidates.filter((address) => !this.#questions.has(addressText(address)));
+    const first = (this.#turn += 3) % free.length;
+    return [...free.slice(first), ...free.slice(0, first)].slice(0, 3);
+  }
+  async #consult(witness) {
+    const brokers = await this.#ask(witness);
+    if (brokers.length === 0) return;
+    this.#witness = witness;
+    const listed2 = new Set(brokers.map(addressText));
+    const hasLostOne = this.#cluster.replaceBrokers(brokers).some((former) => !listed2.has(addressText(former)));
+    const suspects = [...this.#overdue()].filter(([name]) => !listed2.has(name));
+    await Promise.all(
+      suspects.map(async ([name, address]) => {
+        if (hasLostOne || await this.#isSilent(address)) this.#giveUp(name, witness);
+      })
+    );
+  }
+  #isSilent(address) {
+    return Promise.race([this.#ask(address).then(() => false), (0, import_promises2.setTimeout)(OVERDUE_MS, true, { ref: false })]);
+  }
+  #giveUp(name, witness) {
+    if (!this.#overdue().has(name)) return;
+    this.#cluster.turnTo(witness);
+    const reason = new KafkaError(
+      "REQUEST_TIMED_OUT",
+      `The broker at ${name} does not answer, but ${addressText(witness)} does.`
+    );
+    for (const connection of this.#cluster.connections())
+      if (addressText(connection.address) === name) connection.close(reason);
+  }
+  #overdue() {
+    const late = this.#cluster.connections().filter((one) => one.silentMs > OVERDUE_MS && !this.#ownConnections.has(one));
+    return new Map(late.map(({ address }) => [addressText(address), address]));
+  }
+  /** Resolves with no brokers after a failure. */
+  #ask(address) {
+    const name = addressText(address);
+    const send = async () => {
+      const connection = this.#cluster.connection(address, LANE);
+      this.#ownConnections.add(connection);
+      return (await connection.request(Metadata, { topics: [], allowAutoTopicCreation: false })).brokers;
+    };
+    const question = this.#questions.get(name) ?? send().catch(() => []).finally(() => this.#questions.delete(name));
+    this.#questions.set(name, question);
+    return question;
+  }
+};
+
 // client/cluster.ts
 var COORDINATOR_KEY_TYPES = { group: 0, transaction: 1 };
-var DEFAULTS = {
-  clientId: "brokerkit",
-  connectTimeoutMs: 1e4,
-  requestTimeoutMs: 3e4,
-  callTimeoutMs: 6e4,
-  retryBackoffMs: 50
-};
 var MAX_BACKOFF_MS = 1e3;
 var MAX_TIMER_MS2 = 2 ** 31 - 1;
 var MAX_KNOWN_COORDINATORS = 1e4;
@@ -3263,17 +3561,29 @@ var Cluster = class {
   #topics = /* @__PURE__ */ new Map();
   #coordinators = /* @__PURE__ */ new Map();
   #calls = /* @__PURE__ */ new Set();
+  #silenceWatch = new SilenceWatch({
+    connections: () => [...this.#connections.values()].filter(({ isClosed }) => !isClosed),
+    candidates: () => this.#candidates(),
+    connection: (address, lane) => this.connection(address, lane),
+    replaceBrokers: (brokers) => {
+      const former = this.#brokers;
+      this.#brokers = brokers;
+      return former;
+    },
+    turnTo: (address) => {
+      this.#anyAddress = { ...address };
+      this.#coordinators.clear();
+    }
+  });
   #brokers = [];
   /** The broker that gets the requests that any broker can answer, until it fails. */
   #anyAddress;
   #anyFailures = 0;
   #isClosed = false;
-  /** Connects only when a call needs it. Throws a RangeError if an address is wrong. */
+  /** Connects only when a call needs it. Throws a RangeError if an option is wrong. */
   constructor(options) {
-    this.settings = { ...DEFAULTS, ...options };
-    this.#bootstrap = options.bootstrap.map(parseAddress);
-    if (this.#bootstrap.length === 0)
-      throw new RangeError("A client needs the address of at least one broker.");
+    this.settings = settingsOf(options);
+    this.#bootstrap = this.settings.bootstrap.map(parseAddress);
     this.#anyAddress = this.#bootstrap[0];
   }
   /** The brokers of the latest metadata. */
@@ -3325,6 +3635,7 @@ var Cluster = class {
       for (const [other, { isClosed }] of this.#connections) if (isClosed) this.#connections.delete(other);
       connection = new Connection({ host: address.host, port: address.port }, this.settings);
       this.#connections.set(key, connection);
+      this.#silenceWatch.start();
     }
     return connection;
   }
@@ -3414,16 +3725,18 @@ var Cluster = class {
   /** Closes all connections. Calls that are under way fail. Close producers and consumers first. */
   close() {
     this.#isClosed = true;
+    this.#silenceWatch.stop();
     for (const reject of this.#calls) reject(new ClosedError());
     for (const connection of this.#connections.values()) connection.close();
   }
   /** The bootstrap addresses stay among the candidates, because all known brokers may have moved (KIP-899). */
+  #candidates() {
+    const all = [...this.#bootstrap, ...this.#brokers];
+    return [...new Map(all.map((address) => [addressText(address), address])).values()];
+  }
   #passOver(failed) {
     if (failed !== this.#anyAddress) return;
-    const all = new Map(
-      [...this.#bootstrap, ...this.#brokers].map((address) => [addressText(address), address])
-    );
-    const candidates = [...all.values()];
+    const candidates = this.#candidates();
     this.#anyFailures += 1;
     this.#anyAddress = { ...candidates[this.#anyFailures % candidates.length] };
   }
@@ -3434,6 +3747,12 @@ var Cluster = class {
     return { host, port };
   }
 };
+function checkCluster(cluster, call) {
+  if (typeof cluster?.retry !== "function")
+    throw new TypeError(
+      `The first argument must be a Cluster. Write ${call}(new Cluster({ bootstrap }), options).`
+    );
+}
 
 // client/api.ts
 init_properties2();
@@ -3480,7 +3799,7 @@ init_node_20();
 
 // common/protocol/compression.ts
 init_node_20();
-var import_promises6 = __toESM(require_promises(), 1);
+var import_promises7 = __toESM(require_promises(), 1);
 var import_node_util3 = __toESM(require_node_util(), 1);
 var import_node_zlib = __toESM(require_node_zlib(), 1);
 
@@ -4097,7 +4416,7 @@ var BoundedOutput = class {
       written += chunk.copy(all, written);
       if (written < nextPause) continue;
       nextPause = written + COPIED_AT_ONCE_BYTES;
-      await (0, import_promises6.setImmediate)();
+      await (0, import_promises7.setImmediate)();
     }
     return all;
   }
@@ -4580,8 +4899,14 @@ function callBack(callback, first, second) {
   }
 }
 function listOf(headers) {
-  if (Array.isArray(headers)) return headers.map(({ key, value }) => ({ key, value }));
-  return Object.entries(headers).map(([key, value]) => ({ key, value }));
+  if (typeof headers !== "object" || headers === null)
+    throw new TypeError(
+      `The headers of a record must be an object, a Map or an array, not ${kindOf(headers)}.`
+    );
+  const all = Symbol.iterator in headers ? headers : Object.entries(headers);
+  return [...all].map(
+    (one) => Array.isArray(one) ? { key: one[0], value: one[1] } : { key: one.key, value: one.value }
+  );
 }
 function sizeOfHeaders(headers) {
   let size = sizeOfVarlong(headers.length);
@@ -4618,6 +4943,7 @@ var Batch = class _Batch {
   failedTries = 0;
   #pool;
   #listeners = [];
+  #listenerBytes = 0;
   #buffer;
   #compressed;
   #isCompressing = false;
@@ -4698,12 +5024,14 @@ var Batch = class _Batch {
   /** Returns two batches with the records and callbacks of this one, which must have two records or more. */
   split(partition) {
     const entries = this.entries(partition);
-    return [entries.splice(0, entries.length >> 1), entries].map(([first, ...others]) => {
-      const half = new _Batch(this.#pool, first, this.sizeBytes >> 1, this.createdMs);
-      for (const entry of others) half.add(entry, Infinity);
-      half.isOpen = false;
-      return half;
-    });
+    return [entries.splice(0, entries.length >> 1), entries].map((half) => this.partWith(half));
+  }
+  /** Returns a closed batch of the same age, with one or more of this batch's `entries`. */
+  partWith([first, ...others]) {
+    const part = new _Batch(this.#pool, first, this.sizeBytes >> 1, this.createdMs);
+    for (const entry of others) part.add(entry, Infinity);
+    part.isOpen = false;
+    return part;
   }
   /** `baseOffset` and `appendTime` are -1 if the broker has not given them. */
   succeed({ topic, partition }, baseOffset, appendTime) {
@@ -4726,13 +5054,16 @@ var Batch = class _Batch {
   /** `isDelivered`: the bytes have left, so the buffer can be used again. */
   release(isDelivered) {
     this.#pool.give(this.#buffer, isDelivered);
-    this.#pool.usedBytes -= LISTENER_BYTES * this.#listeners.length;
+    this.#pool.usedBytes -= this.#listenerBytes;
   }
   #listen(index, timestamp, callback) {
     const last = this.#listeners.at(-1);
-    if (last?.callback === callback && last.timestamp === timestamp && last.until === index) last.until += 1;
+    if (last?.callback === callback && (callback.onlyCounts || last.timestamp === timestamp) && last.until === index)
+      last.until += 1;
     else {
       this.#listeners.push({ from: index, until: index + 1, timestamp, callback });
+      if (callback.onlyCounts) return;
+      this.#listenerBytes += LISTENER_BYTES;
       this.#pool.usedBytes += LISTENER_BYTES;
     }
   }
@@ -4884,6 +5215,12 @@ var PartitionQueue = class {
     batch.release(false);
     this.holdBack();
   }
+  /** Replaces a refused batch by a part of it. The missing records leave a gap behind the part. */
+  shrink(batch, part) {
+    part.sequence = batch.sequence;
+    this.batches.splice(this.batches.indexOf(batch), 0, part);
+    this.drop(batch);
+  }
   /** The broker has refused the sequence of the oldest batch. So none of the batches is in the log, and all get new ones. */
   renumber() {
     for (const batch of this.batches) batch.sequence = void 0;
@@ -4950,6 +5287,8 @@ function roundRobin() {
 init_node_20();
 var WaitingLine = class {
   length = 0;
+  /** The records that have left the line so far. */
+  shifted = 0;
   first;
   #last;
   push(entry) {
@@ -4965,6 +5304,7 @@ var WaitingLine = class {
     this.first = next;
     if (next === void 0) this.#last = void 0;
     this.length -= 1;
+    this.shifted += 1;
     return entry;
   }
 };
@@ -5057,6 +5397,9 @@ var Accumulator = class {
     if (topic === void 0) this.#topics.set(name, topic = new Topic(name, this.#settings));
     return topic;
   }
+  waitingLineOf(name) {
+    return this.#topics.get(name)?.waiting;
+  }
   add(entry) {
     if (entry.contentBytes > this.#maxContentBytes) return this.#refuse(entry, this.#tooLarge(entry));
     if (entry.topic.length > MAX_TOPIC_CHARS)
@@ -5112,11 +5455,22 @@ var Accumulator = class {
     if (!batch.isInFlight) queue.drop(batch);
     batch.isSettled = true;
     const { onFailure } = this.#settings;
-    this.#events.onFailure(error, batch.recordCount, onFailure === void 0 && batch.hasSilentRecords());
+    this.#events.onFailure(
+      error,
+      batch.recordCount,
+      onFailure === void 0 && batch.hasSilentRecords(),
+      batch.round
+    );
     batch.fail(error);
-    if (onFailure === void 0) return;
-    for (const entry of batch.entries(queue))
-      if (entry.callback === void 0) callBack(onFailure, error, entry);
+    if (onFailure !== void 0) for (const entry of batch.entries(queue)) this.#putAside(entry, error);
+  }
+  /** Fails the records with these indexes in a batch that has landed. The other records are sent again. */
+  failRecords(queue, batch, errors) {
+    const entries = batch.entries(queue);
+    const others = entries.filter((_, index) => !errors.has(index));
+    if (others.length === 0) queue.drop(batch);
+    else queue.shrink(batch, batch.partWith(others));
+    for (const [index, error] of errors) this.#refuse(entries[index], error);
   }
   failQueue(queue, error) {
     for (const batch of queue.batches.slice()) this.failBatch(queue, batch, error);
@@ -5151,9 +5505,14 @@ var Accumulator = class {
   }
   #refuse(entry, error) {
     const [{ callback }, { onFailure }] = [entry, this.#settings];
-    this.#events.onFailure(error, 1, callback === void 0 && onFailure === void 0);
+    this.#events.onFailure(error, 1, callback === void 0 && onFailure === void 0, entry.round);
     if (callback !== void 0) callBack(callback, error, void 0);
-    else if (onFailure !== void 0) callBack(onFailure, error, entry);
+    this.#putAside(entry, error);
+  }
+  #putAside(entry, error) {
+    const [{ callback }, { onFailure }] = [entry, this.#settings];
+    if (onFailure !== void 0 && (callback === void 0 || callback.onlyCounts))
+      callBack(onFailure, error, entry);
   }
   #tooLarge({ contentBytes }) {
     const { maxRequestBytes, bufferBytes } = this.#settings;
@@ -5196,8 +5555,33 @@ var DEFAULTS2 = {
 };
 var MAX_IDEMPOTENT_IN_FLIGHT = 5;
 var STICKY_BYTES = 16 * 1024;
-function settingsOf(options) {
-  const all = { ...DEFAULTS2, ...given(options) };
+var RULES2 = {
+  owner: "Producer",
+  kinds: {
+    acks: "own",
+    idempotent: "flag",
+    transactionalId: "text",
+    transactionTimeoutMs: "own",
+    maxTransactionVersion: "own",
+    compression: "own",
+    compressionLevel: "own",
+    lingerMs: "own",
+    batchBytes: "own",
+    maxRequestBytes: "own",
+    bufferBytes: "own",
+    maxBlockMs: "own",
+    deliveryTimeoutMs: "own",
+    retries: "own",
+    maxInFlight: "own",
+    metadataMaxAgeMs: "own",
+    partitioner: "function",
+    ignoreKeys: "flag",
+    onFailure: "function"
+  },
+  foreign: [IN_CLUSTER]
+};
+function settingsOf2(options, warn) {
+  const all = { ...DEFAULTS2, ...checkedOptions(RULES2, options, warn) };
   checkValues(all);
   const obstacle = obstacleToIdempotence(all);
   if (all.transactionalId !== void 0 && all.idempotent === false)
@@ -5463,7 +5847,7 @@ var MetadataRefresher = class {
 };
 
 // client/producer/link.ts
-var LANE = "produce";
+var LANE2 = "produce";
 var Link = class {
   broker;
   /** Undefined until the connection is open, so that no batch uses up a retry on a broker that cannot be reached. */
@@ -5487,7 +5871,7 @@ var Link = class {
   }
   async #open(cluster) {
     try {
-      const connection = cluster.connection(this.broker, LANE);
+      const connection = cluster.connection(this.broker, LANE2);
       await connection.versions();
       this.connection = connection;
       this.failure = void 0;
@@ -5697,7 +6081,8 @@ var Sender = class {
       const error = failure ?? (acks === 0 ? void 0 : errorIn(answer, shipment));
       shipment.queue.land(shipment.batch);
       if (error === void 0) this.#delivered(shipment, answer, nowMs2);
-      else this.#refused(shipment, error, link.broker.nodeId, nowMs2);
+      else if (!this.#failNamedRecords(shipment, error, answer))
+        this.#refused(shipment, error, link.broker.nodeId, nowMs2);
     }
   }
   #encode({ queue, batch }) {
@@ -5717,6 +6102,18 @@ var Sender = class {
     this.counts.plainBytes += batch.sizeBytes;
     this.counts.wireBytes += batch.wireBytes;
     batch.succeed(queue, answer?.baseOffset ?? -1, answer?.logAppendTimeMs ?? -1);
+  }
+  /** Returns false if the whole batch must share the error. A broker names the records that it does not take (KIP-467). */
+  #failNamedRecords({ queue, batch }, error, answer) {
+    const named = answer?.recordErrors.filter(({ batchIndex }) => batchIndex >= 0 && batchIndex < batch.recordCount) ?? [];
+    const mayBeWritten = error.error === "INVALID_TIMESTAMP" && batch.failedTries > 0;
+    if (named.length === 0 || batch.isSettled || mayBeWritten || this.#settings.transactionalId !== void 0)
+      return false;
+    const errors = named.map(
+      (one) => [one.batchIndex, new KafkaError(error.error, one.batchIndexErrorMessage ?? error.detail)]
+    );
+    this.#accumulator.failRecords(queue, batch, new Map(errors));
+    return true;
   }
   #refused({ queue, batch }, error, leaderId, nowMs2) {
     if (batch.isSettled) return queue.drop(batch);
@@ -5962,6 +6359,8 @@ var NEXT_STEP = {
 };
 var Transactions = class {
   state = "new";
+  /** Counts the transactions that have begun. */
+  number = 0;
   #cluster;
   #settings;
   #outbox;
@@ -6029,6 +6428,7 @@ var Transactions = class {
     if (this.state === "new") await this.init();
     this.expect("ready");
     this.state = "open";
+    this.number += 1;
   }
   async sendOffsets(offsets, member) {
     this.expect("open");
@@ -6198,6 +6598,33 @@ function checkAll(errorCodes) {
   if (error !== void 0) throw error;
 }
 
+// client/producer/unheard-failures.ts
+init_node_20();
+var UnheardFailures = class {
+  /** The round of the latest record without a callback. */
+  writtenRound = 0;
+  /** The first failure that no call has reported, and the latest round that it may concern. */
+  #pending;
+  #calls = /* @__PURE__ */ new Set();
+  get isEmpty() {
+    return this.#pending === void 0;
+  }
+  add(error, round) {
+    this.#pending = { error: this.#pending?.error ?? error, untilRound: this.writtenRound };
+    for (const call of this.#calls) if (round <= call.round) call.error ??= error;
+  }
+  /** Waits, and then throws if a record up to `round` has failed. */
+  async reportAfter(round, wait) {
+    const call = { round, error: this.#pending?.error };
+    this.#calls.add(call);
+    await wait;
+    this.#calls.delete(call);
+    if (call.error === void 0) return;
+    if (this.#pending !== void 0 && this.#pending.untilRound <= round) this.#pending = void 0;
+    throw call.error;
+  }
+};
+
 // client/producer/producer.ts
 var BYTES_PER_TURN = 512 * 1024;
 var Producer = class {
@@ -6207,14 +6634,14 @@ var Producer = class {
   #transactions;
   #closed = new AbortController();
   #waiters = /* @__PURE__ */ new Set();
-  /** The first failure of a record without a callback that the application has not seen yet. */
-  #unreported;
+  #unheard = new UnheardFailures();
   #failedRecords = 0;
   #pauseAtBytes = BYTES_PER_TURN;
   #closing;
-  /** Connects only when there are records. Throws a ConfigError if the options are wrong. */
+  /** Connects only when there are records. Throws if the options are wrong. */
   constructor(cluster, options = {}) {
-    const settings = this.settings = settingsOf(options);
+    checkCluster(cluster, "new Producer");
+    const settings = this.settings = settingsOf2(options, cluster.settings.onWarning);
     const outbox = {
       signal: this.#closed.signal,
       wake: () => this.#sender.wake(),
@@ -6222,10 +6649,10 @@ var Producer = class {
     };
     this.#accumulator = new Accumulator(settings, {
       onWork: () => outbox.wake(),
-      onFailure: (error, recordCount, isSilent) => {
+      onFailure: (error, recordCount, isSilent, round) => {
         this.#failedRecords += recordCount;
         if (this.#transactions !== void 0) this.#transactions.fail(error);
-        else if (isSilent) this.#unreported ??= error;
+        else if (isSilent) this.#unheard.add(error, round);
         outbox.wake();
       }
     });
@@ -6263,25 +6690,62 @@ var Producer = class {
     if (this.#transactions !== void 0 && this.#transactions.state !== "open")
       this.#transactions.expect("open");
     const accumulator = this.#accumulator;
+    if (callback === void 0) this.#unheard.writtenRound = accumulator.round;
     accumulator.add(new Entry(record, callback, accumulator.round));
-    return accumulator.blocked.size === 0 && accumulator.pool.takenBytes < this.#pauseAtBytes && this.#unreported === void 0;
+    return accumulator.blocked.size === 0 && this.#isTurnShort() && this.#unheard.isEmpty;
   }
   /** Resolves when no record waits for memory or for its topic. Each waits for `maxBlockMs` at most. */
   async room() {
-    await this.#until(() => this.#accumulator.blocked.size === 0);
-    this.#report();
+    await this.#unheard.reportAfter(
+      Infinity,
+      this.#until(() => this.#accumulator.blocked.size === 0)
+    );
+    this.#checkTransaction();
   }
-  /** Writes all records at the pace of the brokers, and resolves when they are delivered. It stops at the first failure. */
+  /**
+   * Writes the records at the pace of the brokers, and resolves when all of them are delivered. Calls may overlap: each reports only
+   * its own records. After a failure it takes no further records, unless the producer has `onFailure`. Some may be delivered by then.
+   */
   async sendAll(records) {
-    if (Symbol.iterator in records) {
-      for (const record of records) if (!this.write(record)) await this.room();
-    } else for await (const record of records) if (!this.write(record)) await this.room();
-    await this.flush();
+    if (typeof records !== "object" || !(Symbol.iterator in records || Symbol.asyncIterator in records))
+      throw new TypeError(
+        "sendAll needs an array of records, or another iterable. For one record, call send."
+      );
+    const transaction = this.#transactions?.number;
+    let unsettled = 0;
+    let failure;
+    const count = (error) => {
+      unsettled -= 1;
+      failure ??= error;
+    };
+    count.onlyCounts = true;
+    const write = (record) => {
+      if (failure !== void 0 && this.settings.onFailure === void 0) throw failure;
+      if (transaction !== this.#transactions?.number)
+        throw new KafkaError(
+          "INVALID_TXN_STATE",
+          "The transaction has ended before its sendAll. Await sendAll inside the transaction."
+        );
+      const hasRoom = this.write(record, count);
+      unsettled += 1;
+      return hasRoom ? void 0 : this.#roomFor(record.topic);
+    };
+    try {
+      let pause;
+      if (Symbol.iterator in records) {
+        for (const record of records) if (pause = write(record)) await pause;
+      } else for await (const record of records) if (pause = write(record)) await pause;
+    } finally {
+      this.#accumulator.round += 1;
+      await this.#until(() => unsettled === 0);
+    }
+    if (failure !== void 0) throw failure;
+    this.#checkTransaction();
   }
   /** Sends the records so far without lingering, and resolves when each is delivered or has failed. */
   async flush() {
-    await this.#settled();
-    this.#report();
+    await this.#unheard.reportAfter(this.#accumulator.round, this.#settled());
+    this.#checkTransaction();
   }
   /**
    * Flushes, or aborts the open transaction, and ends the producer. Records that are not delivered after `timeoutMs` fail.
@@ -6336,20 +6800,30 @@ var Producer = class {
   }
   async #close() {
     if (this.#canAbort()) await this.abort().catch(() => void 0);
-    await this.#settled();
-    await this.#transactions?.ended();
-    this.#stop();
-    if (this.#transactions === void 0) this.#report();
+    try {
+      await this.#unheard.reportAfter(Infinity, this.#settled());
+      await this.#transactions?.ended();
+    } finally {
+      this.#stop();
+    }
   }
   #stop() {
     this.#closed.abort(new ClosedError());
     this.#sender.stop();
     this.#accumulator.failAll(new ClosedError());
   }
-  #report() {
-    const error = this.#unreported ?? this.#transactions?.failure;
-    this.#unreported = void 0;
-    if (error !== void 0) throw error;
+  #checkTransaction() {
+    if (this.#transactions?.failure !== void 0) throw this.#transactions.failure;
+  }
+  #isTurnShort() {
+    return this.#accumulator.pool.takenBytes < this.#pauseAtBytes;
+  }
+  /** Waits until the topic's latest record has left the waiting line. Later records and other topics do not matter. */
+  #roomFor(topic) {
+    const line = this.#accumulator.waitingLineOf(topic);
+    const ticket = line === void 0 ? 0 : line.shifted + line.length;
+    const hasLeft = () => line === void 0 || line.shifted >= ticket;
+    return hasLeft() && this.#isTurnShort() ? void 0 : this.#until(hasLeft);
   }
   #settled() {
     const round = this.#accumulator.round++;
@@ -6375,10 +6849,9 @@ var Producer = class {
 
 // client/consumer/consumer.ts
 init_node_20();
-var import_promises8 = __toESM(require_promises(), 1);
+var import_promises9 = __toESM(require_promises(), 1);
 var import_node_util4 = __toESM(require_node_util(), 1);
 init_errors();
-init_schema();
 
 // common/runtime/aborted.ts
 init_node_20();
@@ -6389,10 +6862,62 @@ function aborted(signal) {
   });
 }
 
-// client/consumer/background.ts
+// client/stop-signal.ts
 init_node_20();
 var import_node_events = __toESM(require_node_events(), 1);
-var import_promises7 = __toESM(require_promises(), 1);
+var STOP_KINDS = { signal: "signal", stopTimeoutMs: "number" };
+var STOP_TIMEOUT_MS = 3e4;
+var SIGNALS = ["SIGTERM", "SIGINT"];
+var ECHO_MS = 500;
+var GRACE_MS = 5e3;
+var ProcessSignals = class {
+  calls = 0;
+  stop = new AbortController();
+  #first;
+  constructor() {
+    (0, import_node_events.setMaxListeners)(0, this.stop.signal);
+    for (const name of SIGNALS) process.prependListener(name, this.#onSignal);
+  }
+  end() {
+    const first = this.#first;
+    if (first === void 0 || first.isHandled) this.#stopListening();
+    else setTimeout(() => this.#raise(first.name), GRACE_MS).unref();
+  }
+  #onSignal = (name) => {
+    this.#first ??= { name, atMs: performance.now(), isHandled: process.listenerCount(name) > 1 };
+    if (performance.now() - this.#first.atMs > ECHO_MS && process.listenerCount(name) === 1) this.#raise(name);
+    this.stop.abort();
+  };
+  #raise(name) {
+    this.#stopListening();
+    process.kill(process.pid, name);
+  }
+  #stopListening() {
+    for (const name of SIGNALS) process.off(name, this.#onSignal);
+  }
+};
+var shared;
+async function withStop(given2, onStop, work) {
+  const signals = given2 === void 0 ? shared ??= new ProcessSignals() : void 0;
+  const signal = given2 ?? signals.stop.signal;
+  if (signals !== void 0) signals.calls += 1;
+  if (signal.aborted) onStop();
+  signal.addEventListener("abort", onStop);
+  try {
+    await work();
+  } finally {
+    signal.removeEventListener("abort", onStop);
+    if (signals !== void 0 && (signals.calls -= 1) === 0) {
+      shared = void 0;
+      signals.end();
+    }
+  }
+}
+
+// client/consumer/background.ts
+init_node_20();
+var import_node_events2 = __toESM(require_node_events(), 1);
+var import_promises8 = __toESM(require_promises(), 1);
 init_errors();
 var MAX_TIMER_MS4 = 2 ** 31 - 1;
 var MAX_BACKOFF_MS3 = 1e3;
@@ -6428,7 +6953,7 @@ var Background = class {
   constructor(cluster, settings) {
     this.cluster = cluster;
     this.settings = settings;
-    (0, import_node_events.setMaxListeners)(0, this.signal);
+    (0, import_node_events2.setMaxListeners)(0, this.signal);
   }
   /** Aborted when the consumer, or its cluster, is closed. */
   get signal() {
@@ -6468,16 +6993,17 @@ var Background = class {
     this.#failure = void 0;
     if (failure !== void 0) throw failure;
   }
-  warn(message) {
-    this.settings.onWarning?.(message);
-  }
+  warn = (message) => {
+    const warn = this.settings.onWarning ?? this.cluster.settings.onWarning ?? warnByDefault;
+    warn(message);
+  };
   /** Pauses a loop after `failures` failures in a row. */
   async backOff(failures) {
     const pauseMs = Math.min(
       MAX_BACKOFF_MS3,
       (this.cluster.settings.retryBackoffMs + 1) * 1.5 ** (failures - 1)
     );
-    await (0, import_promises7.setTimeout)(pauseMs * (0.8 + 0.4 * Math.random()), void 0, { signal: this.signal }).catch(() => {
+    await (0, import_promises8.setTimeout)(pauseMs * (0.8 + 0.4 * Math.random()), void 0, { signal: this.signal }).catch(() => {
     });
   }
   stop() {
@@ -6489,6 +7015,561 @@ var Background = class {
 };
 function isRetriable(error) {
   return error instanceof KafkaError && error.retriable;
+}
+
+// client/consumer/commits.ts
+init_node_20();
+init_errors();
+init_schema();
+
+// client/consumer/group/offsets.ts
+init_node_20();
+
+// common/protocol/apis/offset-commit.ts
+init_node_20();
+init_schema();
+var OffsetCommit = defineApi({
+  key: 8,
+  name: "OffsetCommit",
+  versions: "2-10",
+  flexible: "8+",
+  request: {
+    groupId: t.string,
+    generationIdOrMemberEpoch: t.int32.default(-1),
+    memberId: t.string,
+    groupInstanceId: t.string.nullable().versions("7+").default(null),
+    retentionTimeMs: t.int64.versions("2-4").default(-1),
+    topics: t.array({
+      name: t.string.versions("0-9"),
+      topicId: t.uuid.versions("10+"),
+      partitions: t.array({
+        partitionIndex: t.int32,
+        committedOffset: t.int64,
+        committedLeaderEpoch: t.int32.versions("6+").default(-1),
+        committedMetadata: t.text.nullable()
+      })
+    })
+  },
+  response: {
+    throttleTimeMs: t.int32.versions("3+"),
+    topics: t.array({
+      name: t.string.versions("0-9"),
+      topicId: t.uuid.versions("10+"),
+      partitions: t.array({
+        partitionIndex: t.int32,
+        errorCode: t.int16
+      })
+    })
+  }
+});
+
+// common/protocol/apis/offset-fetch.ts
+init_node_20();
+init_schema();
+var OffsetFetch = defineApi({
+  key: 9,
+  name: "OffsetFetch",
+  versions: "1-10",
+  flexible: "6+",
+  request: {
+    groupId: t.string.versions("0-7"),
+    topics: t.array({
+      name: t.string,
+      partitionIndexes: t.array(t.int32)
+    }).nullable("2-7").versions("0-7"),
+    groups: t.array({
+      groupId: t.string,
+      memberId: t.string.nullable().versions("9+").default(null),
+      memberEpoch: t.int32.versions("9+").default(-1),
+      topics: t.array({
+        name: t.string.versions("8-9"),
+        topicId: t.uuid.versions("10+"),
+        partitionIndexes: t.array(t.int32)
+      }).nullable()
+    }).versions("8+"),
+    requireStable: t.boolean.versions("7+").default(false)
+  },
+  response: {
+    throttleTimeMs: t.int32.versions("3+"),
+    topics: t.array({
+      name: t.string,
+      partitions: t.array({
+        partitionIndex: t.int32,
+        committedOffset: t.int64,
+        committedLeaderEpoch: t.int32.versions("5+").default(-1),
+        metadata: t.string.nullable(),
+        errorCode: t.int16
+      })
+    }).versions("0-7"),
+    errorCode: t.int16.versions("2-7").default(0),
+    groups: t.array({
+      groupId: t.string,
+      topics: t.array({
+        name: t.string.versions("8-9"),
+        topicId: t.uuid.versions("10+"),
+        partitions: t.array({
+          partitionIndex: t.int32,
+          committedOffset: t.int64,
+          committedLeaderEpoch: t.int32.default(-1),
+          metadata: t.string.nullable(),
+          errorCode: t.int16
+        })
+      }),
+      errorCode: t.int16.default(0)
+    }).versions("8+")
+  }
+});
+
+// client/consumer/group/offsets.ts
+init_errors();
+init_schema();
+
+// client/consumer/topic-watch.ts
+init_node_20();
+init_errors();
+
+// client/consumer/new-partitions.ts
+init_node_20();
+var NewPartitions = class {
+  #cluster;
+  /** For each watched topic, the partitions that are not new, with the id that the topic had. */
+  #old = /* @__PURE__ */ new Map();
+  constructor(cluster) {
+    this.#cluster = cluster;
+  }
+  /** Takes the watched topics after a refresh. `haveAppeared`: topics that the last refresh lacked did not exist then. */
+  watch(names, haveAppeared) {
+    const former = this.#old;
+    this.#old = /* @__PURE__ */ new Map();
+    for (const name of names) {
+      const old = former.get(name) ?? (haveAppeared ? /* @__PURE__ */ new Map() : this.#partitionsOf(name));
+      if (old !== void 0) this.#old.set(name, old);
+    }
+  }
+  /** Without this, a consumer that never commits would read the partition again after each rebalance. */
+  haveBegun({ topic, partition, topicId }) {
+    this.#old.get(topic)?.set(partition, topicId);
+  }
+  ageOf({ topic, partition, topicId }) {
+    const old = this.#old.get(topic);
+    if (old === void 0 || old.get(partition) === topicId) return "old";
+    return old.has(partition) ? "made again" : "new";
+  }
+  /** Returns undefined if the broker does not tell, for example because a right is missing. */
+  #partitionsOf(name) {
+    const topic = this.#cluster.topic(name);
+    if (topic === void 0 || errorOf(topic)?.retriable === false) return void 0;
+    return new Map(topic.partitions.map(({ partitionIndex }) => [partitionIndex, topic.topicId]));
+  }
+};
+function madeAgain({ topic, name }) {
+  return `Topic ${topic} was deleted and made again. Reading ${name} from its beginning.`;
+}
+
+// client/consumer/topic-watch.ts
+var CALM_MS = 2e3;
+var WARN_AFTER_MS = 5e3;
+var TopicWatch = class {
+  /** The topics of the subscription, sorted. Undefined until a broker has answered. */
+  topics;
+  /** The topics that other members read. The leader of a classic group watches them too. */
+  othersTopics = [];
+  newPartitions;
+  #background;
+  #onRefresh;
+  #bell = new Bell();
+  #wanted;
+  #missing = /* @__PURE__ */ new Set();
+  #warnAtMs;
+  /** `onRefresh` runs after each try, also after a failed one. */
+  constructor(background, onRefresh) {
+    this.#background = background;
+    this.#onRefresh = onRefresh;
+    this.newPartitions = new NewPartitions(background.cluster);
+    background.signal.addEventListener("abort", this.#bell.ring);
+  }
+  watch(wanted) {
+    const isFirst = this.#wanted === void 0;
+    this.#wanted = wanted;
+    this.topics = void 0;
+    if (isFirst) void this.#run();
+    else this.refreshSoon();
+  }
+  refreshSoon() {
+    this.#bell.ring();
+  }
+  async #run() {
+    const background = this.#background;
+    for (let inARow = 1; !background.signal.aborted; inARow += 1) {
+      try {
+        await this.#refresh(this.#wanted);
+        this.#warnAtMs = void 0;
+      } catch (error) {
+        if (isRetriable(error)) this.#warnIfLasting(error);
+        background.report(error);
+        this.refreshSoon();
+      }
+      this.#onRefresh();
+      await background.backOff(inARow);
+      const sinceMs = performance.now();
+      await this.#bell.wait(background.settings.metadataMaxAgeMs);
+      if (performance.now() - sinceMs > CALM_MS) inARow = 0;
+    }
+  }
+  async #refresh(wanted) {
+    const { cluster, settings } = this.#background;
+    let names;
+    if (typeof wanted === "function" || wanted instanceof RegExp) {
+      const matches = wanted instanceof RegExp ? (name) => name.search(wanted) >= 0 : wanted;
+      names = (await cluster.refresh(null)).topics.filter(({ name, isInternal }) => !(isInternal && settings.excludeInternalTopics) && matches(name)).map(({ name }) => name);
+    } else {
+      names = wanted;
+      const others = this.othersTopics.filter((topic) => !wanted.includes(topic));
+      await cluster.refresh(wanted, { create: settings.allowAutoCreateTopics });
+      if (others.length > 0) await cluster.refresh(others);
+    }
+    if (wanted !== this.#wanted) return;
+    this.newPartitions.watch(names, !Array.isArray(wanted) && this.topics !== void 0);
+    this.topics = names.toSorted();
+    this.#reportMissing(names);
+  }
+  #warnIfLasting({ text }) {
+    this.#warnAtMs ??= performance.now() + WARN_AFTER_MS;
+    if (performance.now() < this.#warnAtMs || this.#background.cluster.settings.onRetry !== void 0) return;
+    this.#warnAtMs = Infinity;
+    this.#background.warn(`The consumer reaches no broker, and tries on. ${text}`);
+  }
+  #reportMissing(names) {
+    const missing = /* @__PURE__ */ new Set();
+    for (const name of names) {
+      const error = errorOf(this.#background.cluster.topic(name) ?? { errorCode: 0 });
+      if (error === void 0) continue;
+      this.refreshSoon();
+      if (error.error === "UNKNOWN_TOPIC_OR_PARTITION") missing.add(name);
+      else if (!error.retriable) this.#background.fail(topicError(error, name));
+    }
+    for (const name of missing)
+      if (!this.#missing.has(name)) this.#background.warn(`Topic ${name} does not exist yet. Waiting for it.`);
+    this.#missing = missing;
+  }
+};
+function topicError(error, topic) {
+  if (error.error === "TOPIC_AUTHORIZATION_FAILED")
+    return new KafkaError(error.error, `Not authorized to access topics: [${topic}]`);
+  if (error.error === "INVALID_TOPIC_EXCEPTION")
+    return new KafkaError(error.error, `Invalid topics: [${topic}]`);
+  return new KafkaError(error.error, `Topic ${topic} cannot be read: ${error.text}`);
+}
+
+// client/consumer/group/member.ts
+init_node_20();
+init_errors();
+var LEAVE_TIMEOUT_MS = 3e3;
+var Member = class {
+  /** It keeps its value after the member has dropped out. The values of a newcomer would pass the coordinator's fence. */
+  identity;
+  background;
+  ownership;
+  watch;
+  #isStopped = false;
+  constructor(background, ownership, watch) {
+    this.background = background;
+    this.ownership = ownership;
+    this.watch = watch;
+    this.identity = outsider(background);
+  }
+  get isStopped() {
+    return this.#isStopped || this.background.signal.aborted;
+  }
+  /** The member sends no more requests, except for `leave`. */
+  stop() {
+    this.#isStopped = true;
+    this.wake();
+  }
+  ask(lane, use) {
+    return askCoordinator(this.background, lane, use);
+  }
+  async tellLeaving(send) {
+    const { cluster, signal } = this.background;
+    const options = { timeoutMs: LEAVE_TIMEOUT_MS, signal };
+    await cluster.retry("Leaving the group", () => this.ask("group", send), options).catch(() => {
+    });
+  }
+  /** Another consumer has taken this member's instance id. Joining again would fence that one, and so on for ever. */
+  giveWay() {
+    const { groupId, groupInstanceId } = this.identity;
+    this.stop();
+    this.ownership.lose();
+    this.background.end(
+      new KafkaError(
+        "FENCED_INSTANCE_ID",
+        `Another consumer has joined group ${groupId} with group.instance.id ${groupInstanceId}. Give each consumer its own.`
+      )
+    );
+  }
+};
+function outsider({ settings }) {
+  return {
+    groupId: settings.groupId,
+    generationId: -1,
+    memberId: "",
+    groupInstanceId: settings.groupInstanceId ?? null
+  };
+}
+async function askCoordinator(background, lane, use) {
+  const groupId = background.settings.groupId;
+  try {
+    return await background.cluster.withCoordinator(
+      "group",
+      groupId,
+      (address) => use(background.connection(address, lane))
+    );
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    if (error.error === "GROUP_AUTHORIZATION_FAILED")
+      throw new KafkaError(error.error, `Not authorized to access group: ${groupId}`);
+    if (error.detail !== void 0) throw error;
+    throw new KafkaError(
+      error.error,
+      `The coordinator of group ${groupId} answered ${error.error}.${ADVICE[error.error] ?? ""}`
+    );
+  }
+}
+var ADVICE = {
+  INCONSISTENT_GROUP_PROTOCOL: " The members of a group must have an assignor in common (partition.assignment.strategy).",
+  INVALID_SESSION_TIMEOUT: " Set session.timeout.ms between the broker's group.min.session.timeout.ms and group.max.session.timeout.ms.",
+  GROUP_MAX_SIZE_REACHED: " The group has as many members as the broker allows."
+};
+function isOneOf(error, ...names) {
+  return error instanceof KafkaError && names.includes(error.error);
+}
+
+// client/consumer/group/offsets.ts
+var CommitFailedError = class extends KafkaError {
+  constructor(groupId, partition) {
+    super(
+      "ILLEGAL_GENERATION",
+      `The offset of ${partitionName(partition)} is not committed, because this consumer does not have that partition in group ${groupId} now. If it was too slow, raise max.poll.interval.ms or lower max.poll.records.`
+    );
+  }
+};
+var LAST_VERSION_WITH_NAMES = 9;
+var GroupOffsets = class {
+  /** Set while the consumer has a subscription. */
+  member;
+  #background;
+  #waiting;
+  #last = Promise.resolve();
+  constructor(background) {
+    this.#background = background;
+  }
+  commit(commits) {
+    if (this.#waiting === void 0) {
+      const waiting = this.#waiting = /* @__PURE__ */ new Map();
+      this.#last = this.settled().then(() => {
+        this.#waiting = void 0;
+        return this.#retry("OffsetCommit", (connection) => this.#send(connection, waiting));
+      });
+    }
+    for (const commit of commits) this.#waiting.set(partitionName(commit), commit);
+    return this.#last;
+  }
+  /** Resolves when the commits until now have succeeded or failed. */
+  settled() {
+    return this.#last.catch(() => {
+    });
+  }
+  /** Leaves out the partitions without an offset. Waits for transactions that are about to commit one. */
+  async committed(partitions) {
+    const groupId = this.#background.settings.groupId;
+    const topics = byTopic(partitions, ({ partition }) => partition).map(({ name, partitions: partitions2 }) => ({
+      name,
+      partitionIndexes: partitions2
+    }));
+    if (topics.length === 0) return [];
+    return this.#retry("OffsetFetch", async (connection) => {
+      const request = { groupId, topics, groups: [{ groupId, topics }], requireStable: true };
+      const response = await connection.request(OffsetFetch, request, { maxVersion: LAST_VERSION_WITH_NAMES });
+      return checked(response.groups[0] ?? response).topics.flatMap(
+        ({ name, partitions: partitions2 }) => partitions2.flatMap((answer) => {
+          const error = errorOf(answer);
+          if (error !== void 0 && error.error !== "UNKNOWN_TOPIC_OR_PARTITION")
+            throw topicError(error, name);
+          const {
+            partitionIndex: partition,
+            committedOffset: offset,
+            committedLeaderEpoch: leaderEpoch
+          } = answer;
+          return offset < 0 ? [] : { topic: name, partition, offset, leaderEpoch, metadata: answer.metadata ?? "" };
+        })
+      );
+    });
+  }
+  #retry(what, use) {
+    const { cluster, signal } = this.#background;
+    return cluster.retry(what, () => askCoordinator(this.#background, "group", use), { signal });
+  }
+  async #send(connection, open) {
+    const commits = [...open.values()];
+    const sentAs = this.member?.identity ?? outsider(this.#background);
+    const lost = commits.find(({ isOwned }) => !isOwned());
+    if (lost !== void 0) throw new CommitFailedError(sentAs.groupId, lost);
+    const ids = new Map(commits.map(({ topic, topicId }) => [topic, topicId]));
+    const topics = byTopic(commits, ({ partition, offset, leaderEpoch = -1, metadata = "" }) => ({
+      partitionIndex: partition,
+      committedOffset: offset,
+      committedLeaderEpoch: leaderEpoch,
+      committedMetadata: metadata
+    })).map((topic) => ({ ...topic, topicId: ids.get(topic.name) }));
+    if (topics.length === 0) return;
+    const response = await connection.request(
+      OffsetCommit,
+      {
+        ...sentAs,
+        groupInstanceId: this.member === void 0 ? null : sentAs.groupInstanceId,
+        generationIdOrMemberEpoch: sentAs.generationId,
+        topics
+      },
+      topics.some(({ topicId }) => topicId === ZERO_UUID) ? { maxVersion: LAST_VERSION_WITH_NAMES } : {}
+    );
+    for (const { name, topicId, partitions } of response.topics)
+      for (const answer of partitions) {
+        const error = errorOf(answer);
+        if (error === void 0) continue;
+        const topic = name || topics.find((sent) => sent.topicId === topicId).name;
+        await this.#onError(
+          error,
+          open.get(partitionName({ topic, partition: answer.partitionIndex })),
+          sentAs
+        );
+      }
+  }
+  /** Throws, unless the topic was deleted while the consumer read it. Its offsets are of no use then. */
+  async #onError(error, commit, sentAs) {
+    const { cluster } = this.#background;
+    if (isOneOf(error, "UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID")) {
+      await cluster.refresh([commit.topic]);
+      const known = cluster.topic(commit.topic);
+      if (commit.topicId !== ZERO_UUID && known?.topicId !== commit.topicId) return;
+      if (known?.partitions[commit.partition] !== void 0) throw error;
+      throw new RangeError(
+        `No offset can be committed for ${partitionName(commit)}, because it does not exist.`
+      );
+    }
+    if (!isOneOf(error, ...ABOUT_THE_MEMBER))
+      throw error.error === "TOPIC_AUTHORIZATION_FAILED" ? topicError(error, commit.topic) : error;
+    if (this.member === void 0)
+      throw new KafkaError(
+        error.error,
+        `Group ${sentAs.groupId} has members, so only they may commit its offsets.`
+      );
+    if (!this.member.mayCommitAgain(error, sentAs)) throw new CommitFailedError(sentAs.groupId, commit);
+    throw new KafkaError("COORDINATOR_LOAD_IN_PROGRESS", `Group ${sentAs.groupId} is rebalancing.`);
+  }
+};
+var ABOUT_THE_MEMBER = [
+  "UNKNOWN_MEMBER_ID",
+  "ILLEGAL_GENERATION",
+  "REBALANCE_IN_PROGRESS",
+  "STALE_MEMBER_EPOCH",
+  "FENCED_MEMBER_EPOCH",
+  "FENCED_INSTANCE_ID"
+];
+
+// client/consumer/commits.ts
+var MAX_NAMED_PARTITIONS = 5;
+var Commits = class {
+  isAutomatic;
+  /** When the next auto commit is due. */
+  dueMs = Infinity;
+  /** Why the latest auto commit has failed, unless the member had lost its partitions. */
+  failure;
+  #background;
+  #readers;
+  #offsets;
+  #isLost;
+  /** `isLost`: whether the group has gone on without this member. */
+  constructor(background, readers, offsets, isLost) {
+    this.#background = background;
+    this.#readers = readers;
+    this.#offsets = offsets;
+    this.#isLost = isLost;
+    this.isAutomatic = background.settings.autoCommit;
+    this.#schedule(background.settings.autoCommitIntervalMs);
+  }
+  async commit(offsets) {
+    const commits = offsets.map((offset) => {
+      const reader = this.#readers.find(offset);
+      const isOwned = () => this.#offsets.member === void 0 || !this.#isLost() && reader !== void 0 && reader === this.#readers.find(offset);
+      if (!isOwned()) throw new CommitFailedError(this.#background.settings.groupId, offset);
+      return { ...offset, topicId: reader?.topicId ?? ZERO_UUID, isOwned, reader };
+    });
+    if (commits.length === 0) return;
+    for (const { reader, offset, leaderEpoch: epoch = -1 } of commits)
+      if (reader !== void 0 && offset > reader.inHand.offset)
+        Object.assign(reader.inHand, { offset, epoch });
+    await this.#offsets.commit(commits);
+    for (const { reader, offset } of commits) if (reader !== void 0) reader.committedOffset = offset;
+  }
+  /** Commits the handled records, if the auto commit is on. A failure becomes a warning. */
+  async autoCommit() {
+    if (!this.isAutomatic) return;
+    this.#schedule(this.#background.settings.autoCommitIntervalMs);
+    try {
+      await this.commit(this.#positioned().map((reader) => this.#handledOf(reader)));
+      this.failure = void 0;
+    } catch (thrown) {
+      const error = thrown instanceof KafkaError ? thrown : new KafkaError("INVALID_REQUEST", String(thrown));
+      this.failure = error instanceof CommitFailedError ? void 0 : error;
+      if (!this.#background.signal.aborted)
+        this.#background.warn(`The auto commit failed, so records may be read again: ${error.text}`);
+    }
+  }
+  /** A start at `latest` is committed at once. After a crash, the next reader would start at a later end and skip records. */
+  onFirstStart = () => {
+    if (this.#background.settings.autoOffsetReset === "earliest") return;
+    this.#schedule(0);
+    this.#background.pollBell.ring();
+  };
+  /** Runs before the consumer gives up partitions. */
+  async finish() {
+    const inHand = this.#positioned().filter((reader) => this.#readers.hasInHand(reader));
+    if (this.isAutomatic && inHand.length > 0)
+      this.#background.warn(
+        `The last records that the application got are not committed, because it may not have handled them. The group will read them again: ${listed(inHand.map((reader) => this.#handledOf(reader)))}. If they are handled, call commit() first, or close({ commit: true }).`
+      );
+    await this.autoCommit();
+    await this.#offsets.settled();
+  }
+  /** Notes the records that are handled now. The returned function throws if they are still not committed. */
+  expectCommitted() {
+    const due = this.#positioned().map((reader) => ({ ...this.#handledOf(reader), reader }));
+    return ({ error, text }) => {
+      const missed = due.flatMap(({ reader, ...handled }) => {
+        const offset = reader.committedOffset ?? reader.beganAt ?? Infinity;
+        return offset < handled.offset ? { ...handled, offset } : [];
+      });
+      if (this.isAutomatic && missed.length > 0)
+        throw new KafkaError(
+          error,
+          `The consumer is closed, but its last commit has failed. ${text} The group may read handled records again: ${listed(missed)}.`
+        );
+    };
+  }
+  #schedule(afterMs) {
+    if (this.isAutomatic) this.dueMs = performance.now() + afterMs;
+  }
+  #positioned() {
+    return this.#readers.all().filter(({ start }) => start === void 0);
+  }
+  #handledOf(reader) {
+    const { topic, partition, inHand } = reader;
+    return this.#readers.hasInHand(reader) ? { topic, partition, offset: inHand.offset, leaderEpoch: inHand.epoch } : { topic, partition, offset: reader.position, leaderEpoch: reader.epoch };
+  }
+};
+function listed(offsets) {
+  const named = offsets.slice(0, MAX_NAMED_PARTITIONS).map((one) => `${partitionName(one)} from offset ${one.offset}`);
+  return named.join(", ") + (offsets.length > named.length ? `, and ${offsets.length - named.length} more` : "");
 }
 
 // client/consumer/fetcher.ts
@@ -6750,10 +7831,17 @@ var StartOffsets = class {
   #background;
   #readers;
   #offsets;
-  constructor(background, readers, offsets) {
+  #newPartitions;
+  #onFirstStart;
+  /** The readers that have found no committed offset, and have no position yet. */
+  #uncommitted = /* @__PURE__ */ new WeakSet();
+  /** `onFirstStart` runs when a partition without a committed offset has got its position. */
+  constructor(background, readers, offsets, newPartitions, onFirstStart) {
     this.#background = background;
     this.#readers = readers;
     this.#offsets = offsets;
+    this.#newPartitions = newPartitions;
+    this.#onFirstStart = onFirstStart;
   }
   /** Takes readers that have a start and a leader. A slow leader delays only its own partitions. */
   find(readers) {
@@ -6779,8 +7867,19 @@ var StartOffsets = class {
     const byName = new Map(found.map((offset) => [partitionName(offset), offset]));
     for (const reader of open()) {
       const committed = byName.get(reader.name);
-      this.#readers.move(reader, committed?.offset ?? "reset", committed?.leaderEpoch);
+      this.#readers.move(
+        reader,
+        committed?.offset ?? reader.beganAt ?? this.#firstStart(reader),
+        committed?.leaderEpoch
+      );
     }
+  }
+  #firstStart(reader) {
+    this.#uncommitted.add(reader);
+    const age = this.#newPartitions.ageOf(reader);
+    if (age === "old" || this.#background.settings.autoOffsetReset === "none") return "reset";
+    if (age === "made again") this.#background.warn(madeAgain(reader));
+    return "earliest";
   }
   async #askLeader(open) {
     const { cluster, settings, signal } = this.#background;
@@ -6797,6 +7896,7 @@ var StartOffsets = class {
       const result = byName.get(reader.name);
       if (result?.error !== void 0) this.#failed(reader, result.error);
       else if (result !== void 0) this.#readers.move(reader, result.offset < 0 ? "latest" : result.offset);
+      if (reader.start === void 0 && this.#uncommitted.delete(reader)) this.#onFirstStart();
     }
   }
   #timestampOf({ start }) {
@@ -6812,94 +7912,10 @@ var StartOffsets = class {
   }
 };
 
-// client/consumer/topic-watch.ts
-init_node_20();
-init_errors();
-var CALM_MS = 2e3;
-var TopicWatch = class {
-  /** The topics of the subscription, sorted. Undefined until a broker has answered. */
-  topics;
-  /** The topics that other members read. The leader of a classic group watches them too. */
-  othersTopics = [];
-  #background;
-  #onRefresh;
-  #bell = new Bell();
-  #wanted;
-  #missing = /* @__PURE__ */ new Set();
-  /** `onRefresh` runs after each try, also after a failed one. */
-  constructor(background, onRefresh) {
-    this.#background = background;
-    this.#onRefresh = onRefresh;
-    background.signal.addEventListener("abort", this.#bell.ring);
-  }
-  watch(wanted) {
-    const isFirst = this.#wanted === void 0;
-    this.#wanted = wanted;
-    this.topics = void 0;
-    if (isFirst) void this.#run();
-    else this.refreshSoon();
-  }
-  refreshSoon() {
-    this.#bell.ring();
-  }
-  async #run() {
-    const background = this.#background;
-    for (let inARow = 1; !background.signal.aborted; inARow += 1) {
-      try {
-        await this.#refresh(this.#wanted);
-      } catch (error) {
-        background.report(error);
-        this.refreshSoon();
-      }
-      this.#onRefresh();
-      await background.backOff(inARow);
-      const sinceMs = performance.now();
-      await this.#bell.wait(background.settings.metadataMaxAgeMs);
-      if (performance.now() - sinceMs > CALM_MS) inARow = 0;
-    }
-  }
-  async #refresh(wanted) {
-    const { cluster, settings } = this.#background;
-    let names;
-    if (typeof wanted === "function" || wanted instanceof RegExp) {
-      const matches = wanted instanceof RegExp ? (name) => name.search(wanted) >= 0 : wanted;
-      names = (await cluster.refresh(null)).topics.filter(({ name, isInternal }) => !(isInternal && settings.excludeInternalTopics) && matches(name)).map(({ name }) => name);
-    } else {
-      names = wanted;
-      const others = this.othersTopics.filter((topic) => !wanted.includes(topic));
-      await cluster.refresh(wanted, { create: settings.allowAutoCreateTopics });
-      if (others.length > 0) await cluster.refresh(others);
-    }
-    if (wanted !== this.#wanted) return;
-    this.topics = names.toSorted();
-    this.#reportMissing(names);
-  }
-  #reportMissing(names) {
-    const missing = /* @__PURE__ */ new Set();
-    for (const name of names) {
-      const error = errorOf(this.#background.cluster.topic(name) ?? { errorCode: 0 });
-      if (error === void 0) continue;
-      this.refreshSoon();
-      if (error.error === "UNKNOWN_TOPIC_OR_PARTITION") missing.add(name);
-      else if (!error.retriable) this.#background.fail(topicError(error, name));
-    }
-    for (const name of missing)
-      if (!this.#missing.has(name)) this.#background.warn(`Topic ${name} does not exist yet. Waiting for it.`);
-    this.#missing = missing;
-  }
-};
-function topicError(error, topic) {
-  if (error.error === "TOPIC_AUTHORIZATION_FAILED")
-    return new KafkaError(error.error, `Not authorized to access topics: [${topic}]`);
-  if (error.error === "INVALID_TOPIC_EXCEPTION")
-    return new KafkaError(error.error, `Invalid topics: [${topic}]`);
-  return new KafkaError(error.error, `Topic ${topic} cannot be read: ${error.text}`);
-}
-
 // client/consumer/fetcher.ts
-var OVERDUE_MS = 2e3;
+var OVERDUE_MS2 = 2e3;
 var STALE_METADATA_MS = 1e4;
-var LAST_VERSION_WITH_NAMES = 12;
+var LAST_VERSION_WITH_NAMES2 = 12;
 var Fetcher = class {
   #background;
   #readers;
@@ -6966,10 +7982,8 @@ var Fetcher = class {
     const isMadeAgain = reader.topicId !== ZERO_UUID && reader.endOffset !== void 0;
     reader.topicId = topicId;
     if (!isMadeAgain) return;
-    this.#background.warn(
-      `Topic ${reader.topic} was deleted and made again. Reading ${reader.name} from its beginning.`
-    );
-    reader.endOffset = void 0;
+    this.#background.warn(madeAgain(reader));
+    reader.endOffset = reader.beganAt = reader.committedOffset = void 0;
     reader.moveTo(this.#background.settings.autoOffsetReset === "none" ? "reset" : "earliest");
   }
   /** A former leader would call the position out of range, and the consumer would skip or repeat records. */
@@ -6992,13 +8006,13 @@ var Fetcher = class {
     return source;
   }
   async #fetch(leader, source, readers, maxBytes) {
-    const { cluster, settings } = this.#background;
+    const { settings } = this.#background;
     const first = source.requests++ % readers.length;
     const asked = [...readers.slice(first), ...readers.slice(0, first)].map((reader) => this.#wishOf(reader));
     const hasIds = asked.every(({ topicId }) => topicId !== ZERO_UUID);
     const overdue = setInterval(
       () => this.#watch.refreshSoon(),
-      Math.min(settings.fetchMaxWaitMs + OVERDUE_MS, 6e4)
+      Math.min(settings.fetchMaxWaitMs + OVERDUE_MS2, 6e4)
     );
     source.isBusy = true;
     try {
@@ -7012,8 +8026,8 @@ var Fetcher = class {
           ...source.session.request(asked)
         },
         {
-          timeoutMs: cluster.settings.requestTimeoutMs + settings.fetchMaxWaitMs,
-          ...!hasIds && { maxVersion: LAST_VERSION_WITH_NAMES }
+          heldMs: settings.fetchMaxWaitMs,
+          ...!hasIds && { maxVersion: LAST_VERSION_WITH_NAMES2 }
         }
       );
       source.session.answered(checked(response).sessionId);
@@ -7425,89 +8439,6 @@ function flat(topics) {
   return topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })));
 }
 
-// client/consumer/group/member.ts
-init_node_20();
-init_errors();
-var LEAVE_TIMEOUT_MS = 3e3;
-var Member = class {
-  /** It keeps its value after the member has dropped out. The values of a newcomer would pass the coordinator's fence. */
-  identity;
-  background;
-  ownership;
-  watch;
-  #isStopped = false;
-  constructor(background, ownership, watch) {
-    this.background = background;
-    this.ownership = ownership;
-    this.watch = watch;
-    this.identity = outsider(background);
-  }
-  get isStopped() {
-    return this.#isStopped || this.background.signal.aborted;
-  }
-  /** The member sends no more requests, except for `leave`. */
-  stop() {
-    this.#isStopped = true;
-    this.wake();
-  }
-  ask(lane, use) {
-    return askCoordinator(this.background, lane, use);
-  }
-  async tellLeaving(send) {
-    const { cluster, signal } = this.background;
-    const options = { timeoutMs: LEAVE_TIMEOUT_MS, signal };
-    await cluster.retry("Leaving the group", () => this.ask("group", send), options).catch(() => {
-    });
-  }
-  /** Another consumer has taken this member's instance id. Joining again would fence that one, and so on for ever. */
-  giveWay() {
-    const { groupId, groupInstanceId } = this.identity;
-    this.stop();
-    this.ownership.lose();
-    this.background.end(
-      new KafkaError(
-        "FENCED_INSTANCE_ID",
-        `Another consumer has joined group ${groupId} with group.instance.id ${groupInstanceId}. Give each consumer its own.`
-      )
-    );
-  }
-};
-function outsider({ settings }) {
-  return {
-    groupId: settings.groupId,
-    generationId: -1,
-    memberId: "",
-    groupInstanceId: settings.groupInstanceId ?? null
-  };
-}
-async function askCoordinator(background, lane, use) {
-  const groupId = background.settings.groupId;
-  try {
-    return await background.cluster.withCoordinator(
-      "group",
-      groupId,
-      (address) => use(background.connection(address, lane))
-    );
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    if (error.error === "GROUP_AUTHORIZATION_FAILED")
-      throw new KafkaError(error.error, `Not authorized to access group: ${groupId}`);
-    if (error.detail !== void 0) throw error;
-    throw new KafkaError(
-      error.error,
-      `The coordinator of group ${groupId} answered ${error.error}.${ADVICE[error.error] ?? ""}`
-    );
-  }
-}
-var ADVICE = {
-  INCONSISTENT_GROUP_PROTOCOL: " The members of a group must have an assignor in common (partition.assignment.strategy).",
-  INVALID_SESSION_TIMEOUT: " Set session.timeout.ms between the broker's group.min.session.timeout.ms and group.max.session.timeout.ms.",
-  GROUP_MAX_SIZE_REACHED: " The group has as many members as the broker allows."
-};
-function isOneOf(error, ...names) {
-  return error instanceof KafkaError && names.includes(error.error);
-}
-
 // client/consumer/group/classic-member.ts
 var PROTOCOL_TYPE = "consumer";
 var MIN_HEARTBEAT_TIMEOUT_MS = 3e3;
@@ -7611,9 +8542,9 @@ var ClassicMember = class extends Member {
     }
   }
   async #joinAndSync(connection, isVoid) {
-    const { cluster, settings } = this.background;
+    const { settings } = this.background;
     const { groupId, groupInstanceId, generationId } = this.identity;
-    const held = { timeoutMs: settings.maxPollIntervalMs + cluster.settings.requestTimeoutMs };
+    const held = { heldMs: settings.maxPollIntervalMs };
     if (isVoid()) return void 0;
     this.#joinConnection = connection;
     this.#assignedCounts = void 0;
@@ -8015,237 +8946,43 @@ var ConsumerMember = class extends Member {
   }
 };
 
-// client/consumer/group/offsets.ts
+// client/consumer/handler-loop.ts
 init_node_20();
-
-// common/protocol/apis/offset-commit.ts
-init_node_20();
-init_schema();
-var OffsetCommit = defineApi({
-  key: 8,
-  name: "OffsetCommit",
-  versions: "2-10",
-  flexible: "8+",
-  request: {
-    groupId: t.string,
-    generationIdOrMemberEpoch: t.int32.default(-1),
-    memberId: t.string,
-    groupInstanceId: t.string.nullable().versions("7+").default(null),
-    retentionTimeMs: t.int64.versions("2-4").default(-1),
-    topics: t.array({
-      name: t.string.versions("0-9"),
-      topicId: t.uuid.versions("10+"),
-      partitions: t.array({
-        partitionIndex: t.int32,
-        committedOffset: t.int64,
-        committedLeaderEpoch: t.int32.versions("6+").default(-1),
-        committedMetadata: t.text.nullable()
-      })
-    })
-  },
-  response: {
-    throttleTimeMs: t.int32.versions("3+"),
-    topics: t.array({
-      name: t.string.versions("0-9"),
-      topicId: t.uuid.versions("10+"),
-      partitions: t.array({
-        partitionIndex: t.int32,
-        errorCode: t.int16
-      })
-    })
+var import_node_async_hooks = __toESM(require_node_async_hooks(), 1);
+var HandlerLoop = class {
+  /** The record that the handler has now. */
+  inHand;
+  /** The error of the handler or of a poll. */
+  failure;
+  /** Never rejects. */
+  ended;
+  /** Has the number of the handler's call. A record there would keep its whole response alive in each timer and socket. */
+  #context = new import_node_async_hooks.AsyncLocalStorage();
+  #calls = 0;
+  /** `putBack` gets the record whose handler has thrown. */
+  constructor(records, handler, putBack) {
+    this.ended = this.#run(records, handler, putBack);
   }
-});
-
-// common/protocol/apis/offset-fetch.ts
-init_node_20();
-init_schema();
-var OffsetFetch = defineApi({
-  key: 9,
-  name: "OffsetFetch",
-  versions: "1-10",
-  flexible: "6+",
-  request: {
-    groupId: t.string.versions("0-7"),
-    topics: t.array({
-      name: t.string,
-      partitionIndexes: t.array(t.int32)
-    }).nullable("2-7").versions("0-7"),
-    groups: t.array({
-      groupId: t.string,
-      memberId: t.string.nullable().versions("9+").default(null),
-      memberEpoch: t.int32.versions("9+").default(-1),
-      topics: t.array({
-        name: t.string.versions("8-9"),
-        topicId: t.uuid.versions("10+"),
-        partitionIndexes: t.array(t.int32)
-      }).nullable()
-    }).versions("8+"),
-    requireStable: t.boolean.versions("7+").default(false)
-  },
-  response: {
-    throttleTimeMs: t.int32.versions("3+"),
-    topics: t.array({
-      name: t.string,
-      partitions: t.array({
-        partitionIndex: t.int32,
-        committedOffset: t.int64,
-        committedLeaderEpoch: t.int32.versions("5+").default(-1),
-        metadata: t.string.nullable(),
-        errorCode: t.int16
-      })
-    }).versions("0-7"),
-    errorCode: t.int16.versions("2-7").default(0),
-    groups: t.array({
-      groupId: t.string,
-      topics: t.array({
-        name: t.string.versions("8-9"),
-        topicId: t.uuid.versions("10+"),
-        partitions: t.array({
-          partitionIndex: t.int32,
-          committedOffset: t.int64,
-          committedLeaderEpoch: t.int32.default(-1),
-          metadata: t.string.nullable(),
-          errorCode: t.int16
-        })
-      }),
-      errorCode: t.int16.default(0)
-    }).versions("8+")
+  /** Whether the running code belongs to the handler, which must not wait for its own end. */
+  get isCaller() {
+    return this.inHand !== void 0 && this.#context.getStore() === this.#calls;
   }
-});
-
-// client/consumer/group/offsets.ts
-init_errors();
-init_schema();
-var CommitFailedError = class extends KafkaError {
-  constructor(groupId, partition) {
-    super(
-      "ILLEGAL_GENERATION",
-      `The offset of ${partitionName(partition)} is not committed, because this consumer does not have that partition in group ${groupId} now. If it was too slow, raise max.poll.interval.ms or lower max.poll.records.`
-    );
-  }
-};
-var LAST_VERSION_WITH_NAMES2 = 9;
-var GroupOffsets = class {
-  /** Set while the consumer has a subscription. */
-  member;
-  #background;
-  #waiting;
-  #last = Promise.resolve();
-  constructor(background) {
-    this.#background = background;
-  }
-  commit(commits) {
-    if (this.#waiting === void 0) {
-      const waiting = this.#waiting = /* @__PURE__ */ new Map();
-      this.#last = this.settled().then(() => {
-        this.#waiting = void 0;
-        return this.#retry("OffsetCommit", (connection) => this.#send(connection, waiting));
-      });
-    }
-    for (const commit of commits) this.#waiting.set(partitionName(commit), commit);
-    return this.#last;
-  }
-  /** Resolves when the commits until now have succeeded or failed. */
-  settled() {
-    return this.#last.catch(() => {
-    });
-  }
-  /** Leaves out the partitions without an offset. Waits for transactions that are about to commit one. */
-  async committed(partitions) {
-    const groupId = this.#background.settings.groupId;
-    const topics = byTopic(partitions, ({ partition }) => partition).map(({ name, partitions: partitions2 }) => ({
-      name,
-      partitionIndexes: partitions2
-    }));
-    if (topics.length === 0) return [];
-    return this.#retry("OffsetFetch", async (connection) => {
-      const request = { groupId, topics, groups: [{ groupId, topics }], requireStable: true };
-      const response = await connection.request(OffsetFetch, request, { maxVersion: LAST_VERSION_WITH_NAMES2 });
-      return checked(response.groups[0] ?? response).topics.flatMap(
-        ({ name, partitions: partitions2 }) => partitions2.flatMap((answer) => {
-          const error = errorOf(answer);
-          if (error !== void 0 && error.error !== "UNKNOWN_TOPIC_OR_PARTITION")
-            throw topicError(error, name);
-          const {
-            partitionIndex: partition,
-            committedOffset: offset,
-            committedLeaderEpoch: leaderEpoch
-          } = answer;
-          return offset < 0 ? [] : { topic: name, partition, offset, leaderEpoch, metadata: answer.metadata ?? "" };
-        })
-      );
-    });
-  }
-  #retry(what, use) {
-    const { cluster, signal } = this.#background;
-    return cluster.retry(what, () => askCoordinator(this.#background, "group", use), { signal });
-  }
-  async #send(connection, open) {
-    const commits = [...open.values()];
-    const sentAs = this.member?.identity ?? outsider(this.#background);
-    const lost = commits.find(({ isOwned }) => !isOwned());
-    if (lost !== void 0) throw new CommitFailedError(sentAs.groupId, lost);
-    const ids = new Map(commits.map(({ topic, topicId }) => [topic, topicId]));
-    const topics = byTopic(commits, ({ partition, offset, leaderEpoch = -1, metadata = "" }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedLeaderEpoch: leaderEpoch,
-      committedMetadata: metadata
-    })).map((topic) => ({ ...topic, topicId: ids.get(topic.name) }));
-    if (topics.length === 0) return;
-    const response = await connection.request(
-      OffsetCommit,
-      {
-        ...sentAs,
-        groupInstanceId: this.member === void 0 ? null : sentAs.groupInstanceId,
-        generationIdOrMemberEpoch: sentAs.generationId,
-        topics
-      },
-      topics.some(({ topicId }) => topicId === ZERO_UUID) ? { maxVersion: LAST_VERSION_WITH_NAMES2 } : {}
-    );
-    for (const { name, topicId, partitions } of response.topics)
-      for (const answer of partitions) {
-        const error = errorOf(answer);
-        if (error === void 0) continue;
-        const topic = name || topics.find((sent) => sent.topicId === topicId).name;
-        await this.#onError(
-          error,
-          open.get(partitionName({ topic, partition: answer.partitionIndex })),
-          sentAs
-        );
+  async #run(records, handler, putBack) {
+    try {
+      for await (const record of records) {
+        this.inHand = record;
+        const result = this.#context.run(this.#calls += 1, handler, record);
+        if (result !== void 0) await result;
+        this.inHand = void 0;
       }
-  }
-  /** Throws, unless the topic was deleted while the consumer read it. Its offsets are of no use then. */
-  async #onError(error, commit, sentAs) {
-    const { cluster } = this.#background;
-    if (isOneOf(error, "UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID")) {
-      await cluster.refresh([commit.topic]);
-      const known = cluster.topic(commit.topic);
-      if (commit.topicId !== ZERO_UUID && known?.topicId !== commit.topicId) return;
-      if (known?.partitions[commit.partition] !== void 0) throw error;
-      throw new RangeError(
-        `No offset can be committed for ${partitionName(commit)}, because it does not exist.`
-      );
+    } catch (error) {
+      this.failure = { error };
+      if (this.inHand !== void 0) putBack(this.inHand);
+      this.inHand = void 0;
     }
-    if (!isOneOf(error, ...ABOUT_THE_MEMBER))
-      throw error.error === "TOPIC_AUTHORIZATION_FAILED" ? topicError(error, commit.topic) : error;
-    if (this.member === void 0)
-      throw new KafkaError(
-        error.error,
-        `Group ${sentAs.groupId} has members, so only they may commit its offsets.`
-      );
-    if (!this.member.mayCommitAgain(error, sentAs)) throw new CommitFailedError(sentAs.groupId, commit);
-    throw new KafkaError("COORDINATOR_LOAD_IN_PROGRESS", `Group ${sentAs.groupId} is rebalancing.`);
+    this.#context.disable();
   }
 };
-var ABOUT_THE_MEMBER = [
-  "UNKNOWN_MEMBER_ID",
-  "ILLEGAL_GENERATION",
-  "REBALANCE_IN_PROGRESS",
-  "STALE_MEMBER_EPOCH",
-  "FENCED_MEMBER_EPOCH",
-  "FENCED_INSTANCE_ID"
-];
 
 // client/consumer/options.ts
 init_node_20();
@@ -8293,10 +9030,60 @@ var DEFAULTS3 = {
   allowAutoCreateTopics: false,
   excludeInternalTopics: true
 };
+var RULES3 = {
+  owner: "Consumer",
+  kinds: {
+    groupId: "text",
+    groupProtocol: "own",
+    groupInstanceId: "text",
+    assignors: "list",
+    remoteAssignor: "text",
+    sessionTimeoutMs: "number",
+    heartbeatIntervalMs: "number",
+    maxPollIntervalMs: "number",
+    maxPollRecords: "number",
+    autoCommit: "flag",
+    autoCommitIntervalMs: "number",
+    autoOffsetReset: "own",
+    readCommitted: "flag",
+    fetchMinBytes: "number",
+    fetchMaxWaitMs: "number",
+    fetchMaxBytes: "number",
+    maxPartitionFetchBytes: "number",
+    maxBufferedBytes: "number",
+    checkCrcs: "flag",
+    metadataMaxAgeMs: "number",
+    allowAutoCreateTopics: "flag",
+    excludeInternalTopics: "flag",
+    onWarning: "function"
+  },
+  foreign: [
+    IN_CLUSTER,
+    { names: /^(frombeginning|fromoffset)$/, write: "autoOffsetReset: 'earliest' or 'latest'" },
+    {
+      names: /^(enable)?autocomm?itt?(enabled?)?$/,
+      write: "autoCommit",
+      harms: (value, { groupId, autoCommit }) => String(value) === "false" && groupId !== void 0 && autoCommit === void 0
+    },
+    {
+      names: /^(isolation(level)?|readcomm?itt?ed)$/,
+      write: "readCommitted: true or false",
+      harms: (value, { readCommitted }) => /^(read.?committed|1|true)$/i.test(String(value)) && readCommitted === void 0
+    },
+    {
+      names: /^readuncommitted$/,
+      write: "readCommitted: true or false",
+      harms: (value, { readCommitted }) => value === false && readCommitted === void 0
+    }
+  ]
+};
 var MAY_BE_ZERO = /* @__PURE__ */ new Set(["autoCommitIntervalMs", "fetchMinBytes", "fetchMaxWaitMs", "metadataMaxAgeMs"]);
 var MAX_INT322 = 2 ** 31 - 1;
-function settingsOf2(options) {
-  const settings = { ...DEFAULTS3, ...given(options) };
+function settingsOf3(options, warn) {
+  const settings = {
+    ...DEFAULTS3,
+    ...checkedOptions(RULES3, options, options?.onWarning ?? warn)
+  };
   for (const [name, usual] of Object.entries(DEFAULTS3)) {
     const value = settings[name];
     const min = MAY_BE_ZERO.has(name) ? 0 : 1;
@@ -8307,11 +9094,13 @@ function settingsOf2(options) {
   if (groupId?.trim() === "") throw new RangeError("groupId is empty. Name a group, or leave the option out.");
   if (groupProtocol !== "classic" && groupProtocol !== "consumer")
     throw new RangeError(`groupProtocol is ${String(groupProtocol)}. It must be classic or consumer.`);
-  if (typeof autoOffsetReset === "string" && !["earliest", "latest", "none"].includes(autoOffsetReset))
+  if (typeof autoOffsetReset === "object" ? !("agoMs" in autoOffsetReset || "timestamp" in autoOffsetReset) : !["earliest", "latest", "none"].includes(autoOffsetReset))
     throw new RangeError(
-      `autoOffsetReset is ${autoOffsetReset}. It must be earliest, latest, none or { agoMs }.`
+      `autoOffsetReset is ${JSON.stringify(autoOffsetReset)}. It must be earliest, latest, none or { agoMs }.`
     );
   if (assignors.length === 0) throw new RangeError("assignors is empty. A member needs at least one.");
+  if (assignors.some((one) => typeof one?.assign !== "function"))
+    throw new RangeError("assignors must have objects such as rangeAssignor, which brokerkit/client exports.");
   if (heartbeatIntervalMs >= sessionTimeoutMs)
     throw new RangeError(
       `The heartbeat interval, ${heartbeatIntervalMs} ms, must be shorter than the session timeout, ${sessionTimeoutMs} ms.`
@@ -8366,9 +9155,6 @@ function resetOf(text) {
   return { agoMs };
 }
 
-// client/consumer/readers.ts
-init_node_20();
-
 // client/consumer/partition-reader.ts
 init_node_20();
 
@@ -8398,6 +9184,9 @@ function readEndMarker(batch) {
 // client/consumer/partition-reader.ts
 init_errors();
 init_schema();
+function placeOf(record) {
+  return `offset ${record.offset} of ${partitionName(record)}`;
+}
 var NO_HEADERS2 = Object.freeze([]);
 var PartitionReader = class {
   topic;
@@ -8409,6 +9198,12 @@ var PartitionReader = class {
   /** The offset of the next record to hand out, and the leader epoch of the record before it. */
   position = -1;
   epoch = -1;
+  /** The position before the first record that was handed out. */
+  beganAt;
+  /** The position before the records that were handed out in `round` (readers.ts). */
+  inHand = { round: -1, offset: -1, epoch: -1 };
+  /** The last offset that this consumer has committed. */
+  committedOffset;
   /** The offset of the next fetch, and the leader epoch of the record before it. */
   fetchOffset = -1;
   fetchEpoch = -1;
@@ -8534,6 +9329,7 @@ var PartitionReader = class {
 };
 
 // client/consumer/readers.ts
+init_node_20();
 var Readers = class {
   /** True if a position has moved without a record. `poll` clears it. */
   hasMoved = false;
@@ -8544,9 +9340,13 @@ var Readers = class {
   #waiting = /* @__PURE__ */ new Set();
   #failures = /* @__PURE__ */ new Map();
   #changes = /* @__PURE__ */ new Map();
+  #newPartitions;
   #current;
+  /** Grows each time that the application has handled all records that it has got. */
+  #round = 0;
   /** `onChange` runs when there may be something new to fetch. */
-  constructor(background, onChange) {
+  constructor(background, onChange, newPartitions) {
+    this.#newPartitions = newPartitions;
     this.#background = background;
     this.#onChange = onChange;
   }
@@ -8618,15 +9418,26 @@ var Readers = class {
       throw error;
     }
   }
+  /** The application has handled the records in its hands. */
+  release() {
+    this.#round += 1;
+  }
+  /** Whether the position is past records that the application may still be handling. */
+  hasInHand({ inHand, position }) {
+    return inHand.round === this.#round && inHand.offset < position;
+  }
   /** Returns the next record of any partition, or undefined if none is there. */
   next() {
     for (let reader = this.#current ?? this.#nextReader(); reader !== void 0; reader = this.#nextReader()) {
       const delivery = reader.chunks[0]?.delivery;
       if (delivery === void 0 || reader.isPaused) continue;
       try {
-        const { position } = reader;
+        const { position, epoch } = reader;
         const record = reader.next();
-        if (record !== void 0) return record;
+        if (record !== void 0) {
+          if (reader.inHand.round !== this.#round) this.#handOutFrom(reader, position, epoch);
+          return record;
+        }
         this.hasMoved ||= reader.position !== position;
       } catch (error) {
         reader.rewind();
@@ -8636,6 +9447,15 @@ var Readers = class {
       if (delivery.unreadChunks === 0 || this.#waiting.size === 0) this.#onChange();
     }
     return void 0;
+  }
+  #handOutFrom(reader, offset, epoch) {
+    const { inHand } = reader;
+    inHand.round = this.#round;
+    inHand.offset = offset;
+    inHand.epoch = epoch;
+    if (reader.beganAt !== void 0) return;
+    reader.beganAt = offset;
+    this.#newPartitions.haveBegun(reader);
   }
   #nextReader() {
     this.#current = this.#waiting.values().next().value;
@@ -8655,7 +9475,9 @@ var Readers = class {
 
 // client/consumer/consumer.ts
 var TURN_MS = 5;
-var CLOSE_TIMEOUT_MS = 3e4;
+var ONE_READER = "Another poll of this consumer is under way, or a call of run. Wait for it first.";
+var CLUSTER_CLOSED = new KafkaError("NETWORK_EXCEPTION", "Its Cluster was closed first.");
+var LISTENER_KINDS = { onAssigned: "function", onRevoked: "function", onLost: "function" };
 var Consumer = class {
   settings;
   #background;
@@ -8663,38 +9485,43 @@ var Consumer = class {
   #watch;
   #offsets;
   #ownership;
+  #commits;
   #member;
+  #loop;
   #idleCheck;
   #isPolling = false;
   #polledMs = Infinity;
   #turnEndsMs = 0;
-  #autoCommitMs = Infinity;
-  #commitsOnClose = true;
   #closing;
   /** Connects only when it has topics. Throws a RangeError if an option is wrong. */
   constructor(cluster, options = {}) {
-    this.settings = settingsOf2(options);
+    checkCluster(cluster, "new Consumer");
+    this.settings = settingsOf3(options, cluster.settings.onWarning);
     const background = this.#background = new Background(cluster, this.settings);
     this.#offsets = new GroupOffsets(background);
-    this.#readers = new Readers(background, () => fetcher.planSoon());
-    this.#ownership = new Ownership(background, this.#readers, () => this.#finishCommits());
     this.#watch = new TopicWatch(background, () => {
       fetcher.onMetadata();
       this.#member?.onMetadata();
     });
+    const { newPartitions } = this.#watch;
+    const readers = this.#readers = new Readers(background, () => fetcher.planSoon(), newPartitions);
+    this.#commits = new Commits(background, readers, this.#offsets, () => this.#ownership.isLost);
+    this.#ownership = new Ownership(background, readers, () => this.#commits.finish());
     const committed = this.settings.groupId === void 0 ? void 0 : this.#offsets;
-    const starts = new StartOffsets(background, this.#readers, committed);
-    const fetcher = new Fetcher(background, this.#readers, this.#watch, starts);
-    this.#scheduleAutoCommit();
+    const starts = new StartOffsets(background, readers, committed, newPartitions, this.#commits.onFirstStart);
+    const fetcher = new Fetcher(background, readers, this.#watch, starts);
   }
   /** Joins the group at the next poll. Another call replaces the topics and the listeners. */
   subscribe(topics, listeners = {}) {
     this.#needGroup("subscribe");
+    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util4.types.isRegExp(topics)))
+      throw new RangeError(`subscribe needs a topic, an array of topics or a RegExp, not ${kindOf(topics)}.`);
     const wanted = typeof topics === "string" ? [topics] : "map" in topics ? [...new Set(topics)] : topics;
-    if (Array.isArray(wanted) && (wanted.length === 0 || wanted.includes("")))
-      throw new RangeError("subscribe needs the name of at least one topic, and no empty name.");
+    if (Array.isArray(wanted) && (wanted.length === 0 || wanted.some((name) => !name || typeof name !== "string")))
+      throw new RangeError("subscribe needs the name of at least one topic, and only names in an array.");
     if (this.#member === void 0 && this.assignment().length > 0)
       throw new RangeError("This consumer has partitions from assign. Call assign([]) before subscribe.");
+    checkedOptions({ owner: "subscribe", kinds: LISTENER_KINDS }, listeners, this.#background.warn);
     this.#ownership.listeners = listeners;
     this.#watch.watch(wanted);
     if (this.#member !== void 0) return;
@@ -8743,6 +9570,15 @@ var Consumer = class {
   seek(partition, place) {
     this.#readers.move(this.#readers.get(partition), checkPlace(partition, place));
   }
+  /**
+   * Takes each partition back to the group's committed offset, or else to where this consumer began to read it. Call it after a
+   * transaction is aborted.
+   */
+  rewind() {
+    for (const reader of this.#readers.all())
+      if (reader.beganAt !== void 0) this.#readers.move(reader, "committed");
+    this.#readers.release();
+  }
   /** The offset of the next record that the application gets. Waits if a broker must be asked for it. */
   position(partition, options = {}) {
     const { cluster } = this.#background;
@@ -8782,8 +9618,46 @@ var Consumer = class {
     return this.assignment().filter((partition) => this.#readers.get(partition).isPaused);
   }
   /**
-   * Waits for records. It returns none if the time is up, if the consumer is closed meanwhile, or if a position has moved
-   * past offsets without records for the application, such as the marker of a transaction.
+   * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
+   * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
+   * rejects with that error. In both cases the consumer is closed.
+   */
+  async run(handler, options = {}) {
+    this.#needOpen();
+    const { warn, signal: ended } = this.#background;
+    if (typeof handler !== "function")
+      throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { \u2026 }).`);
+    const { signal, stopTimeoutMs: timeoutMs } = checkedOptions(
+      { owner: "run", kinds: STOP_KINDS },
+      options,
+      warn
+    );
+    if (this.#loop !== void 0 || this.#isPolling) throw new RangeError(ONE_READER);
+    if (this.#member === void 0 && this.assignment().length === 0)
+      throw new RangeError("This consumer has no topics. Call subscribe or assign before run.");
+    const loop = this.#loop = new HandlerLoop(this.records({ signal }), handler, (record) => {
+      const reader = this.#readers.find(record);
+      if (reader !== void 0 && reader.position > record.offset) this.seek(record, record.offset);
+      warn(`The handler has failed at ${placeOf(record)}. The consumer stops before that record.`);
+    });
+    await withStop(
+      signal,
+      () => void this.close({ timeoutMs }),
+      async () => {
+        await Promise.race([loop.ended, aborted(ended)]);
+        const wasAsked = this.#closing !== void 0 || !ended.aborted;
+        await this.close({ timeoutMs }).catch((error) => {
+          if (loop.failure === void 0 || loop.failure.error instanceof ClosedError) throw error;
+          warn(error.message);
+        });
+        if (loop.failure !== void 0) throw loop.failure.error;
+        if (!wasAsked) throw new ClosedError();
+      }
+    );
+  }
+  /**
+   * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
+   * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
    */
   async poll({
     timeoutMs = Infinity,
@@ -8791,15 +9665,15 @@ var Consumer = class {
     maxRecords = this.settings.maxPollRecords
   } = {}) {
     this.#needOpen();
-    if (this.#isPolling)
-      throw new RangeError("Another poll of this consumer is under way. Wait for it first.");
+    if (this.#isBusy()) throw new RangeError(ONE_READER);
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`);
     const { pollBell } = this.#background;
     const deadlineMs = performance.now() + timeoutMs;
     this.#isPolling = true;
+    this.#readers.release();
     try {
       if (performance.now() >= this.#turnEndsMs) {
-        await (0, import_promises8.setImmediate)();
+        await (0, import_promises9.setImmediate)();
         this.#turnEndsMs = performance.now() + TURN_MS;
       }
       for (; ; ) {
@@ -8810,7 +9684,7 @@ var Consumer = class {
         const nowMs2 = performance.now();
         if (!(nowMs2 < deadlineMs)) return [];
         signal?.addEventListener("abort", pollBell.ring);
-        await pollBell.wait(Math.min(deadlineMs - nowMs2, Math.max(TURN_MS, this.#autoCommitMs - nowMs2)));
+        await pollBell.wait(Math.min(deadlineMs - nowMs2, Math.max(TURN_MS, this.#commits.dueMs - nowMs2)));
         signal?.removeEventListener("abort", pollBell.ring);
       }
     } finally {
@@ -8820,7 +9694,7 @@ var Consumer = class {
   }
   /**
    * The records one by one, until the consumer is closed or the signal is aborted. The position moves with each record, so
-   * `commit`, `seek`, `pause` and `break` inside the loop are exact.
+   * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
    */
   records({ signal } = {}) {
     const isOver = () => this.#closing !== void 0 || signal?.aborted === true;
@@ -8833,6 +9707,7 @@ var Consumer = class {
     };
     return {
       next: () => {
+        if (!this.#isBusy()) this.#readers.release();
         const value = this.#needsPoll() || isOver() ? void 0 : this.#readers.next();
         return value === void 0 ? wait() : Promise.resolve({ value, done: false });
       },
@@ -8849,15 +9724,9 @@ var Consumer = class {
    * CommitFailedError if the member has lost one of the partitions.
    */
   async commit(offsets = this.positions()) {
-    const groupId = this.#needGroup("commit", { whileClosing: true });
-    const commits = offsets.map((offset) => {
-      checkOffset(offset, offset.offset);
-      const reader = this.#readers.find(offset);
-      const isOwned = () => this.#member === void 0 || !this.#ownership.isLost && reader !== void 0 && reader === this.#readers.find(offset);
-      if (!isOwned()) throw new CommitFailedError(groupId, offset);
-      return { ...offset, topicId: reader?.topicId ?? ZERO_UUID, isOwned };
-    });
-    if (commits.length > 0) await this.#offsets.commit(commits);
+    this.#needGroup("commit", { whileClosing: true });
+    for (const offset of offsets) checkOffset(offset, offset.offset);
+    await this.#commits.commit(offsets);
   }
   /** The group's offsets of these partitions (default: the assigned ones). A partition without one is left out. */
   async committed(partitions = this.assignment()) {
@@ -8870,24 +9739,45 @@ var Consumer = class {
     return this.#member?.identity ?? outsider(this.#background);
   }
   /**
-   * Gives up the partitions, commits if `autoCommit` is on, and leaves the group. The cluster stays open. Pass
-   * `commit: false` if the application has failed to process the last records that it got.
+   * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+   * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
    */
-  close({ timeoutMs = CLOSE_TIMEOUT_MS, commit = true } = {}) {
-    this.#commitsOnClose &&= commit;
+  close({ timeoutMs = STOP_TIMEOUT_MS, commit } = {}) {
+    if (commit && this.#loop === void 0) this.#readers.release();
+    if (commit !== void 0 && !commit) this.#commits.isAutomatic = false;
     this.#closing ??= Promise.resolve().then(() => this.#close(timeoutMs));
+    if (this.#loop !== void 0) this.#closing.catch(() => {
+    });
     this.#background.pollBell.ring();
-    return this.#closing;
+    return this.#loop?.isCaller ? Promise.resolve() : this.#closing;
   }
   async #close(timeoutMs) {
-    const background = this.#background;
-    const timer = setTimeout(() => background.stop(), Math.min(timeoutMs, 2 ** 31 - 1));
-    const work = this.#member === void 0 ? this.#finishCommits() : this.unsubscribe();
-    await Promise.race([work, aborted(background.signal)]);
+    const [background, commits, loop] = [this.#background, this.#commits, this.#loop];
+    let late;
+    const giveUp = () => {
+      late = new KafkaError("REQUEST_TIMED_OUT", `No coordinator took it within ${timeoutMs} ms.`);
+      background.stop();
+    };
+    const timer = setTimeout(giveUp, Math.min(timeoutMs, 2 ** 31 - 1));
+    const stopped = aborted(background.signal);
+    if (loop?.inHand !== void 0) void commits.autoCommit();
+    await Promise.race([loop?.ended, stopped]);
+    const unfinished = loop?.inHand;
+    const checkCommitted = commits.expectCommitted();
+    if (unfinished === void 0)
+      await Promise.race([this.#member === void 0 ? commits.finish() : this.unsubscribe(), stopped]);
+    const failure = late ?? (background.signal.aborted ? CLUSTER_CLOSED : commits.failure);
     clearTimeout(timer);
+    clearInterval(this.#idleCheck);
     background.stop();
     this.#readers.remove(this.assignment());
     this.#ownership.throwListenerFailure();
+    if (unfinished !== void 0)
+      throw new KafkaError(
+        failure.error,
+        `The consumer is closed, but the handler of ${placeOf(unfinished)} has not ended${late ? ` within ${timeoutMs} ms` : ""}. The group will read that record again.`
+      );
+    if (failure !== void 0) checkCommitted(failure);
   }
   /** Returns undefined if the poll must wait. */
   #take(maxRecords) {
@@ -8896,32 +9786,19 @@ var Consumer = class {
     this.#background.throwFailure();
     this.#background.signal.throwIfAborted();
     readers.throwFailure();
-    if (performance.now() >= this.#autoCommitMs) void this.#autoCommit();
+    if (performance.now() >= this.#commits.dueMs) void this.#commits.autoCommit();
     const records = [];
     readers.hasMoved = false;
     for (let record; records.length < maxRecords && (record = readers.next()) !== void 0; )
       records.push(record);
     return records.length > 0 || readers.hasMoved ? records : void 0;
   }
+  #isBusy() {
+    return this.#isPolling || this.#loop?.inHand !== void 0;
+  }
   /** Whether more is due than handing out a record. */
   #needsPoll() {
-    return this.#isPolling || this.#ownership.hasChanges || this.#background.hasFailure || performance.now() >= this.#turnEndsMs;
-  }
-  #scheduleAutoCommit() {
-    if (this.settings.autoCommit) this.#autoCommitMs = performance.now() + this.settings.autoCommitIntervalMs;
-  }
-  async #autoCommit() {
-    this.#scheduleAutoCommit();
-    try {
-      await this.commit();
-    } catch (error) {
-      this.#background.warn(
-        `The auto commit failed, so records may be read again: ${error instanceof KafkaError ? error.text : String(error)}`
-      );
-    }
-  }
-  #finishCommits() {
-    return this.settings.autoCommit && this.#commitsOnClose ? this.#autoCommit().then(() => this.#offsets.settled()) : this.#offsets.settled();
+    return this.#isBusy() || this.#ownership.hasChanges || this.#background.hasFailure || performance.now() >= this.#turnEndsMs;
   }
   #leaveIfIdle() {
     const { groupId, maxPollIntervalMs } = this.settings;
@@ -8954,6 +9831,189 @@ function checkOffset(partition, offset) {
       `${(0, import_node_util4.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
     );
 }
+
+// client/transform.ts
+init_node_20();
+var import_promises10 = __toESM(require_promises(), 1);
+init_errors();
+init_properties2();
+var RULES4 = {
+  owner: "transform",
+  kinds: {
+    groupId: "text",
+    topics: "own",
+    transactionalId: "text",
+    consumer: "object",
+    producer: "object",
+    ...STOP_KINDS
+  }
+};
+var STEP_MS = 100;
+var MAX_STEP_MS = 1e3;
+var MAX_STEP_BYTES = 8 * 1024 * 1024;
+var MAX_STEP_RECORDS = 1e4;
+var TRANSACTION_TIMEOUT_MS = 1e4;
+var GIVE_UP_AFTER_MS = 6e5;
+var REBALANCE = [
+  "ILLEGAL_GENERATION",
+  "UNKNOWN_MEMBER_ID",
+  "REBALANCE_IN_PROGRESS",
+  "STALE_MEMBER_EPOCH",
+  "FENCED_MEMBER_EPOCH"
+];
+var LOST_TRANSACTION = [
+  "TRANSACTION_ABORTABLE",
+  "INVALID_TXN_STATE",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "UNKNOWN_PRODUCER_ID",
+  "OUT_OF_ORDER_SEQUENCE_NUMBER"
+];
+var FENCED = ["PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH"];
+async function transform(cluster, options, handler) {
+  checkCluster(cluster, "transform");
+  const checked2 = checkedOptions(RULES4, options, cluster.settings.onWarning);
+  for (const name of ["groupId", "topics"])
+    if (checked2[name] === void 0) throw new RangeError(`transform needs the option ${name}.`);
+  if (typeof handler !== "function")
+    throw new TypeError(`The third argument of transform must be a function, not ${kindOf(handler)}.`);
+  await new Transformation(cluster, checked2, handler).run();
+}
+var Transformation = class {
+  #cluster;
+  #options;
+  #handler;
+  #warn;
+  #consumer;
+  #producerOptions;
+  #stop = new AbortController();
+  #producer;
+  #stepRecords = 1;
+  #handlerFailure;
+  constructor(cluster, options, handler) {
+    const { groupId, transactionalId, consumer = {}, producer = {} } = options;
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#handler = handler;
+    this.#warn = consumer.onWarning ?? cluster.settings.onWarning ?? warnByDefault;
+    this.#producerOptions = {
+      ...transactionalId === void 0 && { transactionTimeoutMs: TRANSACTION_TIMEOUT_MS },
+      ...given(producer),
+      transactionalId: transactionalId ?? `${groupId}-${crypto.randomUUID()}`
+    };
+    this.#producer = new Producer(cluster, this.#producerOptions);
+    this.#consumer = new Consumer(cluster, {
+      autoOffsetReset: "earliest",
+      maxPollRecords: MAX_STEP_RECORDS,
+      ...given(consumer),
+      groupId,
+      autoCommit: false,
+      readCommitted: true
+    });
+    this.#consumer.subscribe(options.topics, { onAssigned: (partitions) => this.#commitStarts(partitions) });
+  }
+  async run() {
+    const { signal, stopTimeoutMs = STOP_TIMEOUT_MS } = this.#options;
+    const late = withResolvers();
+    let timer;
+    const stop = () => {
+      const problem = `transform did not end its step within ${stopTimeoutMs} ms. The group goes on after the last committed step.`;
+      timer = setTimeout(
+        () => late.reject(new KafkaError("REQUEST_TIMED_OUT", problem)),
+        Math.min(stopTimeoutMs, 2 ** 31 - 1)
+      );
+      this.#stop.abort();
+      if (this.#producer.transactionState === "new") void this.#producer.close({ timeoutMs: 0 });
+    };
+    await withStop(signal, stop, async () => {
+      try {
+        await Promise.race([this.#steps(), late.promise]);
+      } finally {
+        await Promise.allSettled([this.#producer.close({ timeoutMs: 0 }), this.#consumer.close()]);
+        clearTimeout(timer);
+      }
+    });
+  }
+  async #steps() {
+    const { signal } = this.#stop;
+    const isOver = () => signal.aborted || this.#handlerFailure !== void 0;
+    for (let [failures, sinceMs] = [0, 0]; !isOver(); )
+      try {
+        await this.#step();
+        failures = 0;
+      } catch (error) {
+        if (signal.aborted && this.#producer.transactionState === "new") break;
+        if (failures++ === 0) sinceMs = performance.now();
+        if (!this.#passes(error) || performance.now() - sinceMs > GIVE_UP_AFTER_MS) throw error;
+        if (!isOneOf(error, ...REBALANCE))
+          this.#warn(
+            `A step of transform has failed. The group goes on after the last committed step. ${String(error)}`
+          );
+        await this.#producer.close({ timeoutMs: 0 });
+        this.#producer = new Producer(this.#cluster, this.#producerOptions);
+        this.#stepRecords = 1;
+        await (0, import_promises10.setTimeout)(backoffMs(this.#cluster, failures - 1));
+      }
+    if (this.#handlerFailure !== void 0) throw this.#handlerFailure.error;
+  }
+  /** Nobody else has a random id, so only a timeout can have fenced it. A damaged batch stays damaged. */
+  #passes(error) {
+    if (isOneOf(error, ...FENCED)) return this.#options.transactionalId === void 0;
+    return isOneOf(error, ...REBALANCE, ...LOST_TRANSACTION) || isRetriable(error) && error.error !== "CORRUPT_MESSAGE";
+  }
+  async #step() {
+    const [consumer, producer, { signal }] = [this.#consumer, this.#producer, this.#stop];
+    if (producer.transactionState === "new") {
+      await producer.init();
+      consumer.rewind();
+    }
+    const records = await consumer.poll({ signal, maxRecords: this.#stepRecords });
+    if (signal.aborted) return;
+    const polled = consumer.positions();
+    const { results, unhandled } = await this.#handle(records);
+    const rests = Array.from(groupBy(unhandled, partitionName).values(), (rest) => {
+      const { topic, partition, offset } = rest[0];
+      return { topic, partition, offset };
+    });
+    for (const rest of rests) consumer.seek(rest, rest.offset);
+    const offsets = [...without(polled, rests), ...rests];
+    await producer.transaction(async () => {
+      await producer.sendAll(results);
+      await producer.sendOffsets(offsets, consumer.groupMetadata());
+    });
+  }
+  async #handle(records) {
+    const startedMs = performance.now();
+    const results = [];
+    let [handled, bytes, elapsedMs] = [0, 0, 0];
+    for (const record of records) {
+      if (this.#stop.signal.aborted || elapsedMs > MAX_STEP_MS || bytes > MAX_STEP_BYTES) break;
+      try {
+        for (const entry of [await this.#handler(record) ?? []].flat().map((one) => new Entry(one, void 0, 0))) {
+          results.push(entry);
+          bytes += entry.contentBytes;
+        }
+      } catch (error) {
+        this.#handlerFailure = { error };
+        this.#warn(`The handler has failed at ${placeOf(record)}. transform stops before that record.`);
+        break;
+      }
+      handled += 1;
+      elapsedMs = performance.now() - startedMs;
+    }
+    const fitting = Math.ceil(handled * Math.min(STEP_MS / elapsedMs, MAX_STEP_BYTES / 2 / bytes));
+    if (handled > 0) this.#stepRecords = Math.min(fitting, this.#consumer.settings.maxPollRecords);
+    return { results, unhandled: records.slice(handled) };
+  }
+  /** Without a committed start, the next reader after a failed first step would begin at a later end, and skip records. */
+  async #commitStarts(partitions) {
+    const consumer = this.#consumer;
+    if (consumer.settings.autoOffsetReset === "earliest") return;
+    const fresh = without(partitions, await consumer.committed(partitions));
+    await consumer.commit(
+      await Promise.all(fresh.map(async (one) => ({ ...one, offset: await consumer.position(one) })))
+    );
+  }
+};
 
 // client/admin/acls.ts
 init_node_20();
@@ -9162,6 +10222,27 @@ function askAnyBroker(cluster, api, body, options, read2) {
 }
 
 // client/admin/acls.ts
+var FILTER_FIELDS = /* @__PURE__ */ new Map([
+  ["resourceType", Object.keys(RESOURCE_CODES)],
+  ["resourceName", "a string"],
+  ["patternType", ["literal", "prefixed", "match"]],
+  ["principal", "a string"],
+  ["host", "a string"],
+  ["operation", Object.keys(ACL_OPERATION_CODES)],
+  ["permission", Object.keys(PERMISSION_CODES)]
+]);
+function filterOf2(fields) {
+  for (const [name, value] of Object.entries(fields)) {
+    const rule = FILTER_FIELDS.get(name);
+    if (rule === void 0)
+      throw new RangeError(`An ACL has no field ${name}, only ${[...FILTER_FIELDS.keys()].join(", ")}.`);
+    if (rule === "a string" ? typeof value !== "string" : !rule.includes(value))
+      throw new RangeError(
+        `The ${name} of the filter is ${value}. It must be ${rule === "a string" ? rule : `one of ${rule.join(", ")}`}.`
+      );
+  }
+  return filterOf(fields);
+}
 function describeAcls(cluster, filter, options = {}) {
   return askAnyBroker(
     cluster,
@@ -9555,7 +10636,7 @@ var UpdateFeatures = defineApi({
 });
 
 // client/admin/features.ts
-var KINDS2 = { upgrade: 1, "safe downgrade": 2, "unsafe downgrade": 3 };
+var KINDS3 = { upgrade: 1, "safe downgrade": 2, "unsafe downgrade": 3 };
 async function describeFeatures(cluster, options = {}) {
   const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await describeVersions(
     cluster,
@@ -9577,7 +10658,7 @@ function updateFeatures(cluster, levels, kind, { validateOnly = false, ...option
     feature,
     maxVersionLevel,
     allowDowngrade: kind !== "upgrade",
-    upgradeType: KINDS2[kind]
+    upgradeType: KINDS3[kind]
   }));
   const request = { featureUpdates, validateOnly, timeoutMs: cluster.settings.requestTimeoutMs };
   const minVersion = Number(validateOnly);
@@ -10663,7 +11744,20 @@ var DeleteTopics = defineApi({
 init_errors();
 init_schema();
 var BROKERS_DEFAULT = -1;
-function createTopics(cluster, topics, { validateOnly = false } = {}) {
+var TOPIC_RULES = {
+  owner: "createTopics",
+  kinds: { name: "text", partitions: "own", replicationFactor: "own", assignment: "list", configs: "object" },
+  foreign: [
+    { names: /^topic$/, write: "name", harms: (_, { name }) => name === void 0 },
+    { names: /^numpartitions$/, write: "partitions" },
+    { names: /^replicas$/, write: "replicationFactor" },
+    { names: /^configentries$/, write: "configs, such as { 'cleanup.policy': 'compact' }" }
+  ]
+};
+async function createTopics(cluster, topics, { validateOnly = false } = {}) {
+  if (typeof topics?.map !== "function")
+    throw new TypeError("createTopics needs an array, such as [{ name: 'orders', partitions: 3 }].");
+  for (const topic of topics) checkedOptions(TOPIC_RULES, topic, cluster.settings.onWarning);
   return askController(cluster, "CreateTopics", topics, async (controller, open, timeoutMs) => {
     const entries = open.map(({ name, partitions, replicationFactor, assignment = [], configs = {} }) => ({
       name,
@@ -11005,8 +12099,8 @@ async function findHangingTransactions(cluster, partitions, idleMs, options = {}
   });
   if (idle.length === 0) return [];
   const producerIds = [...new Set(idle.map(({ producerId }) => producerId))];
-  const listed = await listTransactions(cluster, { producerIds }, options);
-  const coordinated = await forEachKey(listed, async ({ transactionalId, producerId }) => {
+  const listed2 = await listTransactions(cluster, { producerIds }, options);
+  const coordinated = await forEachKey(listed2, async ({ transactionalId, producerId }) => {
     try {
       const { partitions: partitions2 } = await describeTransaction(cluster, transactionalId, options);
       return partitions2.map((partition) => `${producerId} ${partitionName(partition)}`);
@@ -11099,7 +12193,7 @@ var DescribeUserScramCredentials = defineApi({
 init_errors();
 init_scram();
 init_scram();
-var MECHANISMS2 = Object.keys(SCRAM_MECHANISMS);
+var MECHANISMS3 = Object.keys(SCRAM_MECHANISMS);
 var SALT_BYTES = 24;
 async function salted(mechanism, password, iterations = MIN_ITERATIONS) {
   const salt = (0, import_node_crypto5.randomBytes)(SALT_BYTES);
@@ -11117,7 +12211,7 @@ async function describeUsers(cluster, names, options = {}) {
     (response) => checked(response).results.filter(({ errorCode: errorCode2 }) => errorName(errorCode2) !== "RESOURCE_NOT_FOUND").map((result) => ({
       name: result.user,
       credentials: checked(result).credentialInfos.flatMap(
-        ({ mechanism: code, iterations }) => MECHANISMS2.filter((one) => SCRAM_MECHANISMS[one].code === code).map((mechanism) => ({
+        ({ mechanism: code, iterations }) => MECHANISMS3.filter((one) => SCRAM_MECHANISMS[one].code === code).map((mechanism) => ({
           mechanism,
           iterations
         }))
@@ -11148,6 +12242,7 @@ async function alterPasswords(cluster, name, changes, options = {}) {
   ClosedError,
   Cluster,
   CommitFailedError,
+  ConfigError,
   Consumer,
   EARLIEST,
   EARLIEST_LOCAL,
@@ -11201,6 +12296,7 @@ async function alterPasswords(cluster, name, changes, options = {}) {
   electLeaders,
   expireToken,
   fenceProducer,
+  filterOf,
   findHangingTransactions,
   isConsumerGroup,
   listConfigResources,
@@ -11219,6 +12315,7 @@ async function alterPasswords(cluster, name, changes, options = {}) {
   roundRobin,
   roundRobinAssignor,
   salted,
+  transform,
   unregisterBroker,
   updateFeatures
 });

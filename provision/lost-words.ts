@@ -4,7 +4,7 @@
  */
 import type { Command, Option } from 'commander'
 
-import { nearestKey } from '../broker/config/nearest-key.ts'
+import { nearestKey } from '../common/properties/nearest-key.ts'
 
 const PROGRAM = 'npm run provision --'
 /** npm's own options. They may come from an .npmrc, so they are ignored here. */

@@ -5,7 +5,7 @@
 import type { BrokerKey } from './broker-keys.ts'
 import type { Config } from './config.ts'
 import { type KeyRow, problemOf } from './key-row.ts'
-import { nearestKey } from './nearest-key.ts'
+import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 
 interface GroupKeyRow extends KeyRow {

@@ -1,6 +1,6 @@
 /** Explains why a key in server.properties is ignored. */
 import { BROKER_KEYS } from './broker-keys.ts'
-import { nearestKey } from './nearest-key.ts'
+import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { whyWithoutEffect } from './other-keys.ts'
 
 /** Returns a clause that follows the key in a message: why the key has no effect, or which key is probably meant. */

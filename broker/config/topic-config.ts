@@ -4,7 +4,7 @@
  */
 import type { Config } from './config.ts'
 import { type ConfigValue, parseNewValue, parseValue, problemOf, rounded } from './key-row.ts'
-import { nearestKey } from './nearest-key.ts'
+import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { isTopicKey, TOPIC_KEYS, type TopicKey, type TopicValue } from './topic-keys.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 

@@ -1,6 +1,6 @@
 /** kafka-console-consumer: prints the records of topics. */
 import { connect } from '../connect.ts'
-import { CLOSE_TIMEOUT_MS, openConsumer } from '../consume.ts'
+import { closeConsumer, openConsumer } from '../consume.ts'
 import { exceptionOf } from '../failures.ts'
 import { defineTool } from '../tool.ts'
 import { formatterOf } from './kafka-console-consumer/formatters.ts'
@@ -26,7 +26,7 @@ export const tool = defineTool({
     const cluster = await connect(given, terminal, plan.properties)
     const printer = new Printer(openConsumer(cluster, terminal, plan.properties), formatter, plan, terminal)
     const code = await printer.run(cluster)
-    await printer.consumer.close({ timeoutMs: CLOSE_TIMEOUT_MS })
+    await closeConsumer(printer.consumer, terminal)
     if (printer.isUnread) return code
     terminal.err(`Processed a total of ${printer.count} messages`)
     if (printer.failure !== undefined) terminal.log('ERROR', printer.failure)

@@ -4,7 +4,7 @@ import type { ConsumedRecord, Consumer } from '../../client/consumer/consumer.ts
 import type { ClientProperties } from '../../client/properties.ts'
 import { clientProperties, connect, CONNECTION_OPTIONS } from '../connect.ts'
 import {
-  CLOSE_TIMEOUT_MS,
+  closeConsumer,
   CONSUMER_CONFIG_OPTION,
   consumerConfigOf,
   openConsumer,
@@ -89,7 +89,7 @@ export const tool = defineTool({
         `Error during processing, terminating consumer process: ${pollExceptionOf(error)}`,
       )
     }
-    await consumer.close({ timeoutMs: CLOSE_TIMEOUT_MS })
+    await closeConsumer(consumer, terminal)
     say('shutdown_complete')
     // Kafka's tool says this whenever its process ends.
     if (!signal.aborted) say('shutdown_requested')

@@ -7,6 +7,7 @@ import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Connection } from '../connection.ts'
 import { errorOf, type Outcome } from '../errors.ts'
+import { checkedOptions, type OptionRules } from '../option-check.ts'
 
 export interface NewTopic {
   readonly name: string
@@ -33,11 +34,25 @@ export interface TopicResult {
 
 const BROKERS_DEFAULT = -1
 
-export function createTopics(
+const TOPIC_RULES: OptionRules<NewTopic> = {
+  owner: 'createTopics',
+  kinds: { name: 'text', partitions: 'own', replicationFactor: 'own', assignment: 'list', configs: 'object' },
+  foreign: [
+    { names: /^topic$/, write: 'name', harms: (_, { name }) => name === undefined },
+    { names: /^numpartitions$/, write: 'partitions' },
+    { names: /^replicas$/, write: 'replicationFactor' },
+    { names: /^configentries$/, write: "configs, such as { 'cleanup.policy': 'compact' }" },
+  ],
+}
+
+export async function createTopics(
   cluster: Cluster,
   topics: readonly NewTopic[],
   { validateOnly = false } = {},
 ): Promise<TopicResult[]> {
+  if (typeof topics?.map !== 'function')
+    throw new TypeError("createTopics needs an array, such as [{ name: 'orders', partitions: 3 }].")
+  for (const topic of topics) checkedOptions(TOPIC_RULES, topic, cluster.settings.onWarning)
   return askController(cluster, 'CreateTopics', topics, async (controller, open, timeoutMs) => {
     const entries = open.map(({ name, partitions, replicationFactor, assignment = [], configs = {} }) => ({
       name,

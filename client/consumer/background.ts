@@ -7,6 +7,7 @@ import type { Address } from '../address.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Connection } from '../connection.ts'
 import { ClosedError } from '../errors.ts'
+import { warnByDefault } from '../option-check.ts'
 import type { ConsumerSettings } from './options.ts'
 
 const MAX_TIMER_MS = 2 ** 31 - 1
@@ -98,8 +99,9 @@ export class Background {
     if (failure !== undefined) throw failure
   }
 
-  warn(message: string): void {
-    this.settings.onWarning?.(message)
+  readonly warn = (message: string): void => {
+    const warn = this.settings.onWarning ?? this.cluster.settings.onWarning ?? warnByDefault
+    warn(message)
   }
 
   /** Pauses a loop after `failures` failures in a row. */

@@ -3,36 +3,48 @@
  *
  *   const consumer = new Consumer(cluster, { groupId: 'billing', autoOffsetReset: 'earliest' })
  *   consumer.subscribe(['orders'])
- *   for await (const { key, value } of consumer) await bill(key, value)
+ *   await consumer.run(({ key, value }) => bill(key, value))
  *
  * Fetches and heartbeats run in the background. Rebalance listeners and auto commits run only while the application asks
  * for more records. Brokers that go away cause no error: the consumer waits for the next leader or coordinator. A poll
  * throws only what needs a person, such as a missing right or a damaged batch. The application may poll again after that.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
 
 import { KafkaError } from '../../common/protocol/errors.ts'
-import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import { aborted } from '../../common/runtime/aborted.ts'
 import { partitionName } from '../admin/leaders.ts'
-import type { Cluster, RetryOptions, TopicPartition } from '../cluster.ts'
+import { checkCluster, type Cluster, type RetryOptions, type TopicPartition } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'
+import { checkedOptions, kindOf } from '../option-check.ts'
+import { STOP_KINDS, STOP_TIMEOUT_MS, type StopOptions, withStop } from '../stop-signal.ts'
 import { Background } from './background.ts'
+import { Commits } from './commits.ts'
 import { Fetcher } from './fetcher.ts'
 import { ClassicMember } from './group/classic-member.ts'
 import { ConsumerMember } from './group/consumer-member.ts'
 import { type GroupMetadata, type Member, outsider } from './group/member.ts'
-import { CommitFailedError, GroupOffsets, type PartitionOffset } from './group/offsets.ts'
+import { GroupOffsets, type PartitionOffset } from './group/offsets.ts'
 import { Ownership, type RebalanceListeners, without } from './group/ownership.ts'
+import { HandlerLoop, type RecordHandler } from './handler-loop.ts'
 import { type ConsumerOptions, type ConsumerSettings, settingsOf } from './options.ts'
-import type { ConsumedRecord, Place } from './partition-reader.ts'
+import { type ConsumedRecord, type Place, placeOf } from './partition-reader.ts'
 import { Readers } from './readers.ts'
 import { StartOffsets } from './start-offsets.ts'
 import { type TopicPattern, TopicWatch } from './topic-watch.ts'
 
 export { consumerOptionsOf } from './options.ts'
-export type { ConsumedRecord, ConsumerOptions, GroupMetadata, PartitionOffset, Place, RebalanceListeners }
+export type {
+  ConsumedRecord,
+  ConsumerOptions,
+  GroupMetadata,
+  PartitionOffset,
+  Place,
+  RebalanceListeners,
+  RecordHandler,
+  StopOptions,
+}
 
 export interface PollOptions {
   /** Default: no limit. */
@@ -43,9 +55,18 @@ export interface PollOptions {
   readonly maxRecords?: number | undefined
 }
 
+export interface CloseOptions {
+  /** Default: 30 s. */
+  readonly timeoutMs?: number | undefined
+  /** true: the records of the last poll are handled, so the auto commit covers them too. false: commit nothing more. */
+  readonly commit?: boolean | undefined
+}
+
 /** While records are at hand, the consumer lets the event loop turn this often, for heartbeats and the next fetch. */
 const TURN_MS = 5
-const CLOSE_TIMEOUT_MS = 30_000
+const ONE_READER = 'Another poll of this consumer is under way, or a call of run. Wait for it first.'
+const CLUSTER_CLOSED = new KafkaError('NETWORK_EXCEPTION', 'Its Cluster was closed first.')
+const LISTENER_KINDS = { onAssigned: 'function', onRevoked: 'function', onLost: 'function' } as const
 
 export class Consumer implements AsyncIterable<ConsumedRecord> {
   readonly settings: ConsumerSettings
@@ -54,40 +75,48 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   readonly #watch: TopicWatch
   readonly #offsets: GroupOffsets
   readonly #ownership: Ownership
+  readonly #commits: Commits
   #member: Member | undefined
+  #loop: HandlerLoop | undefined
   #idleCheck: NodeJS.Timeout | undefined
   #isPolling = false
   #polledMs = Infinity
   #turnEndsMs = 0
-  #autoCommitMs = Infinity
-  #commitsOnClose = true
   #closing: Promise<void> | undefined
 
   /** Connects only when it has topics. Throws a RangeError if an option is wrong. */
   constructor(cluster: Cluster, options: ConsumerOptions = {}) {
-    this.settings = settingsOf(options)
+    checkCluster(cluster, 'new Consumer')
+    this.settings = settingsOf(options, cluster.settings.onWarning)
     const background = (this.#background = new Background(cluster, this.settings))
     this.#offsets = new GroupOffsets(background)
-    this.#readers = new Readers(background, () => fetcher.planSoon())
-    this.#ownership = new Ownership(background, this.#readers, () => this.#finishCommits())
     this.#watch = new TopicWatch(background, () => {
       fetcher.onMetadata()
       this.#member?.onMetadata()
     })
+    const { newPartitions } = this.#watch
+    const readers = (this.#readers = new Readers(background, () => fetcher.planSoon(), newPartitions))
+    this.#commits = new Commits(background, readers, this.#offsets, () => this.#ownership.isLost)
+    this.#ownership = new Ownership(background, readers, () => this.#commits.finish())
     const committed = this.settings.groupId === undefined ? undefined : this.#offsets
-    const starts = new StartOffsets(background, this.#readers, committed)
-    const fetcher: Fetcher = new Fetcher(background, this.#readers, this.#watch, starts)
-    this.#scheduleAutoCommit()
+    const starts = new StartOffsets(background, readers, committed, newPartitions, this.#commits.onFirstStart)
+    const fetcher: Fetcher = new Fetcher(background, readers, this.#watch, starts)
   }
 
   /** Joins the group at the next poll. Another call replaces the topics and the listeners. */
   subscribe(topics: string | readonly string[] | TopicPattern, listeners: RebalanceListeners = {}): void {
     this.#needGroup('subscribe')
+    if (!(['string', 'function'].includes(typeof topics) || Array.isArray(topics) || types.isRegExp(topics)))
+      throw new RangeError(`subscribe needs a topic, an array of topics or a RegExp, not ${kindOf(topics)}.`)
     const wanted = typeof topics === 'string' ? [topics] : 'map' in topics ? [...new Set(topics)] : topics
-    if (Array.isArray(wanted) && (wanted.length === 0 || wanted.includes('')))
-      throw new RangeError('subscribe needs the name of at least one topic, and no empty name.')
+    if (
+      Array.isArray(wanted) &&
+      (wanted.length === 0 || wanted.some((name) => !name || typeof name !== 'string'))
+    )
+      throw new RangeError('subscribe needs the name of at least one topic, and only names in an array.')
     if (this.#member === undefined && this.assignment().length > 0)
       throw new RangeError('This consumer has partitions from assign. Call assign([]) before subscribe.')
+    checkedOptions({ owner: 'subscribe', kinds: LISTENER_KINDS }, listeners, this.#background.warn)
     this.#ownership.listeners = listeners
     this.#watch.watch(wanted)
     if (this.#member !== undefined) return
@@ -141,6 +170,16 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     this.#readers.move(this.#readers.get(partition), checkPlace(partition, place))
   }
 
+  /**
+   * Takes each partition back to the group's committed offset, or else to where this consumer began to read it. Call it after a
+   * transaction is aborted.
+   */
+  rewind(): void {
+    for (const reader of this.#readers.all())
+      if (reader.beganAt !== undefined) this.#readers.move(reader, 'committed')
+    this.#readers.release()
+  }
+
   /** The offset of the next record that the application gets. Waits if a broker must be asked for it. */
   position(partition: TopicPartition, options: RetryOptions = {}): Promise<number> {
     const { cluster } = this.#background
@@ -189,8 +228,47 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   /**
-   * Waits for records. It returns none if the time is up, if the consumer is closed meanwhile, or if a position has moved
-   * past offsets without records for the application, such as the marker of a transaction.
+   * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
+   * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
+   * rejects with that error. In both cases the consumer is closed.
+   */
+  async run(handler: RecordHandler, options: StopOptions = {}): Promise<void> {
+    this.#needOpen()
+    const { warn, signal: ended } = this.#background
+    if (typeof handler !== 'function')
+      throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { … }).`)
+    const { signal, stopTimeoutMs: timeoutMs } = checkedOptions<StopOptions>(
+      { owner: 'run', kinds: STOP_KINDS },
+      options,
+      warn,
+    )
+    if (this.#loop !== undefined || this.#isPolling) throw new RangeError(ONE_READER)
+    if (this.#member === undefined && this.assignment().length === 0)
+      throw new RangeError('This consumer has no topics. Call subscribe or assign before run.')
+    const loop = (this.#loop = new HandlerLoop(this.records({ signal }), handler, (record) => {
+      const reader = this.#readers.find(record)
+      if (reader !== undefined && reader.position > record.offset) this.seek(record, record.offset)
+      warn(`The handler has failed at ${placeOf(record)}. The consumer stops before that record.`)
+    }))
+    await withStop(
+      signal,
+      () => void this.close({ timeoutMs }),
+      async () => {
+        await Promise.race([loop.ended, aborted(ended)])
+        const wasAsked = this.#closing !== undefined || !ended.aborted
+        await this.close({ timeoutMs }).catch((error: Error) => {
+          if (loop.failure === undefined || loop.failure.error instanceof ClosedError) throw error
+          warn(error.message)
+        })
+        if (loop.failure !== undefined) throw loop.failure.error
+        if (!wasAsked) throw new ClosedError()
+      },
+    )
+  }
+
+  /**
+   * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
+   * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
    */
   async poll({
     timeoutMs = Infinity,
@@ -198,12 +276,12 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     maxRecords = this.settings.maxPollRecords,
   }: PollOptions = {}): Promise<ConsumedRecord[]> {
     this.#needOpen()
-    if (this.#isPolling)
-      throw new RangeError('Another poll of this consumer is under way. Wait for it first.')
+    if (this.#isBusy()) throw new RangeError(ONE_READER)
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`)
     const { pollBell } = this.#background
     const deadlineMs = performance.now() + timeoutMs
     this.#isPolling = true
+    this.#readers.release()
     try {
       if (performance.now() >= this.#turnEndsMs) {
         await nextTurn()
@@ -217,7 +295,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
         const nowMs = performance.now()
         if (!(nowMs < deadlineMs)) return []
         signal?.addEventListener('abort', pollBell.ring)
-        await pollBell.wait(Math.min(deadlineMs - nowMs, Math.max(TURN_MS, this.#autoCommitMs - nowMs)))
+        await pollBell.wait(Math.min(deadlineMs - nowMs, Math.max(TURN_MS, this.#commits.dueMs - nowMs)))
         signal?.removeEventListener('abort', pollBell.ring)
       }
     } finally {
@@ -228,7 +306,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
 
   /**
    * The records one by one, until the consumer is closed or the signal is aborted. The position moves with each record, so
-   * `commit`, `seek`, `pause` and `break` inside the loop are exact.
+   * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
    */
   records({ signal }: Pick<PollOptions, 'signal'> = {}): AsyncIterableIterator<ConsumedRecord> {
     const isOver = (): boolean => this.#closing !== undefined || signal?.aborted === true
@@ -241,6 +319,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     }
     return {
       next: () => {
+        if (!this.#isBusy()) this.#readers.release()
         const value = this.#needsPoll() || isOver() ? undefined : this.#readers.next()
         return value === undefined ? wait() : Promise.resolve({ value, done: false })
       },
@@ -259,17 +338,9 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
    * CommitFailedError if the member has lost one of the partitions.
    */
   async commit(offsets: readonly PartitionOffset[] = this.positions()): Promise<void> {
-    const groupId = this.#needGroup('commit', { whileClosing: true })
-    const commits = offsets.map((offset) => {
-      checkOffset(offset, offset.offset)
-      const reader = this.#readers.find(offset)
-      const isOwned = (): boolean =>
-        this.#member === undefined ||
-        (!this.#ownership.isLost && reader !== undefined && reader === this.#readers.find(offset))
-      if (!isOwned()) throw new CommitFailedError(groupId, offset)
-      return { ...offset, topicId: reader?.topicId ?? ZERO_UUID, isOwned }
-    })
-    if (commits.length > 0) await this.#offsets.commit(commits)
+    this.#needGroup('commit', { whileClosing: true })
+    for (const offset of offsets) checkOffset(offset, offset.offset)
+    await this.#commits.commit(offsets)
   }
 
   /** The group's offsets of these partitions (default: the assigned ones). A partition without one is left out. */
@@ -287,26 +358,47 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   /**
-   * Gives up the partitions, commits if `autoCommit` is on, and leaves the group. The cluster stays open. Pass
-   * `commit: false` if the application has failed to process the last records that it got.
+   * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+   * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
    */
-  close({ timeoutMs = CLOSE_TIMEOUT_MS, commit = true } = {}): Promise<void> {
-    this.#commitsOnClose &&= commit
+  close({ timeoutMs = STOP_TIMEOUT_MS, commit }: CloseOptions = {}): Promise<void> {
+    if (commit && this.#loop === undefined) this.#readers.release()
+    if (commit !== undefined && !commit) this.#commits.isAutomatic = false
     // A listener that `close` calls must see the consumer as closing.
     this.#closing ??= Promise.resolve().then(() => this.#close(timeoutMs))
+    if (this.#loop !== undefined) this.#closing.catch(() => {})
     this.#background.pollBell.ring()
-    return this.#closing
+    return this.#loop?.isCaller ? Promise.resolve() : this.#closing
   }
 
   async #close(timeoutMs: number): Promise<void> {
-    const background = this.#background
-    const timer = setTimeout(() => background.stop(), Math.min(timeoutMs, 2 ** 31 - 1))
-    const work = this.#member === undefined ? this.#finishCommits() : this.unsubscribe()
-    await Promise.race([work, aborted(background.signal)])
+    const [background, commits, loop] = [this.#background, this.#commits, this.#loop]
+    let late: KafkaError | undefined
+    const giveUp = (): void => {
+      late = new KafkaError('REQUEST_TIMED_OUT', `No coordinator took it within ${timeoutMs} ms.`)
+      background.stop()
+    }
+    const timer = setTimeout(giveUp, Math.min(timeoutMs, 2 ** 31 - 1))
+    const stopped = aborted(background.signal)
+    // The handler may use up the time, so the records before its record are committed first.
+    if (loop?.inHand !== undefined) void commits.autoCommit()
+    await Promise.race([loop?.ended, stopped])
+    const unfinished = loop?.inHand
+    const checkCommitted = commits.expectCommitted()
+    if (unfinished === undefined)
+      await Promise.race([this.#member === undefined ? commits.finish() : this.unsubscribe(), stopped])
+    const failure = late ?? (background.signal.aborted ? CLUSTER_CLOSED : commits.failure)
     clearTimeout(timer)
+    clearInterval(this.#idleCheck)
     background.stop()
     this.#readers.remove(this.assignment())
     this.#ownership.throwListenerFailure()
+    if (unfinished !== undefined)
+      throw new KafkaError(
+        failure!.error,
+        `The consumer is closed, but the handler of ${placeOf(unfinished)} has not ended${late ? ` within ${timeoutMs} ms` : ''}. The group will read that record again.`,
+      )
+    if (failure !== undefined) checkCommitted(failure)
   }
 
   /** Returns undefined if the poll must wait. */
@@ -316,7 +408,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     this.#background.throwFailure()
     this.#background.signal.throwIfAborted()
     readers.throwFailure()
-    if (performance.now() >= this.#autoCommitMs) void this.#autoCommit()
+    if (performance.now() >= this.#commits.dueMs) void this.#commits.autoCommit()
     const records: ConsumedRecord[] = []
     readers.hasMoved = false
     for (let record; records.length < maxRecords && (record = readers.next()) !== undefined;)
@@ -324,35 +416,18 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     return records.length > 0 || readers.hasMoved ? records : undefined
   }
 
+  #isBusy(): boolean {
+    return this.#isPolling || this.#loop?.inHand !== undefined
+  }
+
   /** Whether more is due than handing out a record. */
   #needsPoll(): boolean {
     return (
-      this.#isPolling ||
+      this.#isBusy() ||
       this.#ownership.hasChanges ||
       this.#background.hasFailure ||
       performance.now() >= this.#turnEndsMs
     )
-  }
-
-  #scheduleAutoCommit(): void {
-    if (this.settings.autoCommit) this.#autoCommitMs = performance.now() + this.settings.autoCommitIntervalMs
-  }
-
-  async #autoCommit(): Promise<void> {
-    this.#scheduleAutoCommit()
-    try {
-      await this.commit()
-    } catch (error) {
-      this.#background.warn(
-        `The auto commit failed, so records may be read again: ${error instanceof KafkaError ? error.text : String(error)}`,
-      )
-    }
-  }
-
-  #finishCommits(): Promise<void> {
-    return this.settings.autoCommit && this.#commitsOnClose
-      ? this.#autoCommit().then(() => this.#offsets.settled())
-      : this.#offsets.settled()
   }
 
   #leaveIfIdle(): void {

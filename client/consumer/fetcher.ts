@@ -14,6 +14,7 @@ import type { Broker } from '../cluster.ts'
 import { checked, errorOf } from '../errors.ts'
 import type { Background } from './background.ts'
 import { FetchSession, type Wish } from './fetch-session.ts'
+import { madeAgain } from './new-partitions.ts'
 import type { Delivery, PartitionReader } from './partition-reader.ts'
 import type { Readers } from './readers.ts'
 import { NoPositionError, type StartOffsets } from './start-offsets.ts'
@@ -112,10 +113,8 @@ export class Fetcher {
     const isMadeAgain = reader.topicId !== ZERO_UUID && reader.endOffset !== undefined
     reader.topicId = topicId
     if (!isMadeAgain) return
-    this.#background.warn(
-      `Topic ${reader.topic} was deleted and made again. Reading ${reader.name} from its beginning.`,
-    )
-    reader.endOffset = undefined
+    this.#background.warn(madeAgain(reader))
+    reader.endOffset = reader.beganAt = reader.committedOffset = undefined
     reader.moveTo(this.#background.settings.autoOffsetReset === 'none' ? 'reset' : 'earliest')
   }
 
@@ -142,7 +141,7 @@ export class Fetcher {
   }
 
   async #fetch(leader: Broker, source: Source, readers: PartitionReader[], maxBytes: number): Promise<void> {
-    const { cluster, settings } = this.#background
+    const { settings } = this.#background
     // A broker without a session fills its response in this order, so each partition must be the first at times.
     const first = source.requests++ % readers.length
     const asked = [...readers.slice(first), ...readers.slice(0, first)].map((reader) => this.#wishOf(reader))
@@ -163,7 +162,7 @@ export class Fetcher {
           ...source.session.request(asked),
         },
         {
-          timeoutMs: cluster.settings.requestTimeoutMs + settings.fetchMaxWaitMs,
+          heldMs: settings.fetchMaxWaitMs,
           ...(!hasIds && { maxVersion: LAST_VERSION_WITH_NAMES }),
         },
       )

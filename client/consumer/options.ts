@@ -1,6 +1,8 @@
 /** The options of a consumer, their defaults, and their names in Java's clients. */
 import { ConfigError } from '../../common/properties/config-error.ts'
+import { IN_CLUSTER } from '../cluster-options.ts'
 import { durationMs } from '../duration.ts'
+import { checkedOptions, type OptionRules, type Warn } from '../option-check.ts'
 import { type ClientProperties, given } from '../properties.ts'
 import {
   type Assignor,
@@ -26,7 +28,7 @@ export interface ConsumerSettings {
   /** A member that does not poll for this long leaves its group, and joins again at its next poll. */
   readonly maxPollIntervalMs: number
   readonly maxPollRecords: number
-  /** Commits the records that earlier polls returned: at intervals, before partitions are revoked, and in `close`. */
+  /** Commits the records that the application has handled: at intervals, before partitions are revoked, and in `close`. */
   readonly autoCommit: boolean
   readonly autoCommitIntervalMs: number
   /** Where to start without a committed offset, or if the log lacks the position. With `none`, `poll` throws. */
@@ -45,7 +47,7 @@ export interface ConsumerSettings {
   readonly allowAutoCreateTopics: boolean
   /** Keeps a pattern from matching topics such as `__consumer_offsets`. */
   readonly excludeInternalTopics: boolean
-  /** Gets what the consumer has dealt with by itself, but a person should know: skipped offsets, a failed auto commit. */
+  /** Gets what a person should know, such as skipped offsets or a failed auto commit. Default: that of the Cluster. */
   readonly onWarning?: (message: string) => void
 }
 
@@ -76,12 +78,65 @@ const DEFAULTS: ConsumerSettings = {
   excludeInternalTopics: true,
 }
 
+const RULES: OptionRules<ConsumerOptions> = {
+  owner: 'Consumer',
+  kinds: {
+    groupId: 'text',
+    groupProtocol: 'own',
+    groupInstanceId: 'text',
+    assignors: 'list',
+    remoteAssignor: 'text',
+    sessionTimeoutMs: 'number',
+    heartbeatIntervalMs: 'number',
+    maxPollIntervalMs: 'number',
+    maxPollRecords: 'number',
+    autoCommit: 'flag',
+    autoCommitIntervalMs: 'number',
+    autoOffsetReset: 'own',
+    readCommitted: 'flag',
+    fetchMinBytes: 'number',
+    fetchMaxWaitMs: 'number',
+    fetchMaxBytes: 'number',
+    maxPartitionFetchBytes: 'number',
+    maxBufferedBytes: 'number',
+    checkCrcs: 'flag',
+    metadataMaxAgeMs: 'number',
+    allowAutoCreateTopics: 'flag',
+    excludeInternalTopics: 'flag',
+    onWarning: 'function',
+  },
+  foreign: [
+    IN_CLUSTER,
+    { names: /^(frombeginning|fromoffset)$/, write: "autoOffsetReset: 'earliest' or 'latest'" },
+    {
+      names: /^(enable)?autocomm?itt?(enabled?)?$/,
+      write: 'autoCommit',
+      harms: (value, { groupId, autoCommit }) =>
+        String(value) === 'false' && groupId !== undefined && autoCommit === undefined,
+    },
+    {
+      names: /^(isolation(level)?|readcomm?itt?ed)$/,
+      write: 'readCommitted: true or false',
+      harms: (value, { readCommitted }) =>
+        /^(read.?committed|1|true)$/i.test(String(value)) && readCommitted === undefined,
+    },
+    {
+      names: /^readuncommitted$/,
+      write: 'readCommitted: true or false',
+      harms: (value, { readCommitted }) => value === false && readCommitted === undefined,
+    },
+  ],
+}
+
 const MAY_BE_ZERO = new Set(['autoCommitIntervalMs', 'fetchMinBytes', 'fetchMaxWaitMs', 'metadataMaxAgeMs'])
 const MAX_INT32 = 2 ** 31 - 1
 
 /** Adds the defaults. Throws a RangeError for an option that cannot work. */
-export function settingsOf(options: ConsumerOptions): ConsumerSettings {
-  const settings: ConsumerSettings = { ...DEFAULTS, ...given(options) }
+export function settingsOf(options: ConsumerOptions, warn?: Warn): ConsumerSettings {
+  const settings: ConsumerSettings = {
+    ...DEFAULTS,
+    ...checkedOptions(RULES, options, options?.onWarning ?? warn),
+  }
   for (const [name, usual] of Object.entries(DEFAULTS)) {
     const value = settings[name as keyof ConsumerSettings] as number
     const min = MAY_BE_ZERO.has(name) ? 0 : 1
@@ -93,11 +148,17 @@ export function settingsOf(options: ConsumerOptions): ConsumerSettings {
   if (groupId?.trim() === '') throw new RangeError('groupId is empty. Name a group, or leave the option out.')
   if (groupProtocol !== 'classic' && groupProtocol !== 'consumer')
     throw new RangeError(`groupProtocol is ${String(groupProtocol)}. It must be classic or consumer.`)
-  if (typeof autoOffsetReset === 'string' && !['earliest', 'latest', 'none'].includes(autoOffsetReset))
+  if (
+    typeof autoOffsetReset === 'object'
+      ? !('agoMs' in autoOffsetReset || 'timestamp' in autoOffsetReset)
+      : !['earliest', 'latest', 'none'].includes(autoOffsetReset)
+  )
     throw new RangeError(
-      `autoOffsetReset is ${autoOffsetReset}. It must be earliest, latest, none or { agoMs }.`,
+      `autoOffsetReset is ${JSON.stringify(autoOffsetReset)}. It must be earliest, latest, none or { agoMs }.`,
     )
   if (assignors.length === 0) throw new RangeError('assignors is empty. A member needs at least one.')
+  if (assignors.some((one) => typeof one?.assign !== 'function'))
+    throw new RangeError('assignors must have objects such as rangeAssignor, which brokerkit/client exports.')
   if (heartbeatIntervalMs >= sessionTimeoutMs)
     throw new RangeError(
       `The heartbeat interval, ${heartbeatIntervalMs} ms, must be shorter than the session timeout, ${sessionTimeoutMs} ms.`,

@@ -23,6 +23,11 @@ export interface ConsumedRecord extends TopicPartition {
   readonly headers: readonly RecordHeader[]
 }
 
+/** For messages. */
+export function placeOf(record: ConsumedRecord): string {
+  return `offset ${record.offset} of ${partitionName(record)}`
+}
+
 /** An offset, an end of the log, or the first record at a time or later (the end, if there is none). */
 export type Place = number | 'earliest' | 'latest' | { readonly timestamp: number }
 
@@ -53,6 +58,12 @@ export class PartitionReader implements TopicPartition {
   /** The offset of the next record to hand out, and the leader epoch of the record before it. */
   position = -1
   epoch = -1
+  /** The position before the first record that was handed out. */
+  beganAt: number | undefined
+  /** The position before the records that were handed out in `round` (readers.ts). */
+  readonly inHand = { round: -1, offset: -1, epoch: -1 }
+  /** The last offset that this consumer has committed. */
+  committedOffset: number | undefined
   /** The offset of the next fetch, and the leader epoch of the record before it. */
   fetchOffset = -1
   fetchEpoch = -1

@@ -2,6 +2,7 @@
 import { partitionName } from '../admin/leaders.ts'
 import type { TopicPartition } from '../cluster.ts'
 import type { Background } from './background.ts'
+import type { NewPartitions } from './new-partitions.ts'
 import { type Chunk, type ConsumedRecord, PartitionReader } from './partition-reader.ts'
 
 export class Readers {
@@ -14,10 +15,14 @@ export class Readers {
   readonly #waiting = new Set<PartitionReader>()
   readonly #failures = new Map<PartitionReader, unknown>()
   readonly #changes = new Map<PartitionReader, PromiseWithResolvers<void>>()
+  readonly #newPartitions: NewPartitions
   #current: PartitionReader | undefined
+  /** Grows each time that the application has handled all records that it has got. */
+  #round = 0
 
   /** `onChange` runs when there may be something new to fetch. */
-  constructor(background: Background, onChange: () => void) {
+  constructor(background: Background, onChange: () => void, newPartitions: NewPartitions) {
+    this.#newPartitions = newPartitions
     this.#background = background
     this.#onChange = onChange
   }
@@ -103,6 +108,16 @@ export class Readers {
     }
   }
 
+  /** The application has handled the records in its hands. */
+  release(): void {
+    this.#round += 1
+  }
+
+  /** Whether the position is past records that the application may still be handling. */
+  hasInHand({ inHand, position }: PartitionReader): boolean {
+    return inHand.round === this.#round && inHand.offset < position
+  }
+
   /** Returns the next record of any partition, or undefined if none is there. */
   next(): ConsumedRecord | undefined {
     for (
@@ -113,9 +128,12 @@ export class Readers {
       const delivery = reader.chunks[0]?.delivery
       if (delivery === undefined || reader.isPaused) continue
       try {
-        const { position } = reader
+        const { position, epoch } = reader
         const record = reader.next()
-        if (record !== undefined) return record
+        if (record !== undefined) {
+          if (reader.inHand.round !== this.#round) this.#handOutFrom(reader, position, epoch)
+          return record
+        }
         this.hasMoved ||= reader.position !== position
       } catch (error) {
         reader.rewind()
@@ -125,6 +143,16 @@ export class Readers {
       if (delivery.unreadChunks === 0 || this.#waiting.size === 0) this.#onChange()
     }
     return undefined
+  }
+
+  #handOutFrom(reader: PartitionReader, offset: number, epoch: number): void {
+    const { inHand } = reader
+    inHand.round = this.#round
+    inHand.offset = offset
+    inHand.epoch = epoch
+    if (reader.beganAt !== undefined) return
+    reader.beganAt = offset
+    this.#newPartitions.haveBegun(reader)
   }
 
   #nextReader(): PartitionReader | undefined {

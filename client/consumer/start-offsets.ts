@@ -4,6 +4,7 @@ import { partitionName } from '../admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../admin/offsets.ts'
 import { type Background, isRetriable } from './background.ts'
 import type { GroupOffsets } from './group/offsets.ts'
+import { madeAgain, type NewPartitions } from './new-partitions.ts'
 import type { PartitionReader } from './partition-reader.ts'
 import type { Readers } from './readers.ts'
 
@@ -25,11 +26,24 @@ export class StartOffsets {
   readonly #background: Background
   readonly #readers: Readers
   readonly #offsets: GroupOffsets | undefined
+  readonly #newPartitions: NewPartitions
+  readonly #onFirstStart: () => void
+  /** The readers that have found no committed offset, and have no position yet. */
+  readonly #uncommitted = new WeakSet<PartitionReader>()
 
-  constructor(background: Background, readers: Readers, offsets: GroupOffsets | undefined) {
+  /** `onFirstStart` runs when a partition without a committed offset has got its position. */
+  constructor(
+    background: Background,
+    readers: Readers,
+    offsets: GroupOffsets | undefined,
+    newPartitions: NewPartitions,
+    onFirstStart: () => void,
+  ) {
     this.#background = background
     this.#readers = readers
     this.#offsets = offsets
+    this.#newPartitions = newPartitions
+    this.#onFirstStart = onFirstStart
   }
 
   /** Takes readers that have a start and a leader. A slow leader delays only its own partitions. */
@@ -57,8 +71,20 @@ export class StartOffsets {
     const byName = new Map(found.map((offset) => [partitionName(offset), offset]))
     for (const reader of open()) {
       const committed = byName.get(reader.name)
-      this.#readers.move(reader, committed?.offset ?? 'reset', committed?.leaderEpoch)
+      this.#readers.move(
+        reader,
+        committed?.offset ?? reader.beganAt ?? this.#firstStart(reader),
+        committed?.leaderEpoch,
+      )
     }
+  }
+
+  #firstStart(reader: PartitionReader): 'earliest' | 'reset' {
+    this.#uncommitted.add(reader)
+    const age = this.#newPartitions.ageOf(reader)
+    if (age === 'old' || this.#background.settings.autoOffsetReset === 'none') return 'reset'
+    if (age === 'made again') this.#background.warn(madeAgain(reader))
+    return 'earliest'
   }
 
   async #askLeader(open: () => PartitionReader[]): Promise<void> {
@@ -76,6 +102,7 @@ export class StartOffsets {
       const result = byName.get(reader.name)
       if (result?.error !== undefined) this.#failed(reader, result.error)
       else if (result !== undefined) this.#readers.move(reader, result.offset < 0 ? 'latest' : result.offset)
+      if (reader.start === undefined && this.#uncommitted.delete(reader)) this.#onFirstStart()
     }
   }
 

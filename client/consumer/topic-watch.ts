@@ -1,29 +1,35 @@
 /** Keeps the metadata of a consumer's topics fresh: at intervals, and soon after a part has found it wrong. */
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { errorOf } from '../errors.ts'
-import { type Background, Bell } from './background.ts'
+import { type Background, Bell, isRetriable } from './background.ts'
+import { NewPartitions } from './new-partitions.ts'
 
 /** A RegExp matches anywhere in the name, unless it has ^ and $. */
 export type TopicPattern = RegExp | ((topic: string) => boolean)
 
 /** After a pause this long, the next refresh starts without a back-off. */
 const CALM_MS = 2000
+/** A consumer that reaches no broker for this long warns once. It would otherwise look like a consumer of an idle topic. */
+const WARN_AFTER_MS = 5000
 
 export class TopicWatch {
   /** The topics of the subscription, sorted. Undefined until a broker has answered. */
   topics: readonly string[] | undefined
   /** The topics that other members read. The leader of a classic group watches them too. */
   othersTopics: readonly string[] = []
+  readonly newPartitions: NewPartitions
   readonly #background: Background
   readonly #onRefresh: () => void
   readonly #bell = new Bell()
   #wanted: readonly string[] | TopicPattern | undefined
   #missing = new Set<string>()
+  #warnAtMs: number | undefined
 
   /** `onRefresh` runs after each try, also after a failed one. */
   constructor(background: Background, onRefresh: () => void) {
     this.#background = background
     this.#onRefresh = onRefresh
+    this.newPartitions = new NewPartitions(background.cluster)
     background.signal.addEventListener('abort', this.#bell.ring)
   }
 
@@ -44,7 +50,9 @@ export class TopicWatch {
     for (let inARow = 1; !background.signal.aborted; inARow += 1) {
       try {
         await this.#refresh(this.#wanted!)
+        this.#warnAtMs = undefined
       } catch (error) {
+        if (isRetriable(error)) this.#warnIfLasting(error)
         background.report(error)
         this.refreshSoon()
       }
@@ -71,8 +79,16 @@ export class TopicWatch {
       if (others.length > 0) await cluster.refresh(others)
     }
     if (wanted !== this.#wanted) return
+    this.newPartitions.watch(names, !Array.isArray(wanted) && this.topics !== undefined)
     this.topics = names.toSorted()
     this.#reportMissing(names)
+  }
+
+  #warnIfLasting({ text }: KafkaError): void {
+    this.#warnAtMs ??= performance.now() + WARN_AFTER_MS
+    if (performance.now() < this.#warnAtMs || this.#background.cluster.settings.onRetry !== undefined) return
+    this.#warnAtMs = Infinity
+    this.#background.warn(`The consumer reaches no broker, and tries on. ${text}`)
   }
 
   #reportMissing(names: readonly string[]): void {

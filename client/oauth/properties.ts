@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 
 import { ConfigError } from '../../common/properties/config-error.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Environment } from '../../common/properties/config-providers.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import type { BearerLogin } from '../../common/security/log-in.ts'
@@ -31,7 +32,11 @@ export async function bearerLoginOf(
   const extensions = Object.fromEntries(withPrefix(options, url ? 'extension_' : 'unsecuredLoginExtension_'))
   return async () => {
     const token = await tokens()
-    if (!BEARER_TOKEN.test(token)) throw new Error(`${ENDPOINT} has given something that is not a token.`)
+    if (!BEARER_TOKEN.test(token))
+      throw new KafkaError(
+        'SASL_AUTHENTICATION_FAILED',
+        `${ENDPOINT} has given something that is not a token.`,
+      )
     return { mechanism: 'OAUTHBEARER', token, extensions }
   }
 }
@@ -62,7 +67,10 @@ async function tokenInFile(url: URL): Promise<string> {
   try {
     return decodeText(await readFile(url)).trim()
   } catch (error) {
-    throw new Error(`The file of ${ENDPOINT} cannot be read: ${(error as Error).message}`, { cause: error })
+    throw new KafkaError(
+      'SASL_AUTHENTICATION_FAILED',
+      `The file of ${ENDPOINT} cannot be read: ${(error as Error).message}`,
+    )
   }
 }
 

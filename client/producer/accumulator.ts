@@ -20,8 +20,8 @@ const MAX_WAITING_RECORDS = 1_000_000
 export interface AccumulatorEvents {
   /** There is a new batch, or a record has begun to wait. */
   onWork(): void
-  /** `isSilent`: some of the records have no callback, and the producer has no `onFailure`. */
-  onFailure(error: KafkaError, recordCount: number, isSilent: boolean): void
+  /** `isSilent`: some of the records have no callback, and the producer has no `onFailure`. `round` is that of the oldest. */
+  onFailure(error: KafkaError, recordCount: number, isSilent: boolean, round: number): void
 }
 
 export class Accumulator {
@@ -50,6 +50,10 @@ export class Accumulator {
     let topic = this.#topics.get(name)
     if (topic === undefined) this.#topics.set(name, (topic = new Topic(name, this.#settings)))
     return topic
+  }
+
+  waitingLineOf(name: string): Topic['waiting'] | undefined {
+    return this.#topics.get(name)?.waiting
   }
 
   add(entry: Entry): void {
@@ -113,11 +117,23 @@ export class Accumulator {
     if (!batch.isInFlight) queue.drop(batch)
     batch.isSettled = true
     const { onFailure } = this.#settings
-    this.#events.onFailure(error, batch.recordCount, onFailure === undefined && batch.hasSilentRecords())
+    this.#events.onFailure(
+      error,
+      batch.recordCount,
+      onFailure === undefined && batch.hasSilentRecords(),
+      batch.round,
+    )
     batch.fail(error)
-    if (onFailure === undefined) return
-    for (const entry of batch.entries(queue))
-      if (entry.callback === undefined) callBack(onFailure, error, entry)
+    if (onFailure !== undefined) for (const entry of batch.entries(queue)) this.#putAside(entry, error)
+  }
+
+  /** Fails the records with these indexes in a batch that has landed. The other records are sent again. */
+  failRecords(queue: PartitionQueue, batch: Batch, errors: ReadonlyMap<number, KafkaError>): void {
+    const entries = batch.entries(queue)
+    const others = entries.filter((_, index) => !errors.has(index))
+    if (others.length === 0) queue.drop(batch)
+    else queue.shrink(batch, batch.partWith(others))
+    for (const [index, error] of errors) this.#refuse(entries[index]!, error)
   }
 
   failQueue(queue: PartitionQueue, error: KafkaError): void {
@@ -158,9 +174,15 @@ export class Accumulator {
 
   #refuse(entry: Entry, error: KafkaError): void {
     const [{ callback }, { onFailure }] = [entry, this.#settings]
-    this.#events.onFailure(error, 1, callback === undefined && onFailure === undefined)
+    this.#events.onFailure(error, 1, callback === undefined && onFailure === undefined, entry.round)
     if (callback !== undefined) callBack(callback, error, undefined)
-    else if (onFailure !== undefined) callBack(onFailure, error, entry)
+    this.#putAside(entry, error)
+  }
+
+  #putAside(entry: Entry, error: KafkaError): void {
+    const [{ callback }, { onFailure }] = [entry, this.#settings]
+    if (onFailure !== undefined && (callback === undefined || callback.onlyCounts))
+      callBack(onFailure, error, entry)
   }
 
   #tooLarge({ contentBytes }: Entry): KafkaError {

@@ -12,7 +12,14 @@ import { putVarlong, sizeOfVarlong } from '../../common/protocol/varints.ts'
 import type { TopicPartition } from '../cluster.ts'
 import type { BufferPool } from './buffer-pool.ts'
 import type { Settings } from './options.ts'
-import { type Bytes, callBack, type DeliveryCallback, Entry, lengthOf } from './record.ts'
+import {
+  type Bytes,
+  callBack,
+  type DeliveryCallback,
+  Entry,
+  lengthOf,
+  type RecordCallback,
+} from './record.ts'
 
 /** Smaller batches are compressed at once, which takes less than handing them to another thread. */
 const COMPRESS_IN_BACKGROUND_FROM_BYTES = 32 * 1024
@@ -47,6 +54,7 @@ export class Batch {
 
   readonly #pool: BufferPool
   readonly #listeners: Listener[] = []
+  #listenerBytes = 0
   #buffer: Buffer
   #compressed: Buffer | undefined
   #isCompressing = false
@@ -137,12 +145,15 @@ export class Batch {
   /** Returns two batches with the records and callbacks of this one, which must have two records or more. */
   split(partition: TopicPartition): Batch[] {
     const entries = this.entries(partition)
-    return [entries.splice(0, entries.length >> 1), entries].map(([first, ...others]) => {
-      const half = new Batch(this.#pool, first!, this.sizeBytes >> 1, this.createdMs)
-      for (const entry of others) half.add(entry, Infinity)
-      half.isOpen = false
-      return half
-    })
+    return [entries.splice(0, entries.length >> 1), entries].map((half) => this.partWith(half))
+  }
+
+  /** Returns a closed batch of the same age, with one or more of this batch's `entries`. */
+  partWith([first, ...others]: readonly Entry[]): Batch {
+    const part = new Batch(this.#pool, first!, this.sizeBytes >> 1, this.createdMs)
+    for (const entry of others) part.add(entry, Infinity)
+    part.isOpen = false
+    return part
   }
 
   /** `baseOffset` and `appendTime` are -1 if the broker has not given them. */
@@ -168,14 +179,21 @@ export class Batch {
   /** `isDelivered`: the bytes have left, so the buffer can be used again. */
   release(isDelivered: boolean): void {
     this.#pool.give(this.#buffer, isDelivered)
-    this.#pool.usedBytes -= LISTENER_BYTES * this.#listeners.length
+    this.#pool.usedBytes -= this.#listenerBytes
   }
 
-  #listen(index: number, timestamp: number, callback: DeliveryCallback): void {
+  #listen(index: number, timestamp: number, callback: RecordCallback): void {
     const last = this.#listeners.at(-1)
-    if (last?.callback === callback && last.timestamp === timestamp && last.until === index) last.until += 1
+    if (
+      last?.callback === callback &&
+      (callback.onlyCounts || last.timestamp === timestamp) &&
+      last.until === index
+    )
+      last.until += 1
     else {
       this.#listeners.push({ from: index, until: index + 1, timestamp, callback })
+      if (callback.onlyCounts) return
+      this.#listenerBytes += LISTENER_BYTES
       this.#pool.usedBytes += LISTENER_BYTES
     }
   }

@@ -2,6 +2,8 @@
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { checkCodec, type Codec, CODECS, COMPRESSION_LEVELS } from '../../common/protocol/compression.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
+import { IN_CLUSTER } from '../cluster-options.ts'
+import { checkedOptions, type OptionRules, type Warn } from '../option-check.ts'
 import { type ClientProperties, given } from '../properties.ts'
 import { type Partitioner, roundRobin } from './partitioner.ts'
 import type { ProducerRecord } from './record.ts'
@@ -43,7 +45,8 @@ export interface ProducerOptions {
   readonly ignoreKeys?: boolean
   /**
    * Gets each record of `write` that fails and has no callback, for example to put it aside. Such a failure then rejects no
-   * call. This costs nothing while all goes well, because the record is read back from its batch.
+   * call. It also gets the failed records of `sendAll`, which still rejects.
+   * This costs nothing while all goes well, because the record is read back from its batch.
    */
   readonly onFailure?: (error: KafkaError, record: ProducerRecord) => void
 }
@@ -68,6 +71,32 @@ const MAX_IDEMPOTENT_IN_FLIGHT = 5
 /** Java's default for batch.size. Records without keys change their partition as often as they do there. */
 const STICKY_BYTES = 16 * 1024
 
+const RULES: OptionRules<ProducerOptions> = {
+  owner: 'Producer',
+  kinds: {
+    acks: 'own',
+    idempotent: 'flag',
+    transactionalId: 'text',
+    transactionTimeoutMs: 'own',
+    maxTransactionVersion: 'own',
+    compression: 'own',
+    compressionLevel: 'own',
+    lingerMs: 'own',
+    batchBytes: 'own',
+    maxRequestBytes: 'own',
+    bufferBytes: 'own',
+    maxBlockMs: 'own',
+    deliveryTimeoutMs: 'own',
+    retries: 'own',
+    maxInFlight: 'own',
+    metadataMaxAgeMs: 'own',
+    partitioner: 'function',
+    ignoreKeys: 'flag',
+    onFailure: 'function',
+  },
+  foreign: [IN_CLUSTER],
+}
+
 export type Settings = Readonly<typeof DEFAULTS> &
   Omit<ProducerOptions, keyof typeof DEFAULTS> & {
     readonly idempotent: boolean
@@ -75,8 +104,8 @@ export type Settings = Readonly<typeof DEFAULTS> &
   }
 
 /** Adds the defaults. Throws a ConfigError if a value is wrong, or if two contradict each other. */
-export function settingsOf(options: ProducerOptions): Settings {
-  const all = { ...DEFAULTS, ...given(options) }
+export function settingsOf(options: ProducerOptions, warn?: Warn): Settings {
+  const all = { ...DEFAULTS, ...checkedOptions(RULES, options, warn) }
   checkValues(all)
   const obstacle = obstacleToIdempotence(all)
   if (all.transactionalId !== undefined && all.idempotent === false)

@@ -115,6 +115,13 @@ export class PartitionQueue implements TopicPartition {
     this.holdBack()
   }
 
+  /** Replaces a refused batch by a part of it. The missing records leave a gap behind the part. */
+  shrink(batch: Batch, part: Batch): void {
+    part.sequence = batch.sequence
+    this.batches.splice(this.batches.indexOf(batch), 0, part)
+    this.drop(batch)
+  }
+
   /** The broker has refused the sequence of the oldest batch. So none of the batches is in the log, and all get new ones. */
   renumber(): void {
     for (const batch of this.batches) batch.sequence = undefined

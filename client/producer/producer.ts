@@ -11,7 +11,7 @@
  * a record's bytes unchanged until `send` has settled, `write` has returned true, or `room` has resolved.
  */
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { Cluster } from '../cluster.ts'
+import { checkCluster, type Cluster } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'
 import { Accumulator } from './accumulator.ts'
 import { type ProducerOptions, type Settings, settingsOf } from './options.ts'
@@ -19,6 +19,7 @@ import { type Delivery, type DeliveryCallback, Entry, type ProducerRecord } from
 import { Sender, type SenderCounts } from './sender.ts'
 import { ANONYMOUS, IdempotentSession, type Outbox } from './session.ts'
 import { type GroupMember, type OffsetToCommit, Transactions, type TransactionState } from './transactions.ts'
+import { UnheardFailures } from './unheard-failures.ts'
 
 export { type ProducerOptions, producerOptionsOf } from './options.ts'
 export type { Delivery, DeliveryCallback, ProducerRecord } from './record.ts'
@@ -39,15 +40,15 @@ export class Producer {
   readonly #transactions: Transactions | undefined
   readonly #closed = new AbortController()
   readonly #waiters = new Set<{ readonly isMet: () => boolean; readonly resolve: () => void }>()
-  /** The first failure of a record without a callback that the application has not seen yet. */
-  #unreported: KafkaError | undefined
+  readonly #unheard = new UnheardFailures()
   #failedRecords = 0
   #pauseAtBytes = BYTES_PER_TURN
   #closing: Promise<void> | undefined
 
-  /** Connects only when there are records. Throws a ConfigError if the options are wrong. */
+  /** Connects only when there are records. Throws if the options are wrong. */
   constructor(cluster: Cluster, options: ProducerOptions = {}) {
-    const settings = (this.settings = settingsOf(options))
+    checkCluster(cluster, 'new Producer')
+    const settings = (this.settings = settingsOf(options, cluster.settings.onWarning))
     const outbox: Outbox = {
       signal: this.#closed.signal,
       wake: () => this.#sender.wake(),
@@ -55,11 +56,11 @@ export class Producer {
     }
     this.#accumulator = new Accumulator(settings, {
       onWork: () => outbox.wake(),
-      onFailure: (error, recordCount, isSilent) => {
+      onFailure: (error, recordCount, isSilent, round) => {
         this.#failedRecords += recordCount
         // A transaction reports its failures by itself.
         if (this.#transactions !== undefined) this.#transactions.fail(error)
-        else if (isSilent) this.#unreported ??= error
+        else if (isSilent) this.#unheard.add(error, round)
         outbox.wake()
       },
     })
@@ -102,32 +103,67 @@ export class Producer {
     if (this.#transactions !== undefined && this.#transactions.state !== 'open')
       this.#transactions.expect('open')
     const accumulator = this.#accumulator
+    if (callback === undefined) this.#unheard.writtenRound = accumulator.round
     accumulator.add(new Entry(record, callback, accumulator.round))
-    return (
-      accumulator.blocked.size === 0 &&
-      accumulator.pool.takenBytes < this.#pauseAtBytes &&
-      this.#unreported === undefined
-    )
+    return accumulator.blocked.size === 0 && this.#isTurnShort() && this.#unheard.isEmpty
   }
 
   /** Resolves when no record waits for memory or for its topic. Each waits for `maxBlockMs` at most. */
   async room(): Promise<void> {
-    await this.#until(() => this.#accumulator.blocked.size === 0)
-    this.#report()
+    await this.#unheard.reportAfter(
+      Infinity,
+      this.#until(() => this.#accumulator.blocked.size === 0),
+    )
+    this.#checkTransaction()
   }
 
-  /** Writes all records at the pace of the brokers, and resolves when they are delivered. It stops at the first failure. */
+  /**
+   * Writes the records at the pace of the brokers, and resolves when all of them are delivered. Calls may overlap: each reports only
+   * its own records. After a failure it takes no further records, unless the producer has `onFailure`. Some may be delivered by then.
+   */
   async sendAll(records: Iterable<ProducerRecord> | AsyncIterable<ProducerRecord>): Promise<void> {
-    if (Symbol.iterator in records) {
-      for (const record of records) if (!this.write(record)) await this.room()
-    } else for await (const record of records) if (!this.write(record)) await this.room()
-    await this.flush()
+    if (typeof records !== 'object' || !(Symbol.iterator in records || Symbol.asyncIterator in records))
+      throw new TypeError(
+        'sendAll needs an array of records, or another iterable. For one record, call send.',
+      )
+    const transaction = this.#transactions?.number
+    let unsettled = 0
+    let failure: KafkaError | undefined
+    const count = (error: KafkaError | undefined): void => {
+      unsettled -= 1
+      failure ??= error
+    }
+    count.onlyCounts = true
+    /** Returns a promise if the next record must wait. */
+    const write = (record: ProducerRecord): Promise<void> | undefined => {
+      if (failure !== undefined && this.settings.onFailure === undefined) throw failure
+      if (transaction !== this.#transactions?.number)
+        throw new KafkaError(
+          'INVALID_TXN_STATE',
+          'The transaction has ended before its sendAll. Await sendAll inside the transaction.',
+        )
+      const hasRoom = this.write(record, count)
+      unsettled += 1
+      return hasRoom ? undefined : this.#roomFor(record.topic)
+    }
+    try {
+      let pause
+      if (Symbol.iterator in records) {
+        for (const record of records) if ((pause = write(record))) await pause
+      } else for await (const record of records) if ((pause = write(record))) await pause
+    } finally {
+      // A new round ends the lingering.
+      this.#accumulator.round += 1
+      await this.#until(() => unsettled === 0)
+    }
+    if (failure !== undefined) throw failure
+    this.#checkTransaction()
   }
 
   /** Sends the records so far without lingering, and resolves when each is delivered or has failed. */
   async flush(): Promise<void> {
-    await this.#settled()
-    this.#report()
+    await this.#unheard.reportAfter(this.#accumulator.round, this.#settled())
+    this.#checkTransaction()
   }
 
   /**
@@ -193,10 +229,12 @@ export class Producer {
   async #close(): Promise<void> {
     // If the abort fails, the coordinator aborts the transaction when its time is up.
     if (this.#canAbort()) await this.abort().catch(() => undefined)
-    await this.#settled()
-    await this.#transactions?.ended()
-    this.#stop()
-    if (this.#transactions === undefined) this.#report()
+    try {
+      await this.#unheard.reportAfter(Infinity, this.#settled())
+      await this.#transactions?.ended()
+    } finally {
+      this.#stop()
+    }
   }
 
   #stop(): void {
@@ -205,10 +243,20 @@ export class Producer {
     this.#accumulator.failAll(new ClosedError())
   }
 
-  #report(): void {
-    const error = this.#unreported ?? this.#transactions?.failure
-    this.#unreported = undefined
-    if (error !== undefined) throw error
+  #checkTransaction(): void {
+    if (this.#transactions?.failure !== undefined) throw this.#transactions.failure
+  }
+
+  #isTurnShort(): boolean {
+    return this.#accumulator.pool.takenBytes < this.#pauseAtBytes
+  }
+
+  /** Waits until the topic's latest record has left the waiting line. Later records and other topics do not matter. */
+  #roomFor(topic: string): Promise<void> | undefined {
+    const line = this.#accumulator.waitingLineOf(topic)
+    const ticket = line === undefined ? 0 : line.shifted + line.length
+    const hasLeft = (): boolean => line === undefined || line.shifted >= ticket
+    return hasLeft() && this.#isTurnShort() ? undefined : this.#until(hasLeft)
   }
 
   #settled(): Promise<void> {

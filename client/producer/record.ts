@@ -3,6 +3,7 @@ import { Buffer } from 'node:buffer'
 
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import { sizeOfBytes, sizeOfVarlong } from '../../common/protocol/varints.ts'
+import { kindOf } from '../option-check.ts'
 
 /** A string is written as UTF-8. */
 export type Bytes = Uint8Array | string | null
@@ -18,7 +19,11 @@ export interface ProducerRecord {
   /** null is a tombstone. */
   readonly value: Bytes
   /** A list may have a key several times. */
-  readonly headers?: readonly Header[] | Readonly<Record<string, Bytes>> | undefined
+  readonly headers?:
+    | readonly Header[]
+    | Readonly<Record<string, Bytes>>
+    | ReadonlyMap<string, Bytes>
+    | undefined
   readonly partition?: number | undefined
   /** Milliseconds since the epoch. Default: now. */
   readonly timestamp?: number | undefined
@@ -37,6 +42,9 @@ export interface Delivery {
 /** Is called once, with an error or with the record's place. */
 export type DeliveryCallback = (error: KafkaError | undefined, delivery?: Delivery) => void
 
+/** The callback of `sendAll` only counts, so the option `onFailure` still gets its records. */
+export type RecordCallback = DeliveryCallback & { readonly onlyCounts?: true }
+
 const NO_HEADERS: readonly Header[] = []
 
 /** A record that is checked and measured. It refers to the application's bytes. */
@@ -52,7 +60,7 @@ export class Entry implements ProducerRecord {
   readonly valueLength: number
   /** The size of key, value and headers in a batch. */
   readonly contentBytes: number
-  readonly callback: DeliveryCallback | undefined
+  readonly callback: RecordCallback | undefined
   /** The number of flushes that began before this record. */
   readonly round: number
 
@@ -98,9 +106,16 @@ export function callBack<A, B>(callback: (first: A, second: B) => void, first: A
 }
 
 function listOf(headers: NonNullable<ProducerRecord['headers']>): readonly Header[] {
+  if (typeof headers !== 'object' || headers === null)
+    throw new TypeError(
+      `The headers of a record must be an object, a Map or an array, not ${kindOf(headers)}.`,
+    )
+  const all: Iterable<Header | [string, Bytes]> =
+    Symbol.iterator in headers ? headers : Object.entries(headers)
   // A copy, so that the list keeps its measured size while the record waits.
-  if (Array.isArray(headers)) return (headers as readonly Header[]).map(({ key, value }) => ({ key, value }))
-  return Object.entries(headers as Record<string, Bytes>).map(([key, value]) => ({ key, value }))
+  return [...all].map((one) =>
+    Array.isArray(one) ? { key: one[0], value: one[1] } : { key: one.key, value: one.value },
+  )
 }
 
 function sizeOfHeaders(headers: readonly Header[]): number {

@@ -269,7 +269,8 @@ export class Sender {
       const error = failure ?? (acks === 0 ? undefined : errorIn(answer, shipment))
       shipment.queue.land(shipment.batch)
       if (error === undefined) this.#delivered(shipment, answer, nowMs)
-      else this.#refused(shipment, error, link.broker.nodeId, nowMs)
+      else if (!this.#failNamedRecords(shipment, error, answer))
+        this.#refused(shipment, error, link.broker.nodeId, nowMs)
     }
   }
 
@@ -291,6 +292,22 @@ export class Sender {
     this.counts.plainBytes += batch.sizeBytes
     this.counts.wireBytes += batch.wireBytes
     batch.succeed(queue, answer?.baseOffset ?? -1, answer?.logAppendTimeMs ?? -1)
+  }
+
+  /** Returns false if the whole batch must share the error. A broker names the records that it does not take (KIP-467). */
+  #failNamedRecords({ queue, batch }: Shipment, error: KafkaError, answer: Answer | undefined): boolean {
+    const named =
+      answer?.recordErrors.filter(({ batchIndex }) => batchIndex >= 0 && batchIndex < batch.recordCount) ?? []
+    // A timestamp may have become too old since an earlier try, whose records are then in the log.
+    const mayBeWritten = error.error === 'INVALID_TIMESTAMP' && batch.failedTries > 0
+    if (named.length === 0 || batch.isSettled || mayBeWritten || this.#settings.transactionalId !== undefined)
+      return false
+    const errors = named.map(
+      (one) =>
+        [one.batchIndex, new KafkaError(error.error, one.batchIndexErrorMessage ?? error.detail)] as const,
+    )
+    this.#accumulator.failRecords(queue, batch, new Map(errors))
+    return true
   }
 
   #refused({ queue, batch }: Shipment, error: KafkaError, leaderId: number, nowMs: number): void {

@@ -60,6 +60,8 @@ const NEXT_STEP: Readonly<Record<Exclude<TransactionState, 'fatal'>, string>> = 
 
 export class Transactions implements Session {
   state: TransactionState = 'new'
+  /** Counts the transactions that have begun. */
+  number = 0
   readonly #cluster: Cluster
   readonly #settings: Settings
   readonly #outbox: Outbox
@@ -136,6 +138,7 @@ export class Transactions implements Session {
     if (this.state === 'new') await this.init()
     this.expect('ready')
     this.state = 'open'
+    this.number += 1
   }
 
   async sendOffsets(offsets: readonly OffsetToCommit[], member: GroupMember): Promise<void> {

@@ -9,6 +9,8 @@ interface Place {
 
 export class WaitingLine {
   length = 0
+  /** The records that have left the line so far. */
+  shifted = 0
   first: Place | undefined
   #last: Place | undefined
 
@@ -26,6 +28,7 @@ export class WaitingLine {
     this.first = next
     if (next === undefined) this.#last = undefined
     this.length -= 1
+    this.shifted += 1
     return entry
   }
 }

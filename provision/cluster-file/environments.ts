@@ -4,7 +4,7 @@
  * <name>-<environment>, so that each has its own machines, state and folder. Error messages still show where a value was
  * written: in the environment or in the rest of the file.
  */
-import { nearestKey } from '../../broker/config/nearest-key.ts'
+import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'
 
 const SECTION = 'environments'

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { Ajv, type ErrorObject } from 'ajv'
-import { nearestKey } from '../../broker/config/nearest-key.ts'
+import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { NO_PASSWORDS } from './security.ts'
 import { missingSpaceIn, slipIn } from './yaml-slips.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'

@@ -256,7 +256,8 @@ function brokerkit(connection: Connection): Lines {
       `  await producer.send({ topic: '${topic}', value: 'first record' })`,
       `  const consumer = new Consumer(cluster, { groupId: ${JSON.stringify(group)}, autoOffsetReset: 'earliest' })`,
       `  consumer.subscribe(['${topic}'])`,
-      '  for await (const record of consumer) console.log(String(record.value))',
+      '  await consumer.run((record) => console.log(String(record.value)))',
+      '  cluster.close()',
     ]),
     ...variablesOf(login).map(
       (name) => `if (!process.env.${name}) throw new Error('Set ${name} in the environment.')`,

@@ -1,5 +1,5 @@
 /** What the verbs for users need of a cluster. Hosts and the cluster on this machine both provide it. */
-import { nearestKey } from '../../broker/config/nearest-key.ts'
+import { nearestKey } from '../../common/properties/nearest-key.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import type { Progress } from '../operator/progress.ts'

@@ -28,7 +28,7 @@ export async function roundTrip(
     for await (const { offset, value } of consumer) if (offset === sent.offset) return String(value)
     return 'nothing'
   } finally {
-    await Promise.all([producer.close(), consumer.close()])
+    await Promise.all([producer.close(), consumer.close({ commit: true })])
     cluster.close()
   }
 }

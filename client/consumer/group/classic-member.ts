@@ -135,9 +135,9 @@ export class ClassicMember extends Member {
     connection: Connection,
     isVoid: () => boolean,
   ): Promise<{ assignor: Assignor; share: Share } | undefined> {
-    const { cluster, settings } = this.background
+    const { settings } = this.background
     const { groupId, groupInstanceId, generationId } = this.identity
-    const held: RequestOptions = { timeoutMs: settings.maxPollIntervalMs + cluster.settings.requestTimeoutMs }
+    const held: RequestOptions = { heldMs: settings.maxPollIntervalMs }
     if (isVoid()) return undefined
     this.#joinConnection = connection
     this.#assignedCounts = undefined

@@ -1,5 +1,6 @@
 /// <reference types="node" />
 /** What applications get from `brokerkit/client`. After a change, run `npm run generate`. */
+export { ConfigError } from '../common/properties/config-error.js';
 export { KafkaError, type ErrorName } from '../common/protocol/errors.js';
 export type { Address } from './address.js';
 export { Cluster } from './cluster.js';
@@ -15,8 +16,10 @@ export type * from './consumer/consumer.js';
 export { CommitFailedError } from './consumer/group/offsets.js';
 export { NoPositionError } from './consumer/start-offsets.js';
 export { type Assignor, cooperativeStickyAssignor, rangeAssignor, roundRobinAssignor, } from './consumer/group/assignors.js';
+export { transform, type Transformer, type TransformOptions } from './transform.js';
 export type { PartitionResult } from './admin/leaders.js';
-export { describeAcls, createAcls, deleteAcls } from './admin/acls.js';
+export type { Acl, AclFilter } from '../common/protocol/acl-codes.js';
+export { describeAcls, createAcls, deleteAcls, filterOf } from './admin/acls.js';
 export { describeCluster, describeVersions, brokerWithId, unregisterBroker, type ClusterDescription, type DescribeClusterOptions, } from './admin/brokers.js';
 export { listConfigResources } from './admin/config-resources.js';
 export { RESOURCE_TYPES, describeConfigs, alterConfigs, type ConfigResource, type ConfigValue, type ConfigEntry, type ConfigChange, type ConfigResult, } from './admin/configs.js';

@@ -1,18 +1,9 @@
 import { Metadata } from '../common/protocol/apis/metadata.js';
-import { KafkaError } from '../common/protocol/errors.js';
 import type { AnyApi, DecodedResponse } from '../common/protocol/schema.js';
 import { type Address } from './address.js';
-import { type Body, Connection, type ConnectionSettings, type RequestOptions } from './connection.js';
-export interface ClusterOptions extends Partial<ConnectionSettings> {
-    /** `host:port` of some brokers. */
-    readonly bootstrap: readonly string[];
-    /** The time for one call with all its retries. Default: 60 s. */
-    readonly callTimeoutMs?: number;
-    /** The first pause between two tries. It doubles up to one second. Default: 50 ms. */
-    readonly retryBackoffMs?: number;
-    /** Gets each error after which a call is tried again. */
-    readonly onRetry?: (error: KafkaError) => void;
-}
+import { type ClusterOptions, type ClusterSettings, type GivenClusterOptions } from './cluster-options.js';
+import { type Body, Connection, type RequestOptions } from './connection.js';
+export type { ClusterOptions };
 export interface TopicPartition {
     readonly topic: string;
     readonly partition: number;
@@ -32,18 +23,11 @@ declare const COORDINATOR_KEY_TYPES: {
     readonly transaction: 1;
 };
 export type CoordinatorKind = keyof typeof COORDINATOR_KEY_TYPES;
-declare const DEFAULTS: {
-    clientId: string;
-    connectTimeoutMs: number;
-    requestTimeoutMs: number;
-    callTimeoutMs: number;
-    retryBackoffMs: number;
-};
 export declare class Cluster {
     #private;
-    readonly settings: ClusterOptions & typeof DEFAULTS;
-    /** Connects only when a call needs it. Throws a RangeError if an address is wrong. */
-    constructor(options: ClusterOptions);
+    readonly settings: ClusterSettings;
+    /** Connects only when a call needs it. Throws a RangeError if an option is wrong. */
+    constructor(options: GivenClusterOptions);
     /** The brokers of the latest metadata. */
     get brokers(): readonly Broker[];
     /** The latest metadata of a topic, if a call has asked for it. Look at its `errorCode` first. */
@@ -80,4 +64,5 @@ export declare class Cluster {
     /** Closes all connections. Calls that are under way fail. Close producers and consumers first. */
     close(): void;
 }
-export {};
+/** Other clients take their addresses among the options, so people leave the cluster out. */
+export declare function checkCluster(cluster: Cluster, call: string): void;

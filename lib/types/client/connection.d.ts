@@ -8,7 +8,10 @@ export interface ConnectionSettings {
     readonly clientId: string;
     /** Options of `tls.connect`, such as `ca`, `cert` and `key`. Without them, the connection is plain text. */
     readonly tls?: TlsOptions | undefined;
-    /** A function is called for each login, so it can return a fresh token. */
+    /**
+     * A function is called for each login, so it can return a fresh token. If it throws or takes too long, the client tries again.
+     * To end the call instead, throw a KafkaError with SASL_AUTHENTICATION_FAILED.
+     */
     readonly login?: ClientLogin | (() => Promise<ClientLogin>) | undefined;
     /** The time for connecting, including the handshake and the login. */
     readonly connectTimeoutMs: number;
@@ -21,8 +24,10 @@ export interface RequestOptions {
     /** The request fails with UNSUPPORTED_VERSION if the broker knows only older versions. */
     readonly minVersion?: number;
     readonly maxVersion?: number;
-    /** Replaces `requestTimeoutMs`, for requests that the broker holds for a while. */
+    /** Replaces `requestTimeoutMs`. */
     readonly timeoutMs?: number;
+    /** The broker may hold the request for this long. The timeout begins afterwards. */
+    readonly heldMs?: number;
 }
 export type BrokerVersions = DecodedResponse<typeof ApiVersions>;
 export declare const SOFTWARE: {
@@ -34,6 +39,8 @@ export declare class Connection {
     readonly address: Address;
     constructor(address: Address, settings: ConnectionSettings);
     get isClosed(): boolean;
+    /** For how long the broker has owed an answer and sent nothing. */
+    get silentMs(): number;
     /** The APIs and features of the broker. */
     versions(): Promise<BrokerVersions>;
     /** Sends a request in the newest version that both sides know. Error codes in the response are the caller's business. */

@@ -2,8 +2,8 @@ import type { Environment } from '../common/properties/config-providers.js';
 import type { ClusterOptions } from './cluster.js';
 export declare class ClientProperties {
     #private;
-    /** Of two entries with the same key, the later one counts. */
-    constructor(entries: Iterable<readonly [string, string]>);
+    /** Takes an object, or pairs of key and value. Of two pairs with the same key, the later one counts. */
+    constructor(settings: Iterable<readonly [string, string]> | Readonly<Record<string, string | number | boolean | undefined>>);
     /**
      * Replaces references such as `${env:PASSWORD}` and `${file:PATH:KEY}`, if `config.providers` is set (KIP-297). A
      * reference that cannot be resolved throws a ConfigError when its key is read.

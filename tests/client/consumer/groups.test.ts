@@ -53,7 +53,7 @@ describe.each(Object.entries(KINDS))('%s members', (kind, ofKind) => {
       async () => (await committed(group.groupId, topic)) === 1,
       'the first record is committed',
     )
-    await consumer.close()
+    await consumer.close({ commit: true })
     expect(await committed(group.groupId, topic)).toBe(2)
 
     const failing = scene.consumer(group)

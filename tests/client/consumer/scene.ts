@@ -9,7 +9,7 @@ import { waitUntil } from '../../support/wait-until.ts'
 import { WireClient } from '../../support/wire-client.ts'
 
 /** Groups that rebalance at once. */
-const QUICK_GROUPS = {
+export const QUICK_GROUPS = {
   'group.initial.rebalance.delay.ms': '0',
   'group.consumer.min.heartbeat.interval.ms': '100',
   'group.consumer.heartbeat.interval.ms': '100',
@@ -35,7 +35,9 @@ export class Scene {
       this.cluster = new Cluster({ bootstrap: this.brokers.bootstrap })
     }, 120_000)
     afterEach(async () => {
-      await Promise.all(this.#consumers.splice(0).map((consumer) => consumer.close()))
+      await Promise.all(
+        this.#consumers.splice(0).map((consumer) => consumer.close({ commit: false }).catch(() => {})),
+      )
       this.warnings = []
     })
     afterAll(async () => {

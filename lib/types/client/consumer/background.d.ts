@@ -28,7 +28,7 @@ export declare class Background {
     end(error: unknown): void;
     get hasFailure(): boolean;
     throwFailure(): void;
-    warn(message: string): void;
+    readonly warn: (message: string) => void;
     /** Pauses a loop after `failures` failures in a row. */
     backOff(failures: number): Promise<void>;
     stop(): void;

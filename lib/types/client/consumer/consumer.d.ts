@@ -1,12 +1,14 @@
-import type { Cluster, RetryOptions, TopicPartition } from '../cluster.js';
+import { type Cluster, type RetryOptions, type TopicPartition } from '../cluster.js';
+import { type StopOptions } from '../stop-signal.js';
 import { type GroupMetadata } from './group/member.js';
 import { type PartitionOffset } from './group/offsets.js';
 import { type RebalanceListeners } from './group/ownership.js';
+import { type RecordHandler } from './handler-loop.js';
 import { type ConsumerOptions, type ConsumerSettings } from './options.js';
-import type { ConsumedRecord, Place } from './partition-reader.js';
+import { type ConsumedRecord, type Place } from './partition-reader.js';
 import { type TopicPattern } from './topic-watch.js';
 export { consumerOptionsOf } from './options.js';
-export type { ConsumedRecord, ConsumerOptions, GroupMetadata, PartitionOffset, Place, RebalanceListeners };
+export type { ConsumedRecord, ConsumerOptions, GroupMetadata, PartitionOffset, Place, RebalanceListeners, RecordHandler, StopOptions, };
 export interface PollOptions {
     /** Default: no limit. */
     readonly timeoutMs?: number | undefined;
@@ -14,6 +16,12 @@ export interface PollOptions {
     readonly signal?: AbortSignal | undefined;
     /** Replaces `maxPollRecords`. */
     readonly maxRecords?: number | undefined;
+}
+export interface CloseOptions {
+    /** Default: 30 s. */
+    readonly timeoutMs?: number | undefined;
+    /** true: the records of the last poll are handled, so the auto commit covers them too. false: commit nothing more. */
+    readonly commit?: boolean | undefined;
 }
 export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     #private;
@@ -34,6 +42,11 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     assignment(): TopicPartition[];
     /** The next record of the partition comes from this place. Throws a RangeError if the partition is not assigned. */
     seek(partition: TopicPartition, place: Place): void;
+    /**
+     * Takes each partition back to the group's committed offset, or else to where this consumer began to read it. Call it after a
+     * transaction is aborted.
+     */
+    rewind(): void;
     /** The offset of the next record that the application gets. Waits if a broker must be asked for it. */
     position(partition: TopicPartition, options?: RetryOptions): Promise<number>;
     /** The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. */
@@ -45,13 +58,19 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     resume(partitions?: readonly TopicPartition[]): void;
     paused(): TopicPartition[];
     /**
-     * Waits for records. It returns none if the time is up, if the consumer is closed meanwhile, or if a position has moved
-     * past offsets without records for the application, such as the marker of a transaction.
+     * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
+     * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
+     * rejects with that error. In both cases the consumer is closed.
+     */
+    run(handler: RecordHandler, options?: StopOptions): Promise<void>;
+    /**
+     * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
+     * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
      */
     poll({ timeoutMs, signal, maxRecords, }?: PollOptions): Promise<ConsumedRecord[]>;
     /**
      * The records one by one, until the consumer is closed or the signal is aborted. The position moves with each record, so
-     * `commit`, `seek`, `pause` and `break` inside the loop are exact.
+     * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
      */
     records({ signal }?: Pick<PollOptions, 'signal'>): AsyncIterableIterator<ConsumedRecord>;
     [Symbol.asyncIterator](): AsyncIterableIterator<ConsumedRecord>;
@@ -65,11 +84,8 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     /** For the producer's `sendOffsets`. */
     groupMetadata(): GroupMetadata;
     /**
-     * Gives up the partitions, commits if `autoCommit` is on, and leaves the group. The cluster stays open. Pass
-     * `commit: false` if the application has failed to process the last records that it got.
+     * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
+     * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
      */
-    close({ timeoutMs, commit }?: {
-        commit?: boolean | undefined;
-        timeoutMs?: number | undefined;
-    }): Promise<void>;
+    close({ timeoutMs, commit }?: CloseOptions): Promise<void>;
 }

@@ -1,3 +1,4 @@
+import { type Warn } from '../option-check.js';
 import { type ClientProperties } from '../properties.js';
 import { type Assignor } from './group/assignors.js';
 export interface ConsumerSettings {
@@ -17,7 +18,7 @@ export interface ConsumerSettings {
     /** A member that does not poll for this long leaves its group, and joins again at its next poll. */
     readonly maxPollIntervalMs: number;
     readonly maxPollRecords: number;
-    /** Commits the records that earlier polls returned: at intervals, before partitions are revoked, and in `close`. */
+    /** Commits the records that the application has handled: at intervals, before partitions are revoked, and in `close`. */
     readonly autoCommit: boolean;
     readonly autoCommitIntervalMs: number;
     /** Where to start without a committed offset, or if the log lacks the position. With `none`, `poll` throws. */
@@ -38,11 +39,11 @@ export interface ConsumerSettings {
     readonly allowAutoCreateTopics: boolean;
     /** Keeps a pattern from matching topics such as `__consumer_offsets`. */
     readonly excludeInternalTopics: boolean;
-    /** Gets what the consumer has dealt with by itself, but a person should know: skipped offsets, a failed auto commit. */
+    /** Gets what a person should know, such as skipped offsets or a failed auto commit. Default: that of the Cluster. */
     readonly onWarning?: (message: string) => void;
 }
 export type ConsumerOptions = Partial<ConsumerSettings>;
 /** Adds the defaults. Throws a RangeError for an option that cannot work. */
-export declare function settingsOf(options: ConsumerOptions): ConsumerSettings;
+export declare function settingsOf(options: ConsumerOptions, warn?: Warn): ConsumerSettings;
 /** Reads the settings of Java's consumer. Throws a ConfigError for a wrong value. */
 export declare function consumerOptionsOf(properties: ClientProperties): ConsumerOptions;

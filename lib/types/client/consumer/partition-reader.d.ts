@@ -12,6 +12,8 @@ export interface ConsumedRecord extends TopicPartition {
     readonly value: Buffer | null;
     readonly headers: readonly RecordHeader[];
 }
+/** For messages. */
+export declare function placeOf(record: ConsumedRecord): string;
 /** An offset, an end of the log, or the first record at a time or later (the end, if there is none). */
 export type Place = number | 'earliest' | 'latest' | {
     readonly timestamp: number;
@@ -43,6 +45,16 @@ export declare class PartitionReader implements TopicPartition {
     /** The offset of the next record to hand out, and the leader epoch of the record before it. */
     position: number;
     epoch: number;
+    /** The position before the first record that was handed out. */
+    beganAt: number | undefined;
+    /** The position before the records that were handed out in `round` (readers.ts). */
+    readonly inHand: {
+        round: number;
+        offset: number;
+        epoch: number;
+    };
+    /** The last offset that this consumer has committed. */
+    committedOffset: number | undefined;
     /** The offset of the next fetch, and the leader epoch of the record before it. */
     fetchOffset: number;
     fetchEpoch: number;

@@ -2,6 +2,7 @@
 import { KafkaError } from '../../common/protocol/errors.js';
 import { type Background } from './background.js';
 import type { GroupOffsets } from './group/offsets.js';
+import { type NewPartitions } from './new-partitions.js';
 import type { PartitionReader } from './partition-reader.js';
 import type { Readers } from './readers.js';
 /** The consumer has no position that it can read from, and `autoOffsetReset` is `none`. */
@@ -13,7 +14,8 @@ export declare class NoPositionError extends KafkaError {
 }
 export declare class StartOffsets {
     #private;
-    constructor(background: Background, readers: Readers, offsets: GroupOffsets | undefined);
+    /** `onFirstStart` runs when a partition without a committed offset has got its position. */
+    constructor(background: Background, readers: Readers, offsets: GroupOffsets | undefined, newPartitions: NewPartitions, onFirstStart: () => void);
     /** Takes readers that have a start and a leader. A slow leader delays only its own partitions. */
     find(readers: readonly PartitionReader[]): void;
 }

@@ -12,8 +12,8 @@ import { Topic } from './topic.js';
 export interface AccumulatorEvents {
     /** There is a new batch, or a record has begun to wait. */
     onWork(): void;
-    /** `isSilent`: some of the records have no callback, and the producer has no `onFailure`. */
-    onFailure(error: KafkaError, recordCount: number, isSilent: boolean): void;
+    /** `isSilent`: some of the records have no callback, and the producer has no `onFailure`. `round` is that of the oldest. */
+    onFailure(error: KafkaError, recordCount: number, isSilent: boolean, round: number): void;
 }
 export declare class Accumulator {
     #private;
@@ -26,6 +26,7 @@ export declare class Accumulator {
     round: number;
     constructor(settings: Settings, events: AccumulatorEvents);
     topic(name: string): Topic;
+    waitingLineOf(name: string): Topic['waiting'] | undefined;
     add(entry: Entry): void;
     /** Moves waiting records into batches, and fails them when their time is up. Returns the next such time. */
     admitWaiting(nowMs: number): number;
@@ -33,6 +34,8 @@ export declare class Accumulator {
     oldestRound(): number;
     /** A batch in flight stays in its queue until its request has ended. */
     failBatch(queue: PartitionQueue, batch: Batch, error: KafkaError): void;
+    /** Fails the records with these indexes in a batch that has landed. The other records are sent again. */
+    failRecords(queue: PartitionQueue, batch: Batch, errors: ReadonlyMap<number, KafkaError>): void;
     failQueue(queue: PartitionQueue, error: KafkaError): void;
     failTopic(topic: Topic, error: KafkaError): void;
     failAll(error: KafkaError): void;

@@ -41,6 +41,8 @@ export declare class Batch {
     entries({ topic, partition }: TopicPartition): Entry[];
     /** Returns two batches with the records and callbacks of this one, which must have two records or more. */
     split(partition: TopicPartition): Batch[];
+    /** Returns a closed batch of the same age, with one or more of this batch's `entries`. */
+    partWith([first, ...others]: readonly Entry[]): Batch;
     /** `baseOffset` and `appendTime` are -1 if the broker has not given them. */
     succeed({ topic, partition }: TopicPartition, baseOffset: number, appendTime: number): void;
     fail(error: KafkaError): void;

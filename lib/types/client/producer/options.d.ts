@@ -1,5 +1,6 @@
 import { type Codec } from '../../common/protocol/compression.js';
 import type { KafkaError } from '../../common/protocol/errors.js';
+import { type Warn } from '../option-check.js';
 import { type ClientProperties } from '../properties.js';
 import { type Partitioner } from './partitioner.js';
 import type { ProducerRecord } from './record.js';
@@ -40,7 +41,8 @@ export interface ProducerOptions {
     readonly ignoreKeys?: boolean;
     /**
      * Gets each record of `write` that fails and has no callback, for example to put it aside. Such a failure then rejects no
-     * call. This costs nothing while all goes well, because the record is read back from its batch.
+     * call. It also gets the failed records of `sendAll`, which still rejects.
+     * This costs nothing while all goes well, because the record is read back from its batch.
      */
     readonly onFailure?: (error: KafkaError, record: ProducerRecord) => void;
 }
@@ -64,7 +66,7 @@ export type Settings = Readonly<typeof DEFAULTS> & Omit<ProducerOptions, keyof t
     readonly stickyBytes: number;
 };
 /** Adds the defaults. Throws a ConfigError if a value is wrong, or if two contradict each other. */
-export declare function settingsOf(options: ProducerOptions): Settings;
+export declare function settingsOf(options: ProducerOptions, warn?: Warn): Settings;
 /** Reads the settings of Java's producer. Throws a ConfigError for a wrong value. */
 export declare function producerOptionsOf(properties: ClientProperties): ProducerOptions;
 export {};

@@ -31,6 +31,8 @@ export declare class PartitionQueue implements TopicPartition {
     holdBack(): void;
     drop(batch: Batch): void;
     split(batch: Batch): void;
+    /** Replaces a refused batch by a part of it. The missing records leave a gap behind the part. */
+    shrink(batch: Batch, part: Batch): void;
     /** The broker has refused the sequence of the oldest batch. So none of the batches is in the log, and all get new ones. */
     renumber(): void;
 }

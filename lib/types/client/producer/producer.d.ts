@@ -1,4 +1,4 @@
-import type { Cluster } from '../cluster.js';
+import { type Cluster } from '../cluster.js';
 import { type ProducerOptions, type Settings } from './options.js';
 import { type Delivery, type DeliveryCallback, type ProducerRecord } from './record.js';
 import { type SenderCounts } from './sender.js';
@@ -13,7 +13,7 @@ export interface ProducerMetrics extends Readonly<SenderCounts> {
 export declare class Producer {
     #private;
     readonly settings: Settings;
-    /** Connects only when there are records. Throws a ConfigError if the options are wrong. */
+    /** Connects only when there are records. Throws if the options are wrong. */
     constructor(cluster: Cluster, options?: ProducerOptions);
     get metrics(): ProducerMetrics;
     /**
@@ -33,7 +33,10 @@ export declare class Producer {
     write(record: ProducerRecord, callback?: DeliveryCallback): boolean;
     /** Resolves when no record waits for memory or for its topic. Each waits for `maxBlockMs` at most. */
     room(): Promise<void>;
-    /** Writes all records at the pace of the brokers, and resolves when they are delivered. It stops at the first failure. */
+    /**
+     * Writes the records at the pace of the brokers, and resolves when all of them are delivered. Calls may overlap: each reports only
+     * its own records. After a failure it takes no further records, unless the producer has `onFailure`. Some may be delivered by then.
+     */
     sendAll(records: Iterable<ProducerRecord> | AsyncIterable<ProducerRecord>): Promise<void>;
     /** Sends the records so far without lingering, and resolves when each is delivered or has failed. */
     flush(): Promise<void>;

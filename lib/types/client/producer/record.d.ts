@@ -11,7 +11,7 @@ export interface ProducerRecord {
     /** null is a tombstone. */
     readonly value: Bytes;
     /** A list may have a key several times. */
-    readonly headers?: readonly Header[] | Readonly<Record<string, Bytes>> | undefined;
+    readonly headers?: readonly Header[] | Readonly<Record<string, Bytes>> | ReadonlyMap<string, Bytes> | undefined;
     readonly partition?: number | undefined;
     /** Milliseconds since the epoch. Default: now. */
     readonly timestamp?: number | undefined;
@@ -27,6 +27,10 @@ export interface Delivery {
 }
 /** Is called once, with an error or with the record's place. */
 export type DeliveryCallback = (error: KafkaError | undefined, delivery?: Delivery) => void;
+/** The callback of `sendAll` only counts, so the option `onFailure` still gets its records. */
+export type RecordCallback = DeliveryCallback & {
+    readonly onlyCounts?: true;
+};
 /** A record that is checked and measured. It refers to the application's bytes. */
 export declare class Entry implements ProducerRecord {
     readonly topic: string;
@@ -40,7 +44,7 @@ export declare class Entry implements ProducerRecord {
     readonly valueLength: number;
     /** The size of key, value and headers in a batch. */
     readonly contentBytes: number;
-    readonly callback: DeliveryCallback | undefined;
+    readonly callback: RecordCallback | undefined;
     /** The number of flushes that began before this record. */
     readonly round: number;
     /** Throws a TypeError or a RangeError if the record is malformed. */

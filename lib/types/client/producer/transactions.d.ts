@@ -21,6 +21,8 @@ export interface GroupMember {
 export declare class Transactions implements Session {
     #private;
     state: TransactionState;
+    /** Counts the transactions that have begun. */
+    number: number;
     constructor(cluster: Cluster, settings: Settings, outbox: Outbox);
     /** From version 12 on, a Produce adds its partitions to the transaction. */
     get produceVersions(): RequestOptions;

@@ -8,6 +8,8 @@ interface Place {
 export declare class WaitingLine {
     #private;
     length: number;
+    /** The records that have left the line so far. */
+    shifted: number;
     first: Place | undefined;
     push(entry: Entry): void;
     /** The line must not be empty. */
