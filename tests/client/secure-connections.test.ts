@@ -25,6 +25,7 @@ import { ADMIN, saslSettings } from '../support/logins.ts'
 import { describeWith } from '../support/requires.ts'
 import { type BrokerProcess, startBroker } from '../support/start-broker.ts'
 import { tempFolder } from '../support/temp-folder.ts'
+import { waitUntil } from '../support/wait-until.ts'
 
 type Settings = Readonly<Record<string, string>>
 
@@ -208,6 +209,30 @@ describe('logins', () => {
     expect((await runWith('SECURE', asToken)).stderr).toContain(
       'Check that the token in sasl.jaas.config is still valid.',
     )
+  })
+
+  test.each([
+    [
+      'The login function has failed: TypeError: fetch failed',
+      () => Promise.reject(new TypeError('fetch failed')),
+    ],
+    ['The login function did not answer', () => new Promise<never>(() => {})],
+  ])('a call goes on after a renewed login with: %s', async (words, misbehave) => {
+    const reasons: string[] = []
+    let calls = 0
+    const cluster = new Cluster({
+      bootstrap: addressOf('PLAINTEXT'),
+      connectTimeoutMs: 2000,
+      login: async () =>
+        ++calls === 2 ? misbehave() : { mechanism: 'SCRAM-SHA-256', user: 'alice', password: PASSWORD },
+      onRetry: ({ text }) => reasons.push(text),
+    })
+    clusters.push(cluster)
+    await waitUntil(
+      async () => (await cluster.metadata([])).brokers.length > 0 && calls > 2,
+      'the third login',
+    )
+    expect(reasons).toContainEqual(expect.stringContaining(words))
   })
 
   test('a connection logs in again while requests are under way, and loses none', async () => {

@@ -26,7 +26,7 @@ export const HEAVY = [
   'broker/storage/{crash,kill,start,log/append-preparation}',
   'broker/storage/cleaner/{compaction-property,disturbed-compaction}',
   'cli/like-kafka',
-  'client/*/failover',
+  'client/{*/failover,model,page,silent-broker}',
   'cluster/*',
   'compat/platformatic',
   'fuzz/*',
