@@ -77,6 +77,13 @@ const LOST_TRANSACTION = [
   'UNKNOWN_PRODUCER_ID',
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
 ] as const
+const REFUSED_RESULT = [
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
+  'INVALID_RECORD',
+  'INVALID_TIMESTAMP',
+  'INVALID_TOPIC_EXCEPTION',
+] as const
 const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH'] as const
 
 /**
@@ -107,6 +114,8 @@ class Transformation {
   readonly #stop = new AbortController()
   #producer: Producer
   #stepRecords = 1
+  /** Halves when a result is refused, until a step has only the record of that result. It grows back slowly. */
+  #maxStepRecords = Infinity
   #handlerFailure: { readonly error: unknown } | undefined
 
   constructor(cluster: Cluster, options: TransformOptions, handler: Transformer) {
@@ -117,6 +126,7 @@ class Transformation {
     this.#warn = consumer.onWarning ?? cluster.settings.onWarning ?? warnByDefault
     this.#producerOptions = {
       ...(transactionalId === undefined && { transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }),
+      maxBlockMs: TRANSACTION_TIMEOUT_MS,
       ...given(producer),
       transactionalId: transactionalId ?? `${groupId}-${crypto.randomUUID()}`,
     }
@@ -195,21 +205,56 @@ class Transformation {
       await producer.init()
       consumer.rewind()
     }
-    const records = await consumer.poll({ signal, maxRecords: this.#stepRecords })
+    const records = await consumer.poll({
+      signal,
+      maxRecords: Math.floor(Math.min(this.#stepRecords, this.#maxStepRecords)),
+    })
     if (signal.aborted) return
     // A reset in the background may make a position unknown while the handler runs.
-    const polled = consumer.positions()
+    const polled = consumer.positions().map((one) => ({ ...one, topicId: consumer.topicIdOf(one) }))
     const { results, unhandled } = await this.#handle(records)
     const rests = Array.from(Map.groupBy(unhandled, partitionName).values(), (rest) => {
       const { topic, partition, offset } = rest[0]!
       return { topic, partition, offset }
     })
-    for (const rest of rests) consumer.seek(rest, rest.offset)
+    const madeAgain = polled.filter((one) => one.topicId !== consumer.topicIdOf(one))
+    for (const rest of without(rests, madeAgain)) consumer.seek(rest, rest.offset)
     const offsets = [...without(polled, rests), ...rests]
-    await producer.transaction(async () => {
-      await producer.sendAll(results)
-      await producer.sendOffsets(offsets, consumer.groupMetadata())
-    })
+    try {
+      await producer.transaction(async () => {
+        await Promise.all([producer.sendAll(results), this.#checkTopics(polled)])
+        await producer.sendOffsets(offsets, consumer.groupMetadata())
+        await this.#checkTopics(polled)
+      })
+      this.#maxStepRecords *= 1.1
+    } catch (error) {
+      if (!isOneOf(error, ...REFUSED_RESULT)) throw error
+      this.#narrowDown(records.slice(0, records.length - unhandled.length), error)
+    }
+  }
+
+  /**
+   * A transaction commits offsets by the topic's name. The offset of a deleted topic would wait for a new topic of that name, and
+   * skip its records. A deletion after `sendOffsets` removes the offset again.
+   */
+  async #checkTopics(polled: readonly { topic: string; topicId: string }[]): Promise<void> {
+    const { topics } = await this.#cluster.metadata([...new Set(polled.map(({ topic }) => topic))])
+    const ids = new Map(topics.map(({ name, topicId }) => [name, topicId]))
+    const gone = polled.find(({ topic, topicId }) => ids.get(topic) !== topicId)
+    if (gone !== undefined)
+      throw new KafkaError(
+        'UNKNOWN_TOPIC_OR_PARTITION',
+        `Topic ${gone.topic} was deleted during the step, or its right was taken away.`,
+      )
+  }
+
+  /** One of these records has a result that cannot be written. */
+  #narrowDown(records: readonly ConsumedRecord[], error: unknown): void {
+    this.#maxStepRecords = records.length / 2
+    if (records.length > 1) return this.#consumer.rewind()
+    for (const record of records)
+      this.#warn(`The result for ${placeOf(record)} is refused. transform stops before that record.`)
+    throw error
   }
 
   async #handle(

@@ -4870,6 +4870,8 @@ var Entry = class {
   constructor(record, callback, round) {
     const { topic, key = null, value, headers, partition, timestamp } = record;
     if (typeof topic !== "string") throw new TypeError(`A record needs a topic, not ${typeof topic}.`);
+    if (value === void 0 && "messages" in record)
+      throw new TypeError("A record has no field messages. Write { topic, key, value } for each record.");
     this.topic = topic;
     this.key = key;
     this.value = value;
@@ -4919,7 +4921,9 @@ function sizeOfHeaders(headers) {
 }
 function wholeNumber(value, part) {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new RangeError(`The ${part} of a record must be a whole number of at least 0, not ${value}.`);
+  throw new RangeError(
+    `The ${part} of a record must be a whole number of at least 0, not ${typeof value === "number" ? value : kindOf(value)}.`
+  );
 }
 
 // client/producer/batch.ts
@@ -9092,6 +9096,10 @@ function settingsOf3(options, warn) {
   }
   const { groupId, groupProtocol, heartbeatIntervalMs, sessionTimeoutMs, assignors, autoOffsetReset } = settings;
   if (groupId?.trim() === "") throw new RangeError("groupId is empty. Name a group, or leave the option out.");
+  if (settings.groupInstanceId === "")
+    (settings.onWarning ?? warn ?? warnByDefault)(
+      "groupInstanceId is empty. A second consumer with an empty one would end this consumer."
+    );
   if (groupProtocol !== "classic" && groupProtocol !== "consumer")
     throw new RangeError(`groupProtocol is ${String(groupProtocol)}. It must be classic or consumer.`);
   if (typeof autoOffsetReset === "object" ? !("agoMs" in autoOffsetReset || "timestamp" in autoOffsetReset) : !["earliest", "latest", "none"].includes(autoOffsetReset))
@@ -9477,7 +9485,11 @@ var Readers = class {
 var TURN_MS = 5;
 var ONE_READER = "Another poll of this consumer is under way, or a call of run. Wait for it first.";
 var CLUSTER_CLOSED = new KafkaError("NETWORK_EXCEPTION", "Its Cluster was closed first.");
-var LISTENER_KINDS = { onAssigned: "function", onRevoked: "function", onLost: "function" };
+var LISTENER_RULES = {
+  owner: "subscribe",
+  kinds: { onAssigned: "function", onRevoked: "function", onLost: "function" },
+  foreign: [{ names: /^frombeginning$/, write: "autoOffsetReset among the options of the Consumer" }]
+};
 var Consumer = class {
   settings;
   #background;
@@ -9521,14 +9533,14 @@ var Consumer = class {
       throw new RangeError("subscribe needs the name of at least one topic, and only names in an array.");
     if (this.#member === void 0 && this.assignment().length > 0)
       throw new RangeError("This consumer has partitions from assign. Call assign([]) before subscribe.");
-    checkedOptions({ owner: "subscribe", kinds: LISTENER_KINDS }, listeners, this.#background.warn);
+    checkedOptions(LISTENER_RULES, listeners, this.#background.warn);
     this.#ownership.listeners = listeners;
     this.#watch.watch(wanted);
     if (this.#member !== void 0) return;
     const Kind = this.settings.groupProtocol === "classic" ? ClassicMember : ConsumerMember;
     this.#member = this.#offsets.member = new Kind(this.#background, this.#ownership, this.#watch).start();
     const checkMs = Math.min(this.settings.maxPollIntervalMs / 4, 1e3);
-    this.#idleCheck = setInterval(() => this.#leaveIfIdle(), checkMs).unref();
+    this.#idleCheck = setInterval(() => void this.#leaveIfIdle(), checkMs).unref();
   }
   /** Gives up the partitions as in a rebalance, and leaves the group. */
   async unsubscribe() {
@@ -9602,6 +9614,10 @@ var Consumer = class {
       leaderEpoch: epoch
     }));
   }
+  /** The id of the topic to which the position belongs. A topic that is made again has another id. */
+  topicIdOf(partition) {
+    return this.#readers.get(partition).topicId;
+  }
   /** How many offsets lie between the position and the end, by the latest fetch. Undefined before the first one. */
   lag(partition) {
     const { start, position, endOffset } = this.#readers.get(partition);
@@ -9628,7 +9644,17 @@ var Consumer = class {
     if (typeof handler !== "function")
       throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { \u2026 }).`);
     const { signal, stopTimeoutMs: timeoutMs } = checkedOptions(
-      { owner: "run", kinds: STOP_KINDS },
+      {
+        owner: "run",
+        kinds: STOP_KINDS,
+        foreign: [
+          {
+            names: /^autocommit$/,
+            write: "it among the options of the Consumer",
+            harms: (value) => !value && this.settings.autoCommit
+          }
+        ]
+      },
       options,
       warn
     );
@@ -9659,11 +9685,9 @@ var Consumer = class {
    * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
    * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
    */
-  async poll({
-    timeoutMs = Infinity,
-    signal,
-    maxRecords = this.settings.maxPollRecords
-  } = {}) {
+  async poll(options = {}) {
+    const given2 = typeof options === "number" ? { timeoutMs: options } : options;
+    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = given2;
     this.#needOpen();
     if (this.#isBusy()) throw new RangeError(ONE_READER);
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`);
@@ -9800,15 +9824,17 @@ var Consumer = class {
   #needsPoll() {
     return this.#isBusy() || this.#ownership.hasChanges || this.#background.hasFailure || performance.now() >= this.#turnEndsMs;
   }
-  #leaveIfIdle() {
+  async #leaveIfIdle() {
     const { groupId, maxPollIntervalMs } = this.settings;
     if (this.#isPolling || performance.now() - this.#polledMs <= maxPollIntervalMs) return;
     this.#polledMs = Infinity;
+    await this.#commits.autoCommit();
+    if (this.#isPolling || this.#polledMs !== Infinity || this.#background.signal.aborted) return;
     const reason = `the application has not polled for ${maxPollIntervalMs} ms`;
-    this.#background.warn(
-      `Leaving group ${groupId}, because ${reason}. Raise max.poll.interval.ms or lower max.poll.records.`
-    );
-    void this.#member?.leave(reason);
+    const slow = this.#loop?.inHand;
+    const advice = slow ? `The handler still has ${placeOf(slow)}, which will come again. Raise maxPollIntervalMs.` : "Raise max.poll.interval.ms or lower max.poll.records.";
+    this.#background.warn(`Leaving group ${groupId}, because ${reason}. ${advice}`);
+    await this.#member?.leave(reason);
   }
   #needOpen() {
     if (this.#closing !== void 0) throw new ClosedError();
@@ -9868,6 +9894,13 @@ var LOST_TRANSACTION = [
   "UNKNOWN_PRODUCER_ID",
   "OUT_OF_ORDER_SEQUENCE_NUMBER"
 ];
+var REFUSED_RESULT = [
+  "MESSAGE_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+  "INVALID_RECORD",
+  "INVALID_TIMESTAMP",
+  "INVALID_TOPIC_EXCEPTION"
+];
 var FENCED = ["PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH"];
 async function transform(cluster, options, handler) {
   checkCluster(cluster, "transform");
@@ -9888,6 +9921,8 @@ var Transformation = class {
   #stop = new AbortController();
   #producer;
   #stepRecords = 1;
+  /** Halves when a result is refused, until a step has only the record of that result. It grows back slowly. */
+  #maxStepRecords = Infinity;
   #handlerFailure;
   constructor(cluster, options, handler) {
     const { groupId, transactionalId, consumer = {}, producer = {} } = options;
@@ -9897,6 +9932,7 @@ var Transformation = class {
     this.#warn = consumer.onWarning ?? cluster.settings.onWarning ?? warnByDefault;
     this.#producerOptions = {
       ...transactionalId === void 0 && { transactionTimeoutMs: TRANSACTION_TIMEOUT_MS },
+      maxBlockMs: TRANSACTION_TIMEOUT_MS,
       ...given(producer),
       transactionalId: transactionalId ?? `${groupId}-${crypto.randomUUID()}`
     };
@@ -9966,20 +10002,53 @@ var Transformation = class {
       await producer.init();
       consumer.rewind();
     }
-    const records = await consumer.poll({ signal, maxRecords: this.#stepRecords });
+    const records = await consumer.poll({
+      signal,
+      maxRecords: Math.floor(Math.min(this.#stepRecords, this.#maxStepRecords))
+    });
     if (signal.aborted) return;
-    const polled = consumer.positions();
+    const polled = consumer.positions().map((one) => ({ ...one, topicId: consumer.topicIdOf(one) }));
     const { results, unhandled } = await this.#handle(records);
     const rests = Array.from(groupBy(unhandled, partitionName).values(), (rest) => {
       const { topic, partition, offset } = rest[0];
       return { topic, partition, offset };
     });
-    for (const rest of rests) consumer.seek(rest, rest.offset);
+    const madeAgain2 = polled.filter((one) => one.topicId !== consumer.topicIdOf(one));
+    for (const rest of without(rests, madeAgain2)) consumer.seek(rest, rest.offset);
     const offsets = [...without(polled, rests), ...rests];
-    await producer.transaction(async () => {
-      await producer.sendAll(results);
-      await producer.sendOffsets(offsets, consumer.groupMetadata());
-    });
+    try {
+      await producer.transaction(async () => {
+        await Promise.all([producer.sendAll(results), this.#checkTopics(polled)]);
+        await producer.sendOffsets(offsets, consumer.groupMetadata());
+        await this.#checkTopics(polled);
+      });
+      this.#maxStepRecords *= 1.1;
+    } catch (error) {
+      if (!isOneOf(error, ...REFUSED_RESULT)) throw error;
+      this.#narrowDown(records.slice(0, records.length - unhandled.length), error);
+    }
+  }
+  /**
+   * A transaction commits offsets by the topic's name. The offset of a deleted topic would wait for a new topic of that name, and
+   * skip its records. A deletion after `sendOffsets` removes the offset again.
+   */
+  async #checkTopics(polled) {
+    const { topics } = await this.#cluster.metadata([...new Set(polled.map(({ topic }) => topic))]);
+    const ids = new Map(topics.map(({ name, topicId }) => [name, topicId]));
+    const gone = polled.find(({ topic, topicId }) => ids.get(topic) !== topicId);
+    if (gone !== void 0)
+      throw new KafkaError(
+        "UNKNOWN_TOPIC_OR_PARTITION",
+        `Topic ${gone.topic} was deleted during the step, or its right was taken away.`
+      );
+  }
+  /** One of these records has a result that cannot be written. */
+  #narrowDown(records, error) {
+    this.#maxStepRecords = records.length / 2;
+    if (records.length > 1) return this.#consumer.rewind();
+    for (const record of records)
+      this.#warn(`The result for ${placeOf(record)} is refused. transform stops before that record.`);
+    throw error;
   }
   async #handle(records) {
     const startedMs = performance.now();
@@ -11792,6 +11861,8 @@ function deleteTopics(cluster, names) {
 }
 async function askController(cluster, what, topics, ask) {
   if (topics.length === 0) return [];
+  if (topics.some(({ name }) => typeof name !== "string"))
+    throw new TypeError(`${what} needs the name of each topic as a string.`);
   const errors = /* @__PURE__ */ new Map();
   const open = () => topics.filter(({ name }) => !errors.has(name));
   const timeoutMs = Math.floor(cluster.settings.requestTimeoutMs * 0.9);

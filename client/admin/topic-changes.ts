@@ -104,6 +104,8 @@ async function askController<Topic extends { readonly name: string }>(
   ) => Promise<(Outcome & { name: string | null })[]>,
 ): Promise<TopicResult[]> {
   if (topics.length === 0) return []
+  if (topics.some(({ name }) => typeof name !== 'string'))
+    throw new TypeError(`${what} needs the name of each topic as a string.`)
   const errors = new Map<string | null, KafkaError | undefined>()
   const open = (): Topic[] => topics.filter(({ name }) => !errors.has(name))
   // The broker must give up before the client does, so that its answer still arrives.

@@ -17,7 +17,7 @@ import { aborted } from '../../common/runtime/aborted.ts'
 import { partitionName } from '../admin/leaders.ts'
 import { checkCluster, type Cluster, type RetryOptions, type TopicPartition } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'
-import { checkedOptions, kindOf } from '../option-check.ts'
+import { checkedOptions, kindOf, type OptionRules } from '../option-check.ts'
 import { STOP_KINDS, STOP_TIMEOUT_MS, type StopOptions, withStop } from '../stop-signal.ts'
 import { Background } from './background.ts'
 import { Commits } from './commits.ts'
@@ -66,7 +66,11 @@ export interface CloseOptions {
 const TURN_MS = 5
 const ONE_READER = 'Another poll of this consumer is under way, or a call of run. Wait for it first.'
 const CLUSTER_CLOSED = new KafkaError('NETWORK_EXCEPTION', 'Its Cluster was closed first.')
-const LISTENER_KINDS = { onAssigned: 'function', onRevoked: 'function', onLost: 'function' } as const
+const LISTENER_RULES: OptionRules<RebalanceListeners> = {
+  owner: 'subscribe',
+  kinds: { onAssigned: 'function', onRevoked: 'function', onLost: 'function' },
+  foreign: [{ names: /^frombeginning$/, write: 'autoOffsetReset among the options of the Consumer' }],
+}
 
 export class Consumer implements AsyncIterable<ConsumedRecord> {
   readonly settings: ConsumerSettings
@@ -116,14 +120,14 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
       throw new RangeError('subscribe needs the name of at least one topic, and only names in an array.')
     if (this.#member === undefined && this.assignment().length > 0)
       throw new RangeError('This consumer has partitions from assign. Call assign([]) before subscribe.')
-    checkedOptions({ owner: 'subscribe', kinds: LISTENER_KINDS }, listeners, this.#background.warn)
+    checkedOptions(LISTENER_RULES, listeners, this.#background.warn)
     this.#ownership.listeners = listeners
     this.#watch.watch(wanted)
     if (this.#member !== undefined) return
     const Kind = this.settings.groupProtocol === 'classic' ? ClassicMember : ConsumerMember
     this.#member = this.#offsets.member = new Kind(this.#background, this.#ownership, this.#watch).start()
     const checkMs = Math.min(this.settings.maxPollIntervalMs / 4, 1000)
-    this.#idleCheck = setInterval(() => this.#leaveIfIdle(), checkMs).unref()
+    this.#idleCheck = setInterval(() => void this.#leaveIfIdle(), checkMs).unref()
   }
 
   /** Gives up the partitions as in a rebalance, and leaves the group. */
@@ -208,6 +212,11 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
       }))
   }
 
+  /** The id of the topic to which the position belongs. A topic that is made again has another id. */
+  topicIdOf(partition: TopicPartition): string {
+    return this.#readers.get(partition).topicId
+  }
+
   /** How many offsets lie between the position and the end, by the latest fetch. Undefined before the first one. */
   lag(partition: TopicPartition): number | undefined {
     const { start, position, endOffset } = this.#readers.get(partition)
@@ -238,7 +247,17 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     if (typeof handler !== 'function')
       throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { … }).`)
     const { signal, stopTimeoutMs: timeoutMs } = checkedOptions<StopOptions>(
-      { owner: 'run', kinds: STOP_KINDS },
+      {
+        owner: 'run',
+        kinds: STOP_KINDS,
+        foreign: [
+          {
+            names: /^autocommit$/,
+            write: 'it among the options of the Consumer',
+            harms: (value) => !value && this.settings.autoCommit,
+          },
+        ],
+      },
       options,
       warn,
     )
@@ -270,11 +289,10 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
    * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
    * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
    */
-  async poll({
-    timeoutMs = Infinity,
-    signal,
-    maxRecords = this.settings.maxPollRecords,
-  }: PollOptions = {}): Promise<ConsumedRecord[]> {
+  async poll(options: PollOptions = {}): Promise<ConsumedRecord[]> {
+    // People who know Java's consumer pass the timeout alone.
+    const given: PollOptions = typeof options === 'number' ? { timeoutMs: options } : options
+    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = given
     this.#needOpen()
     if (this.#isBusy()) throw new RangeError(ONE_READER)
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`)
@@ -430,15 +448,19 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     )
   }
 
-  #leaveIfIdle(): void {
+  async #leaveIfIdle(): Promise<void> {
     const { groupId, maxPollIntervalMs } = this.settings
     if (this.#isPolling || performance.now() - this.#polledMs <= maxPollIntervalMs) return
     this.#polledMs = Infinity
+    await this.#commits.autoCommit()
+    if (this.#isPolling || this.#polledMs !== Infinity || this.#background.signal.aborted) return
     const reason = `the application has not polled for ${maxPollIntervalMs} ms`
-    this.#background.warn(
-      `Leaving group ${groupId}, because ${reason}. Raise max.poll.interval.ms or lower max.poll.records.`,
-    )
-    void this.#member?.leave(reason)
+    const slow = this.#loop?.inHand
+    const advice = slow
+      ? `The handler still has ${placeOf(slow)}, which will come again. Raise maxPollIntervalMs.`
+      : 'Raise max.poll.interval.ms or lower max.poll.records.'
+    this.#background.warn(`Leaving group ${groupId}, because ${reason}. ${advice}`)
+    await this.#member?.leave(reason)
   }
 
   #needOpen(): void {

@@ -2,7 +2,7 @@
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { IN_CLUSTER } from '../cluster-options.ts'
 import { durationMs } from '../duration.ts'
-import { checkedOptions, type OptionRules, type Warn } from '../option-check.ts'
+import { checkedOptions, type OptionRules, type Warn, warnByDefault } from '../option-check.ts'
 import { type ClientProperties, given } from '../properties.ts'
 import {
   type Assignor,
@@ -146,6 +146,10 @@ export function settingsOf(options: ConsumerOptions, warn?: Warn): ConsumerSetti
   const { groupId, groupProtocol, heartbeatIntervalMs, sessionTimeoutMs, assignors, autoOffsetReset } =
     settings
   if (groupId?.trim() === '') throw new RangeError('groupId is empty. Name a group, or leave the option out.')
+  if (settings.groupInstanceId === '')
+    (settings.onWarning ?? warn ?? warnByDefault)(
+      'groupInstanceId is empty. A second consumer with an empty one would end this consumer.',
+    )
   if (groupProtocol !== 'classic' && groupProtocol !== 'consumer')
     throw new RangeError(`groupProtocol is ${String(groupProtocol)}. It must be classic or consumer.`)
   if (

@@ -68,6 +68,8 @@ export class Entry implements ProducerRecord {
   constructor(record: ProducerRecord, callback: DeliveryCallback | undefined, round: number) {
     const { topic, key = null, value, headers, partition, timestamp } = record
     if (typeof topic !== 'string') throw new TypeError(`A record needs a topic, not ${typeof topic}.`)
+    if (value === undefined && 'messages' in record)
+      throw new TypeError('A record has no field messages. Write { topic, key, value } for each record.')
     this.topic = topic
     this.key = key
     this.value = value
@@ -130,5 +132,7 @@ function sizeOfHeaders(headers: readonly Header[]): number {
 
 function wholeNumber(value: number, part: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
-  throw new RangeError(`The ${part} of a record must be a whole number of at least 0, not ${value}.`)
+  throw new RangeError(
+    `The ${part} of a record must be a whole number of at least 0, not ${typeof value === 'number' ? value : kindOf(value)}.`,
+  )
 }

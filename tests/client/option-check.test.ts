@@ -1,5 +1,13 @@
 /** Options as people write them who know other clients, or who read them from variables. */
-import { ClientProperties, Cluster, Consumer, createTopics, filterOf, Producer } from '../../client/api.ts'
+import {
+  ClientProperties,
+  Cluster,
+  Consumer,
+  createTopics,
+  deleteTopics,
+  filterOf,
+  Producer,
+} from '../../client/api.ts'
 
 const warnings: string[] = []
 beforeEach(() => void warnings.splice(0))
@@ -25,6 +33,9 @@ test.each<[string, () => unknown]>([
   ['must be a Cluster', () => new Producer({} as never)],
   ['subscribe needs a topic', () => consumer().subscribe({ topic: 't' } as never)],
   ['run needs a function', () => consumer().run({ eachMessage() {} } as never)],
+  ['run has no option autoCommit', () => consumer().run(() => {}, { autoCommit: false } as never)],
+  ['needs the name of each topic', () => deleteTopics(cluster(), [undefined as never])],
+  ['no field messages', () => new Producer(cluster()).send({ topic: 't', messages: [] } as never)],
   ['Call subscribe or assign', () => consumer().run(() => {})],
   ['no option topic. Write name', () => createTopics(cluster(), [{ topic: 't' } as never])],
   ['call readClientProperties', () => new ClientProperties('a=secret' as never)],

@@ -119,6 +119,19 @@ describe('run', () => {
     expect(await committed(topic)).toBe(4)
   })
 
+  test('commits the earlier records and names the record, if its handler is too slow for the group', async () => {
+    const [consumer, topic] = await subscribed({ maxPollIntervalMs: 1000, autoCommitIntervalMs: 600_000 })
+    await consumer.run(async ({ offset }) => {
+      if (offset < 5) return
+      await waitUntil(() => scene.warnings.length > 0, 'the member leaves')
+      await consumer.close()
+    })
+    expect([await committed(topic), scene.warnings[0]]).toEqual([
+      5,
+      expect.stringContaining(`offset 5 of ${topic}-0`),
+    ])
+  })
+
   test('gives up a handler that never ends', async () => {
     const [[consumer, topic], stop] = [await subscribed(), new AbortController()]
     const running = consumer.run(() => new Promise(() => stop.abort()), {
@@ -148,6 +161,45 @@ test('rewind goes back to where the consumer began, or to the commit', async () 
 })
 
 describe('transform', () => {
+  test('reads a topic from its beginning that was made again while the handler ran', async () => {
+    const [topic, out, stop] = [await scene.topic(['old']), await scene.topic([]), new AbortController()]
+    const options = { groupId: topic, topics: topic, consumer: { onWarning: () => {} } }
+    await transform(scene.cluster, { ...options, signal: stop.signal }, async () => {
+      await scene.wire.deleteTopic(topic)
+      await scene.create(topic, numbers(3))
+      stop.abort()
+    })
+    expect(await committed(topic)).toBeUndefined()
+
+    const running = transform(scene.cluster, options, async ({ value }) => {
+      if (String(value) === 'end') throw FAILURE
+      if (String(value) !== '1') return { topic: out, value }
+      await scene.wire.deleteTopic(topic)
+      return scene.create(topic, ['a', 'b', 'c', 'end'])
+    })
+    await expect(running).rejects.toBe(FAILURE)
+    await waitUntil(async () => (await valuesOf(scene.cluster, out)).includes('c'), 'the commit shows')
+    expect(await valuesOf(scene.cluster, out)).toEqual(['0', 'a', 'b', 'c'])
+  })
+
+  test('stops exactly before a record whose result is refused, and names it', async () => {
+    const [topic, out] = [await scene.topic(numbers(40)), await scene.topic([])]
+    const options = {
+      groupId: topic,
+      topics: topic,
+      consumer: { onWarning: (text: string) => scene.warnings.push(text) },
+    }
+    const running = transform(scene.cluster, options, ({ offset }) => ({
+      topic: out,
+      value: Buffer.alloc(offset === 25 ? 2_000_000 : 1),
+    }))
+    await expect(running).rejects.toThrow('MESSAGE_TOO_LARGE')
+    expect([await committed(topic), scene.warnings]).toEqual([
+      25,
+      [expect.stringContaining(`offset 25 of ${topic}-0`)],
+    ])
+  })
+
   test('that starts at latest loses nothing when its first transaction fails', async () => {
     const [topic, out, stop] = [await scene.topic(['old']), await scene.topic([]), new AbortController()]
     const options = {

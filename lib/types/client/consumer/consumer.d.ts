@@ -51,6 +51,8 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     position(partition: TopicPartition, options?: RetryOptions): Promise<number>;
     /** The positions that are known now. `commit` takes them, and so does the producer's `sendOffsets`. */
     positions(): PartitionOffset[];
+    /** The id of the topic to which the position belongs. A topic that is made again has another id. */
+    topicIdOf(partition: TopicPartition): string;
     /** How many offsets lie between the position and the end, by the latest fetch. Undefined before the first one. */
     lag(partition: TopicPartition): number | undefined;
     /** Polls return no records of these partitions (default: all). A partition that a later rebalance assigns is not paused. */
@@ -67,7 +69,7 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
      * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
      * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.
      */
-    poll({ timeoutMs, signal, maxRecords, }?: PollOptions): Promise<ConsumedRecord[]>;
+    poll(options?: PollOptions): Promise<ConsumedRecord[]>;
     /**
      * The records one by one, until the consumer is closed or the signal is aborted. The position moves with each record, so
      * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
