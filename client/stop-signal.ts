@@ -46,6 +46,8 @@ class ProcessSignals {
 
   #raise(name: NodeJS.Signals): void {
     this.#stopListening()
+    // The application may have begun a new call since the signal, in a loop that restarts it.
+    if (shared !== undefined) shared.#stopListening()
     process.kill(process.pid, name)
   }
 

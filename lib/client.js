@@ -6894,6 +6894,7 @@ var ProcessSignals = class {
   };
   #raise(name) {
     this.#stopListening();
+    if (shared !== void 0) shared.#stopListening();
     process.kill(process.pid, name);
   }
   #stopListening() {

@@ -89,8 +89,13 @@ test.each([
   ).toMatchObject([{ offset: 1000 }])
 })
 
-test('SIGTERM still ends a process that has other work besides run', async () => {
-  const program = start(await withOrders(), 'setInterval(() => {}, 1000)', run, "console.log('clean end')")
+test('SIGTERM still ends a process that starts run again and again', async () => {
+  const program = start(
+    await withOrders(),
+    'for (;;) {',
+    run!.replace('cluster.close()', "console.log('clean end')"),
+    '}',
+  )
   await program.prints('999').finally(() => program.kill())
   expect(await program).toMatchObject({ signal: 'SIGTERM', stdout: expect.stringContaining('clean end') })
 })
