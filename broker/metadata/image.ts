@@ -25,6 +25,12 @@ export interface LogEnd {
 /** By topic id and partition index. */
 export type LogEnds = ReadonlyMap<string, ReadonlyMap<number, LogEnd>>
 
+export interface MissingKey {
+  /** The name of a master key, as in `encryption.key`. */
+  readonly master: string
+  readonly reason: string
+}
+
 /** `/brokers/ids/<id>`. It exists as long as the broker's lease. */
 export interface BrokerRegistration {
   readonly id: number
@@ -58,6 +64,8 @@ export interface BrokerRegistration {
   readonly logEnds?: LogEnds
   /** Absent if the broker's release does not know `encryption.key`. */
   readonly hasTopicKeys?: true
+  /** The master keys that the broker needs for its replicas and cannot use. Absent if there are none. */
+  readonly missingKeys?: readonly MissingKey[]
   /** Revision at which the key was last written. */
   readonly revision: number
 }

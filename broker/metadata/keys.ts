@@ -3,7 +3,8 @@
  * the others mean what Kafka's users expect.
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `offline_replicas`, `missing_replicas`,
- * `complete_since`, `log_ends` and `topic_keys` of a broker; `isr_revision` and `eligible` of a partition's state.
+ * `complete_since`, `log_ends`, `topic_keys` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
+ * partition's state.
  */
 import type { AclResource } from '../../common/protocol/acl-codes.ts'
 import { type QuotaEntity, quotaEntityOf } from './client-quotas.ts'
@@ -12,6 +13,7 @@ import type {
   Endpoint,
   LogEnd,
   LogEnds,
+  MissingKey,
   PartitionAssignment,
   PartitionImage,
 } from './image.ts'
@@ -121,6 +123,7 @@ export interface BrokerValue extends Pick<
   | 'missingReplicas'
   | 'logEnds'
   | 'hasTopicKeys'
+  | 'missingKeys'
 > {
   /** undefined: since this registration. */
   readonly completeSince: number | undefined
@@ -151,6 +154,7 @@ export function encodeBroker(broker: BrokerValue): string {
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
     ...(broker.hasTopicKeys && { topic_keys: true }),
+    ...(broker.missingKeys?.length ? { missing_keys: broker.missingKeys } : {}),
   })
 }
 
@@ -168,8 +172,16 @@ export function decodeBroker(text: string): BrokerValue {
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
     ...(value['topic_keys'] === true && { hasTopicKeys: true }),
+    ...(value['missing_keys'] !== undefined && { missingKeys: decodeMissingKeys(value['missing_keys']) }),
     timestampMs: Number(value['timestamp']),
   }
+}
+
+function decodeMissingKeys(value: unknown): MissingKey[] {
+  return array(value, 'missing_keys').map((each) => {
+    const { master, reason } = object(each, 'missing_keys')
+    return { master: String(master), reason: String(reason) }
+  })
 }
 
 function encodeReplicas(replicas: ReplicaSet): Record<string, number[]> {

@@ -6,7 +6,7 @@
 import { setMaxListeners } from 'node:events'
 import type { Clock } from '../../common/runtime/clock.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
-import type { BrokerRegistration, Endpoint, LogEnd, LogEnds, MetadataImage } from './image.ts'
+import type { BrokerRegistration, Endpoint, LogEnd, LogEnds, MetadataImage, MissingKey } from './image.ts'
 import { brokerKey, encodeBroker } from './keys.ts'
 import { NO_REPLICAS, type ReplicaSet } from './unavailable-replicas.ts'
 import { StoreUnavailableError, type Lease, type MetadataStore } from './store.ts'
@@ -60,6 +60,7 @@ export class Registration {
   #restored: BrokerRegistration | undefined
   #shuttingDown = false
   #isShortOfSpace = false
+  #missingKeys: readonly MissingKey[] = []
   #offlineReplicas: ReplicaSet
   #missingReplicas: ReplicaSet
   #completeSince: number | undefined
@@ -118,6 +119,12 @@ export class Registration {
   /** Tells the controller whether this broker is short of disk space, so that other replicas lead where they can. */
   setShortOfSpace(isShort: boolean): Promise<void> {
     this.#isShortOfSpace = isShort
+    return this.#publish()
+  }
+
+  /** Publishes which master keys this broker needs and cannot use. */
+  setMissingKeys(keys: readonly MissingKey[]): Promise<void> {
+    this.#missingKeys = keys
     return this.#publish()
   }
 
@@ -320,6 +327,7 @@ export class Registration {
       completeSince: this.#completeSince,
       logEnds: this.#logEnds,
       hasTopicKeys: true,
+      missingKeys: this.#missingKeys,
       timestampMs: clock.now(),
     })
   }
