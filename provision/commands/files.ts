@@ -79,10 +79,15 @@ export function removeFile(path: string): Command {
   return asRoot(script('rm -f "$1"', path))
 }
 
-/** Creates a folder, or corrects its owner and mode. Its parent must exist. The folder's content is not changed. */
+/** Creates a folder with its parents, or corrects its owner and mode. The folder's content is not changed. */
 export function putFolder(path: string, { owner, mode }: Access): Command {
   return asRoot(
-    script(`${REFUSE_LINK}; [ -d "$1" ] || mkdir "$1"; chown "$2" "$1"; chmod "$3" "$1"`, path, owner, mode),
+    script(
+      `${REFUSE_LINK}; [ -d "$1" ] || mkdir -p "$1"; chown "$2" "$1"; chmod "$3" "$1"`,
+      path,
+      owner,
+      mode,
+    ),
   )
 }
 

@@ -51,7 +51,7 @@ export interface WantedName {
 }
 
 const MIB = 2 ** 20
-const OS = 'ubuntu 22.04'
+const SYSTEMS = ['ubuntu 22.04', 'ubuntu 24.04']
 const CORES = 8
 /** Memory for the kernel, the system's services and people on the host, besides the two units. */
 export const SYSTEM_MEMORY_MIB = 1024
@@ -78,7 +78,8 @@ export async function survey({ host }: Node, { names }: Pick<Wanted, 'names'>): 
 export function findings(facts: Facts, wanted: Wanted): Shortcoming[] {
   const found: Shortcoming[] = []
   const report = (kind: ShortcomingKind, text: string): void => void found.push({ kind, text })
-  if (facts.os !== OS) report('os', `runs ${facts.os}; brokerkit is tested on ${OS}`)
+  if (!SYSTEMS.includes(facts.os))
+    report('os', `runs ${facts.os}; brokerkit is tested on ubuntu 22.04, and also runs on 24.04`)
   if (facts.architecture === undefined)
     report('architecture', `is a ${facts.machine}; x86_64 or aarch64 is needed`)
   if (facts.cores < CORES) report('cores', `has ${facts.cores} cores; ${CORES} are needed`)

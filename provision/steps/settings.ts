@@ -16,13 +16,14 @@ import {
   QUORUM_UNIT,
   READABLE,
   SECURE_MARK,
-  TOOLS_FOLDER,
   USER,
 } from '../commands/host-layout.ts'
 import { plannedMode, type NodePlan } from '../plan/plan.ts'
 import type { Unit } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { isThere, lookAtAppendedFile, lookAtFile, lookAtFolder, lookForNoFile } from './files.ts'
+import { lookAtDropIn } from './drop-in.ts'
+import { PROFILE } from './profile.ts'
 import { lookAtNeedrestart } from './needrestart.ts'
 import { addressesOf } from './addresses.ts'
 import type { Look, Node } from '../hosts/node.ts'
@@ -35,23 +36,24 @@ export const ROTATION_TIMER = 'log-rotation.timer'
 /** Login shells read it. The user's own profile would not do, because on some hosts the user owns its home, where root must not write. */
 export const PROFILE_FILE = '/etc/profile.d/brokerkit.sh'
 
-const PROFILE = `# Written by brokerkit.
-if [ "$(id -un)" = ${USER} ]; then PATH="$PATH:${TOOLS_FOLDER}"; fi
-`
 const OWN = `${USER}:${USER}`
 
 export async function lookAtSettings(node: Node, plan: NodePlan): Look {
   const { host } = node
   const rooted = { owner: 'root:root', mode: '0644' }
+  const isSecure = plannedMode(plan) !== 'none'
+  // A broker does not start with plain settings beside the mark. So the mark goes before them, and comes after secure ones.
   const found = await Promise.all([
     lookAtFolder(host, CONFIG_FOLDER, { owner: `root:${USER}`, mode: '0750' }),
     lookAtFolder(host, LOG_FOLDER, LOG_ACCESS),
-    lookAtMark(host, plan),
+    isSecure ? [] : lookForNoFile(host, SECURE_MARK),
     lookAtFolder(host, QUORUM_FOLDER, { owner: OWN, mode: '0700' }),
     lookAtAppendedFile(host, OUTPUT_FILES[BROKER_UNIT], { owner: OWN, mode: '0640' }),
     lookAtAppendedFile(host, OUTPUT_FILES[QUORUM_UNIT], { owner: OWN, mode: '0640' }),
     lookAtFolder(host, AUDIT_FOLDER, AUDIT_ACCESS),
     lookAtServiceSettings({ host }, plan),
+    isSecure ? lookForMark(host) : [],
+    lookAtDropIn(host),
     refuseMissingAddresses(node, plan),
     lookAtNeedrestart(host),
     lookAtFile(host, { path: ROTATION_FILE, text: rotation(), ...rooted }),
@@ -64,12 +66,21 @@ export async function lookAtSettings(node: Node, plan: NodePlan): Look {
   return found.flat()
 }
 
-async function lookAtMark(host: Host, plan: NodePlan): Look {
-  if (plannedMode(plan) === 'none') return lookForNoFile(host, SECURE_MARK)
+async function lookForMark(host: Host): Look {
   if (await isThere(host, SECURE_MARK)) return []
   const carryOut = async (): Promise<void> => void (await host.run(putMark(SECURE_MARK, USER)))
   const after = 'marks the records of a secure cluster'
-  return [{ kind: 'file', name: SECURE_MARK, before: null, after, done: `made ${SECURE_MARK}`, carryOut }]
+  return [
+    {
+      kind: 'file',
+      name: SECURE_MARK,
+      before: null,
+      after,
+      done: `made ${SECURE_MARK}`,
+      withRestart: BROKER_UNIT,
+      carryOut,
+    },
+  ]
 }
 
 /**

@@ -35,7 +35,9 @@ await describeWith(hostsWithEtcd, 'three hosts', (needed) => {
 
   test('provisioning changes nothing if preflight finds a problem that is not accepted', async () => {
     const refused = used.trial.provision({ accept: ['cores', 'memory'] })
-    await expect(refused).rejects.toThrow(/runs debian 12; brokerkit is tested on ubuntu 22.04 \[os\]/)
+    await expect(refused).rejects.toThrow(
+      /runs debian 12; brokerkit is tested on ubuntu 22.04, and also runs on 24.04 \[os\]/,
+    )
     expect(await used.trial.onHost(1, 'getent passwd kafka || echo nobody')).toBe('nobody')
   })
 

@@ -134,6 +134,10 @@ test.each([
   expect(triesInInterval).toBeLessThan(seconds('StartLimitBurst') - 1)
 })
 
+test('systemd leaves the other brokers of a node running if the kernel kills one', () => {
+  expect(plan().units[BROKER_UNIT]).toContain('\nOOMPolicy=continue\n')
+})
+
 test('systemd restarts a quorum member without a limit', () => {
   expect(plan().units[QUORUM_UNIT]).toContain('\nStartLimitIntervalSec=0\n')
 })

@@ -39,6 +39,10 @@ test('a host with Ubuntu 22.04, 8 cores and 8 GiB passes, also while brokerkit r
   expect(findings(running, WANTED)).toEqual([])
 })
 
+test('a host with Ubuntu 24.04 passes', () => {
+  expect(findings(host({ os: 'ubuntu 24.04', glibc: '2.39', systemd: 255 }), WANTED)).toEqual([])
+})
+
 test('the port of an additional listener must be free', () => {
   const found = findings(host({ listeners: [listener(9094)] }), { ...WANTED, brokerPorts: [9094] })
   expect(found.map(({ text }) => text)).toEqual([
