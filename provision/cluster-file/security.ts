@@ -1,4 +1,7 @@
-/** The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics`, `oauth`, `tls`. */
+/**
+ * The parts of cluster.yaml that say who may connect and what they may use: `security`, `users`, `topics`, `oauth`, `tls`, and
+ * the keys of AWS KMS.
+ */
 import { checkTopicConfigs } from '../../broker/config/topic-config.ts'
 import { checkNewTopicName, plainName } from '../../broker/metadata/topic-names.ts'
 import type { Checked, ClusterFile } from './cluster-file.ts'
@@ -34,6 +37,7 @@ export interface TopicSettings {
 
 export interface OauthSettings {
   readonly issuer: string
+  /** Empty for an issuer whose tokens have no claim `aud`. Brokers then refuse tokens that have one. */
   readonly audience: string
   readonly jwksUrl: string
 }
@@ -49,12 +53,47 @@ export interface TlsFiles {
 /** What the verbs for users read. The cluster on this machine has a file with only these keys. */
 export type UsersFile = Pick<ClusterFile, 'path' | 'environment' | 'users' | 'topics' | 'oauth'>
 
+export const LOGIN_SETTING = 'encryption.aws.login.file'
+/** Where a node on AWS has the credentials of its role. */
+export const ROLE_LOGIN_FILE = '/run/brokerkit-aws-login/credentials'
+
+/** The id, alias or ARN in a value of `encryption.key`. Undefined if the master key is not in AWS KMS. */
+export function kmsKeyIn(masterKey: unknown): string | undefined {
+  return /^aws-kms:(.+)$/.exec(String(masterKey).trim())?.[1]
+}
+
+/** The KMS keys that the file names, in its topics and in `aws.kmsKeys`. */
+export function kmsKeysOf({ topics = {}, aws }: Pick<ClusterFile, 'topics' | 'aws'>): string[] {
+  const ofTopics = Object.values(topics).flatMap(
+    ({ settings }) => kmsKeyIn(settings?.['encryption.key']) ?? [],
+  )
+  const listed = ((aws as { kmsKeys?: readonly string[] } | undefined)?.kmsKeys ?? []).map(
+    (key) => kmsKeyIn(key) ?? key,
+  )
+  return [...new Set([...ofTopics, ...listed])].toSorted()
+}
+
+/** Whether brokers log in at KMS with the role of their instance. They do not if the operator gives them a file. */
+export function usesRole(file: ClusterFile): boolean {
+  return file.aws !== undefined && kmsKeysOf(file).length > 0 && !(LOGIN_SETTING in file.broker.settings)
+}
+
+/** The operator's settings for the brokers, and those that follow from the KMS keys. */
+export function brokerSettingsOf(file: ClusterFile): Readonly<Record<string, string>> {
+  const { aws, broker } = file
+  if (!usesRole(file)) return broker.settings
+  return { 'encryption.aws.region': aws!.region, [LOGIN_SETTING]: ROLE_LOGIN_FILE, ...broker.settings }
+}
+
 export const NO_PASSWORDS =
   'passwords do not belong in this file. Remove it, and set the password with: npm run provision -- reset-password NAME --password-stdin'
 
 const NOT_ANONYMOUS =
   'ANONYMOUS stands for every client that does not log in, so all of them would get these rights. ' +
   'To let such clients in while they change over: npm run provision -- secure --allow-plain'
+
+/** These names need no escaping in a client's settings or in a certificate. An issuer of tokens chooses its own names. */
+const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/
 
 /** Settings that provisioning derives from `security`. */
 const SETTINGS_OF_SECURITY = [
@@ -100,6 +139,12 @@ function checkUsers({ users = {}, listeners, oauth }: Checked, report: Report): 
   const takesCertificates = Object.values(listeners).some(({ login }) => login === 'certificate')
   for (const [name, { login }] of Object.entries(users)) {
     if (name === 'ANONYMOUS') report(['users', name], NOT_ANONYMOUS)
+    if (login !== 'oauth' && !PLAIN_NAME.test(name)) {
+      report(
+        ['users', name],
+        "a user's name has at most 64 letters, digits and . _ @ -, a letter or digit first. Only a user with login: oauth may have this name",
+      )
+    }
     if (login === 'certificate' && !takesCertificates) {
       report(
         ['users', name, 'login'],

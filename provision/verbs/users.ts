@@ -151,7 +151,8 @@ export const connect = userVerb<Wishes & { readonly output?: string }>({
   ],
   locks: false,
   async perform(withCluster, { output, ...wishes }, [name], progress) {
-    if (name !== undefined) checkUser(name)
+    // Users of OAuth have the widest choice of names.
+    if (name !== undefined) checkUser(name, { login: 'oauth' })
     const { connectAs } = await import('../users/connect.ts')
     const settings = await withCluster((cluster) => connectAs(cluster, name, wishes))
     for (const line of extraPortsLines(settings.extraPorts)) progress.line(line)

@@ -1,0 +1,26 @@
+/** Checks and fetches what the broker needs to log in at Vault or AWS KMS. */
+import { asRoot, script, type Command } from './shell.ts'
+
+/** Prints "readable" if the file is not empty and the user may read it. The user need not exist. */
+export function lookForReadable(file: string, user: string): Command {
+  return asRoot(
+    script(
+      'if [ -f "$1" ] && [ -s "$1" ] && runuser --user "$2" -- test -r "$1" 2>/dev/null; then echo readable; fi',
+      file,
+      user,
+    ),
+  )
+}
+
+/** Runs a oneshot service to its end. If that fails, prints its last messages and exits with 1. */
+export function runOnce(unit: string): Command {
+  return asRoot(
+    script(
+      `systemctl start "$1" 2>/dev/null && exit 0
+journalctl --sync 2>/dev/null || true
+journalctl --unit="$1" --lines=3 --no-pager --output=cat --quiet
+exit 1`,
+      unit,
+    ),
+  )
+}
