@@ -22,13 +22,15 @@ import {
 } from '../commands/host-layout.ts'
 import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
 import { DEFRAGMENTATION_SERVICE, DEFRAGMENTATION_TIMER } from '../steps/defragmentation.ts'
+import { DROP_IN_FOLDER } from '../steps/drop-in.ts'
 import { KERNEL_FILES } from '../steps/kernel.ts'
+import { AWS_LOGIN_FILES, AWS_LOGIN_FOLDER, AWS_LOGIN_TIMER } from '../steps/key-services.ts'
 import { NEEDRESTART_FILE } from '../steps/needrestart.ts'
 import { PROFILE_FILE, ROTATION_FILE, ROTATION_SERVICE, ROTATION_TIMER } from '../steps/settings.ts'
 
 export const FOOTPRINT = {
   /** In the order in which they are stopped. */
-  units: [BACKUP_TIMER, DEFRAGMENTATION_TIMER, ROTATION_TIMER, BROKER_UNIT, QUORUM_UNIT],
+  units: [AWS_LOGIN_TIMER, BACKUP_TIMER, DEFRAGMENTATION_TIMER, ROTATION_TIMER, BROKER_UNIT, QUORUM_UNIT],
   /** Single files in folders of the system. */
   files: [
     `${UNIT_FOLDER}/${BROKER_UNIT}`,
@@ -39,6 +41,7 @@ export const FOOTPRINT = {
     `${UNIT_FOLDER}/${DEFRAGMENTATION_TIMER}`,
     `${UNIT_FOLDER}/${ROTATION_SERVICE}`,
     `${UNIT_FOLDER}/${ROTATION_TIMER}`,
+    ...AWS_LOGIN_FILES,
     ROTATION_FILE,
     PROFILE_FILE,
     NEEDRESTART_FILE,
@@ -49,7 +52,7 @@ export const FOOTPRINT = {
    * Removed with all their content: releases, settings, output and the old kernel values. Brokers of earlier releases
    * keep compiled code in /var/cache.
    */
-  folders: [HOME, '/var/cache/brokerkit', STATE_FOLDER],
+  folders: [HOME, '/var/cache/brokerkit', STATE_FOLDER, AWS_LOGIN_FOLDER, DROP_IN_FOLDER],
   /** The audit log. It is kept when everything else is removed. */
   audit: AUDIT_FOLDER,
   /** Records, the quorum's data and backups. They cannot be restored. */
