@@ -19,6 +19,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf, strictest, TOKEN_SECRET, type SecuritySettings } from '../plan/security.ts'
 import { isThere } from '../steps/files.ts'
 import { hasLogs } from '../steps/services.ts'
+import { startedSettings, unitState } from '../steps/units.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 /** Undefined for a cluster without security. Throws ProvisionError if cluster.yaml has another mode than the hosts. */
@@ -59,6 +60,7 @@ async function modeFor(
 ): Promise<SecurityMode> {
   const present = strictest(modes)
   if (present === undefined) return modeWithoutSettings(nodes, file)
+  if (present === 'none' && (await isStoppedByMark(nodes))) return modeOfSecureRecords(file)
   const wanted = file.security ?? present
   const undoesUnfinished = wanted === 'none' && present === 'optional' && modes.includes('none')
   if (wanted === present || undoesUnfinished) return wanted
@@ -99,6 +101,20 @@ async function modeWithoutSettings(nodes: readonly Node[], file: ClusterFile): P
   ])
   if (!records.includes(true)) return file.security ?? 'required'
   if (!marks.includes(true)) return file.security ?? 'none'
+  return modeOfSecureRecords(file)
+}
+
+/** Whether plain settings lie beside the records of a secure cluster, so that no broker runs with them (steps/drop-in.ts). */
+async function isStoppedByMark(nodes: readonly Node[]): Promise<boolean> {
+  const marks = await Promise.all(nodes.map(({ host }) => isThere(host, SECURE_MARK)))
+  if (!marks.includes(true)) return false
+  const states = await Promise.all(nodes.map((node) => unitState(node, BROKER_UNIT)))
+  return !states.some((state) => {
+    return state.active === 'active' && securityModeOf(startedSettings(state) ?? new Map()) === 'none'
+  })
+}
+
+function modeOfSecureRecords(file: ClusterFile): SecurityMode {
   if (file.security !== 'none') return file.security ?? 'required'
   throw new ProvisionError(
     `${path.basename(file.path)} says security: none, but the hosts have the records of a secure cluster. Nothing was changed. Write ` +

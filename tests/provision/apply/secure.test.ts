@@ -180,6 +180,17 @@ test('hosts that have kept only their records, as after destroy, stay plain or s
   await expect(wanted(secured, 'none')).rejects.toThrow('the records of a secure cluster')
 })
 
+test('apply secures hosts again whose settings an older kit has made plain', async () => {
+  const [trial, plain] = [await clusterWith('required'), await clusterWith('none')]
+  for (const { id, entries, processes } of trial.machines) {
+    entries.set(PROPERTIES, plain.machine(id).entries.get(PROPERTIES)!)
+    processes.delete(BROKER_UNIT)
+  }
+  await expect(wanted(trial, 'none')).rejects.toThrow('the records of a secure cluster')
+  await trial.apply(await wanted(trial))
+  expect(await securityModeOn(trial.hosts())).toBe('required')
+})
+
 test('apply closes a cluster that was opened in the quorum', async () => {
   const trial = await clusterWith('required')
   trial.fate.overrides.set(OPTIONAL_LISTENERS, 'CLIENTS')
