@@ -29,6 +29,7 @@ import { lookAtKernel, setKernelValue } from '../../provision/commands/kernel.ts
 import { planProgram, releaseProgram, runProgram, tool } from '../../provision/commands/on-host.ts'
 import * as releases from '../../provision/commands/release.ts'
 import { commandLine, type Command } from '../../provision/commands/shell.ts'
+import { readDataKeys, readMasterKeys } from '../../provision/commands/topic-keys.ts'
 import * as units from '../../provision/commands/units.ts'
 import * as users from '../../provision/commands/users.ts'
 import { HostError, type Held, type Host, type Output, type RunOptions } from '../../provision/ssh/host.ts'
@@ -238,6 +239,11 @@ export class MachineInMemory implements Host {
       ].join('\n')
     }
     if (same(command, lookAtCertificates())) return this.#lookAtCertificates(valuesOf(command))
+    if (same(command, readDataKeys([]))) return ''
+    if (same(command, readMasterKeys(''))) {
+      const keys = [...this.entries].filter(([path]) => path.startsWith(`${first}/`) && path.endsWith('.key'))
+      return keys.map(([path, { text }]) => `${Buffer.from(text).toString('base64')} ${path}\n`).join('')
+    }
     if (same(command, units.lookAtUnit(''))) return this.#lookAtUnit(first)
     if (same(command, units.lastWords('', ''))) return ''
     if (same(command, askLastWords('', ''))) return `--\n${this.lastWords}`
