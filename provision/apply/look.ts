@@ -16,6 +16,7 @@ import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
 import { refuseEncryptedTopics } from '../steps/kept-topic-keys.ts'
 import { lookAtKernel } from '../steps/kernel.ts'
+import { checkKmsKeys, lookAtKeyServices } from '../steps/key-services.ts'
 import { lookAtMasterKeys } from '../steps/master-keys.ts'
 import { lookAtMembers } from '../steps/members.ts'
 import { lookAtRelease, type LookOptions } from '../steps/release.ts'
@@ -86,6 +87,8 @@ export async function lookAtCluster(
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
   for (const { release } of hosts) if (release.lacksTopicKeys) refuseEncryptedTopics(release.id, view?.image)
+  const due = looks.flatMap(({ changes }) => changes.map(({ pending }) => pending))
+  const unnamedKeys = checkKmsKeys(file, view, due)
   const { services, withheld } = servicesOf(looks, view)
   const runsOnWith = (host: PlannedHost): ReadonlyMap<string, string> | undefined => {
     const starts = services.some(({ node, unit }) => node === host.inventory.id && unit === BROKER_UNIT)
@@ -112,7 +115,12 @@ export async function lookAtCluster(
   return {
     changes: [...looks.flatMap(({ changes }) => changes), ...members, ...anonymous, ...settings, ...rights],
     services,
-    remarks: [...looks.flatMap(({ remarks }) => remarks), ...(runtime?.remarks ?? []), ...users.remarks],
+    remarks: [
+      ...looks.flatMap(({ remarks }) => remarks),
+      ...(runtime?.remarks ?? []),
+      ...users.remarks,
+      ...unnamedKeys,
+    ],
     users: looks.some(({ hasServed }) => hasServed) ? { ...users, firstUser: undefined } : users,
     ...(withheld !== undefined && { withheld }),
     view,
@@ -230,7 +238,9 @@ async function lookAtHost(host: ReleasedHost, file: ClusterFile, options: LookOp
     lookAtRelease(host, host.release, options),
     lookAtSettings(host, host.plan),
     certificates.then(({ pending }) => pending),
-    lookAtUnits(host, host.plan, states),
+    Promise.all([lookAtUnits(host, host.plan, states), lookAtKeyServices(host, file)]).then((all) =>
+      all.flat(),
+    ),
     lookAtBackups(host, file.name),
     lookAtDefragmentation(host, file.name),
     lookAtMasterKeys(host.host, host.masterKeys),

@@ -8,6 +8,7 @@ import { stringify } from 'yaml'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { operator } from './audit.ts'
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
+import { brokerSettingsOf } from '../cluster-file/security.ts'
 import { GatheringHost } from '../ssh/gathering-host.ts'
 import { connect, LoginRefused, type StreamingHost } from '../ssh/host.ts'
 import { endingAtOnce } from '../operator/interruption.ts'
@@ -45,7 +46,7 @@ export function clusterSettings(
   return {
     cluster: inventory.cluster,
     nodes: inventory.nodes,
-    brokerSettings: file.broker.settings,
+    brokerSettings: brokerSettingsOf(file),
     processes,
     trust,
     security,

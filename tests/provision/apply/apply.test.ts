@@ -12,6 +12,7 @@ import { differencesOf } from '../../../provision/apply/look.ts'
 import { BROKER_UNIT, CONFIG_FILES, QUORUM_UNIT, USER } from '../../../provision/commands/host-layout.ts'
 import { NEEDRESTART_FILE } from '../../../provision/steps/needrestart.ts'
 import { TMPFILES_FILE, UDEV_FILE } from '../../../provision/steps/kernel.ts'
+import { AWS_LOGIN_FILES } from '../../../provision/steps/key-services.ts'
 import { ROTATION_TIMER } from '../../../provision/steps/settings.ts'
 import { same, type MachineInMemory } from '../../support/machine-in-memory.ts'
 import { ProvisioningTrial, provisioned, type Wanted } from '../../support/provisioning-trial.ts'
@@ -32,7 +33,13 @@ test('the footprint names every path that apply writes, so that destroy finds it
   const isNamed = (name: string): boolean =>
     files.some((file) => file === name) ||
     places.some((place) => name === place || name.startsWith(`${place}/`))
-  const unneeded: string[] = [TMPFILES_FILE, UDEV_FILE, NEEDRESTART_FILE, sudoersFile(USER)]
+  const unneeded: string[] = [
+    TMPFILES_FILE,
+    UDEV_FILE,
+    NEEDRESTART_FILE,
+    sudoersFile(USER),
+    ...AWS_LOGIN_FILES,
+  ]
   const { entries } = (await provisioned()).machine(1)
   expect([...entries.keys()].filter((name) => !isNamed(name))).toEqual([])
   expect([...entries.keys()]).toEqual(
