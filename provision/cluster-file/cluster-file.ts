@@ -77,6 +77,8 @@ export interface ClusterNode {
   /** "ssh-ed25519 AAAA…". By default, the keys in ssh.knownHosts. */
   readonly hostKeys?: readonly string[]
   readonly dataDevice?: string
+  /** Several disks, in place of `dataDevice` (commands/data-disks.ts). */
+  readonly dataDevices?: readonly string[]
   /** Whether the data device is encrypted. By default, an empty device is, and a device with data stays as it is. */
   readonly encrypt?: boolean
 }

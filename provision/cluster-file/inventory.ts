@@ -10,7 +10,9 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Ajv } from 'ajv'
 import { decodeText } from '../../common/runtime/text-file.ts'
+import { MAX_DISKS } from '../commands/data-disks.ts'
 import type { ClusterFile } from './cluster-file.ts'
+import { disksProblem } from './disks.ts'
 import { listenersOf, type ListenerLogin } from './listeners.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { sshConfigOf } from '../ssh/ssh-config.ts'
@@ -26,6 +28,8 @@ export interface PlannedNode {
   readonly rack?: string
   /** A separate block device for the records. */
   readonly dataDevice?: string
+  /** Several such devices. `dataDevice` is then the first one, for releases that know only that (commands/data-disks.ts). */
+  readonly dataDevices?: readonly string[]
   /** Whether the data device is encrypted. */
   readonly encrypt?: boolean
 }
@@ -62,6 +66,8 @@ export interface InventoryNode {
   readonly rack?: string
   /** A separate block device for the records. */
   readonly dataDevice?: string
+  /** Several such devices. `dataDevice` is then the first one, for releases that know only that (commands/data-disks.ts). */
+  readonly dataDevices?: readonly string[]
   /** Whether the data device is encrypted. */
   readonly encrypt?: boolean
 }
@@ -99,6 +105,7 @@ const validate = new Ajv({ allErrors: true }).compile<Inventory>({
           hostKeys: { type: 'array', items: text },
           rack: text,
           dataDevice: text,
+          dataDevices: { type: 'array', minItems: 1, maxItems: MAX_DISKS, items: text },
           encrypt: { type: 'boolean' },
         },
       },
@@ -136,7 +143,14 @@ export function inventoryFromClusterFile(file: ClusterFile): Inventory | undefin
       }
     }),
   }
-  return withListeners(inventory, file)
+  return withListeners(withFirstDevices(inventory), file)
+}
+
+function withFirstDevices(inventory: Inventory): Inventory {
+  const nodes = inventory.nodes.map((node) =>
+    node.dataDevices === undefined ? node : { ...node, dataDevice: node.dataDevices[0]! },
+  )
+  return { ...inventory, nodes }
 }
 
 /** Adds to each node the further listeners that cluster.yaml describes. */
@@ -223,7 +237,7 @@ function outputIn(outputs: unknown, name: string): unknown {
 
 function checked(value: unknown, source: string): Inventory {
   const given = withoutNulls(value)
-  if (validate(given)) return uniqueIds(given, source)
+  if (validate(given)) return withFirstDevices(rightDisks(uniqueIds(given, source), source))
   const problems = (validate.errors ?? []).map(
     ({ instancePath, message, params }) =>
       `${instancePath === '' ? 'the inventory' : instancePath.slice(1).replaceAll('/', '.')} ${message}` +
@@ -237,6 +251,14 @@ function uniqueIds(inventory: Inventory, source: string): Inventory {
   const twice = ids.find((id, index) => ids.indexOf(id) !== index)
   if (twice !== undefined)
     throw new Error(`${source}: node id ${twice} is used twice; node ids must be unique`)
+  return inventory
+}
+
+function rightDisks(inventory: Inventory, source: string): Inventory {
+  for (const { id, dataDevice, dataDevices } of inventory.nodes) {
+    const problem = disksProblem({ dataDevices, ...(dataDevice !== dataDevices?.[0] && { dataDevice }) })
+    if (problem !== undefined) throw new Error(`${source}: dataDevices of node ${id}: ${problem}`)
+  }
   return inventory
 }
 

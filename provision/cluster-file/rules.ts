@@ -8,9 +8,11 @@ import { InvalidValueError, parseNewValue } from '../../broker/config/key-row.ts
 import { rowOfSetting } from '../../broker/config/listener-keys.ts'
 import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { whyWithoutEffect } from '../../broker/config/other-keys.ts'
+import { disksOf } from '../commands/data-disks.ts'
 import { USER } from '../commands/host-layout.ts'
 import { cidrProblem, isAnywhere } from './cidr.ts'
 import type { Checked } from './cluster-file.ts'
+import { disksProblem, ONE_VOLUME_ON_AWS } from './disks.ts'
 import { checkListeners } from './listeners.ts'
 import { processesProblem } from './processes.ts'
 import { checkSecurity, securityProblem } from './security.ts'
@@ -72,12 +74,15 @@ function checkAddresses({ nodes, aws, ssh, kafkaUser }: Checked, report: Report)
     if (aws === undefined && node.address === undefined) {
       report(path, 'the node has no address; give its IP address, or an aws section to have machines made')
     }
-    if (aws === undefined && node.encrypt === true && node.dataDevice === undefined) {
+    if (aws === undefined && node.encrypt === true && disksOf(node).length === 0) {
       report([...path, 'encrypt'], 'only a dataDevice can be encrypted, and the node has none')
     }
+    const ofDisks = aws === undefined ? disksProblem(node) : undefined
+    if (ofDisks !== undefined) report([...path, 'dataDevices'], ofDisks)
     const ownOnAws = aws?.subnetIds === undefined ? ['id'] : ['id', 'address']
     for (const field of aws === undefined ? [] : Object.keys(node).filter((key) => !ownOnAws.includes(key))) {
-      report([...path, field], 'with an aws section the stack decides this; leave it out')
+      const why = 'with an aws section the stack decides this; leave it out'
+      report([...path, field], field === 'dataDevices' ? ONE_VOLUME_ON_AWS : why)
     }
     if ((aws === undefined || ownOnAws.includes('address')) && !isAddress(node.address)) {
       report([...path, 'address'], `${node.address} is not an IP address, on which the quorum can listen`)

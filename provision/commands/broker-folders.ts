@@ -4,10 +4,10 @@ import { LOG_FOLDER, USER } from './host-layout.ts'
 import { asUser, script, type Command } from './shell.ts'
 
 /** Prints each such folder, and the folders in it: "broker.1002", "broker.1002/orders-0". */
-export function lookAtBrokerFolders(): Command {
+export function lookAtBrokerFolders(logFolder = LOG_FOLDER): Command {
   return asUser(
     USER,
-    script(`cd "$1"; find . -mindepth 1 -maxdepth 2 -type d -path './broker.*' -printf '%P\\n'`, LOG_FOLDER),
+    script(`cd "$1"; find . -mindepth 1 -maxdepth 2 -type d -path './broker.*' -printf '%P\\n'`, logFolder),
   )
 }
 

@@ -1,5 +1,6 @@
 /** Prepares the block device that holds the logs: creates its file system once, and mounts it at every boot. */
 import { REFUSE_LINK, type Access } from './files.ts'
+import { LOG_FOLDER } from './host-layout.ts'
 import { asRoot, script, type Command } from './shell.ts'
 
 export const FSTAB = '/etc/fstab'
@@ -23,6 +24,8 @@ export interface FoundDevice {
   readonly atBoot: { readonly source: string; readonly options: readonly string[] } | undefined
   /** The name of one file in the folder while nothing is mounted on it. A mount would hide it. */
   readonly hidden: string | undefined
+  /** The folder of another data disk on which fstab mounts this file system. */
+  readonly elsewhere?: string
 }
 
 /** Prints "key value" lines. Exit code 2 of blkid means that it recognizes nothing on the device. */
@@ -34,7 +37,10 @@ echo "device $real"
 probe() { blkid -p -s "$1" -o value "$real" || { code=$?; [ $code = 2 ] || exit $code; }; }
 type=$(probe TYPE); if [ -z "$type" ] && [ -n "$(probe PTTYPE)" ]; then type=partitions; fi
 echo "fileSystem $type"
-echo "uuid $(probe UUID)"
+uuid=$(probe UUID); echo "uuid $uuid"
+if [ -f "$3" ]; then
+  awk -v source="UUID=$uuid" -v own="$2" '$1 == source && $2 != own && $2 ~ "^${LOG_FOLDER}[0-9]*$" { print "elsewhere", $2 }' "$3"
+fi
 source=$(findmnt -nro SOURCE --mountpoint "$2" || true)
 echo "mounted $(readlink -e "$source" || echo "$source")"
 if [ -z "$source" ] && [ -d "$2" ]; then echo "hidden $(ls -A "$2" | head -n 1)"; fi
@@ -66,6 +72,7 @@ export function parseDevice(stdout: string): FoundDevice {
     atBoot:
       source === undefined || source === '' ? undefined : { source, options: (options ?? '').split(',') },
     hidden: values.get('hidden'),
+    ...(values.has('elsewhere') && { elsewhere: values.get('elsewhere')! }),
   }
 }
 
@@ -125,6 +132,11 @@ chown "$2" "$1"; chmod "$3" "$1"`,
       table,
     ),
   )
+}
+
+/** Removes a folder on which nothing is mounted, if it is empty. */
+export function removeMountPoint(folder: string): Command {
+  return asRoot(script('if [ -d "$1" ]; then rmdir --ignore-fail-on-non-empty "$1"; fi', folder))
 }
 
 export function unmount(folder: string): Command {

@@ -9,13 +9,15 @@
  */
 import { LABEL, MAKE_FILE_SYSTEM, REFUSE_UNLESS_BLANK, REPLACE_TABLE, parseValues } from './device.ts'
 import type { Access } from './files.ts'
+import { LOG_FOLDER } from './host-layout.ts'
 import { asRoot, script, type Command } from './shell.ts'
 
-/** The name of the open volume. It has no hyphen, which systemd would escape in the names of units. */
+/** The name of the first disk's open volume. It has no hyphen, which systemd would escape in the names of units. */
 export const MAPPING = 'brokerkit_logs'
 export const MAPPED_DEVICE = `/dev/mapper/${MAPPING}`
 export const UNLOCK_UNIT = `systemd-cryptsetup@${MAPPING}.service`
 export const CRYPTTAB = '/etc/crypttab'
+/** Opens all volumes of the host. */
 export const KEY_FILE = `/etc/cryptsetup-keys.d/${MAPPING}.key`
 export const KEY_ACCESS = { owner: 'root:root', mode: '0400' } as const
 /** Eight groups of eight hexadecimal digits, with hyphens between them. */
@@ -40,14 +42,25 @@ export interface FoundEncryption {
   readonly volume: { readonly uuid: string; readonly isEmpty: boolean } | undefined
   /** Undefined if the host has no key file. */
   readonly key: (Access & { readonly fits: boolean }) | undefined
-  /** The real device behind MAPPED_DEVICE, if that is this device's volume. */
+  /** The real device behind the mapping, if that is this device's volume. */
   readonly opened: string | undefined
-  /** The line of MAPPING in crypttab. */
+  /** The line of the mapping in crypttab. */
   readonly atBoot: string | undefined
+  /** The folder of another data disk for which crypttab opens this volume. */
+  readonly elsewhere?: string
 }
 
-/** A shell condition: the mapping exists, and lies on the device $1. */
-const IS_OPEN = `mapped=$(readlink -e ${MAPPED_DEVICE}) && [ -e "/sys/class/block/\${mapped##*/}/slaves/$(basename "$(readlink -e "$1")")" ]`
+/** The name of the open volume of a log folder. */
+export function mappingOf(folder: string): string {
+  return MAPPING + folder.slice(LOG_FOLDER.length)
+}
+
+export function mappedDeviceOf(folder: string): string {
+  return `/dev/mapper/${mappingOf(folder)}`
+}
+
+/** A shell condition: the mapping $mapping exists, and lies on the device $1. */
+const IS_OPEN = `mapped=$(readlink -e "/dev/mapper/$mapping") && [ -e "/sys/class/block/\${mapped##*/}/slaves/$(basename "$(readlink -e "$1")")" ]`
 /** Defines `probe TAG`, which prints what blkid reads from the LUKS header of the device $1. */
 const PROBE = `device=$1; probe() { blkid -p -n crypto_LUKS -s "$1" -o value "$device" || [ $? = 2 ]; }`
 /** The command of a killed run may still be at work on the host. */
@@ -60,32 +73,42 @@ const READ_RECOVERY_KEY = `key=$(cat)
 if [ \${#key} != ${RECOVERY_KEY_CHARS} ]; then echo "the recovery key did not arrive whole: it must have ${RECOVERY_KEY_CHARS} characters" >&2; exit 1; fi
 with_key() { printf %s "$key" | cryptsetup --batch-mode --key-file - "$@"; }`
 const CLOSE_NEW = `if [ -e /dev/mapper/${NEW_MAPPING} ]; then cryptsetup close ${NEW_MAPPING}; fi`
-/** The unit does not close a volume that somebody has opened by hand. */
-const CLOSE = `if systemctl is-active --quiet ${UNLOCK_UNIT}; then systemctl stop ${UNLOCK_UNIT}; fi
-if [ -e ${MAPPED_DEVICE} ]; then cryptsetup close ${MAPPING}; fi`
+/** Closes $mapping. The unit does not close a volume that somebody has opened by hand. */
+const CLOSE = `unit=systemd-cryptsetup@$mapping.service
+if systemctl is-active --quiet "$unit"; then systemctl stop "$unit"; fi
+if [ -e "/dev/mapper/$mapping" ]; then cryptsetup close "$mapping"; fi`
 const REFUSE_OTHER_VOLUME = `if [ "$(probe UUID)" != "$2" ]; then echo "$1 is not the volume $2" >&2; exit 1; fi`
 
 /** Prints "key value" lines. It changes nothing, and also works without the device or without cryptsetup. */
-export function lookAtEncryption(device = '', keyFile = KEY_FILE, table = CRYPTTAB): Command {
+export function lookAtEncryption(
+  device = '',
+  keyFile = KEY_FILE,
+  table = CRYPTTAB,
+  mapping = MAPPING,
+): Command {
   return asRoot(
     script(
       `# look at the volume's encryption
-${PROBE}
+${PROBE}; mapping=$4
 lacks=
 command -v cryptsetup > /dev/null || lacks=cryptsetup
 [ -x /lib/systemd/system-generators/systemd-cryptsetup-generator ] || lacks="$lacks systemd-cryptsetup"
 [ -c /dev/mapper/control ] && { [ -d /sys/module/dm_crypt ] || modprobe --dry-run --quiet dm-crypt; } || lacks="$lacks dm-crypt"
 echo "lacks $lacks"
 if [ -f "$2" ]; then stat -c 'key %U:%G 0%a' "$2"; fi
-if [ -f "$3" ]; then awk '$1 == "${MAPPING}" { print "atBoot", $1, $2, $3, $4 }' "$3"; fi
+if [ -f "$3" ]; then awk -v own="$mapping" '$1 == own { print "atBoot", $1, $2, $3, $4 }' "$3"; fi
 [ -b "$1" ] || exit 0
 label=$(probe LABEL); uuid=$(probe UUID)
 case $label in ${LABEL} | ${EMPTY_LABEL}) echo "label $label"; echo "uuid $uuid" ;; *) exit 0 ;; esac
+if [ -f "$3" ]; then
+  awk -v source="UUID=$uuid" -v own="$mapping" '$2 == source && $1 != own && $1 ~ /^${MAPPING}[0-9]*$/ { print "elsewhere", $1 }' "$3"
+fi
 if cryptsetup open --test-passphrase --key-slot ${HOST_SLOT} --key-file "$2" "$1" 2> /dev/null; then echo "keyFits yes"; fi
 if ${IS_OPEN}; then echo "opened $mapped"; fi`,
       device,
       keyFile,
       table,
+      mapping,
     ),
   )
 }
@@ -100,6 +123,7 @@ export function parseEncryption(stdout: string): FoundEncryption {
     key: owner === undefined || mode === undefined ? undefined : { owner, mode, fits: values.has('keyFits') },
     opened: values.get('opened'),
     atBoot: values.get('atBoot'),
+    ...(values.has('elsewhere') && { elsewhere: values.get('elsewhere')!.replace(MAPPING, LOG_FOLDER) }),
   }
 }
 
@@ -185,20 +209,21 @@ with_key luksAddKey ${QUICK_HASH} --key-slot ${HOST_SLOT} "$1" "$2"`,
   )
 }
 
-export function crypttabLine(uuid: string): string {
-  return `${MAPPING} UUID=${uuid} ${KEY_FILE} ${BOOT_OPTIONS}`
+export function crypttabLine(uuid: string, mapping = MAPPING): string {
+  return `${mapping} UUID=${uuid} ${KEY_FILE} ${BOOT_OPTIONS}`
 }
 
 /** Makes crypttab name this volume, or none. The lines of other volumes stay. */
-export function openAtBoot(uuid: string | undefined, table = CRYPTTAB): Command {
+export function openAtBoot(uuid: string | undefined, table = CRYPTTAB, mapping = MAPPING): Command {
   return asRoot(
     script(
       `new=$(mktemp "$2.XXXXXX")
-if [ -f "$2" ]; then awk '$1 != "${MAPPING}"' "$2" > "$new"; fi
+if [ -f "$2" ]; then awk -v own="$3" '$1 != own' "$2" > "$new"; fi
 if [ -n "$1" ]; then echo "$1" >> "$new"; fi
 ${REPLACE_TABLE}`,
-      uuid === undefined ? '' : crypttabLine(uuid),
+      uuid === undefined ? '' : crypttabLine(uuid, mapping),
       table,
+      mapping,
     ),
   )
 }
@@ -207,23 +232,25 @@ ${REPLACE_TABLE}`,
  * Opens the volume with the unit that a boot uses, so that a fault shows now. The mapping of a former volume is closed first.
  * The unit finds the volume by its UUID, and a snapshot has the same one.
  */
-export function openVolume(device: string): Command {
+export function openVolume(device: string, mapping = MAPPING): Command {
   return asRoot(
     script(
       `# open the encrypted volume
+mapping=$2
 ${CLOSE}
-udevadm trigger --settle "$1"; systemctl daemon-reload; systemctl start ${UNLOCK_UNIT}
+udevadm trigger --settle "$1"; systemctl daemon-reload; systemctl start "$unit"
 if ${IS_OPEN}; then exit 0; fi
 ${CLOSE}
 echo "another device has the UUID of $1. Find it with lsblk --fs, detach it, and run this again" >&2; exit 1`,
       device,
+      mapping,
     ),
   )
 }
 
 /** Unmount the volume first. */
-export function closeVolume(): Command {
-  return asRoot(script(CLOSE))
+export function closeVolume(mapping = MAPPING): Command {
+  return asRoot(script(`mapping=$1\n${CLOSE}`, mapping))
 }
 
 /** Destroys the keys in a closed volume, so that nobody can read it again. The device is blank afterwards. */

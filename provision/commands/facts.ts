@@ -47,9 +47,13 @@ const RESOLVER_PATIENCE_SECONDS = 10
 
 /**
  * If `dataFolder` does not exist yet, the disk of its nearest existing parent is measured. `names` are host names to
- * resolve, all at once.
+ * resolve, all at once. `further` are the folders of the other data disks.
  */
-export function askFacts(dataFolder: string, names: readonly string[] = []): Command {
+export function askFacts(
+  dataFolder: string,
+  names: readonly string[] = [],
+  further: readonly string[] = [],
+): Command {
   return asRoot(
     script(
       `. /etc/os-release; echo "os \${ID:-unknown} \${VERSION_ID:-}"
@@ -58,11 +62,13 @@ echo "cores $(nproc)"
 echo "memoryKiB $(sed -n 's/^MemTotal: *\\([0-9]*\\) kB$/\\1/p' /proc/meminfo)"
 folder=$1; while [ ! -d "$folder" ]; do folder=$(dirname "$folder"); done
 echo "diskKiB $(df -Pk "$folder" | sed 1d | tr -s ' ' | cut -d' ' -f2,4)"
-if [ -e "$1/meta.properties" ]; then echo "served yes"; fi
-for folder in "$1"/broker.*; do
-  for partition in "$folder"/*-[0-9]*/; do
-    case "$partition" in *-delete/ | *-stray/) continue ;; esac
-    if [ -d "$partition" ] && [ -e "$folder/meta.properties" ]; then echo "brokerFolder \${folder##*/}"; break; fi
+for logs in "$1" $3; do
+  if [ -e "$logs/meta.properties" ]; then echo "served yes"; fi
+  for folder in "$logs"/broker.*; do
+    for partition in "$folder"/*-[0-9]*/; do
+      case "$partition" in *-delete/ | *-stray/) continue ;; esac
+      if [ -d "$partition" ] && [ -e "$folder/meta.properties" ]; then echo "brokerFolder \${folder##*/}"; break; fi
+    done
   done
 done
 echo "glibc $(getconf GNU_LIBC_VERSION 2>/dev/null || true)"
@@ -75,13 +81,14 @@ ss -Hltnp | while read -r _ _ _ local _ users; do
   if [ -n "$pid" ] && [ ! -e "/proc/$pid" ]; then continue; fi
   echo "listener \${local##*:} \${pid:--} \${unit:--} \${name:--}"
 done
-patience=$2; shift 2
+patience=$2; shift 3
 for name in "$@"; do
   echo "name $name $(timeout "$patience" getent ahosts "$name" | cut -d' ' -f1 | sort -u | tr '\\n' ' ')" &
 done
 wait`,
       dataFolder,
       String(RESOLVER_PATIENCE_SECONDS),
+      further.join(' '),
       ...names,
     ),
   )
@@ -106,7 +113,9 @@ export function parseFacts(stdout: string): Facts {
     diskMiB: diskMiB ?? 0,
     freeDiskMiB: freeDiskMiB ?? 0,
     hasServed: value('served') === 'yes',
-    brokerFolders: lines.filter(([name]) => name === 'brokerFolder').map(([, folder]) => folder),
+    brokerFolders: [
+      ...new Set(lines.filter(([name]) => name === 'brokerFolder').map(([, folder]) => folder)),
+    ],
     glibc: glibc?.[1],
     systemd: value('systemd') === '' ? undefined : Number(value('systemd')),
     listeners: lines.filter(([name]) => name === 'listener').map(([, rest]) => parseListener(rest)),

@@ -8,6 +8,7 @@ export const HOME = `${USER_HOME}/kafka`
 export const CONFIG_FOLDER = `${HOME}/config`
 /** A link to Kafka's tools in a release. */
 export const TOOLS_FOLDER = `${HOME}/bin`
+/** The folder of a node's first data disk. data-disks.ts has the others. */
 export const LOG_FOLDER = `${USER_HOME}/logs`
 /** An empty file beside the records of a secure cluster. It outlives the settings, which `destroy` removes. */
 export const SECURE_MARK = `${LOG_FOLDER}/secure-cluster`

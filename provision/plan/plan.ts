@@ -10,6 +10,7 @@ import { isMap, parseDocument } from 'yaml'
 import { formatProperties, parseProperties } from '../../common/properties/properties-file.ts'
 import { ETCD_SETTINGS } from '../../broker/metadata/drivers/etcd-settings.ts'
 import { sealed } from '../commands/certificates.ts'
+import { disksOf, logFoldersOf, mountUnitOf } from '../commands/data-disks.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'
 import {
   BACKUP_FOLDER,
@@ -18,8 +19,6 @@ import {
   CERTIFICATE_FILES,
   CONFIG_FILES,
   HOME,
-  LOG_FOLDER,
-  MOUNT_UNIT,
   QUORUM_FOLDER,
   QUORUM_UNIT,
   USER,
@@ -96,6 +95,7 @@ export function planNode(
     [BROKER_UNIT]: digest(release.id, templates[BROKER_UNIT], String(brokerMiB)),
   }
   const common = { cluster: settings.cluster, user: USER, home: HOME }
+  const folders = logFoldersOf(node)
   const units = {
     [QUORUM_UNIT]: render(QUORUM_UNIT, templates[QUORUM_UNIT], {
       ...common,
@@ -106,9 +106,9 @@ export function planNode(
     [BROKER_UNIT]: render(BROKER_UNIT, templates[BROKER_UNIT], {
       ...common,
       nodeId: node.id,
-      dataFolder: LOG_FOLDER,
-      mountUnit: MOUNT_UNIT,
-      dataMount: node.dataDevice === undefined ? '/' : LOG_FOLDER,
+      dataFolder: folders,
+      mountUnit: folders.map((folder) => mountUnitOf(folder)),
+      dataMount: disksOf(node).length === 0 ? '/' : folders,
       hidden: [QUORUM_FOLDER, BACKUP_FOLDER, CERTIFICATE_FILES[QUORUM_UNIT]]
         .map((place) => `-${place}`)
         .join(' '),
@@ -183,7 +183,7 @@ export function brokerProperties(node: PlannedNode, settings: ClusterSettings): 
     ['quorum.ssl.client.enable', 'true'],
     ['quorum.ssl.truststore.location', CERTIFICATE_FILES.trust],
     ['quorum.ssl.keystore.location', CERTIFICATE_FILES[BROKER_UNIT]],
-    ['log.dirs', LOG_FOLDER],
+    ['log.dirs', logFoldersOf(node).join()],
     ...(node.rack === undefined ? [] : [['broker.rack', node.rack] as const]),
   ])
   const inSync = count >= 3 ? '2' : '1'

@@ -3,20 +3,31 @@
  * without a field are both errors.
  */
 
-/** `name` is for error messages. A value must be one line, like the settings in a unit file. */
+/**
+ * `name` is for error messages. A value must be one line, like the settings in a unit file. A line whose field has a list is
+ * written once for each item.
+ */
 export function render(
   name: string,
   template: string,
-  values: Readonly<Record<string, string | number>>,
+  values: Readonly<Record<string, string | number | readonly string[]>>,
 ): string {
   const used = new Set<string>()
-  const filled = template.replaceAll(/\{\{(\w+)\}\}/g, (_, field: string) => {
+  const fill = (line: string): string[] => {
+    const [whole, field] = /\{\{(\w+)\}\}/.exec(line) ?? []
+    if (whole === undefined || field === undefined) return [line]
     const value = Object.hasOwn(values, field) ? values[field] : undefined
     if (value === undefined) throw new Error(`${name}: the field {{${field}}} has no value`)
     if (/[\r\n]/.test(String(value))) throw new Error(`${name}: the value of {{${field}}} has a line break`)
     used.add(field)
-    return String(value)
-  })
+    const at = line.indexOf(whole)
+    const rests = fill(line.slice(at + whole.length))
+    return [value].flat().flatMap((item) => rests.map((rest) => `${line.slice(0, at)}${item}${rest}`))
+  }
+  const filled = template
+    .split('\n')
+    .flatMap((line) => fill(line))
+    .join('\n')
   const unused = Object.keys(values).filter((field) => !used.has(field))
   if (unused.length > 0) throw new Error(`${name}: no field for the value ${unused.join(', ')}`)
   const left = /\{\{.*?\}\}/.exec(filled)

@@ -1,15 +1,16 @@
 /**
- * Prepares the data device that the inventory names: encrypts it, creates its file system and mounts it at every boot.
- * Existing data is safe: only an empty device is formatted, and no device is mounted over files.
+ * Prepares each data device that the inventory names: encrypts it, creates its file system and mounts it at every boot.
+ * Existing data is safe: only an empty device is formatted, no device is mounted over files, and none changes its folder.
  */
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { disksOf, NO_DEVICE, placeOfFolder, type DataDisk } from '../commands/data-disks.ts'
 import * as devices from '../commands/device.ts'
 import type { FoundDevice } from '../commands/device.ts'
-import { MAPPED_DEVICE } from '../commands/encryption.ts'
+import { mappedDeviceOf } from '../commands/encryption.ts'
 import { reloadUnits } from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
 import { HostError } from '../ssh/host.ts'
-import { LOG_ACCESS, LOG_FOLDER } from '../commands/host-layout.ts'
+import { LOG_ACCESS } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import {
   ENCRYPTION_PAGE,
@@ -22,32 +23,73 @@ import {
   type DataDevice,
   type DeviceLook,
 } from './encryption.ts'
+import { DISKS_PAGE } from './leaving-disks.ts'
 import { RecoveryKeys } from './recovery-keys.ts'
 
 /** The file system that an empty device gets. */
 const MADE = 'ext4'
 const USABLE = [MADE, 'xfs']
 
-export async function lookAtDevice(
-  node: Node,
-  file: Pick<ClusterFile, 'path' | 'name' | 'aws'>,
-): Promise<DeviceLook> {
-  const { host, inventory } = node
-  const name = inventory.dataDevice
-  if (name === undefined) return { pending: [], remarks: [] }
+type File = Pick<ClusterFile, 'path' | 'name' | 'aws'>
+
+interface SeenDevice extends Required<DataDevice> {
+  readonly found: FoundDevice
+}
+
+export async function lookAtDevice(node: Node, file: File): Promise<DeviceLook> {
+  const seen = await Promise.all(disksOf(node.inventory).map((disk) => see(node, disk)))
+  refuseMixedUp(seen)
+  const looks = await Promise.all(seen.map((device) => lookAtOne(node, device, file)))
+  return {
+    pending: looks.flatMap(({ pending }) => pending),
+    remarks: looks.flatMap(({ remarks }) => remarks),
+  }
+}
+
+async function see(node: Node, disk: DataDisk): Promise<SeenDevice> {
+  const [{ host }, { device: name, folder }] = [node, disk]
   const [{ stdout }, encryption] = await Promise.all([
-    host.run(devices.lookAtDevice(name, LOG_FOLDER)),
-    encryptionOf(node),
+    host.run(devices.lookAtDevice(name, folder)),
+    encryptionOf(node, disk),
   ])
-  const found = devices.parseDevice(stdout)
-  const device = { host, name, encryption }
-  const real = usable(device, found)
+  return { host, name, folder, encryption, found: devices.parseDevice(stdout) }
+}
+
+/** Throws if two names lead to one disk, or if the host knows a disk in another place of the list. */
+function refuseMixedUp(seen: readonly SeenDevice[]): void {
+  for (const { host, name, found } of seen) {
+    const same = seen.find((other) => other.found.device === found.device)!
+    if (found.device === undefined || same.name === name) continue
+    throw new HostError(
+      `${host.name}: ${same.name} and ${name} (dataDevices) are the same disk, ${found.device}. Nothing was changed. Name each disk once.`,
+    )
+  }
+  const moved = seen.flatMap(({ name, folder, found, encryption }) => {
+    const own = found.elsewhere ?? encryption.elsewhere
+    if (own === undefined) return []
+    return [
+      `  ${name} is disk ${placeOfFolder(own)} (${own}), but the list has it in place ${placeOfFolder(folder)}`,
+    ]
+  })
+  if (moved.length === 0) return
+  throw new HostError(
+    [
+      `${seen[0]!.host.name}: each disk must keep its place in dataDevices. Nothing was changed.`,
+      ...moved,
+      `Restore the order, and write ${NO_DEVICE} in the place of a disk that you take away (${DISKS_PAGE}).`,
+    ].join('\n'),
+  )
+}
+
+async function lookAtOne({ inventory }: Node, device: SeenDevice, file: File): Promise<DeviceLook> {
+  const { host, name, folder, encryption, found } = device
+  const real = usable(device)
   // EBS encrypts the volumes on AWS. With LUKS, a new instance and each snapshot would need a file of the control machine.
   const encrypt = inventory.encrypt ?? (file.aws === undefined ? undefined : false)
   const { volume } = encryption
   const keys = new RecoveryKeys(file)
   const encrypted = ({ pending, remarks }: DeviceLook): DeviceLook => {
-    return { pending: [...pending, ...mounting(device, found, MAPPED_DEVICE)], remarks }
+    return { pending: [...pending, ...mounting(device, mappedDeviceOf(folder))], remarks }
   }
   if (volume?.isEmpty === false) return encrypted(await lookAtVolume(device, volume.uuid, keys))
   const isEmpty = found.fileSystem === undefined || volume !== undefined
@@ -61,38 +103,36 @@ export async function lookAtDevice(
   const texts = { before: 'blank', after: MADE, done: `made a file system on ${name}` }
   const format = isEmpty ? [deviceChange(device, texts, devices.makeFileSystem(real))] : []
   return {
-    pending: [...lookForNoVolume(device), ...format, ...mounting(device, found, real)],
+    pending: [...lookForNoVolume(device), ...format, ...mounting(device, real)],
     remarks: encrypt === false ? [] : [notEncrypted(device)],
   }
 }
 
 /** The changes that mount the file system on `source`, now and at every boot. */
-function mounting(device: DataDevice, found: FoundDevice, source: string): Pending[] {
-  const { name } = device
+function mounting(device: SeenDevice, source: string): Pending[] {
+  const { name, folder, found } = device
   const { uuid, atBoot, mounted } = found
   const pending: Pending[] = []
-  const inTable = source === MAPPED_DEVICE ? source : `UUID=${uuid}`
+  const inTable = source === mappedDeviceOf(folder) ? source : `UUID=${uuid}`
   if (atBoot?.source !== inTable || !atBoot.options.includes('nofail')) {
-    const after = `mounted on ${LOG_FOLDER} at boot, by its UUID`
-    const texts = { before: atBootText(found), after, done: `mounts ${name} on ${LOG_FOLDER} at boot` }
-    pending.push(deviceChange(device, texts, devices.mountAtBoot(source, LOG_FOLDER), reloadUnits()))
+    const after = `mounted on ${folder} at boot, by its UUID`
+    const texts = { before: atBootText(device), after, done: `mounts ${name} on ${folder} at boot` }
+    pending.push(deviceChange(device, texts, devices.mountAtBoot(source, folder), reloadUnits()))
   }
   if (mounted === undefined) {
-    const after = `mounted on ${LOG_FOLDER}`
-    const texts = { before: `not ${after}`, after, done: `mounted ${name} on ${LOG_FOLDER}` }
-    pending.push(deviceChange(device, texts, devices.mount(LOG_FOLDER, LOG_ACCESS)))
+    const after = `mounted on ${folder}`
+    const texts = { before: `not ${after}`, after, done: `mounted ${name} on ${folder}` }
+    pending.push(deviceChange(device, texts, devices.mount(folder, LOG_ACCESS)))
   }
   return pending
 }
 
 /** Returns the real device. Throws if brokerkit must not use the device or the folder. */
-function usable(
-  { host, name, encryption }: DataDevice,
-  { device, fileSystem, mounted, hidden }: FoundDevice,
-): string {
+function usable({ host, name, folder, encryption, found }: SeenDevice): string {
+  const { device, fileSystem, mounted, hidden } = found
   if (device === undefined) {
     throw new HostError(
-      `${host.name}: there is no block device ${name} (dataDevice); is the volume attached?`,
+      `${host.name}: there is no block device ${name} (dataDevice); is the volume attached? If it is dead, see ${DISKS_PAGE}`,
     )
   }
   if (fileSystem !== undefined && !USABLE.includes(fileSystem) && encryption.volume === undefined) {
@@ -107,13 +147,13 @@ function usable(
   }
   if (mounted !== undefined && mounted !== (encryption.opened ?? device)) {
     throw new HostError(
-      `${host.name}: ${mounted} is mounted on ${LOG_FOLDER}, not ${name} (dataDevice: ${device}). Set dataDevice to ` +
-        `the one that holds this node's records, or stop the broker and unmount the other.`,
+      `${host.name}: ${mounted} is mounted on ${folder}, not ${name} (dataDevice: ${device}). Set dataDevice to ` +
+        `the one that holds this node's records, or stop the broker and unmount the other (${DISKS_PAGE}).`,
     )
   }
   if (hidden !== undefined) {
     throw new HostError(
-      `${host.name}: ${LOG_FOLDER} has files on the system's disk (${hidden}), and mounting ${name} would hide them. ` +
+      `${host.name}: ${folder} has files on the system's disk (${hidden}), and mounting ${name} would hide them. ` +
         `Stop the broker, move them away (to the volume, if you need these records), and provision again.`,
     )
   }
@@ -128,7 +168,7 @@ function notEncrypted({ host, name, encryption }: DataDevice): string {
   )
 }
 
-function atBootText({ atBoot }: FoundDevice): string {
+function atBootText({ folder, found: { atBoot } }: SeenDevice): string {
   if (atBoot === undefined) return 'not mounted at boot'
-  return `${atBoot.source} mounted on ${LOG_FOLDER} at boot (${atBoot.options.join(',')})`
+  return `${atBoot.source} mounted on ${folder} at boot (${atBoot.options.join(',')})`
 }

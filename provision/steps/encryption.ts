@@ -4,9 +4,11 @@
  */
 import { randomUUID } from 'node:crypto'
 
+import { disksOf, type DataDisk } from '../commands/data-disks.ts'
 import { FORMAT_TIMEOUT_MS } from '../commands/device.ts'
 import * as luks from '../commands/encryption.ts'
 import { CRYPTTAB, KEY_ACCESS, KEY_FILE, type FoundEncryption } from '../commands/encryption.ts'
+import { LOG_FOLDER } from '../commands/host-layout.ts'
 import type { Command } from '../commands/shell.ts'
 import { reloadUnits } from '../commands/units.ts'
 import type { Look, Node } from '../hosts/node.ts'
@@ -25,8 +27,10 @@ const REQUIREMENTS: Readonly<Record<luks.Requirement, string>> = {
 
 export interface DataDevice {
   readonly host: Host
-  /** The node's `dataDevice`. */
+  /** As cluster.yaml names it. */
   readonly name: string
+  /** Where it is mounted. Default: LOG_FOLDER. */
+  readonly folder?: string
   readonly encryption: FoundEncryption
 }
 
@@ -36,8 +40,30 @@ export interface DeviceLook {
   readonly remarks: readonly string[]
 }
 
-export async function encryptionOf({ host, inventory }: Node): Promise<FoundEncryption> {
-  return luks.parseEncryption((await host.run(luks.lookAtEncryption(inventory.dataDevice))).stdout)
+/** Without `disk`, looks at the node's first one. */
+export async function encryptionOf(
+  { host, inventory }: Node,
+  disk: DataDisk | undefined = disksOf(inventory)[0],
+): Promise<FoundEncryption> {
+  const look = luks.lookAtEncryption(
+    disk?.device,
+    KEY_FILE,
+    CRYPTTAB,
+    luks.mappingOf(disk?.folder ?? LOG_FOLDER),
+  )
+  return luks.parseEncryption((await host.run(look)).stdout)
+}
+
+/** Says why the first of a node's encrypted volumes that is not open is locked. Undefined if none is. */
+export async function whyAnyLocked(node: Node): Promise<ReturnType<typeof luks.whyLocked>> {
+  const found = await Promise.all(disksOrFirst(node).map((disk) => encryptionOf(node, disk)))
+  return found.map((one) => luks.whyLocked(one)).find((why) => why !== undefined)
+}
+
+/** A host may have a volume that cluster.yaml no longer names. */
+function disksOrFirst({ inventory }: Node): DataDisk[] {
+  const disks = disksOf(inventory)
+  return disks.length > 0 ? disks : [{ device: '', folder: LOG_FOLDER }]
 }
 
 /** Says what the host needs before it can use LUKS. Undefined if it has everything. */
@@ -128,43 +154,62 @@ export async function lookAtVolume(
 
 /** The changes that open a volume, now and at every boot. */
 function opening(device: DataDevice, uuid: string): Pending[] {
-  const { host, name } = device
+  const { host, name, folder = LOG_FOLDER } = device
+  const mapping = luks.mappingOf(folder)
   const { key, atBoot, opened } = device.encryption
   const pending = key === undefined ? [] : accessOf(host, 'file', KEY_FILE, key, KEY_ACCESS)
-  if (atBoot !== luks.crypttabLine(uuid)) {
+  if (atBoot !== luks.crypttabLine(uuid, mapping)) {
     const before = atBoot ?? 'not opened at boot'
     const texts = { before, after: `opened at boot with ${KEY_FILE}`, done: `opens ${name} at boot` }
-    pending.push(deviceChange(device, texts, luks.openAtBoot(uuid), reloadUnits()))
+    pending.push(deviceChange(device, texts, luks.openAtBoot(uuid, CRYPTTAB, mapping), reloadUnits()))
   }
   if (opened === undefined) {
-    const texts = { before: 'closed', after: `open as ${luks.MAPPED_DEVICE}`, done: `opened ${name}` }
-    pending.push(deviceChange(device, texts, luks.openVolume(name)))
+    const texts = {
+      before: 'closed',
+      after: `open as ${luks.mappedDeviceOf(folder)}`,
+      done: `opened ${name}`,
+    }
+    pending.push(deviceChange(device, texts, luks.openVolume(name, mapping)))
   }
   return pending
 }
 
 /** Removes a former volume from crypttab, and erases a volume that is empty. With `withRecords`, also the host's own volume. */
 export function lookForNoVolume(device: DataDevice, withRecords = false): Pending[] {
-  const { name, encryption } = device
+  const { name, encryption, folder = LOG_FOLDER } = device
+  const mapping = luks.mappingOf(folder)
   const { volume, atBoot } = encryption
   const pending: Pending[] = []
   if (volume !== undefined && (volume.isEmpty || (withRecords && luks.isHostsVolume(encryption)))) {
     const texts = { before: 'encrypted', after: 'erased', done: `erased ${name}` }
-    pending.push(deviceChange(device, texts, luks.closeVolume(), luks.eraseVolume(name, volume.uuid)))
+    pending.push(deviceChange(device, texts, luks.closeVolume(mapping), luks.eraseVolume(name, volume.uuid)))
   }
   // The line goes last, because it shows the next run which volume is the host's.
   if (atBoot !== undefined) {
-    const done = `removed ${luks.MAPPING} from ${CRYPTTAB}`
+    const done = `removed ${mapping} from ${CRYPTTAB}`
     const texts = { before: 'opened at boot', after: 'not opened at boot', done }
-    pending.push(deviceChange(device, texts, luks.closeVolume(), luks.openAtBoot(undefined), reloadUnits()))
+    pending.push(
+      deviceChange(
+        device,
+        texts,
+        luks.closeVolume(mapping),
+        luks.openAtBoot(undefined, CRYPTTAB, mapping),
+        reloadUnits(),
+      ),
+    )
   }
   return pending
 }
 
-/** The changes that erase a node's encrypted volume and its key. Unmount the volume before them. */
+/** The changes that erase a node's encrypted volumes and their key. Unmount the volumes before them. */
 export async function lookForErasure(node: Node): Look {
-  const { host, inventory } = node
-  const [encryption, keyFile] = await Promise.all([encryptionOf(node), lookForNoFile(host, KEY_FILE)])
-  const name = inventory.dataDevice ?? luks.MAPPED_DEVICE
-  return [...lookForNoVolume({ host, name, encryption }, true), ...keyFile]
+  const { host } = node
+  const volumes = disksOrFirst(node).map(async (disk) => {
+    const name = disk.device || luks.MAPPED_DEVICE
+    return lookForNoVolume(
+      { host, name, folder: disk.folder, encryption: await encryptionOf(node, disk) },
+      true,
+    )
+  })
+  return (await Promise.all([...volumes, lookForNoFile(host, KEY_FILE)])).flat()
 }

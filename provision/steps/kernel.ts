@@ -3,8 +3,10 @@
  * somebody else has set it. A change takes effect at once, and a file repeats it at every boot. `restoreKernel`
  * (commands/kernel.ts) undoes both.
  */
+import { disksOf } from '../commands/data-disks.ts'
 import * as commands from '../commands/kernel.ts'
 import type { KernelValue } from '../commands/kernel.ts'
+import type { Command } from '../commands/shell.ts'
 import type { Pending } from '../plan/difference.ts'
 import type { Host } from '../ssh/host.ts'
 import { lookAtFile, lookForNoFile } from './files.ts'
@@ -80,13 +82,20 @@ export interface KernelLook {
 }
 
 export async function lookAtKernel({ host, inventory }: Node): Promise<KernelLook> {
-  const { dataDevice } = inventory
+  const [first, ...further] = disksOf(inventory).map(({ device }) => device)
   const paths = SETTINGS.map(({ path }) => path)
-  const { stdout } = await host.run(commands.lookAtKernel(paths, KERNEL_FILES, dataDevice))
-  const found = commands.parseKernel(stdout)
-  const ofDevice = commands.readAheadPath(found)
-  const isDisk = dataDevice !== undefined && ofDevice !== undefined
-  const settings = isDisk ? [...SETTINGS, readAhead(dataDevice, ofDevice)] : SETTINGS
+  const ask = async (look: Command): Promise<commands.FoundKernel> =>
+    commands.parseKernel((await host.run(look)).stdout)
+  const answers = await Promise.all([
+    ask(commands.lookAtKernel(paths, KERNEL_FILES, first)),
+    ...further.map((device) => ask(commands.lookAtKernel([], [], device))),
+  ])
+  const found = { ...answers[0], values: new Map(answers.flatMap(({ values }) => [...values])) }
+  const ofDisks = [first, ...further].flatMap((device, index) => {
+    const path = commands.readAheadPath(answers[index]!)
+    return device === undefined || path === undefined ? [] : [readAhead(device, path)]
+  })
+  const settings = [...SETTINGS, ...ofDisks]
   const wrong = settings.flatMap((setting): Wrong[] => {
     const value = found.values.get(setting.path)
     return value === undefined || setting.satisfies(value.value) ? [] : [{ setting, ...value }]

@@ -16,6 +16,7 @@ import { lookAtRelease, packRelease, parseRelease } from '../commands/release.ts
 import type { Output } from '../ssh/host.ts'
 import { keptHost, lacksSecurity, usedBy } from './kept-host.ts'
 import { SIGN_OF_TOPIC_KEYS } from './kept-topic-keys.ts'
+import { refuseOtherDisks } from './kept-disks.ts'
 import { releaseHas } from './files.ts'
 import { HOME, USER } from '../commands/host-layout.ts'
 import { planFromTexts, plannedMode, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
@@ -76,12 +77,17 @@ export async function namedRelease(
         options.report(
           `release ${id} is too old to say which settings and units it needs, so they stay unchanged. To change settings, use set. To change everything, use upgrade`,
         )
-        return Promise.all(those.map((node) => keptPlan(node, settings, id)))
       }
-      return those.map(({ inventory }) => {
-        const texts = answer[settings.nodes.findIndex((node) => node.id === inventory.id)]!
-        return planFromTexts(inventory, texts, settings.trust)
-      })
+      const plans = await Promise.all(
+        those.map(async (node) => {
+          if (answer === undefined) return keptPlan(node, settings, id)
+          const { inventory } = node
+          const texts = answer[settings.nodes.findIndex((one) => one.id === inventory.id)]!
+          return planFromTexts(inventory, texts, settings.trust)
+        }),
+      )
+      refuseOtherDisks(id, plans)
+      return plans
     },
   }
 }

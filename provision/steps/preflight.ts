@@ -5,6 +5,7 @@
 import { metricsPortOf } from '../cluster-file/listeners.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
+import { disksOf } from '../commands/data-disks.ts'
 import { askFacts, askTime, parseFacts, type Facts } from '../commands/facts.ts'
 import type { AcceptedFinding } from '../cluster-file/cluster-file.ts'
 import type { Host } from '../ssh/host.ts'
@@ -12,6 +13,7 @@ import { BROKER_UNIT, LOG_FOLDER, PORTS, QUORUM_UNIT } from '../commands/host-la
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import type { Architecture } from '../commands/facts.ts'
 import { reserveBytes } from '../plan/reserve-bytes.ts'
+import { diskState } from './leaving-disks.ts'
 import type { Node } from '../hosts/node.ts'
 
 export type ShortcomingKind = AcceptedFinding | 'architecture' | 'glibc' | 'systemd' | 'ports'
@@ -22,7 +24,12 @@ export interface Shortcoming {
 }
 
 /** A host's facts, and its clock compared with the clock of this machine. */
-export interface Surveyed extends Facts, ClockOffset {}
+export interface Surveyed extends Facts, ClockOffset, NewDisks {}
+
+interface NewDisks {
+  /** The data disks after the first that no broker has used yet. */
+  readonly newDisks?: readonly { readonly device: string; readonly sizeMiB: number }[]
+}
 
 export interface ClockOffset {
   /** The host's clock minus the clock of this machine. */
@@ -65,17 +72,31 @@ const CLOCK_PROBES = 3
 /** If the possible error is below this, the clock is not read again. */
 const CLOCK_ERROR_MS = 100
 
-export async function survey({ host }: Node, { names }: Pick<Wanted, 'names'>): Promise<Surveyed> {
+export async function survey(node: Node, { names }: Pick<Wanted, 'names'>): Promise<Surveyed> {
+  const { host, inventory } = node
+  const further = disksOf(inventory).slice(1)
   const hostNames = names.map(({ hostName }) => hostName)
-  const [{ stdout }, clock] = await Promise.all([
-    host.run(askFacts(LOG_FOLDER, hostNames)),
+  const [{ stdout }, clock, ...disks] = await Promise.all([
+    host.run(
+      askFacts(
+        LOG_FOLDER,
+        hostNames,
+        further.map(({ folder }) => folder),
+      ),
+    ),
     clockOffset(host),
+    ...further.map(({ folder, device }) => diskState(node, folder, device)),
   ])
-  return { ...parseFacts(stdout), ...clock }
+  const newDisks = disks.flatMap(({ hasServed, deviceBytes }, index) =>
+    hasServed || deviceBytes === undefined
+      ? []
+      : [{ device: further[index]!.device, sizeMiB: Math.floor(deviceBytes / MIB) }],
+  )
+  return { ...parseFacts(stdout), ...clock, ...(newDisks.length > 0 && { newDisks }) }
 }
 
 /** Returns the problems of one host. */
-export function findings(facts: Facts, wanted: Wanted): Shortcoming[] {
+export function findings(facts: Facts & NewDisks, wanted: Wanted): Shortcoming[] {
   const found: Shortcoming[] = []
   const report = (kind: ShortcomingKind, text: string): void => void found.push({ kind, text })
   if (!SYSTEMS.includes(facts.os))
@@ -91,13 +112,17 @@ export function findings(facts: Facts, wanted: Wanted): Shortcoming[] {
     )
   }
   // A node that already has records may have a fuller disk. `doctor` watches it.
-  const reserveMiB = Math.ceil(reserveBytes(Object.entries(wanted.settings ?? {}), facts.diskMiB * MIB) / MIB)
-  const leastMiB = Math.max(FREE_DISK_MIB, reserveMiB + FREE_FOR_RECORDS_MIB)
+  const { reserveMiB, leastMiB } = roomNeeded(facts.diskMiB, wanted)
   if (!facts.hasServed && facts.freeDiskMiB < leastMiB) {
     report(
       'disk',
       `has ${facts.freeDiskMiB} MiB free for ${LOG_FOLDER}; at least ${leastMiB} are needed, and the broker keeps ${reserveMiB} of them free`,
     )
+  }
+  for (const { device, sizeMiB } of facts.newDisks ?? []) {
+    const needed = roomNeeded(sizeMiB, wanted).leastMiB
+    if (sizeMiB < needed)
+      report('disk', `has only ${sizeMiB} MiB on ${device} (dataDevices); at least ${needed} are needed`)
   }
   if (facts.glibc === undefined || isOlder(facts.glibc, GLIBC)) {
     report(
@@ -112,6 +137,11 @@ export function findings(facts: Facts, wanted: Wanted): Shortcoming[] {
     )
   }
   return [...found, ...portFindings(facts, wanted), ...nameFindings(facts, wanted.names)]
+}
+
+function roomNeeded(diskMiB: number, { settings = {} }: Wanted): Record<'reserveMiB' | 'leastMiB', number> {
+  const reserveMiB = Math.ceil(reserveBytes(Object.entries(settings), diskMiB * MIB) / MIB)
+  return { reserveMiB, leastMiB: Math.max(FREE_DISK_MIB, reserveMiB + FREE_FOR_RECORDS_MIB) }
 }
 
 /** Reports a node that listens on a public address. That matters while clients need no login. */

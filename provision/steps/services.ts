@@ -16,6 +16,7 @@ import {
   type ClusterView,
 } from '../cluster/cluster-view.ts'
 import type { OwnAddresses } from '../commands/addresses.ts'
+import { logFoldersOf } from '../commands/data-disks.ts'
 import { lookAt, parseLook } from '../commands/files.ts'
 import * as commands from '../commands/units.ts'
 import type { UnitState } from '../commands/units.ts'
@@ -23,7 +24,6 @@ import { listenAddress } from '../plan/node-addresses.ts'
 import {
   BROKER_UNIT,
   CONFIG_FILES,
-  LOG_FOLDER,
   OUTPUT_FILES,
   QUORUM_FOLDER,
   QUORUM_UNIT,
@@ -196,8 +196,19 @@ export function refuseLostMembers(
 }
 
 /** True if the host's broker has been in a cluster. All members of the quorum were there then. */
-export async function hasLogs({ host }: Node): Promise<boolean> {
-  return parseLook((await host.run(lookAt(`${LOG_FOLDER}/meta.properties`))).stdout) !== undefined
+export async function hasLogs(node: Node): Promise<boolean> {
+  return (await usedFolders(node)).includes(true)
+}
+
+/** True if a broker has used every data disk of the host, so that none was replaced by an empty one. */
+export async function hasAllLogs(node: Node): Promise<boolean> {
+  return !(await usedFolders(node)).includes(false)
+}
+
+function usedFolders({ host, inventory }: Node): Promise<boolean[]> {
+  const isUsed = async (folder: string): Promise<boolean> =>
+    parseLook((await host.run(lookAt(`${folder}/meta.properties`))).stdout) !== undefined
+  return Promise.all(logFoldersOf(inventory).map((folder) => isUsed(folder)))
 }
 
 /** True if the node's quorum member has usable data. */

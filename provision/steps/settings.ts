@@ -3,6 +3,7 @@
  * cannot change its own.
  */
 import { AUDIT_ACCESS, AUDIT_FOLDER, AUDIT_LOG } from '../commands/audit.ts'
+import { logFoldersOf } from '../commands/data-disks.ts'
 import { putMark, readFile } from '../commands/files.ts'
 import type { Host } from '../ssh/host.ts'
 import {
@@ -10,7 +11,6 @@ import {
   CONFIG_FILES,
   CONFIG_FOLDER,
   LOG_ACCESS,
-  LOG_FOLDER,
   OUTPUT_FILES,
   QUORUM_FOLDER,
   QUORUM_UNIT,
@@ -23,6 +23,7 @@ import type { Unit } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { isThere, lookAtAppendedFile, lookAtFile, lookAtFolder, lookForNoFile } from './files.ts'
 import { lookAtDropIn } from './drop-in.ts'
+import { lookForLeavingDisks } from './leaving-disks.ts'
 import { PROFILE } from './profile.ts'
 import { lookAtNeedrestart } from './needrestart.ts'
 import { addressesOf } from './addresses.ts'
@@ -45,12 +46,13 @@ export async function lookAtSettings(node: Node, plan: NodePlan): Look {
   // A broker does not start with plain settings beside the mark. So the mark goes before them, and comes after secure ones.
   const found = await Promise.all([
     lookAtFolder(host, CONFIG_FOLDER, { owner: `root:${USER}`, mode: '0750' }),
-    lookAtFolder(host, LOG_FOLDER, LOG_ACCESS),
+    ...logFoldersOf(plan.node).map((folder) => lookAtFolder(host, folder, LOG_ACCESS)),
     isSecure ? [] : lookForNoFile(host, SECURE_MARK),
     lookAtFolder(host, QUORUM_FOLDER, { owner: OWN, mode: '0700' }),
     lookAtAppendedFile(host, OUTPUT_FILES[BROKER_UNIT], { owner: OWN, mode: '0640' }),
     lookAtAppendedFile(host, OUTPUT_FILES[QUORUM_UNIT], { owner: OWN, mode: '0640' }),
     lookAtFolder(host, AUDIT_FOLDER, AUDIT_ACCESS),
+    lookForLeavingDisks(node),
     lookAtServiceSettings({ host }, plan),
     isSecure ? lookForMark(host) : [],
     lookAtDropIn(host),
