@@ -86,7 +86,9 @@ export interface ClusterNode {
 export interface AwsSettings {
   readonly region: string
   readonly instanceType: string
-  /** By default, the newest Ubuntu 22.04. */
+  /** The release for new machines. YAML reads it as a number unless it has quotes. By default, 22.04. */
+  readonly ubuntu?: string | number
+  /** By default, the newest image of that release. */
   readonly imageId?: string
   /** An existing VPC. By default, the stack makes one, unless subnets are given. */
   readonly vpcId?: string
@@ -115,6 +117,8 @@ export interface AwsSettings {
   /** `at` is "HH:MM" in UTC. `keep` is the number of snapshots of each volume; 0 makes none. */
   readonly snapshots: { readonly keep: number; readonly at: string }
   readonly sessionManager: boolean
+  /** KMS keys that brokers may use, beside those that `topics` names. */
+  readonly kmsKeys?: readonly string[]
   /** An existing instance profile. By default, the stack makes one. */
   readonly instanceProfile?: string
   /** By default, Terraform's state is a file beside cluster.yaml. */
@@ -184,6 +188,7 @@ const THREE_NODES = {
   nodes: [1, 2, 3].map((id) => ({ id, address: `192.0.2.${id}` })),
   listeners: { MTLS: { port: 9095, login: 'certificate' } },
 }
+const ANY_ISSUER = { issuer: 'any', audience: 'any', jwksUrl: 'https://login.example.com' }
 
 /** Reads the users.yaml of the cluster on this machine. Throws ClusterFileError. */
 export function parseUsersFile(text: string, file: string): UsersFile {
@@ -198,9 +203,9 @@ export function parseUsersFile(text: string, file: string): UsersFile {
 }
 
 /** Returns why a user cannot have this name or these rights. Undefined if the user can. */
-export function userProblem(name: string, { login: _login, ...rights }: UserSettings): string | undefined {
+export function userProblem(name: string, user: UserSettings): string | undefined {
   try {
-    parseUsersFile(JSON.stringify({ users: { [name]: rights } }), '')
+    parseUsersFile(JSON.stringify({ users: { [name]: user }, oauth: ANY_ISSUER }), '')
     return undefined
   } catch (error) {
     if (error instanceof ClusterFileError) return error.mistakes.map(({ message }) => message).join('\n')
