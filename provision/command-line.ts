@@ -14,7 +14,7 @@ import type { Outcome } from './operator/outcome.ts'
 import { printable } from './operator/printable.ts'
 import { createProgress, silentProgress, type Terminal } from './operator/progress.ts'
 import { formatTable } from './operator/table.ts'
-import { CLUSTER_FILE, resolveTarget } from './verbs/target.ts'
+import { CLUSTER_FILE, folderOf, resolveTarget } from './verbs/target.ts'
 import { UsageError } from './operator/provision-error.ts'
 import type { TargetOptions } from './verbs/target.ts'
 import { apply } from './verbs/apply.ts'
@@ -22,6 +22,21 @@ import { VERBS } from './verbs/registry.ts'
 import type { Place, Run } from './verbs/verb.ts'
 
 const MAX_FIRST_PORT = 65_533
+
+/** These verbs never open the secrets file. So they need no key, and write no secret to this machine's disk. */
+const WITHOUT_SECRETS: ReadonlySet<string> = new Set([
+  'plan',
+  'status',
+  'doctor',
+  'logs',
+  'bundle',
+  'self-test',
+  'access',
+  'backup',
+  'start',
+  'stop',
+  'restart',
+])
 
 /** Only some verbs have `without` and `clusterName`. */
 interface Options extends TargetOptions {
@@ -110,15 +125,31 @@ async function run(command: Command, action: Parameters<Run>[1]): Promise<void> 
   const unknown = unknownWords(command)
   if (unknown !== undefined) command.error(`error: ${unknown}`)
   const options: Options = command.optsWithGlobals()
+  let sealSecrets: (() => Promise<void>) | undefined
+  const findPlace = async (): Promise<Place> => {
+    const place = await placeOf(options)
+    if (place.kind === 'hosts' && !WITHOUT_SECRETS.has(command.name())) {
+      const { useSecrets } = await import('./secrets/guard.ts')
+      sealSecrets = await useSecrets(folderOf(place.target), tell)
+    }
+    return place
+  }
   try {
-    const outcome = await action(() => placeOf(options))
+    const outcome = await action(findPlace)
     const text = options.json === true ? jsonText(outcome) : outcome.text
     if (text !== '') process.stdout.write(`${asTyped(printable(text))}\n`)
     process.exitCode = outcome.exitCode
   } catch (error) {
     if (error instanceof UsageError) command.error(`error: ${error.message}`)
     fail(error, options)
+  } finally {
+    await sealSecrets?.()
   }
+}
+
+/** Standard output may be JSON, or the settings of a client. */
+function tell(line: string): void {
+  process.stderr.write(`${asTyped(printable(line))}\n`)
 }
 
 function jsonText({ json }: Outcome): string {

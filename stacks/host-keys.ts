@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
+import { assertShareable } from '../provision/secrets/guard.ts'
 import { newKeyPair } from '../provision/ssh/private-key.ts'
 
 export interface HostKeyFiles {
@@ -22,6 +23,8 @@ export async function ensureHostKeys(
   nodes: readonly string[],
 ): Promise<ReadonlyMap<string, HostKeyFiles>> {
   const folder = path.join(clusterFolder, 'host-keys')
+  const lacking = nodes.find((node) => !hasHostKey(path.join(folder, node)))
+  if (lacking !== undefined) await assertShareable(clusterFolder, `a new host key for ${lacking}`)
   await mkdir(folder, { recursive: true })
   await chmod(clusterFolder, 0o700)
   await chmod(folder, 0o700)
@@ -33,10 +36,14 @@ export async function ensureHostKeys(
   return new Map(keys)
 }
 
+function hasHostKey(privateKeyFile: string): boolean {
+  return existsSync(privateKeyFile) && existsSync(`${privateKeyFile}.pub`)
+}
+
 /** Writes the private key last, so that an incomplete pair is made again. */
 async function ensureHostKey(privateKeyFile: string): Promise<HostKeyFiles> {
   const publicKeyFile = `${privateKeyFile}.pub`
-  if (existsSync(privateKeyFile) && existsSync(publicKeyFile)) {
+  if (hasHostKey(privateKeyFile)) {
     return { privateKeyFile, publicKey: (await readFile(publicKeyFile, 'utf8')).trim() }
   }
   const { privateKey, publicKey } = newKeyPair()

@@ -11,6 +11,8 @@ import { App } from 'cdktf'
 import { execa } from 'execa'
 import { clusterFolder } from '../provision/cluster-file/inventory.ts'
 import { ClusterFileError, type ClusterFile } from '../provision/cluster-file/cluster-file.ts'
+import { ProvisionError } from '../provision/operator/provision-error.ts'
+import { useSecrets } from '../provision/secrets/guard.ts'
 import { ClusterStack } from './cluster-stack.ts'
 import { clustersOf } from './clusters.ts'
 import { ensureHostKeys } from './host-keys.ts'
@@ -29,7 +31,10 @@ try {
   for (const cluster of await clustersOf(process.env)) await addStack(app, cluster, canWarn)
   app.synth()
 } catch (error) {
-  if (!(error instanceof ClusterFileError || error instanceof SettingsError)) throw error
+  if (
+    !(error instanceof ClusterFileError || error instanceof SettingsError || error instanceof ProvisionError)
+  )
+    throw error
   console.error(error.message)
   process.exitCode = 1
 }
@@ -37,10 +42,11 @@ try {
 async function addStack(app: App, file: ClusterFile, canWarn: boolean): Promise<void> {
   const settings = await readSettings(file)
   assertStateInPlace(file)
+  const sealSecrets = await useSecrets(clusterFolder(file), console.error)
   const hostKeys = await ensureHostKeys(
     clusterFolder(file),
     settings.nodes.map(({ name }) => name),
-  )
+  ).finally(sealSecrets)
   new ClusterStack(app, settings, {
     hostKeys,
     canWarn,

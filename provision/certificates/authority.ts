@@ -17,6 +17,8 @@ import path from 'node:path'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { certificatesIn, keyIn } from '../../common/runtime/pem.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
+import { assertShareable } from '../secrets/guard.ts'
+import { hasSecretsFile, secretsFileOf } from '../secrets/secrets-file.ts'
 import { issueLeaf, makeAuthority, type KeyAndCertificate } from './x509.ts'
 
 const DAY_MS = 24 * 3_600_000
@@ -139,7 +141,9 @@ export class Authority {
   /** Returns a new private key and its certificate, as PEM. Throws ProvisionError if the authority's key is not here. */
   async issue(wanted: WantedLeaf, nowMs: number): Promise<string> {
     if (this.#key === undefined)
-      throw new ProvisionError(`${this.file} is missing, so no certificate can be issued`)
+      throw new ProvisionError(
+        `${this.file} is missing, so no certificate can be issued. ${howToGet(this.file, this.#place.ofUsers)}`,
+      )
     await this.save()
     const notBefore = new Date(nowMs - BACKDATED_MS)
     const ends = notBefore.getTime() + LEAF_DAYS * DAY_MS
@@ -156,7 +160,9 @@ export class Authority {
    */
   save(): Promise<void> {
     if (this.#key === undefined || !this.isNew) return Promise.resolve()
-    this.#saving ??= write(this.file, this.#key + this.trust)
+    this.#saving ??= assertShareable(this.#place.folder, 'a new authority').then(() =>
+      write(this.file, this.#key + this.trust),
+    )
     return this.#saving
   }
 
@@ -171,6 +177,15 @@ export class Authority {
     if (!this.hasPredecessors) return this
     return new Authority(this.#place, this.#key, [this.#certificates[0]!], true)
   }
+}
+
+/** Says how to get the right file of an authority, or a new authority. */
+export function howToGet(file: string, ofUsers = false): string {
+  const folder = path.dirname(path.dirname(file))
+  const copy = hasSecretsFile(folder)
+    ? `Pull the latest ${path.basename(secretsFileOf(folder))}, and open it with your age key: npm run provision -- secrets sync.`
+    : 'Copy that file here from the machine that made it.'
+  return `${copy} If it is lost, make a new authority: npm run provision -- rotate-certs ${ofUsers ? '--new-users-ca' : '--new-ca'}`
 }
 
 /** Returns the first 8 digits of the certificate's SHA-256, so that people can tell it from others: "9F86D081". */

@@ -5,6 +5,8 @@
 import { clusterFolder } from '../cluster-file/inventory.ts'
 import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
+import { outdatedIn } from '../secrets/guard.ts'
+import { AUTHORITY, USERS_AUTHORITY } from '../secrets/kinds.ts'
 import { Authority, type AuthorityPlace } from './authority.ts'
 import { readHostCertificates } from './host-certificates.ts'
 import { certificatesIn } from '../../common/runtime/pem.ts'
@@ -34,9 +36,10 @@ export async function issueUserCertificate(
 }
 
 async function authorityAt(place: AuthorityPlace, nodes: readonly Node[], nowMs: number): Promise<Authority> {
-  return (
-    (await Authority.load(place)) ?? (await authorityOfHosts(place, nodes)) ?? Authority.make(place, nowMs)
-  )
+  // A command without a key, such as `plan`, leaves a replaced authority in the folder.
+  const isReplaced = (await outdatedIn(place.folder)).includes(place.ofUsers ? USERS_AUTHORITY : AUTHORITY)
+  const own = isReplaced ? undefined : await Authority.load(place)
+  return own ?? (await authorityOfHosts(place, nodes)) ?? Authority.make(place, nowMs)
 }
 
 export function authorityPlace(target: HostsTarget): AuthorityPlace {

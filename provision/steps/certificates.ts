@@ -2,7 +2,7 @@
  * Checks and issues the certificates of a node's quorum member and broker. A usable certificate is left alone, even if
  * it expires soon. `rotate-certs` renews it.
  */
-import { isVouchedFor, type Authority } from '../certificates/authority.ts'
+import { howToGet, isVouchedFor, type Authority } from '../certificates/authority.ts'
 import { expiryWarnings } from '../certificates/expiry.ts'
 import {
   addressesOf,
@@ -133,16 +133,13 @@ export function otherAuthority(
   if (knowsAny && !UNITS.some((unit) => isOthers(leafs[unit]?.text ?? ''))) return undefined
   return (
     `${host.name}: it trusts ${described(trust.text)}, but ${authority.file} is of ${described(authority.trust)}. ` +
-    `The cluster's certificates were made or renewed with another copy of that file. Copy it here from the machine ` +
-    `where that was done. If it is lost, make a new authority: npm run provision -- rotate-certs --new-ca`
+    `The cluster's certificates were made or renewed with another copy of that file. ${howToGet(authority.file)}\n` +
+    'If only this node has missed a change of the authority: npm run provision -- rotate-certs --repair'
   )
 }
 
 export function withoutKey({ file }: Pick<Authority, 'file'>): string {
-  return (
-    `The key of the authority that the hosts trust is not on this machine (${file}). Copy that file here from the machine that ` +
-    `provisioned the cluster. If it is lost, make a new authority: npm run provision -- rotate-certs --new-ca`
-  )
+  return `The key of the authority that the hosts trust is not on this machine (${file}). ${howToGet(file)}`
 }
 
 /** A quorum that was created without TLS knows its members by http URLs. It cannot be switched to TLS while it runs. */

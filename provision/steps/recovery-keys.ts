@@ -10,6 +10,7 @@ import { decodeText } from '../../common/runtime/text-file.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { assertShareable } from '../secrets/guard.ts'
 
 export class RecoveryKeys {
   readonly folder: string
@@ -37,6 +38,7 @@ export class RecoveryKeys {
    * `cryptsetup --key-file` takes it as it is.
    */
   async make(uuid: string): Promise<string> {
+    await assertShareable(path.dirname(this.folder), 'a new recovery key')
     const key = Array.from({ length: 8 }, () => randomBytes(4).toString('hex')).join('-')
     try {
       await mkdir(this.folder, { recursive: true, mode: 0o700 })

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 
 import { UsageError } from '../operator/provision-error.ts'
-import { readClusterFile } from '../cluster-file/cluster-file.ts'
+import { readClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
-import { inventoryOf, readInventory, withListeners } from '../cluster-file/inventory.ts'
+import { clusterFolder, inventoryOf, readInventory, withListeners } from '../cluster-file/inventory.ts'
 
 export const CLUSTER_FILE = 'cluster.yaml'
 
@@ -27,14 +27,30 @@ export interface TargetOptions {
  */
 export async function resolveTarget(options: TargetOptions, cwd: string): Promise<HostsTarget | undefined> {
   assertConsistent(options)
-  if (options.local === true) return undefined
   if (options.inventory !== undefined) return fromInventory(options.inventory, options)
+  const clusterFile = await clusterFileOf(options, cwd)
+  return clusterFile && { inventory: await inventoryOf(clusterFile), clusterFile }
+}
+
+/** Like resolveTarget(), but returns only the cluster's folder. So a stack need not have made the hosts yet. */
+export async function resolveClusterFolder(options: TargetOptions, cwd: string): Promise<string | undefined> {
+  assertConsistent(options)
+  if (options.inventory !== undefined) return folderOf(await fromInventory(options.inventory, options))
+  const clusterFile = await clusterFileOf(options, cwd)
+  return clusterFile && clusterFolder(clusterFile)
+}
+
+export function folderOf({ inventory, clusterFile }: HostsTarget): string {
+  return clusterFolder(clusterFile ?? { path: path.resolve(CLUSTER_FILE), name: inventory.cluster })
+}
+
+async function clusterFileOf(options: TargetOptions, cwd: string): Promise<ClusterFile | undefined> {
+  if (options.local === true) return undefined
   const implied = path.join(cwd, CLUSTER_FILE)
   const file = options.cluster ?? (existsSync(implied) ? implied : undefined)
   if (file === undefined) return undefined
   assertNoLocalOptions(options, file)
-  const clusterFile = await readClusterFile(file, options.environment)
-  return { inventory: await inventoryOf(clusterFile), clusterFile }
+  return readClusterFile(file, options.environment)
 }
 
 /** Uses the named cluster file, or the one beside the inventory. */

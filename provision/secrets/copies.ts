@@ -1,0 +1,199 @@
+/** Finds out where each secret has copies, and which secrets could be lost. Needs no key, and writes nothing. */
+import path from 'node:path'
+
+import { execa } from 'execa'
+
+import { ProvisionError } from '../operator/provision-error.ts'
+import { readFolder } from './folder.ts'
+import { AUTHORITY, fingerprintOf, kindOf, USERS_AUTHORITY, type Kind } from './kinds.ts'
+import { joinedTeam, type Team } from './label.ts'
+import { hasReplaced, type Version } from './merge.ts'
+import { readSealed, secretsFileOf } from './secrets-file.ts'
+
+const GIT_TIMEOUT_MS = 10_000
+
+/** `older`: the other place has replaced this copy. `other`: the two copies differ, and neither has replaced the other. */
+export type Copy = 'yes' | 'no' | 'older' | 'other'
+
+export interface SecretCopies {
+  readonly name: string
+  readonly kind: Kind
+  readonly inFile: Copy
+  readonly inFolder: Copy
+  /** Of an authority: the SHA-256 of its certificate in each copy. */
+  readonly fingerprints: readonly string[]
+}
+
+export interface Copies extends Team {
+  readonly file: string
+  readonly folder: string
+  readonly state: 'missing' | 'conflict' | 'uncommitted' | 'kept'
+  readonly secrets: readonly SecretCopies[]
+}
+
+/** What the cluster uses, according to its hosts. */
+export interface InUse {
+  /** The SHA-256 of the first certificate in each host's file of authorities. */
+  readonly authorities: readonly string[]
+  readonly usersAuthorities: readonly string[]
+  /** The names of the key files that topics use. */
+  readonly masterKeys: readonly string[]
+}
+
+export interface Risk {
+  readonly kind: 'secret-in-one-place' | 'secret-missing' | 'secrets-file-unusable'
+  readonly problem: string
+  readonly cause: string
+  readonly why: string
+  readonly command: string
+}
+
+/** Throws ProvisionError if the file is damaged. */
+export async function copiesOf(folder: string): Promise<Copies> {
+  const file = secretsFileOf(folder)
+  const [sides, here] = await Promise.all([readSealed(folder), readFolder(folder)])
+  const sealed = new Map(sides.toReversed().flatMap(({ label }) => Object.entries(label.secrets)))
+  const names = new Set([...sealed.keys(), ...here.secrets.keys()])
+  const secrets = [...names].toSorted().map((name): SecretCopies => {
+    const [inFile, inFolder] = [sealed.get(name), here.secrets.get(name)]
+    const fingerprints = [inFile?.fingerprint, inFolder && fingerprintOf(name, inFolder.text)]
+    return {
+      name,
+      kind: kindOf(name)!,
+      inFile: copyOf(inFile, inFolder),
+      inFolder: copyOf(inFolder, inFile),
+      fingerprints: [...new Set(fingerprints)].filter((one) => one !== undefined),
+    }
+  })
+  const state =
+    sides.length === 1
+      ? (await isUncommitted(file))
+        ? 'uncommitted'
+        : 'kept'
+      : sides.length === 0
+        ? 'missing'
+        : 'conflict'
+  return { file, folder, state, ...joinedTeam(sides.map(({ label }) => label)), secrets }
+}
+
+/** For `doctor`. */
+export async function risksOf(folder: string, inUse: InUse): Promise<Risk[]> {
+  try {
+    const copies = await copiesOf(folder)
+    return [...missing(copies, inUse), ...inOnePlace(copies)]
+  } catch (error) {
+    if (!(error instanceof ProvisionError)) throw error
+    return [unusable(error.message, 'npm run provision -- secrets list')]
+  }
+}
+
+export function inOnePlace({ file, folder, state, people, secrets }: Copies): Risk[] {
+  const name = path.basename(file)
+  if (state === 'conflict')
+    return [unusable(`${name} has a conflict from git`, 'npm run provision -- secrets sync')]
+  const risk = (problem: string, cause: string, command: string): Risk[] => {
+    const why =
+      'a lost authority means new settings for every client. A lost key can make records unreadable.'
+    return [{ kind: 'secret-in-one-place', problem, cause, why, command }]
+  }
+  const alone = secrets.filter(({ inFile }) => inFile !== 'yes').map((secret) => secret.name)
+  const only = `only this machine keeps ${alone.filter((one) => !one.endsWith('.pub')).join(', ')} (in ${folder})`
+  if (state === 'missing') {
+    return alone.length === 0
+      ? []
+      : risk(only, 'the cluster has no secrets file.', 'npm run provision -- secrets add YOUR-NAME')
+  }
+  return [
+    ...(alone.length === 0
+      ? []
+      : risk(only, `${name} has not got them yet.`, 'npm run provision -- secrets sync')),
+    ...(state === 'uncommitted'
+      ? risk(
+          `only this machine has the latest ${name}`,
+          'it is not committed, or git ignores it.',
+          `commit and push ${file}`,
+        )
+      : []),
+    ...(people.length === 1
+      ? risk(
+          `only the key of ${people[0]!.name} opens ${name}`,
+          'no other person, job or spare key was added.',
+          'npm run provision -- secrets add NAME PUBLIC-KEY',
+        )
+      : []),
+  ]
+}
+
+function missing({ file, folder, secrets }: Copies, inUse: InUse): Risk[] {
+  const kept = new Map(secrets.map((one) => [one.name, one]))
+  const lacks = (name: string, used: readonly string[]): boolean =>
+    used.length > 0 && !used.some((fingerprint) => kept.get(name)?.fingerprints.includes(fingerprint))
+  const risk = (what: string, why: string, cure: string): Risk => ({
+    kind: 'secret-missing',
+    problem: `${what} is neither in ${folder} nor in ${path.basename(file)}`,
+    cause: 'another machine has made it, or it is lost.',
+    why,
+    command: `on the machine that has it: npm run provision -- secrets add YOUR-NAME, and push. If it is lost: npm run provision -- ${cure}`,
+  })
+  return [
+    ...(lacks(AUTHORITY, inUse.authorities)
+      ? [
+          risk(
+            "the key of the cluster's authority",
+            'without it, no node can be added or replaced.',
+            'rotate-certs --new-ca',
+          ),
+        ]
+      : []),
+    ...(lacks(USERS_AUTHORITY, inUse.usersAuthorities)
+      ? [
+          risk(
+            "the key of the users' authority",
+            'without it, no user gets a certificate.',
+            'rotate-certs --new-users-ca',
+          ),
+        ]
+      : []),
+    ...inUse.masterKeys
+      .filter((name) => !kept.has(`master-keys/${name}.key`))
+      .map((name) =>
+        risk(
+          `the master key ${name}`,
+          'if the hosts lose it, nobody can read its topics.',
+          `master-key ${name}`,
+        ),
+      ),
+  ]
+}
+
+function unusable(problem: string, command: string): Risk {
+  const [cause, why] = [
+    'a merge, an editor or a disk has changed it.',
+    'a fresh clone may get no secrets from it.',
+  ]
+  return { kind: 'secrets-file-unusable', problem, cause, why, command }
+}
+
+function copyOf(one: Version | undefined, other: Version | undefined): Copy {
+  if (one === undefined) return 'no'
+  if (other === undefined || one.digest === other.digest || hasReplaced(one, other)) return 'yes'
+  return hasReplaced(other, one) ? 'older' : 'other'
+}
+
+/** False outside of a repository, and without git. */
+async function isUncommitted(file: string): Promise<boolean> {
+  const { stdout } = await execa(
+    'git',
+    [
+      '--no-optional-locks',
+      'status',
+      '--porcelain',
+      '--ignored',
+      '--untracked-files=all',
+      '--',
+      path.basename(file),
+    ],
+    { cwd: path.dirname(file), reject: false, timeout: GIT_TIMEOUT_MS },
+  )
+  return Boolean(stdout)
+}
