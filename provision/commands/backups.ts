@@ -4,6 +4,7 @@ import { putFolder, REFUSE_LINK, type Access } from './files.ts'
 import { releaseProgram } from './on-host.ts'
 import { asRoot, asUser, script, type Command } from './shell.ts'
 
+const BACKUP_SUFFIX = '.metadata'
 export const BACKUP_ACCESS: Access = { owner: `${USER}:${USER}`, mode: '0700' }
 /**
  * Backups of metadata that a restore replaced. A restore must not choose from them: if it were killed and run again, it
@@ -22,6 +23,39 @@ function program(name: Program, ...values: readonly string[]): Command {
 
 export function takeBackup(folder = BACKUP_FOLDER): Command {
   return program('take-backup', folder, String(KEPT_BACKUPS), CONFIG_FILES[QUORUM_UNIT])
+}
+
+export interface FoundBackups {
+  /** When the newest backup was written, by the host's clock. Undefined if there is none. */
+  readonly newestMs: number | undefined
+  /** Whether the user of the brokers can write to the folder. */
+  readonly isWritable: boolean
+  /** The last line that the service has printed, unless that is the report of a success. */
+  readonly lastLine: string
+}
+
+/** A file from the future does not count, because it would hide missing backups. */
+export function askBackups(service: string, folder = BACKUP_FOLDER, user = USER): Command {
+  return asRoot(
+    script(
+      `newest=$(find "$2" -maxdepth 1 -type f -name '*${BACKUP_SUFFIX}' ! -newermt '1 minute' -printf '%T@\\n' 2>/dev/null | sort -n | tail -n 1)
+echo "\${newest:--}"
+if runuser --user "$3" -- test -w "$2" 2>/dev/null; then echo writable; else echo closed; fi
+journalctl _SYSTEMD_UNIT="$1" --lines=1 --no-pager --output=cat --quiet 2>/dev/null || true`,
+      service,
+      folder,
+      user,
+    ),
+  )
+}
+
+export function parseBackups(stdout: string): FoundBackups {
+  const [newest = '', access, lastLine = ''] = stdout.split('\n')
+  return {
+    newestMs: /^\d/.test(newest) ? Math.floor(Number(newest) * 1_000) : undefined,
+    isWritable: access === 'writable',
+    lastLine: lastLine.startsWith('{') ? '' : lastLine,
+  }
 }
 
 export function readNode(): Command {

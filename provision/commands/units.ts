@@ -17,6 +17,8 @@ export interface UnitState {
   /** When the last process was started, and when the last one ended. Undefined if none has since the host booted. */
   readonly startedMs?: number | undefined
   readonly endedMs?: number | undefined
+  /** When the unit last became active. Unlike `startedMs`, a timer has this, too. */
+  readonly activeSinceMs?: number | undefined
   /** Why the last run ended: success, exit-code, signal, start-limit-hit, … */
   readonly result: string
   /** True if systemd refused to start the unit, because one of its `Assert…=` lines did not hold. */
@@ -34,7 +36,7 @@ export interface UnitState {
 }
 
 const PROPERTIES =
-  'ActiveState,SubState,UnitFileState,MainPID,NRestarts,InvocationID,Result,NeedDaemonReload,DropInPaths,AssertResult,AssertTimestampMonotonic,ExecMainStartTimestamp,ExecMainExitTimestamp'
+  'ActiveState,SubState,UnitFileState,MainPID,NRestarts,InvocationID,Result,NeedDaemonReload,DropInPaths,AssertResult,AssertTimestampMonotonic,ExecMainStartTimestamp,ExecMainExitTimestamp,ActiveEnterTimestamp'
 
 export function lookAtUnit(unit: string): Command {
   return asRoot(
@@ -43,6 +45,7 @@ export function lookAtUnit(unit: string): Command {
 started="/run/brokerkit-\${1%.service}/started-with"
 # A service that ends takes them away, at any moment.
 sed 's/^/StartedWith=/' "$started" 2>/dev/null || true
+date -r "$started" +Prepared=%s%3N 2>/dev/null || true
 for settings in "/run/brokerkit-\${1%.service}/server.properties" "/run/brokerkit-\${1%.service}/quorum.json"; do
   sed 's/^/StartedSettings=/' "$settings" 2>/dev/null || true
 done
@@ -66,6 +69,10 @@ export function parseUnit(stdout: string): UnitState {
     .filter(([key]) => key === 'StartedWith')
     .map(([, sum]): [string, string] => [sum.slice(66), sum.slice(0, 64)])
   const settings = lines.filter(([key]) => key === 'StartedSettings').map(([, line]) => `${line}\n`)
+  // systemd shows whole seconds, and the process before may have logged in the same second. The unit writes a file in between.
+  const startedMs = timeOf(values.get('ExecMainStartTimestamp'))
+  const preparedMs = Number(values.get('Prepared'))
+  const isSameSecond = Math.floor(preparedMs / 1_000) * 1_000 === startedMs
   return {
     ...(values.has('Seen') && { seenMs: Number(values.get('Seen')) * 1_000 }),
     ...(settings.length > 0 && { startedSettings: settings.join('') }),
@@ -75,8 +82,9 @@ export function parseUnit(stdout: string): UnitState {
     mainPid: Number(values.get('MainPID') ?? 0),
     restarts: Number(values.get('NRestarts') ?? 0),
     invocation: values.get('InvocationID') ?? '',
-    startedMs: timeOf(values.get('ExecMainStartTimestamp')),
+    startedMs: isSameSecond ? preparedMs : startedMs,
     endedMs: timeOf(values.get('ExecMainExitTimestamp')),
+    activeSinceMs: timeOf(values.get('ActiveEnterTimestamp')),
     result: values.get('Result') ?? '',
     isRefused: values.get('AssertResult') === 'no' && Number(values.get('AssertTimestampMonotonic') ?? 0) > 0,
     needsReload: values.get('NeedDaemonReload') === 'yes',

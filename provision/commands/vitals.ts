@@ -1,6 +1,6 @@
 /**
- * Reads what `status` reports about a host besides its units: the release in use, and how full the disks of logs and
- * quorum are.
+ * Reads what `status` reports about a host besides its units: the release in use, how full the disks of logs and
+ * quorum are, and whether the services can use their files.
  */
 import { asRoot, script, type Command } from './shell.ts'
 
@@ -57,6 +57,39 @@ export function parseVitals(stdout: string): Vitals {
     quorum: parseSpace(quorum),
     kafkaIsRoot: root === 'root',
   }
+}
+
+export interface FileAccess {
+  /** The files and folders that exist, but that the services' user cannot read. */
+  readonly unreadable: readonly string[]
+  /** The mount points of the data folders that are mounted read-only. */
+  readonly readOnly: readonly string[]
+}
+
+/** `dataFolder` also stands for the folders whose names begin with it. */
+export function askAccess(user: string, dataFolder: string, files: readonly string[]): Command {
+  return asRoot(
+    script(
+      `user=$1; data=$2; shift 2
+for folder in "$data"*; do
+  findmnt --noheadings --raw --output TARGET,OPTIONS --target "$folder" | tail -n 1 | sed -n 's/^\\([^ ]*\\) ro\\(,.*\\)\\?$/read-only \\1/p'
+done
+for file; do shift; if [ -e "$file" ]; then set -- "$@" "$file"; fi; done
+runuser --user "$user" -- sh -c 'for file; do [ -r "$file" ] || echo "unreadable $file"; done' sh "$@" 2>/dev/null || true`,
+      user,
+      dataFolder,
+      ...files,
+    ),
+  )
+}
+
+export function parseAccess(stdout: string): FileAccess {
+  const after = (word: string): string[] => [
+    ...new Set(
+      stdout.split('\n').flatMap((line) => (line.startsWith(word) ? [line.slice(word.length)] : [])),
+    ),
+  ]
+  return { unreadable: after('unreadable '), readOnly: after('read-only ') }
 }
 
 /** Used space in percent of the space that we can use. */

@@ -13,13 +13,14 @@ const ENDING_MS = 60_000
 const BEFORE_RESTART_MS = 20_000
 
 /**
- * The last messages of a process: from our broker, Node.js, V8 or etcd, and from systemd if the process could not write
- * one.
+ * The last messages of a process: from our broker, Node.js, V8 or etcd, from a program that the unit runs before them, and
+ * from systemd if the process could not write one.
  */
 const ENDINGS = [
   /^broker (?:cannot start|failed): (.+)/,
   /^(?:FATAL ERROR|panic): (.+)/,
   /^((?:[A-Z]\w*)?Error(?: \[\w+\])?: .+)/,
+  /^((?:\/\S+|sha256sum): .+)/,
   /(Watchdog timeout|killed by the OOM killer)/,
 ]
 
@@ -44,13 +45,21 @@ export function saidNow(state: Life, words: readonly LogLine[]): LogLine[] {
 export function whyEnded(state: Life, words: readonly LogLine[]): string | undefined {
   const { startedMs, endedMs = startedMs, restarts } = state
   const runs = isRunning(state)
-  if (startedMs === undefined || endedMs === undefined || (runs && restarts === 0)) return undefined
+  if (runs && restarts === 0) return undefined
+  if (startedMs === undefined || endedMs === undefined) {
+    // The unit has failed before its process was started.
+    const hasFailed = state.active === 'failed' || state.sub === 'auto-restart'
+    return hasFailed ? lastEnding(words.filter(({ isLast }) => isLast)) : undefined
+  }
   const sinceMs = runs ? startedMs - BEFORE_RESTART_MS : Math.max(startedMs, endedMs - ENDING_MS)
   const counts = ({ timeMs, isLast }: LogLine): boolean =>
     (timeMs !== undefined && timeMs >= sinceMs && !(runs && timeMs >= startedMs)) ||
     (isLast === true && !runs)
+  return lastEnding(words.filter(counts))
+}
+
+function lastEnding(words: readonly LogLine[]): string | undefined {
   return words
-    .filter(counts)
     .toReversed()
     .map(({ text }) => endingOf(text))
     .find((why) => why !== undefined)
@@ -61,5 +70,6 @@ function endingOf(text: string): string | undefined {
   // If the other members have removed this one, etcd logs that only as a warning, and exits with 0.
   if (level === 'fatal' || level === 'panic' || message === 'server error')
     return typeof fields['error'] === 'string' ? fields['error'] : message
+  if (message === 'failed to verify flags') return `${message}: ${String(fields['error'])}`
   return ENDINGS.map((pattern) => pattern.exec(text)?.[1]).find((why) => why !== undefined)
 }

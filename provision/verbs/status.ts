@@ -11,7 +11,7 @@ export const status = verb<{ readonly drift?: true }>({
   summary: 'show what runs, who leads and what is wrong',
   description:
     'Shows what runs, who leads and which replicas are behind. For hosts, also the quorum, releases, disks and when they ' +
-    'will be full, certificates, clocks, and the security mode. Changes nothing.',
+    'will be full, certificates, clocks, the security mode, the age of the last backup, and whether the ports for clients are open. Changes nothing.',
   options: [hostsOnly(new Option('--drift', 'also count what apply would change; takes as long as plan'))],
   async hosts(place, { drift }) {
     const [{ hostsStatus }, { formatStatus }] = await Promise.all([

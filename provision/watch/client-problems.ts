@@ -110,9 +110,11 @@ const MISTAKES: readonly Mistake[] = [
 ]
 
 /** Returns one problem for each mistake, with its latest case. */
-export function clientProblems({ nodes, nowMs }: ClusterFacts): Problem[] {
+export function clientProblems({ nodes, nowMs, wantedSecurity = 'none' }: ClusterFacts): Problem[] {
   const lines = nodes
     .filter(isSeen)
+    // If a broker lacks the security of cluster.yaml, the mistake is not that of the clients.
+    .filter(({ host }) => wantedSecurity === 'none' || host.security.mode !== 'none')
     .flatMap(({ host }) =>
       host.security.words.filter(({ timeMs = 0 }) => nowMs + host.clock.clockOffsetMs - timeMs < RECENT_MS),
     )

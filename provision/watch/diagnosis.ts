@@ -6,11 +6,14 @@
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { clockFinding } from '../steps/preflight.ts'
+import { backupProblems, timerProblems } from './backup-problems.ts'
 import { clientProblems } from './client-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { extraBrokerProblems } from './extra-broker-problems.ts'
 import { isSeen, namesOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
+import { fileProblems } from './file-problems.ts'
 import { SEVERITIES, type Finding } from './finding.ts'
+import { keyProblems } from './key-problems.ts'
 import {
   KNOWN_PROBLEMS,
   PROBLEM_KINDS,
@@ -20,10 +23,12 @@ import {
 } from './known-problems.ts'
 import { nodeOf, serviceName } from './node-brokers.ts'
 import { partitionProblems } from './partition-problems.ts'
+import { clientPortProblems, quorumPortProblems } from './port-problems.ts'
 import { quorumProblems } from './quorum-problems.ts'
 import { quorumState } from './quorum-state.ts'
 import { hasExpiredBetweenNodes, modeInEffect, securityProblems } from './security-problems.ts'
 import { hasEnded, lastSaid, serviceProblems } from './service-problems.ts'
+import { throttleProblems } from './throttle-problems.ts'
 
 /** How an expired certificate looks from the other nodes. */
 const AFTER_EXPIRY: ReadonlySet<ProblemKind> = new Set([
@@ -31,6 +36,14 @@ const AFTER_EXPIRY: ReadonlySet<ProblemKind> = new Set([
   'quorum-without-majority',
   'quorum-member-unwell',
 ])
+
+/** The problems that follow from another problem of the same node. */
+const EFFECTS: Partial<Readonly<Record<ProblemKind, readonly ProblemKind[]>>> = {
+  'node-cut-off': ['quorum-member-unwell', 'quorum-port-blocked'],
+  'quorum-port-blocked': ['quorum-member-unwell'],
+  'disk-read-only': ['disk-failing'],
+  'wrong-advertised-address': ['certificate-other-address'],
+}
 
 /** Returns all findings, the most severe first. */
 export function diagnose(facts: ClusterFacts): Finding[] {
@@ -42,27 +55,38 @@ export function diagnose(facts: ClusterFacts): Finding[] {
         ...diskProblems(node, facts),
         ...(node.host.vitals.release === undefined
           ? [releaseMissing(node, facts)]
-          : serviceProblems(node, facts)),
+          : [
+              ...serviceProblems(node, facts),
+              ...fileProblems(node),
+              ...backupProblems(node),
+              ...timerProblems(node),
+            ]),
       ]),
     ...securityProblems(facts),
+    ...clientPortProblems(facts),
     ...clientProblems(facts),
+    ...keyProblems(facts),
     ...clockProblems(facts),
     ...releaseProblems(facts),
+    ...quorumPortProblems(facts),
     ...quorumProblems(facts),
     ...brokerProblems(facts),
     ...accessProblems(facts),
     ...driftProblems(facts),
   ]
-  const cutOff = new Set(problems.flatMap(({ kind, node }) => (kind === 'node-cut-off' ? [node?.id] : [])))
   const broken = problems.some(({ kind }) => kind === 'release-broken')
   const hasExpired = hasExpiredBetweenNodes(facts)
   return problems
     .filter(({ kind }) => !(hasExpired && AFTER_EXPIRY.has(kind)))
-    .filter(({ kind, node }) => !(kind === 'quorum-member-unwell' && cutOff.has(node?.id)))
+    .filter((problem) => !problems.some((other) => explains(other, problem)))
     .filter(({ kind }) => !(kind === 'releases-mixed' && broken))
     .filter((problem, index, all) => index === all.findIndex((other) => isSame(problem, other)))
     .map((problem) => explained(problem, facts))
     .toSorted((a, b) => rank(a) - rank(b))
+}
+
+function explains(cause: Problem, effect: Problem): boolean {
+  return cause.node?.id === effect.node?.id && EFFECTS[cause.kind]?.includes(effect.kind) === true
 }
 
 function isSame(a: Problem, b: Problem): boolean {
@@ -98,12 +122,13 @@ function unreachable({ nodes, view }: ClusterFacts): Problem[] {
         cause: 'most likely a problem on this machine: its network, a VPN, a firewall, or the SSH key.',
         command: `${first.ssh} -- true`,
         ...strangerOf(first),
+        ...withoutSudo(first),
       },
     ]
   }
   return away.map((node): Problem => {
     const text = node.unreachable ?? `node ${node.id}`
-    const stranger = strangerOf(node)
+    const stranger = { ...strangerOf(node), ...withoutSudo(node) }
     const isMember = view?.members.some((member) => member.node === node.id && member.healthy) === true
     if (!isMember) {
       // If the machine answers, SSH itself says what is wrong.
@@ -129,6 +154,16 @@ function strangerOf({ unreachable = '' }: NodeFacts): Partial<Problem> {
     text,
     cause: 'the machine is new, was replaced or reinstalled, or somebody intercepts the connection.',
     command: `compare the fingerprint with the one on the machine's console; if they match, ${accept}`,
+  }
+}
+
+/** For a machine that lets our user in, but not become root (ssh/host.ts). */
+function withoutSudo({ unreachable = '' }: NodeFacts): Partial<Problem> {
+  const [, line, file] = /passwordless sudo \(e\.g\. "([^"']+)" in (\S+)\)/.exec(unreachable) ?? []
+  if (line === undefined) return {}
+  return {
+    cause: 'SSH works, but somebody has changed the sudo rules or the groups of our user.',
+    command: `as root at the machine's console: echo '${line}' > ${file}`,
   }
 }
 
@@ -186,7 +221,13 @@ function brokerProblems(facts: ClusterFacts): Problem[] {
     (image.controller === undefined || !image.brokers.has(image.controller.brokerId))
       ? [{ kind: 'no-controller', text: 'no broker is the controller' }]
       : []
-  return [...absent, ...extraBrokerProblems(facts), ...leaderless, ...partitionProblems(image, facts)]
+  return [
+    ...absent,
+    ...extraBrokerProblems(facts),
+    ...leaderless,
+    ...throttleProblems(image, facts),
+    ...partitionProblems(image, facts),
+  ]
 }
 
 function driftProblems({ drift }: ClusterFacts): Problem[] {

@@ -4,12 +4,13 @@
  */
 import { BROKER_STEP, brokerIdsOf, processesToRun } from '../../broker/config/node-brokers.ts'
 import { BROKER_UNIT, replicationPort } from '../commands/host-layout.ts'
-import { parseLine } from '../commands/log-line.ts'
+import { parseLine, type LogLine } from '../commands/log-line.ts'
 import { inLine } from '../operator/printable.ts'
 import { saidNow } from '../steps/last-words.ts'
 import { portNames } from './extra-ports.ts'
 import { isSeen, namesOf, type ClusterFacts, type SeenNode } from './facts.ts'
 import type { Problem } from './known-problems.ts'
+import { kindOf } from './log-patterns.ts'
 import { brokersOn, type BrokerStatus } from './node-brokers.ts'
 
 const ENDED = 'extra broker ended; starting it again'
@@ -45,6 +46,23 @@ export function extraBrokerProblems(facts: ClusterFacts): Problem[] {
   ]
 }
 
+/**
+ * Leaves out the lines of extra brokers' processes that have ended since, and the lines about their end. A line that is no
+ * JSON is among the last words of the process that ends next.
+ */
+export function saidByPresentBrokers(lines: readonly LogLine[]): LogLine[] {
+  const ended = new Set<unknown>()
+  return lines
+    .toReversed()
+    .filter(({ text }) => {
+      const { message, fields, level } = parseLine(text)
+      if (message === ENDED) ended.add(fields['extraBrokerId'])
+      const isPast = level === undefined ? ended.size > 0 : ended.has(fields['brokerId'])
+      return message !== ENDED && !isPast
+    })
+    .toReversed()
+}
+
 /** Reports an extra broker that is missing, or that the first broker has started again. */
 function endedProblem(
   node: SeenNode,
@@ -75,7 +93,9 @@ function endedProblem(
   }
   if (lines.length > 0 || brokerIdsOf(node.id, processes).includes(id)) {
     const text = `${name} is not registered in the quorum${lines.length === 0 ? '' : `. It ${history}`}`
-    return [{ ...common, kind: 'extra-broker-missing', text }]
+    return [
+      { ...common, kind: kindOf(BROKER_UNIT, hung ? '' : String(reason)) ?? 'extra-broker-missing', text },
+    ]
   }
   return [
     {
@@ -102,7 +122,7 @@ function beyondProblem({ node, brokers }: Serving, { wantedProcesses }: ClusterF
 
 function blockedProblem({ node, brokers }: Serving, { nodes }: ClusterFacts): Problem[] {
   const first = replicationPort((node.host.security.mode ?? 'none') !== 'none')
-  const used = brokers.map(({ id }) => first + id - node.id)
+  const used = brokers.filter(({ state }) => state === 'serving').map(({ id }) => first + id - node.id)
   const found = nodes
     .filter(isSeen)
     .flatMap((from) =>

@@ -12,16 +12,20 @@ export interface BlockedPort {
 
 /**
  * Leaves out addresses whose first port is out of reach, too: then the cause is not a forgotten port, and each try would take
- * seconds. A refused connection counts as reached, because it has passed the firewall.
+ * seconds. A refused connection counts only with `mustListen`, because no broker may be there.
  */
 export async function blockedExtraPorts(
   { host }: Node,
   addresses: readonly string[],
-  { mode = 'none', processes }: { readonly mode: SecurityMode | undefined; readonly processes: number },
+  {
+    mode = 'none',
+    processes,
+    mustListen = false,
+  }: { readonly mode: SecurityMode | undefined; readonly processes: number; readonly mustListen?: boolean },
 ): Promise<BlockedPort[]> {
   if (processes === 1 || addresses.length === 0) return []
   const blockedAt = async (port: number, those: readonly string[]): Promise<BlockedPort[]> => {
-    const { stdout } = await host.run(lookForBlocked(port, those))
+    const { stdout } = await host.run(lookForBlocked(port, those, { mustListen }))
     return stdout.split('\n').flatMap((address) => (address === '' ? [] : [{ address, port }]))
   }
   const [first, ...extras] = portsOfBrokers(replicationPort(mode !== 'none'), processes)

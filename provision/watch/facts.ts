@@ -4,13 +4,17 @@
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
+import type { FoundBackups } from '../commands/backups.ts'
+import type { UnitState } from '../commands/units.ts'
+import type { KeyFiles } from '../cluster/topic-keys.ts'
 import type { whyLocked } from '../commands/encryption.ts'
-import type { Vitals } from '../commands/vitals.ts'
+import type { FileAccess, Vitals } from '../commands/vitals.ts'
 import type { ClockOffset } from '../steps/preflight.ts'
 import type { UnitStates } from '../steps/units.ts'
 import type { LogLine } from '../commands/log-line.ts'
 import type { Forecast } from './disk-forecast.ts'
 import type { BlockedPort } from './extra-ports.ts'
+import type { TriedPort } from './gather-ports.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 export interface ClusterFacts {
@@ -24,6 +28,10 @@ export interface ClusterFacts {
   readonly minInsyncReplicas: number
   /** The number of brokers for each node in cluster.yaml. Undefined if it says `auto`. */
   readonly wantedProcesses?: number | undefined
+  /** `security` in cluster.yaml. Undefined if the file leaves it out. */
+  readonly wantedSecurity?: SecurityMode | undefined
+  /** The ports for clients of all registered brokers. Undefined if the quorum does not answer. */
+  readonly clientPorts?: readonly TriedPort[] | undefined
   /** The number of changes that `apply` would make. Null if this was not checked. */
   readonly drift: number | null
 }
@@ -34,6 +42,8 @@ export interface NodeFacts {
   readonly address: string
   /** The addresses of the broker's listeners that are reachable from the whole internet. Empty if cluster.yaml accepts that. */
   readonly internet: readonly string[]
+  /** The addresses and names that the node should give to clients, by cluster.yaml. */
+  readonly advertised?: readonly string[]
   /** The command that logs in: "ssh -p 2222 ubuntu@203.0.113.5". */
   readonly ssh: string
   /** Undefined if the host cannot be reached. */
@@ -70,6 +80,16 @@ export interface HostFacts {
   /** The last lines of each service's output, and of systemd's messages about it. */
   readonly lastWords: readonly LogLine[]
   readonly security: SecurityFacts
+  readonly access?: FileAccess
+  /** The first files of the release in use that are changed or missing. They are looked for only if a service is down. */
+  readonly altered?: readonly string[]
+  /** The ports of quorum members, this host's own included, that this host cannot connect to. */
+  readonly unreachedMembers?: readonly BlockedPort[]
+  readonly backups?: FoundBackups & { readonly service: UnitState }
+  /** By their names. */
+  readonly timers?: Readonly<Record<string, UnitState>>
+  /** The versions of the master keys. Undefined if they are not known. */
+  readonly keyFiles?: KeyFiles | undefined
   /** Why the encrypted data volume is not open. Undefined if it is open, or not encrypted. */
   readonly locked?: ReturnType<typeof whyLocked>
 }
@@ -100,7 +120,7 @@ export function isSeen(node: NodeFacts): node is SeenNode {
   return node.host !== undefined
 }
 
-export function namesOf(nodes: readonly NodeFacts[]): string {
+export function namesOf(nodes: readonly Pick<NodeFacts, 'id'>[]): string {
   const ids = nodes.map(({ id }) => String(id))
   return ids.length === 1 ? `node ${ids[0]}` : `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
 }

@@ -7,32 +7,58 @@ import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk-reserve.ts'
 import { viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
+import { keyFilesOn } from '../cluster/topic-keys.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
+import { askBackups, parseBackups } from '../commands/backups.ts'
 import { whyLocked } from '../commands/encryption.ts'
 import { isRunning } from '../commands/units.ts'
 import { readFile as readText } from '../commands/files.ts'
 import { runProgram } from '../commands/on-host.ts'
 import { programText } from '../hosts/program-text.ts'
 import { certificatesOf, readHostCertificates } from '../certificates/host-certificates.ts'
+import { lookAtRelease, parseRelease } from '../commands/release.ts'
 import { sudoersFile } from '../commands/users.ts'
-import { askVitals, parseVitals } from '../commands/vitals.ts'
+import { askAccess, askVitals, parseAccess, parseVitals } from '../commands/vitals.ts'
 import { connectForStreams, disconnect, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { GatheringHost } from '../ssh/gathering-host.ts'
 import type { InventoryNode, PlannedNode } from '../cluster-file/inventory.ts'
 import type { DiskUse } from '../on-host/disk-use.ts'
-import { CONFIG_FILES, BROKER_UNIT, HOME, LOG_FOLDER, QUORUM_FOLDER, USER } from '../commands/host-layout.ts'
+import {
+  CERTIFICATE_FILES,
+  CERTIFICATES_FOLDER,
+  CLIENT_CERTIFICATE_FILES,
+  CONFIG_FOLDER,
+  CONFIG_FILES,
+  BROKER_UNIT,
+  HOME,
+  LOG_FOLDER,
+  QUORUM_FOLDER,
+  USER,
+} from '../commands/host-layout.ts'
+import { partsOf } from '../operator/host-and-port.ts'
 import { processesOf } from '../plan/plan.ts'
+import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
+import { DEFRAGMENTATION_TIMER } from '../steps/defragmentation.ts'
 import { encryptionOf } from '../steps/encryption.ts'
 import { readLastWords } from '../steps/last-words.ts'
 import { memberLoss } from '../steps/member-data.ts'
 import { clockOffset } from '../steps/preflight.ts'
+import { ROTATION_TIMER } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
-import { startedSettings, UNITS, unitStates } from '../steps/units.ts'
+import { startedSettings, UNITS, unitState, unitStates } from '../steps/units.ts'
 import { forecast, type TopicGrowth } from './disk-forecast.ts'
 import { blockedExtraPorts } from './extra-ports.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
+import { tryClientPorts, unreachedMembers } from './gather-ports.ts'
 import { lookAtSecurity } from './gather-security.ts'
+
+/** What the services read when they start. */
+const READ_AT_START = [
+  CONFIG_FOLDER,
+  CERTIFICATES_FOLDER,
+  ...[CONFIG_FILES, CERTIFICATE_FILES, CLIENT_CERTIFICATE_FILES].flatMap((files) => Object.values(files)),
+]
 
 /** What was read from one host. */
 interface HostLook extends Omit<HostFacts, 'reserveBytes' | 'forecast' | 'logBytes'> {
@@ -48,8 +74,10 @@ export async function gatherFacts(target: HostsTarget): Promise<ClusterFacts> {
     return { inventory, host: new GatheringHost(await connectForStreams(inventory, file)) }
   })
   try {
-    const [view, looks] = await Promise.all([
-      firstView(connecting, nodes),
+    const viewing = firstView(connecting, nodes)
+    const [view, clientPorts, looks] = await Promise.all([
+      viewing,
+      viewing.then(async (found) => found?.image && tryClientPorts(found.image, await connected(connecting))),
       Promise.all(
         connecting.map((connection) => connection.then((node) => lookAtHost(node, nodes)).catch(messageOf)),
       ),
@@ -62,6 +90,8 @@ export async function gatherFacts(target: HostsTarget): Promise<ClusterFacts> {
       view,
       minInsyncReplicas: Number(uses[0]?.settings['min.insync.replicas'] ?? 1),
       wantedProcesses: file.broker.processes === 'auto' ? undefined : file.broker.processes,
+      wantedSecurity: file.security,
+      clientPorts,
       drift: null,
     }
   } finally {
@@ -83,7 +113,9 @@ function nodeFacts(
       ? { host: undefined, unreachable: look }
       : { host: hostFacts(id, look, image), unreachable: undefined }
   const internet = accept.includes('public') ? [] : publicAddresses(node)
-  return { id, name, address, ssh, internet, ...seen }
+  const further = (node.listeners ?? []).map((listener) => partsOf(listener.advertised).host)
+  const advertised = [...new Set([node.hostName ?? address, ...further])]
+  return { id, name, address, advertised, ssh, internet, ...seen }
 }
 
 function hostFacts(id: number, { use, ...look }: HostLook, image: MetadataImage | undefined): HostFacts {
@@ -102,7 +134,8 @@ function hostFacts(id: number, { use, ...look }: HostLook, image: MetadataImage 
 
 async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<HostLook> {
   const { host } = node
-  const [units, certificates, vitals, clock, loss, meta, file, use, security, ...lastWords] =
+  const keyFiles = keyFilesOn(node).catch(() => undefined)
+  const [units, certificates, vitals, clock, loss, meta, file, use, security, upkeep, ...lastWords] =
     await Promise.all([
       unitStates(node),
       readHostCertificates(node),
@@ -115,6 +148,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
       host.attempt(readText(CONFIG_FILES[BROKER_UNIT])),
       diskUse(node),
       lookAtSecurity(node, nodes),
+      lookAtUpkeep(node, nodes),
       ...UNITS.map((unit) => readLastWords(node, unit)),
     ])
   const started = isRunning(units[BROKER_UNIT]) ? startedSettings(units[BROKER_UNIT]) : undefined
@@ -125,13 +159,18 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
   return {
     units,
     processes,
-    blockedPorts: await blockedExtraPorts(node, others, { mode: security.mode, processes }),
+    blockedPorts: await blockedExtraPorts(node, others, { mode: security.mode, processes, mustListen: true }),
     vitals,
     clock,
     memberLoss: loss,
+    keyFiles: await keyFiles,
     logCluster: /^cluster\.id=(\S+)/m.exec(meta.stdout)?.[1],
     use,
     security,
+    ...upkeep,
+    altered: UNITS.every((unit) => units[unit].active === 'active')
+      ? []
+      : await alteredFiles(node, vitals.release),
     locked: isRunning(units[BROKER_UNIT])
       ? undefined
       : await encryptionOf(node).then(whyLocked, () => undefined),
@@ -139,6 +178,34 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     certificates: certificatesOf(certificates).map(({ use, path, certificate }) => {
       return { use, path, expiresMs: certificate.validToDate.getTime(), isAuthority: certificate.ca }
     }),
+  }
+}
+
+async function alteredFiles({ host }: Node, release: string | undefined): Promise<readonly string[]> {
+  if (release === undefined) return []
+  const { stdout } = await host.attempt(lookAtRelease(HOME, release))
+  return parseRelease(stdout).altered
+}
+
+/** Looks at what serving brokers do not show, but will need: their files, the quorum's ports, the backups and the timers. */
+async function lookAtUpkeep(
+  node: Node,
+  nodes: readonly PlannedNode[],
+): Promise<Pick<HostFacts, 'access' | 'unreachedMembers' | 'backups' | 'timers'>> {
+  const [access, unreached, backups, service, ...timers] = await Promise.all([
+    node.host.run(askAccess(USER, LOG_FOLDER, READ_AT_START)),
+    unreachedMembers(node, nodes),
+    node.host.run(askBackups(BACKUP_SERVICE)),
+    unitState(node, BACKUP_SERVICE),
+    ...[BACKUP_TIMER, DEFRAGMENTATION_TIMER, ROTATION_TIMER].map(
+      async (timer) => [timer, await unitState(node, timer)] as const,
+    ),
+  ])
+  return {
+    access: parseAccess(access.stdout),
+    unreachedMembers: unreached,
+    backups: { ...parseBackups(backups.stdout), service },
+    timers: Object.fromEntries(timers),
   }
 }
 

@@ -3,6 +3,7 @@
  * order in which to fix them: problems that cause others come first.
  */
 import { portsOfBrokers } from '../cluster-file/processes.ts'
+import { READABLE } from '../commands/host-layout.ts'
 import type { NodeFacts } from './facts.ts'
 import type { Severity } from './finding.ts'
 
@@ -61,6 +62,26 @@ export const KNOWN_PROBLEMS = {
     why: 'followers fall behind, and writes with acks=all are refused when too few are in sync.',
     command: () => 'open TCP port 9091 between the nodes, and to nobody else. On AWS: npm run deploy',
   },
+  'quorum-port-blocked': {
+    severity: 'warning',
+    cause: 'a firewall between the nodes, on the way out of one node or on the way into the other.',
+    why: 'a member may lose its leader. The quorum works without one member, but stops if one more fails.',
+    command: () =>
+      'open TCP ports 2379 and 2380 between the nodes in both directions, and to nobody else. On AWS: npm run deploy',
+  },
+  'client-port-blocked': {
+    severity: 'critical',
+    cause:
+      'a firewall blocks this port, but lets the ports of other brokers through. Each broker of a node has its own ports.',
+    why: 'clients cannot read or write the partitions that this broker leads, although the broker itself is well.',
+    command: () => 'open the port to all who reach the other brokers. On AWS: npm run deploy',
+  },
+  'wrong-advertised-address': {
+    severity: 'critical',
+    cause: 'the broker gives clients an address at which they do not find it.',
+    why: 'clients cannot read or write the partitions that this broker leads, although the broker itself is well.',
+    command: () => APPLY,
+  },
   'disk-full': {
     severity: 'critical',
     cause: 'a write failed because the disk is full.',
@@ -93,6 +114,13 @@ export const KNOWN_PROBLEMS = {
     cause: 'very many segments or other small files.',
     why: 'without free inodes the broker cannot create segments, even if there is free space.',
     command: (on) => `${on} df -i /home/kafka/logs`,
+  },
+  'disk-read-only': {
+    severity: 'critical',
+    cause:
+      '/etc/fstab or somebody has mounted it so, or the kernel has after an error. First read dmesg. If it shows errors, run fsck or replace the disk instead.',
+    why: 'the broker cannot write records, so its partitions have one replica fewer.',
+    command: (on) => `${on} findmnt --options ro`,
   },
   'disk-failing': {
     severity: 'critical',
@@ -137,6 +165,12 @@ export const KNOWN_PROBLEMS = {
     cause: 'the file is missing, damaged or not readable by the user kafka, or its password is wrong.',
     why: 'a running broker keeps its old certificates, but no broker starts with this file.',
     command: () => `if the file is your own, correct it on the node. In any case: ${APPLY}`,
+  },
+  'topic-key-missing': {
+    severity: 'critical',
+    cause: "the key's file was deleted or replaced, or the key service is away or refuses the broker.",
+    why: 'where this node leads, clients cannot read or write the topic. Data keys in memory still work, so do not restart anything.',
+    command: () => `${PROVISION} master-key NAME`,
   },
   'certificate-other-address': {
     severity: 'notice',
@@ -285,6 +319,18 @@ export const KNOWN_PROBLEMS = {
       return `${on} 'sudo ss -ltnp "( ${ports.map((port) => `sport = :${port}`).join(' or ')} )"'`
     },
   },
+  'file-unreadable': {
+    severity: 'warning',
+    cause:
+      'its owner or mode has changed, often because root has copied or edited it. apply repairs this, too.',
+    why: 'a service that needs the file cannot start, also not after a crash or a reboot.',
+    command: (on, { id, host }) => {
+      const files = host?.access?.unreadable.join(' ') ?? ''
+      if (files === '') return APPLY
+      const isDown = Object.values(host!.units).some(({ active }) => active !== 'active')
+      return `${on} 'sudo chown ${READABLE.owner} ${files} && sudo chmod u=rwX,g=rX,o= ${files}'${isDown ? ` && ${PROVISION} start --node ${id}` : ''}`
+    },
+  },
   'permission-denied': {
     severity: 'critical',
     cause: 'a file or folder belongs to another user, often because it was copied or restored as root.',
@@ -304,6 +350,24 @@ export const KNOWN_PROBLEMS = {
     cause: 'the broker cannot start with one of its settings.',
     why: 'its replicas are missing. The other brokers still run with the settings they started with.',
     command: () => 'correct it in cluster.yaml (broker.settings), then: npm run provision',
+  },
+  'settings-damaged': {
+    severity: 'critical',
+    cause: 'a file in /home/kafka/kafka/config was deleted, or edited on the host.',
+    why: 'the service cannot start.',
+    command: () => APPLY,
+  },
+  'unit-overridden': {
+    severity: 'critical',
+    cause: 'most likely a drop-in file, which somebody has added to the unit. apply leaves such files alone.',
+    why: 'the service cannot start.',
+    command: (on) => `${on} systemctl cat quorum broker`,
+  },
+  'release-damaged': {
+    severity: 'critical',
+    cause: 'files of the release were deleted or changed on the host, or the disk has damaged them.',
+    why: 'the service cannot start.',
+    command: () => APPLY,
   },
   'release-broken': {
     severity: 'critical',
@@ -374,6 +438,24 @@ export const KNOWN_PROBLEMS = {
     why: 'after a reboot, the machine runs without it.',
     command: (on) => `${on} sudo systemctl enable quorum broker`,
   },
+  'backup-failed': {
+    severity: 'warning',
+    cause: 'the message above is the last one of quorum-backup.service.',
+    why: 'after a mistake or the loss of the quorum, restore has only older metadata from this node.',
+    command: (on) => `remove the cause, then: ${on} sudo systemctl start quorum-backup`,
+  },
+  'backup-old': {
+    severity: 'warning',
+    cause: 'the hourly backups fail or hang, or somebody deletes them.',
+    why: 'after a mistake or the loss of the quorum, restore has only older metadata from this node.',
+    command: (on) => `${on} 'sudo systemctl restart quorum-backup; sudo journalctl -u quorum-backup -n 5'`,
+  },
+  'timer-stopped': {
+    severity: 'warning',
+    cause: 'somebody stopped or disabled it.',
+    why: "the timers back up the metadata, give the quorum's unused space back, and keep the services' output from filling the disk.",
+    command: () => APPLY,
+  },
   'unit-restarted': {
     severity: 'notice',
     cause: 'the process exited or was killed, and systemd started it again.',
@@ -385,6 +467,13 @@ export const KNOWN_PROBLEMS = {
     cause: 'no broker runs, or the quorum does not grant a lease.',
     why: 'a partition that loses its leader does not get a new one.',
     command: () => LOGS,
+  },
+  'throttle-left': {
+    severity: 'notice',
+    cause:
+      'a move of replicas was interrupted, or kafka-reassign-partitions ran without --verify at its end.',
+    why: 'a replica that falls behind, for example in a restart, catches up only at this rate, or never.',
+    command: () => 'remove the settings *.replication.throttled.rate with kafka-configs',
   },
   'partitions-offline': {
     severity: 'critical',

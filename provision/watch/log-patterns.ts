@@ -32,6 +32,11 @@ export const LOG_PATTERNS: readonly LogPattern[] = [
     pattern: /cannot fetch the keys at sasl\.oauthbearer/,
     unit: BROKER_UNIT,
   },
+  {
+    kind: 'file-unreadable',
+    pattern: /\/kafka\/config\/\S+: permission denied|permission denied, open '\S+\/kafka\/config\//i,
+  },
+  { kind: 'settings-damaged', pattern: /^sha256sum: .*No such file|^failed to verify flags: / },
   { kind: 'port-taken', pattern: /EADDRINUSE|address already in use/i },
   { kind: 'wrong-setting', pattern: /server\.properties(?::\d+)?: |^metrics\.listener: /, unit: BROKER_UNIT },
   { kind: 'address-missing', pattern: /EADDRNOTAVAIL|cannot assign requested address/i },
@@ -66,3 +71,7 @@ export const LOG_PATTERNS: readonly LogPattern[] = [
   { kind: 'quorum-slow', pattern: /metadata quorum took long to answer/, unit: BROKER_UNIT },
   { kind: 'unclean-election', pattern: /elected leaders that were not in sync/, unit: BROKER_UNIT },
 ]
+
+export function kindOf(unit: Unit, text: string): ProblemKind | undefined {
+  return LOG_PATTERNS.find((row) => (row.unit ?? unit) === unit && row.pattern.test(text))?.kind
+}

@@ -68,13 +68,41 @@ export function securityProblems(facts: ClusterFacts): Problem[] {
 function modeProblems(facts: ClusterFacts): Problem[] {
   const nodes = facts.nodes.filter(isSeen)
   const wanted = strictest(nodes.map(({ host }) => host.security.mode))
+  if (wanted !== undefined && strictest([wanted, facts.wantedSecurity]) !== wanted)
+    return [weakerProblem(nodes, facts)]
   const others = nodes.filter((node) => (modeOf(node, facts) ?? wanted) !== wanted)
   if (others.length === 0 || wanted === 'none') return []
   const text = `security should be ${wanted}, but is ${modeOf(others[0]!, facts)} on ${namesOf(others)}`
   if (wanted === 'optional') return [{ kind: 'security-unfinished', text }]
   // `secure --require` refuses brokers without TLS.
   const hasPlain = modeInEffect(facts) === 'none'
-  return [{ kind: 'security-not-enforced', text, ...(hasPlain && { command: 'npm run provision -- apply' }) }]
+  return [
+    {
+      kind: 'security-not-enforced',
+      text,
+      ...(facts.wantedSecurity === 'required' && { severity: 'critical' }),
+      ...(hasPlain && { command: 'npm run provision -- apply' }),
+    },
+  ]
+}
+
+/** No host has the mode of cluster.yaml in its settings. `apply` refuses to change the mode, so the cure is `secure`. */
+function weakerProblem(nodes: readonly SeenNode[], facts: ClusterFacts): Problem {
+  const mode = modeInEffect(facts)
+  const those = nodes.filter((node) => modeOf(node, facts) === mode)
+  const steps = [
+    ...(mode === 'none' ? ['secure'] : []),
+    ...(facts.wantedSecurity === 'required' ? ['secure --require'] : []),
+  ]
+  return {
+    kind: 'security-not-enforced',
+    severity: 'critical',
+    text: `cluster.yaml says security: ${facts.wantedSecurity}, but it is ${mode} on ${namesOf(those)}`,
+    cause:
+      'somebody has applied an old checkout or run secure --allow-plain, or cluster.yaml was edited without running secure.',
+    why: `anybody who reaches a broker can read, change and delete all records${mode === 'none' ? ', and clients with TLS cannot connect' : ''}.`,
+    command: steps.map((step) => `npm run provision -- ${step}`).join(' && '),
+  }
 }
 
 /** The kit's files, and the keystores that `broker.settings` names. Only the broker's log shows these. */

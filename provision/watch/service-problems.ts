@@ -6,18 +6,21 @@
 import { isRunning } from '../commands/units.ts'
 import { parseLine, type LogLine } from '../commands/log-line.ts'
 import { BROKER_UNIT, CONFIG_FILES, LOG_FOLDER, QUORUM_UNIT, type Unit } from '../commands/host-layout.ts'
+import { quote } from '../commands/shell.ts'
 import { saidNow, whyEnded } from '../steps/last-words.ts'
 import { UNITS } from '../steps/units.ts'
+import { saidByPresentBrokers } from './extra-broker-problems.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
 import type { Problem, ProblemKind } from './known-problems.ts'
-import { LOG_PATTERNS } from './log-patterns.ts'
+import { kindOf } from './log-patterns.ts'
 import { serviceName } from './node-brokers.ts'
 import { quorumState } from './quorum-state.ts'
 
-/** Disks, quorum and certificates are measured, so log lines about these problems do not count. */
+/** Disks, files, quorum and certificates are measured, so log lines about these problems do not count. */
 const MEASURED: ReadonlySet<ProblemKind> = new Set([
   'disk-full',
   'disk-below-reserve',
+  'file-unreadable',
   'quorum-full',
   'quorum-corrupt',
   'quorum-reset',
@@ -77,7 +80,7 @@ export function hasEnded({ host }: SeenNode, unit: Unit): boolean {
 /** Returns undefined if the service runs. */
 function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[] | undefined {
   const { id, host } = node
-  const { active, result, isRefused } = host.units[unit]
+  const { active, result, isRefused, dropIns } = host.units[unit]
   if (!hasEnded(node, unit)) return undefined
   if (unit === BROKER_UNIT && host.locked !== undefined) {
     const text = `${serviceName(node)} cannot start: its encrypted data volume did not open`
@@ -107,8 +110,19 @@ function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[
     return [{ kind: known, node, severity, text, command }]
   }
   if (known !== undefined) return [{ kind: known, node, severity, text }]
+  const { altered = [] } = host
+  if (altered.length > 0) {
+    const cause = `files of the release are changed or missing on the host: ${altered.join(', ')}`
+    return [{ kind: 'release-damaged', node, severity, text, cause }]
+  }
   if (isBroker && facts.nodes.some((other) => hasOtherRelease(other.host, host)))
     return [{ kind: 'release-broken', node, text }]
+  if (dropIns.length > 0) {
+    const renames = dropIns.map((file) => `sudo mv ${quote(file)} ${quote(`${file}.off`)}`)
+    const cause = `most likely ${dropIns.join(' or ')}, which somebody has added to the unit. apply leaves such files alone.`
+    const command = `${node.ssh} -- ${quote([...renames, 'sudo systemctl daemon-reload'].join(' && '))} && npm run provision -- start --node ${id}`
+    return [{ kind: 'unit-overridden', node, severity, text, cause, command }]
+  }
   return [
     {
       kind,
@@ -141,15 +155,17 @@ function saidProblems(node: SeenNode, unit: Unit, { nowMs, view }: ClusterFacts)
   const { units, clock } = node.host
   const hostMs = nowMs + clock.clockOffsetMs
   const isWhole = view?.members.every(({ healthy }) => healthy) === true
-  return saidNow(units[unit], wordsOf(node.host, unit))
-    .toReversed()
-    .flatMap(({ text, timeMs }): Problem[] => {
-      // The other fields of such a line have text that a client has chosen.
-      const kind = kindOf(unit, ABOUT_CLIENT.test(text) ? messageOf(text) : text)
-      if (kind === undefined || MEASURED.has(kind) || (kind === 'quorum-mixed' && isWhole)) return []
-      if (hostMs - timeMs! > (EVENTS.has(kind) ? EVENT_MS : SAID_MS)) return []
-      return [{ kind, node, text: `${unit} on node ${node.id} says: ${shortened(messageOf(text))}` }]
-    })
+  const said = saidNow(units[unit], wordsOf(node.host, unit))
+  const present = new Set(saidByPresentBrokers(said))
+  return said.toReversed().flatMap((line): Problem[] => {
+    const { text, timeMs } = line
+    // The other fields of such a line have text that a client has chosen.
+    const kind = kindOf(unit, ABOUT_CLIENT.test(text) ? messageOf(text) : text)
+    if (kind === undefined || MEASURED.has(kind) || (kind === 'quorum-mixed' && isWhole)) return []
+    if (!present.has(line) && !EVENTS.has(kind) && !COMING_BACK.has(kind)) return []
+    if (hostMs - timeMs! > (EVENTS.has(kind) ? EVENT_MS : SAID_MS)) return []
+    return [{ kind, node, text: `${unit} on node ${node.id} says: ${shortened(messageOf(text))}` }]
+  })
 }
 
 /** Returns the last warning or error of a broker that is starting, because it says what the broker waits for. */
@@ -157,10 +173,6 @@ export function lastSaid({ host }: SeenNode): string | undefined {
   const said = saidNow(host.units[BROKER_UNIT], wordsOf(host, BROKER_UNIT))
   const line = said.findLast(({ text }) => ['warn', 'error'].includes(parseLine(text).level ?? ''))
   return line === undefined ? undefined : shortened(messageOf(line.text))
-}
-
-function kindOf(unit: Unit, text: string): ProblemKind | undefined {
-  return LOG_PATTERNS.find((row) => (row.unit ?? unit) === unit && row.pattern.test(text))?.kind
 }
 
 function whyOf(host: SeenNode['host'], unit: Unit): string | undefined {

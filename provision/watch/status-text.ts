@@ -2,12 +2,16 @@
 import type { HostsStatus, NodeStatus } from './status.ts'
 import { formatUnsecuredClients } from '../cluster/unsecured-clients.ts'
 import { formatTable } from '../operator/table.ts'
+import { backupText } from './backup-problems.ts'
 import { hanging } from './hanging.ts'
 import type { BrokerStatus } from './node-brokers.ts'
+import { clientPortsText } from './port-problems.ts'
 
 const WIDTH = 80
 /** Longer addresses (IPv6, names) are cut, so that each row fits on one line. */
 const ADDRESS_WIDTH = 15
+/** The first column of the summary. */
+const NAME_WIDTH = 'partitions  '.length
 const SHOWN_PROBLEMS = 12
 const MODES = {
   none: 'none: plain text, no logins (docs/runbooks/secure.md)',
@@ -24,6 +28,7 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
     nodeTable(status),
     '',
     formatTable(summary(status)),
+    ...checkedLines(status),
     ...migrationLines(status, nowMs),
     ...problemLines(status),
   ].join('\n')
@@ -122,6 +127,20 @@ function summary(status: HostsStatus): string[][] {
         ? 'not checked (use --drift or plan)'
         : `apply would make ${drift} ${drift === 1 ? 'change' : 'changes'}`,
     ],
+  ]
+}
+
+/** The lines about client ports and backups. `doctor` prints them, too. */
+export function checkedLines({
+  clientPorts,
+  backups,
+}: Pick<HostsStatus, 'clientPorts' | 'backups'>): string[] {
+  const line = (name: string, text: string): string => hanging(name.padEnd(NAME_WIDTH), text, WIDTH)
+  return [
+    ...(clientPorts === null || clientPorts.length === 0
+      ? []
+      : [line('clients', clientPortsText(clientPorts))]),
+    ...(backups === null ? [] : [line('backup', backupText(backups))]),
   ]
 }
 

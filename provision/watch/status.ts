@@ -9,12 +9,14 @@ import { usedPercent } from '../commands/vitals.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
 import { bootstrapOf } from '../cluster-file/inventory.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
+import { backupStatus, type BackupStatus } from './backup-problems.ts'
 import { diagnose } from './diagnosis.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { isHealthy, type Finding } from './finding.ts'
 import { gatherFacts } from './gather.ts'
 import { brokersOn, nodeOf, type BrokerStatus } from './node-brokers.ts'
 import { countPartitions, type PartitionCounts } from './partition-problems.ts'
+import { clientPortsOf, type ClientPortStatus } from './port-problems.ts'
 import { certificatesOn, modeInEffect } from './security-problems.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
@@ -31,6 +33,10 @@ export interface HostsStatus extends PartitionCounts {
   readonly quorum: QuorumStatus
   readonly security: SecurityStatus
   readonly nodes: readonly NodeStatus[]
+  /** Null if the quorum does not answer. */
+  readonly clientPorts: readonly ClientPortStatus[] | null
+  /** Null if no host can be reached. */
+  readonly backups: BackupStatus | null
   /** The number of changes that `apply` would make. Null if this was not checked. */
   readonly drift: number | null
   /** Descriptions of all problems. `findings` has their kinds, which `doctor` can explain. */
@@ -154,11 +160,17 @@ export function statusFrom(
     quorum: quorumStatus(facts),
     security: securityStatus(facts),
     nodes: nodes.map((node) => nodeStatus(node, facts)),
+    ...checkedIn(facts),
     ...countPartitions(image, facts),
     drift,
     problems: findings.map(({ problem }) => problem),
     findings: findings.map(({ kind, severity, node }) => ({ kind, severity, node })),
   }
+}
+
+/** The fields that `doctor --json` has, too. */
+export function checkedIn(facts: ClusterFacts): Pick<HostsStatus, 'clientPorts' | 'backups'> {
+  return { clientPorts: clientPortsOf(facts) ?? null, backups: backupStatus(facts) ?? null }
 }
 
 function securityStatus(facts: ClusterFacts): SecurityStatus {

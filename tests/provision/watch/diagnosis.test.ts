@@ -94,6 +94,35 @@ const TOGETHER = {
   '/brokers/topics/orders': encodeTopic({ id: 'bxG99n83Suy3ANMlsalfZA', assignment: [[1, 2, 1002]] }),
 }
 
+/** Returns a cluster in which node 2 has these further facts. */
+function also({ nodes, ...others }: ClusterFacts, fields: Partial<HostFacts>): ClusterFacts {
+  return { ...others, nodes: nodes.with(1, node(2, { ...nodes[1]!.host!, ...fields })) }
+}
+
+/** Returns a cluster in which this machine reaches broker 1, but not broker 2 at this address. */
+function unreachedAt(address: string, here: 'refused' | 'unknown name'): ClusterFacts {
+  const port = { listener: 'CLIENTS', port: 9092, fromNodes: new Map() }
+  const { nodes, ...others } = facts()
+  return {
+    ...others,
+    nodes: nodes.map((one) => ({ ...one, advertised: [one.address, 'kafka-2'] })),
+    clientPorts: [
+      { ...port, broker: 1, host: '10.0.1.11', here: 'open' },
+      { ...port, broker: 2, host: address, here },
+    ],
+  }
+}
+
+const PROPERTIES = '/home/kafka/kafka/config/server.properties'
+const UNREADABLE = { access: { unreadable: [PROPERTIES], readOnly: [] } }
+const NO_BACKUP = { newestMs: undefined, isWritable: false, lastLine: 'EACCES', service: unit() }
+const THROTTLED = {
+  '/config/brokers/2': encodeConfigs(new Map([['follower.replication.throttled.rate', '1024']])),
+  '/config/topics/orders': encodeConfigs(new Map([['follower.replication.throttled.replicas', '*']])),
+}
+const throttled = (isr: readonly number[]): ClusterFacts =>
+  facts(undefined, { view: viewOf({ partitions: [{ leader: 1, isr }], entries: THROTTLED }) })
+
 const withoutNode2 = { view: viewWithout(2) }
 
 test('a changed host key is reported with the command that accepts it, on one line', () => {
@@ -126,6 +155,116 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     },
   ],
   ['ssh-fails', facts('unreachable'), { node: 2, severity: 'warning' }],
+  [
+    'ssh-fails',
+    facts(undefined, {
+      nodes: facts().nodes.with(1, {
+        ...node(2, undefined),
+        unreachable:
+          'Give this user passwordless sudo (e.g. "ann ALL=(ALL) NOPASSWD:ALL" in /etc/sudoers.d/90-ann) or',
+      }),
+    }),
+    {
+      command: "as root at the machine's console: echo 'ann ALL=(ALL) NOPASSWD:ALL' > /etc/sudoers.d/90-ann",
+    },
+  ],
+  ['client-port-blocked', unreachedAt('10.0.1.12', 'refused'), { node: 2, severity: 'critical' }],
+  [
+    'wrong-advertised-address',
+    unreachedAt('10.0.1.99', 'refused'),
+    { command: 'npm run provision -- apply' },
+  ],
+  [
+    'wrong-advertised-address',
+    unreachedAt('kafka-2', 'unknown name'),
+    { command: expect.stringMatching(/^add kafka-2 to DNS/) as string },
+  ],
+  [
+    'quorum-port-blocked',
+    facts(host({ unreachedMembers: [11, 13].map((end) => ({ address: `10.0.1.${end}`, port: 2380 })) })),
+    {
+      node: 2,
+      problem: 'node 2 cannot connect to port 2380 of node 1; node 2 cannot connect to port 2380 of node 3',
+    },
+  ],
+  [
+    'disk-read-only',
+    facts(host({ access: { unreadable: [], readOnly: ['/home/kafka/logs'] } })),
+    { command: expect.stringContaining('mount -o remount,rw /home/kafka/logs ') as string },
+  ],
+  [
+    'file-unreadable',
+    facts(host(UNREADABLE)),
+    { severity: 'warning', command: expect.stringMatching(/chmod \S+ \S+server.properties'$/) as string },
+  ],
+  [
+    'file-unreadable',
+    also(ended(BROKER_UNIT, `sha256sum: ${PROPERTIES}: Permission denied`), UNREADABLE),
+    { severity: 'critical', command: expect.stringMatching(/chmod .* start --node 2$/) as string },
+  ],
+  [
+    'settings-damaged',
+    ended(QUORUM_UNIT, '{"level":"warn","msg":"failed to verify flags","error":"yaml: line 2"}'),
+    { severity: 'warning', command: 'npm run provision -- apply' },
+  ],
+  ['settings-damaged', ended(BROKER_UNIT, `sha256sum: ${PROPERTIES}: No such file or directory`), {}],
+  [
+    'release-damaged',
+    also(ended(BROKER_UNIT, 'broker cannot start: ENOENT'), { altered: ['broker/server.ts'] }),
+    { cause: expect.stringContaining('broker/server.ts') as string },
+  ],
+  [
+    'unit-overridden',
+    facts(
+      host({}, { [BROKER_UNIT]: unit({ active: 'failed', result: 'exit-code', dropIns: ['/a b.conf'] }) }),
+    ),
+    { command: expect.stringContaining(String.raw`sudo mv '\''/a b.conf'\'' `) as string },
+  ],
+  [
+    'backup-failed',
+    facts(host({ backups: { ...NO_BACKUP, service: unit({ active: 'failed', endedMs: NOW_MS }) } })),
+    { command: expect.stringContaining('chown -hR kafka:kafka /home/kafka/backups') as string },
+  ],
+  [
+    'backup-old',
+    facts(host({ backups: NO_BACKUP, timers: { 'quorum-backup.timer': unit({ activeSinceMs: 0 }) } })),
+    { severity: 'warning' },
+  ],
+  [
+    'timer-stopped',
+    facts(host({ timers: { 'log-rotation.timer': unit({ active: 'inactive' }), 'other.timer': unit() } })),
+    { command: 'ssh ubuntu@10.0.1.12 -- sudo systemctl enable --now log-rotation.timer' },
+  ],
+  [
+    'throttle-left',
+    throttled([1, 2, 3]),
+    {
+      severity: 'notice',
+      command: expect.stringContaining(
+        'name 2 --delete-config follower.replication.throttled.rate',
+      ) as string,
+    },
+  ],
+  ['throttle-left', throttled([1, 3]), { severity: 'warning' }],
+  [
+    'security-not-enforced',
+    facts(undefined, { wantedSecurity: 'required' }),
+    {
+      severity: 'critical',
+      problem: 'cluster.yaml says security: required, but it is none on nodes 1, 2 and 3',
+      command: 'npm run provision -- secure && npm run provision -- secure --require',
+    },
+  ],
+  [
+    'security-not-enforced',
+    facts(undefined, { wantedSecurity: 'optional' }),
+    { severity: 'critical', command: 'npm run provision -- secure' },
+  ],
+  [
+    'security-not-enforced',
+    { ...secure({}, {}, viewOf({ entries: OPENED })), wantedSecurity: 'required' },
+    { severity: 'critical', command: 'npm run provision -- secure --require' },
+  ],
   ['node-cut-off', facts(undefined, withoutNode2), { node: 2, severity: 'critical' }],
   ['disk-below-reserve', facts(host({ reserveBytes: 81 * GIB })), { node: 2, severity: 'warning' }],
   [
@@ -464,6 +603,20 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     'keystore-unreadable',
     ended(BROKER_UNIT, 'broker cannot start: ssl.keystore.location=/a.jks cannot be used: permission denied'),
     { severity: 'critical' },
+  ],
+  [
+    'topic-key-missing',
+    facts(host({ keyFiles: new Map() }), {
+      view: viewOf({
+        partitions: [{ leader: 1, isr: [1, 2, 3] }],
+        entries: { '/config/topics/orders': encodeConfigs(new Map([['encryption.key', 'pii']])) },
+      }),
+    }),
+    {
+      severity: 'critical',
+      problem: 'node 2 cannot use the master key pii of the topic orders: the file pii.key does not exist',
+      command: 'npm run provision -- master-key pii',
+    },
   ],
   [
     'certificate-other-address',

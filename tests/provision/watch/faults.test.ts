@@ -366,3 +366,33 @@ test.each(faults)('doctor reports the cause and a command for: %s', (_fault, fou
   }
   expect(statusFrom(found, [], null).healthy).toBe(isHealthy(findings))
 })
+
+test('the last line of the process before does not count, even in the second of the new start', () => {
+  const state = parseUnit(
+    `ActiveState=active\nSubState=running\nUnitFileState=enabled\nExecMainStartTimestamp=Sat 2026-11-21 11:59:11 UTC\n` +
+      `Prepared=${Date.parse('2026-11-21T11:59:11.600Z')}\n`,
+  )
+  const lastWords = parseLastWords(
+    BROKER_UNIT,
+    `--\n${cannotStart('npm run provision -- recover-meta --node 2')}`,
+  )
+  expect(diagnose(facts(host({ lastWords }, { [BROKER_UNIT]: state })))).toEqual([])
+})
+
+test('a unit that fails before its process starts shows the line of the failure', () => {
+  const said = 'sha256sum: /home/kafka/kafka/config/server.properties: Permission denied'
+  expect(diagnose(broker('failed failed exit-code', `${said}\n`))[0]).toMatchObject({
+    problem: `broker 2 does not run: ${said}`,
+    command: 'npm run provision -- apply',
+  })
+})
+
+test("a broker without the security of cluster.yaml is not blamed on its clients' TLS", () => {
+  const text = '{"msg":"connection closed","reason":"not Kafka: the client speaks TLS","client":"10.0.9.9"}'
+  const words = [{ unit: BROKER_UNIT, timeMs: Date.parse('2026-11-21T11:59:00Z'), text } as const]
+  const found = facts(host({ security: { ...host().security, words } }))
+  expect(diagnose(found)).toMatchObject([{ kind: 'client-tls-fails' }])
+  expect(diagnose({ ...found, wantedSecurity: 'required' })).toMatchObject([
+    { kind: 'security-not-enforced' },
+  ])
+})

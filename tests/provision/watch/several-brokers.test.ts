@@ -155,6 +155,29 @@ test('restarts of an extra broker are a notice, then a warning, and are forgotte
   expect(diagnose(cluster({ second: logged(61, ENDED, ENDED, ENDED) }))).toEqual([])
 })
 
+test('only the last process of an extra broker counts', () => {
+  const endedBy = (...reasons: readonly string[]): Partial<HostFacts> => ({
+    lastWords: reasons
+      .flatMap((reason) => [
+        JSON.stringify({
+          level: 'error',
+          brokerId: 1002,
+          err: { message: reason },
+          msg: 'broker cannot start',
+        }),
+        `broker cannot start: ${reason}`,
+        JSON.stringify({ level: 'error', extraBrokerId: 1002, reason, msg: ENDED }),
+      ])
+      .map((text) => ({ unit: BROKER_UNIT, timeMs: NOW_MS - 60_000, text })),
+  })
+  const kinds = (scene: Scene): string[] => diagnose(cluster(scene)).map(({ kind }) => kind)
+  expect(kinds({ second: endedBy('EADDRINUSE') })).toEqual(['extra-broker-restarted'])
+  expect(kinds({ second: endedBy('EADDRINUSE', 'EACCES'), brokers: without(1002) })).toEqual([
+    'permission-denied',
+    'partitions-under-replicated',
+  ])
+})
+
 test('replicas of a broker that its node does not start need a higher number', () => {
   expect(diagnose(cluster({ assignment: [[1, 2002, 3]] }))[0]).toMatchObject({
     problem: 'broker 2002 of node 2 does not run, but has 1 replica',

@@ -1,0 +1,21 @@
+/** Finds files that the services cannot use. These are measured, so they show before a restart fails because of them. */
+import { BROKER_UNIT } from '../commands/host-layout.ts'
+import { quote } from '../commands/shell.ts'
+import type { SeenNode } from './facts.ts'
+import type { Problem } from './known-problems.ts'
+
+export function fileProblems(node: SeenNode): Problem[] {
+  const { id, ssh, host } = node
+  const { unreadable = [], readOnly = [] } = host.access ?? {}
+  const text = `the user kafka cannot read ${unreadable.join(', ')} on node ${id}`
+  return [
+    ...(unreadable.length === 0 ? [] : [{ kind: 'file-unreadable', node, text } as const]),
+    ...readOnly.map((mount): Problem => ({
+      kind: 'disk-read-only',
+      node,
+      about: mount,
+      text: `${mount} on node ${id} is mounted read-only`,
+      command: `${ssh} -- ${quote(`sudo mount -o remount,rw ${quote(mount)} && sudo systemctl reset-failed ${BROKER_UNIT} && sudo systemctl restart ${BROKER_UNIT}`)}`,
+    })),
+  ]
+}

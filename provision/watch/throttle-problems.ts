@@ -1,0 +1,51 @@
+/** Finds a replication throttle that is still set although no replica is being moved. */
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { isReassigned } from '../../broker/metadata/reassignment.ts'
+import { BROKER_UNIT, PORTS, USER } from '../commands/host-layout.ts'
+import { quote } from '../commands/shell.ts'
+import { hostAndPort } from '../operator/host-and-port.ts'
+import { isSeen, type ClusterFacts } from './facts.ts'
+import type { Problem } from './known-problems.ts'
+
+const SIDES = ['leader', 'follower'] as const
+const SHOWN = 3
+
+/** It is only a notice while all throttled replicas are in sync, because somebody may want it. */
+export function throttleProblems(
+  { topics, brokerConfigs, brokers }: MetadataImage,
+  { nodes }: ClusterFacts,
+): Problem[] {
+  const all = [...topics.values()]
+  if (all.some(({ partitions }) => partitions.some((partition) => isReassigned(partition)))) return []
+  const throttled = all.filter(({ configs }) =>
+    SIDES.some((side) => (configs.get(`${side}.replication.throttled.replicas`) ?? '') !== ''),
+  )
+  const rates = [...brokerConfigs]
+    .filter(([broker]) => broker === '' || brokers.has(Number(broker)))
+    .flatMap(([broker, settings]) =>
+      SIDES.map((side) => `${side}.replication.throttled.rate`)
+        .filter((key) => settings.has(key))
+        .map((key) => ({ broker, key, rate: Number(settings.get(key)) })),
+    )
+  const node = nodes.filter(isSeen).find(({ id }) => brokers.has(id))
+  if (throttled.length === 0 || rates.length === 0 || node === undefined) return []
+  const server = quote(hostAndPort(node.address, PORTS[BROKER_UNIT][0]))
+  const removals = [...Map.groupBy(rates, ({ broker }) => broker)].map(
+    ([broker, own]) =>
+      `sudo -iu ${USER} kafka-configs --bootstrap-server ${server} --alter --entity-type brokers ` +
+      `${broker === '' ? '--entity-default' : `--entity-name ${broker}`} --delete-config ${own.map(({ key }) => key).join(',')}`,
+  )
+  const names = throttled.slice(0, SHOWN).map(({ name }) => name)
+  const more = throttled.length > SHOWN ? ` and ${throttled.length - SHOWN} more` : ''
+  const isBehind = throttled.some(({ partitions }) =>
+    partitions.some(({ isr, replicas }) => replicas.some((id) => brokers.has(id) && !isr.includes(id))),
+  )
+  return [
+    {
+      kind: 'throttle-left',
+      text: `replication of ${names.join(', ')}${more} is throttled to ${Math.min(...rates.map(({ rate }) => rate))} bytes a second, but no replica is being moved`,
+      command: `${node.ssh} -- ${quote(removals.join(' && '))}`,
+      ...(isBehind && { severity: 'warning' }),
+    },
+  ]
+}
