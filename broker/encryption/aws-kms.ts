@@ -4,6 +4,9 @@
  *
  * KMS keeps the versions of one key by itself. So the version here is the key's ARN, which changes when an alias is
  * moved to another key.
+ *
+ * KMS knows an ARN only in the region that the ARN names. A multi-Region key has a replica with an ARN of its own in
+ * other regions, and each replica decrypts what another has encrypted.
  */
 import { createHash, createHmac } from 'node:crypto'
 import { parseProperties } from '../../common/properties/properties-file.ts'
@@ -13,6 +16,16 @@ import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.
 
 /** A key that is disabled, or waits for its deletion, can come back. */
 const LOST = new Set(['NotFoundException', 'InvalidCiphertextException', 'IncorrectKeyException'])
+
+const ARN = /^(arn:[\w-]+:kms:)([^:]+)(:.*)$/
+/** The domains of AWS that are not amazonaws.com, by the beginning of their regions' names. */
+const DOMAINS = { 'cn-': 'amazonaws.com.cn', 'eusc-': 'amazonaws.eu' }
+
+/** A region, and the name by which KMS knows a key there. */
+interface Place {
+  readonly region: string
+  readonly key: string
+}
 
 export interface AwsLogin {
   readonly keyId: string
@@ -31,8 +44,7 @@ export class AwsKms implements MasterKey {
   }
 
   async wrap(secret: Buffer, topicId: string): Promise<Wrapping> {
-    const reply = await this.#call('Encrypt', topicId, {
-      KeyId: this.#key,
+    const reply = await this.#call('Encrypt', this.#key, topicId, {
       Plaintext: secret.toString('base64'),
     })
     return {
@@ -42,36 +54,48 @@ export class AwsKms implements MasterKey {
   }
 
   async unwrap({ masterVersion, ciphertext }: Wrapping, topicId: string): Promise<Buffer> {
-    const reply = await this.#call('Decrypt', topicId, { KeyId: masterVersion, CiphertextBlob: ciphertext })
+    const reply = await this.#call('Decrypt', masterVersion, topicId, { CiphertextBlob: ciphertext })
     return Buffer.from(string(reply['Plaintext'], 'Plaintext in the reply of KMS'), 'base64')
   }
 
-  async #call(action: string, topicId: string, asked: Record<string, string>): Promise<Reply['body']> {
+  /** The key is lost only if every place says so. */
+  async #call(action: string, key: string, topicId: string, asked: object): Promise<Reply['body']> {
+    const errors: unknown[] = []
+    for (const place of this.#placesOf(key)) {
+      try {
+        return await this.#callAt(place, action, { ...asked, EncryptionContext: { topicId } })
+      } catch (error) {
+        errors.push(error)
+      }
+    }
+    throw errors.find((error) => !(error instanceof MasterKeyLostError)) ?? errors[0]
+  }
+
+  async #callAt({ region, key }: Place, action: string, asked: object): Promise<Reply['body']> {
     const { config, clock } = this.#options
-    const region = this.#region()
+    const address = addressOfKms(region)
     const unsigned = {
-      url: urlOf(config.get('encryption.aws.url') ?? `https://kms.${region}.amazonaws.com`, '/'),
+      url: urlOf(config.get('encryption.aws.url') ?? address, '/'),
       headers: { 'content-type': 'application/x-amz-json-1.1', 'x-amz-target': `TrentService.${action}` },
-      body: JSON.stringify({ ...asked, EncryptionContext: { topicId } }),
+      body: JSON.stringify({ KeyId: key, ...asked }),
     }
     const call = signed(unsigned, this.#login(), { region, service: 'kms', nowMs: clock.now() })
     const { status, body } = await post(call, this.#options)
     if (status === 200) return body
     // The message of the reply may quote the request with its session token, so only the type is shown.
     const type = typeof body['__type'] === 'string' ? body['__type'].split('#').at(-1)! : `status ${status}`
-    const message = `AWS KMS answers ${action} for ${asked['KeyId']} with ${type}`
+    const message = `AWS KMS answers ${action} for ${key} with ${type}`
     throw LOST.has(type) ? new MasterKeyLostError(message) : new Error(message)
   }
 
-  #region(): string {
+  /** In the order in which they are asked. */
+  #placesOf(key: string): Place[] {
     const { config, environment } = this.#options
-    const ofArn = /^arn:[\w-]+:kms:([^:]+):/.exec(this.#key)?.[1]
-    const region = config.get('encryption.aws.region') ?? ofArn ?? environment['AWS_REGION'] ?? ''
-    // The region becomes part of a host's name.
-    if (/^[a-z]{2,4}(-[a-z]+)+-\d+$/.test(region)) return region
-    throw new Error(
-      'set encryption.aws.region in server.properties of every broker, to a region such as eu-west-1',
-    )
+    const own = config.get('encryption.aws.region') ?? environment['AWS_REGION']
+    const [, before, region, after = ''] = ARN.exec(key) ?? []
+    if (region === undefined) return [{ region: own ?? '', key }]
+    const mayHaveReplica = after.includes(':key/mrk-') && own !== undefined && own !== region
+    return [...(mayHaveReplica ? [{ region: own, key: `${before}${own}${after}` }] : []), { region, key }]
   }
 
   #login(): AwsLogin {
@@ -86,6 +110,17 @@ export class AwsKms implements MasterKey {
         'aws_access_key_id and aws_secret_access_key',
     )
   }
+}
+
+/** The public address of KMS. Throws if `region` is not the name of a region, because it becomes part of a host's name. */
+export function addressOfKms(region: string): string {
+  if (!/^[a-z]{2,4}(-[a-z]+)+-\d+$/.test(region)) {
+    throw new Error(
+      'set encryption.aws.region in server.properties of every broker, to a region such as eu-west-1',
+    )
+  }
+  const domain = Object.entries(DOMAINS).find(([prefix]) => region.startsWith(prefix))?.[1]
+  return `https://kms.${region}.${domain ?? 'amazonaws.com'}`
 }
 
 /** Adds the headers of AWS Signature Version 4 to a call without a query. The names of headers must be in lower case. */

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 
 export const VAULT_TOKEN = 'hvs.planted-token-of-vault'
-const ARN = 'arn:aws:kms:eu-west-1:111122223333:key/'
+export const kmsArn = (region: string, key = ''): string => `arn:aws:kms:${region}:111122223333:key/${key}`
 
 type Asked = Readonly<Record<string, string>>
 type Answer = readonly [status: number, body: object]
@@ -16,6 +16,8 @@ export class KeyServices {
   readonly vaultKeys = new Map<string, number>()
   /** The key that each alias of KMS stands for. */
   readonly aliases = new Map<string, string>()
+  /** What KMS answers in these regions, whatever the call is. */
+  readonly regionErrors = new Map<string, string>()
   readonly calls: { readonly url: string; readonly headers: IncomingHttpHeaders }[] = []
   /** Answers all calls instead of the services. With 'silence', calls get no answer. */
   outage: Answer | 'silence' | undefined
@@ -59,13 +61,19 @@ export class KeyServices {
   }
 
   #kms(headers: IncomingHttpHeaders, asked: Asked): Answer {
-    const key = asked['KeyId']!.startsWith(ARN)
-      ? asked['KeyId']!.slice(ARN.length)
+    // Like KMS, it knows only the ARNs of the region for which the call is signed.
+    const region = /\/([\w-]+)\/kms\//.exec(headers.authorization!)![1]!
+    if (this.regionErrors.has(region)) return [400, { __type: this.regionErrors.get(region) }]
+    const key = asked['KeyId']!.startsWith(kmsArn(region))
+      ? asked['KeyId']!.slice(kmsArn(region).length)
       : this.aliases.get(asked['KeyId']!)
     if (key === undefined) return [400, { __type: 'NotFoundException' }]
     const boundTo = `${key} ${JSON.stringify(asked['EncryptionContext'])}`
     if (headers['x-amz-target'] === 'TrentService.Encrypt')
-      return [200, { KeyId: `${ARN}${key}`, CiphertextBlob: this.#hide('', asked['Plaintext']!, boundTo) }]
+      return [
+        200,
+        { KeyId: kmsArn(region, key), CiphertextBlob: this.#hide('', asked['Plaintext']!, boundTo) },
+      ]
     const found = this.#secrets.get(asked['CiphertextBlob']!)
     if (found?.boundTo === boundTo) return [200, { Plaintext: found.plaintext }]
     return [400, { __type: 'InvalidCiphertextException' }]
