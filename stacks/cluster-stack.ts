@@ -16,6 +16,8 @@ import { Firewall } from './firewall.ts'
 import type { HostKeyFiles } from './host-keys.ts'
 import { chooseImage } from './image.ts'
 import { askWhatItIs } from './instance-type.ts'
+import { KmsEndpoint, needsKmsEndpoint } from './kms-endpoint.ts'
+import { KmsKeys } from './kms-keys.ts'
 import { Network } from './network.ts'
 import { NodeRole } from './node-role.ts'
 import { OneAtATime } from './one-at-a-time.ts'
@@ -49,7 +51,10 @@ export class ClusterStack extends TerraformStack {
       ],
     })
     const network = new Network(this, settings)
-    const shared = this.sharedParts(settings, network)
+    const role = settings.instanceProfile === undefined ? new NodeRole(this, settings) : undefined
+    const shared = this.sharedParts(settings, network, role)
+    new KmsKeys(this, settings, shared.partition, role?.roleId)
+    if (needsKmsEndpoint(settings)) new KmsEndpoint(this, settings, network, shared.securityGroupId)
     const nodes = settings.nodes.map(
       (node) =>
         new BrokerNode(this, {
@@ -69,7 +74,7 @@ export class ClusterStack extends TerraformStack {
     new TerraformOutput(this, INVENTORY_OUTPUT, { value: inventory, staticId: true })
   }
 
-  private sharedParts(settings: StackSettings, { vpcId, offerings }: Network): SharedParts {
+  private sharedParts(settings: StackSettings, { vpcId, offerings }: Network, role?: NodeRole): SharedParts {
     const { cluster, names } = settings
     const instanceType = askWhatItIs(this, settings, offerings)
     const brokers = new BrokersPerNode(this, settings, instanceType)
@@ -80,7 +85,7 @@ export class ClusterStack extends TerraformStack {
       imageId: chooseImage(this, settings, instanceType),
       securityGroupId: new Firewall(this, settings, vpcId, brokers).groupId,
       keyName: settings.keyName ?? this.makeKeyPair(cluster, settings.publicKey!),
-      profileName: settings.instanceProfile ?? new NodeRole(this, settings).profileName,
+      profileName: settings.instanceProfile ?? role!.profileName,
       partition: new DataAwsPartition(this, 'partition').partition,
       ...(settings.placementGroup && {
         placementGroup: new PlacementGroup(this, 'placement', { name: cluster, strategy: 'spread' }).name,

@@ -1,6 +1,6 @@
 /**
- * Chooses the image that the nodes boot: the one in cluster.yaml, or Canonical's newest Ubuntu 22.04 for the processor of the
- * instance type.
+ * Chooses the image that the nodes boot: the one in cluster.yaml, or Canonical's newest image of `aws.ubuntu` for the
+ * processor of the instance type.
  */
 import { Fn, Op, TerraformSelf } from 'cdktf'
 import type { Construct } from 'constructs'
@@ -21,7 +21,7 @@ const CANONICAL_ELSEWHERE: Readonly<Record<string, string>> = {
 
 export function chooseImage(
   scope: Construct,
-  { imageId, instanceType, region }: ImageSettings,
+  { imageId, instanceType, region, ubuntu }: ImageSettings & Pick<StackSettings, 'ubuntu'>,
   { supportedArchitectures }: DataAwsEc2InstanceType,
 ): string {
   if (imageId !== undefined) {
@@ -32,7 +32,7 @@ export function chooseImage(
     owners: [canonicalIn(region)],
     mostRecent: true,
     filter: [
-      { name: 'name', values: ['ubuntu/images/hvm-ssd*/ubuntu-jammy-22.04-*-server-*'] },
+      { name: 'name', values: [`ubuntu/images/hvm-ssd*/ubuntu-${ubuntu}-*-server-*`] },
       { name: 'architecture', values: supportedArchitectures },
       { name: 'virtualization-type', values: ['hvm'] },
       { name: 'root-device-type', values: ['ebs'] },

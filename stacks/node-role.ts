@@ -1,6 +1,6 @@
 /**
- * Decides what programs on the nodes may do in AWS: nothing, because neither brokers nor quorum need anything. With
- * `sessionManager`, they may do only what its agent needs to let a person log in.
+ * Makes the role of the nodes. By itself it allows nothing. With `sessionManager`, it allows what that agent needs to let a
+ * person log in. kms-keys.ts adds the keys of topics.
  */
 import { Fn } from 'cdktf'
 import { Construct } from 'constructs'
@@ -19,6 +19,7 @@ const SESSION_ACTIONS = [
 ]
 
 export class NodeRole extends Construct {
+  readonly roleId: string
   readonly profileName: string
 
   constructor(scope: Construct, { cluster, sessionManager }: StackSettings) {
@@ -40,6 +41,7 @@ export class NodeRole extends Construct {
         policy: policy([{ Effect: 'Allow', Action: SESSION_ACTIONS, Resource: '*' }]),
       })
     }
+    this.roleId = role.id
     this.profileName = new IamInstanceProfile(this, 'profile', { namePrefix, role: role.name }).name
   }
 }

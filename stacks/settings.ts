@@ -5,11 +5,19 @@ import { hostOf, subnetOf } from '../provision/cluster-file/cidr.ts'
 import type { AwsSettings, ClusterFile } from '../provision/cluster-file/cluster-file.ts'
 import { DEFAULT_USER } from '../provision/cluster-file/inventory.ts'
 import { automaticFor } from '../provision/cluster-file/processes.ts'
+import { kmsKeysOf } from '../provision/cluster-file/security.ts'
 import { FREE_DISK_MIB } from '../provision/steps/preflight.ts'
 import { backendOf, type Backend } from '../provision/cluster-file/terraform-state.ts'
 
-export interface StackSettings extends Omit<AwsSettings, 'publicKeyFile' | 'privateDns' | 'state'> {
+export interface StackSettings extends Omit<
+  AwsSettings,
+  'publicKeyFile' | 'privateDns' | 'state' | 'kmsKeys' | 'ubuntu'
+> {
   readonly cluster: string
+  /** The release of new machines, as Canonical's images name it: "jammy-22.04". */
+  readonly ubuntu: string
+  /** All KMS keys that cluster.yaml names. */
+  readonly kmsKeys: readonly KmsKey[]
   /** The stack makes a key pair from it. Undefined if cluster.yaml names an existing pair. */
   readonly publicKey?: string
   readonly sshUser: string
@@ -27,6 +35,16 @@ export interface StackSettings extends Omit<AwsSettings, 'publicKeyFile' | 'priv
   /** The private DNS zone with the nodes' names. */
   readonly names?: ZoneSettings
   readonly backend: Backend
+}
+
+export interface KmsKey {
+  /** As in cluster.yaml. */
+  readonly text: string
+  readonly kind: 'key' | 'alias'
+  /** The id of a key, or the name of an alias without "alias/". */
+  readonly name: string
+  /** Only for an ARN. Other keys are in the account and the region of the nodes. */
+  readonly place?: Readonly<Record<'partition' | 'region' | 'account', string>>
 }
 
 export interface ZoneSettings {
@@ -49,6 +67,12 @@ export class SettingsError extends Error {
   override readonly name = 'SettingsError'
 }
 
+const UBUNTU_NAMES = new Map([
+  ['22.04', 'jammy'],
+  ['24.04', 'noble'],
+])
+const KMS_ARN = /^arn:(aws[a-z-]*):kms:([a-z\d-]+):(\d{12}):(?:key\/|(?=alias\/))(.+)$/
+const KMS_KEY_ID = /^(mrk-[\da-f]{32}|[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12})$/
 const ZONES = 3
 const RULES_OF_A_GROUP = 60
 /** Between the nodes, each broker has one rule. The first broker has one more, and the quorum has one. */
@@ -80,6 +104,8 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
     ...aws,
     ...(aws.subnetIds === undefined ? planNetwork(file, aws.vpcCidr) : placeNodes(file, aws.subnetIds)),
     cluster: file.name,
+    ubuntu: ubuntuOf(file.aws),
+    kmsKeys: kmsKeysOf(file).map(parseKmsKey),
     ...(aws.keyName === undefined && { publicKey: await readPublicKey(publicKeyFile) }),
     sshUser: file.ssh.user ?? DEFAULT_USER,
     memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
@@ -92,6 +118,28 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
     ...(enabled && { names: { zone, ...existing } }),
     backend: backendOf(file),
   }
+}
+
+function ubuntuOf({ ubuntu, imageId }: AwsSettings): string {
+  if (ubuntu !== undefined && imageId !== undefined)
+    throw new SettingsError('aws.ubuntu: aws.imageId decides the release; leave one of them out')
+  const version = String(ubuntu ?? '22.04')
+  const name = UBUNTU_NAMES.get(version)
+  if (name !== undefined) return `${name}-${version}`
+  throw new SettingsError(`aws.ubuntu: ${version} is none of ${[...UBUNTU_NAMES.keys()].join(', ')}`)
+}
+
+function parseKmsKey(text: string): KmsKey {
+  const [, partition, region, account, name = text] = KMS_ARN.exec(text) ?? []
+  const key = {
+    text,
+    ...(partition !== undefined && { place: { partition, region: region!, account: account! } }),
+  }
+  if (KMS_KEY_ID.test(name)) return { ...key, kind: 'key', name }
+  if (/^alias\/[\w/-]+$/.test(name)) return { ...key, kind: 'alias', name: name.slice('alias/'.length) }
+  throw new SettingsError(
+    `${text} is no key of AWS KMS. In encryption.key and aws.kmsKeys, write alias/NAME, the id of a key, or the ARN of either`,
+  )
 }
 
 /** `auto` keeps the security group within AWS's default quota. Each broker needs a rule for each port and range of clients. */

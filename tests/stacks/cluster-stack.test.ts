@@ -67,6 +67,20 @@ test('Terraform ignores changes that would replace an existing node or its data'
   }
 })
 
+test.each(["'24.04'", '24.04'])('ubuntu: %s changes the image of new machines only', async (ubuntu) => {
+  const { data, resources } = await synthesize(clusterFile(`ubuntu: ${ubuntu}`))
+  expect(JSON.stringify(data('aws_ami'))).toContain('/ubuntu-noble-24.04-*-server-*')
+  expect(resources('aws_instance')).toEqual((await synthesize(clusterFile(''))).resources('aws_instance'))
+  expect(resources('aws_instance')[0]!.lifecycle!['ignore_changes']).toContain('ami')
+})
+
+test.each([
+  ['ubuntu: 20.04', 'aws.ubuntu: 20.04 is none of 22.04, 24.04'],
+  ['ubuntu: 24.04, imageId: ami-0123456789abcdef0', 'leave one of them out'],
+])('%s is refused', async (aws, message) => {
+  await expect(synthesize(clusterFile(aws))).rejects.toThrow(message)
+})
+
 test('the image is the newest Ubuntu 22.04 of Canonical for the instance type', async () => {
   const { data } = await synthesize(clusterFile('instanceType: c8g.2xlarge'))
   expect(data('aws_ec2_instance_type')).toMatchObject([{ instance_type: 'c8g.2xlarge' }])
