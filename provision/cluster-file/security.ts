@@ -67,9 +67,7 @@ export function kmsKeysOf({ topics = {}, aws }: Pick<ClusterFile, 'topics' | 'aw
   const ofTopics = Object.values(topics).flatMap(
     ({ settings }) => kmsKeyIn(settings?.['encryption.key']) ?? [],
   )
-  const listed = ((aws as { kmsKeys?: readonly string[] } | undefined)?.kmsKeys ?? []).map(
-    (key) => kmsKeyIn(key) ?? key,
-  )
+  const listed = (aws?.kmsKeys ?? []).map((key) => kmsKeyIn(key) ?? key)
   return [...new Set([...ofTopics, ...listed])].toSorted()
 }
 

@@ -5,6 +5,7 @@ import type { Acl, Operation, ResourceType } from '../../common/protocol/acl-cod
 import { decide } from '../../broker/security/acl-rule.ts'
 import { userText } from '../cluster-file/edit.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
+import { scalarText } from '../cluster-file/yaml-edit.ts'
 import { quote } from '../commands/shell.ts'
 import { GRANTS, entryOf, ruleText, wantedAcls, withGroup } from './rights.ts'
 import { isSecure, superUsersOf, type UserCluster } from './user-cluster.ts'
@@ -75,7 +76,7 @@ function cureFor(file: UsersFile, question: Question): string[] {
     const option = list === undefined ? '--admin' : `--${list} ${quote(name)}`
     return [
       ...warning,
-      `${fileName} has no user ${user}. To add one: npm run provision -- add-user ${quote(user)} ${option}`,
+      `${fileName} has no user ${user}. To add one: npm run provision -- add-user ${quote(user)} ${option}${/[:|/]/.test(user) ? ' --login oauth' : ''}`,
     ]
   }
   const more =
@@ -83,6 +84,6 @@ function cureFor(file: UsersFile, question: Question): string[] {
   return [
     ...warning,
     `Write this under users in ${file.path}, and run npm run provision:`,
-    `  ${user}: ${userText({ ...listed, ...more })}`,
+    `  ${scalarText(user)}: ${userText({ ...listed, ...more })}`,
   ]
 }

@@ -2,6 +2,7 @@
 import { certificatesIn, keyIn } from '../../common/runtime/pem.ts'
 import { extraPortsOf } from '../cluster-file/processes.ts'
 import type { UserSettings } from '../cluster-file/security.ts'
+import { quote } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { processesOf } from '../plan/plan.ts'
 import { PROTOCOL_MAP } from '../plan/security.ts'
@@ -11,13 +12,16 @@ import {
   protocolOf,
   snippetOf,
   variablesOf,
+  WITHOUT_AUDIENCE,
   type Client,
   type ClientLogin,
+  type Connection,
   type Mechanism,
+  type TokenWishes,
 } from './snippets.ts'
 import { demandSecurity, isSecure, noSuchUser, type UserCluster } from './user-cluster.ts'
 
-export interface Wishes {
+export interface Wishes extends TokenWishes {
   readonly client: Client
   /** By default, SCRAM-SHA-512 for a password. */
   readonly mechanism?: Mechanism
@@ -62,7 +66,7 @@ export async function connectAs(
     throw new ProvisionError(
       names.length === 0
         ? 'clients need a user. To add one: npm run provision -- add-user NAME --write TOPIC --read TOPIC'
-        : `name one of the users (${names.join(', ')}): npm run provision -- connect ${names[0]}`,
+        : `name one of the users (${names.join(', ')}): npm run provision -- connect ${quote(names[0]!)}`,
     )
   }
   const user = entryOf(cluster.file, name)
@@ -78,9 +82,8 @@ export async function connect(cluster: UserCluster, who: Who, wishes: Wishes): P
   const extraPorts = extraPortsOf(bootstrap, processesOf(cluster.properties))
   const trust = isSecure(cluster) ? await cluster.trust() : undefined
   const login = await loginOf(cluster, who, wishes)
-  const { write = [], read = [], groups = [], admin = false } = withGroup(who.name, who.user)
+  const { groups = [], admin = false } = withGroup(who.name, who.user)
   const group = exampleOf(groups, who.name)
-  const topic = exampleOf([...write, ...read], 'hello')
   const isOnlyGroup = !admin && groups.length === 1 && groups[0] === group
   return {
     user: isSecure(cluster) ? who.name : null,
@@ -92,8 +95,22 @@ export async function connect(cluster: UserCluster, who: Who, wishes: Wishes): P
     mechanism: mechanismOf(login) ?? null,
     authority: trust ?? null,
     variables: variablesOf(login),
-    snippet: snippetOf(client, { bootstrap, login, trust, topic, group, isOnlyGroup }),
+    snippet: snippetOf(client, { bootstrap, login, trust, ...topicsOf(who.user), group, isOnlyGroup }),
   }
+}
+
+/** The examples use only what the user may do, and if possible one topic. */
+function topicsOf({
+  write = [],
+  read = [],
+  admin,
+}: UserSettings): Pick<Connection, 'topic' | 'readTopic' | 'only'> {
+  const topic = exampleOf([...write, ...read], 'hello')
+  if (admin === true || write.length + read.length === 0) return { topic }
+  if (write.length === 0 || read.length === 0) return { topic, only: read.length === 0 ? 'write' : 'read' }
+  const allows = (pattern: string): boolean =>
+    pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : pattern === topic
+  return read.some(allows) ? { topic } : { topic, readTopic: exampleOf(read, topic) }
 }
 
 /** A name that the first of these patterns allows. */
@@ -104,10 +121,10 @@ function exampleOf([pattern = '*']: readonly string[], otherwise: string): strin
 async function loginOf(
   cluster: UserCluster,
   { name, user, password }: Who,
-  { mechanism = 'SCRAM-SHA-512' }: Wishes,
+  { mechanism = 'SCRAM-SHA-512', scope, audience }: Wishes,
 ): Promise<ClientLogin> {
   if (!isSecure(cluster)) return { by: 'nothing' }
-  if (user.login === 'oauth' || mechanism === 'OAUTHBEARER') return { by: 'oauth' }
+  if (user.login === 'oauth' || mechanism === 'OAUTHBEARER') return { by: 'oauth', scope, audience }
   if (user.login !== 'certificate') return { by: 'password', mechanism, user: name, password }
   const pem = await cluster.issue(name)
   return { by: 'certificate', key: keyIn(pem)!.trim(), certificate: certificatesIn(pem)[0]!.trim() }
@@ -117,7 +134,7 @@ async function loginOf(
 export function checkWishes(
   cluster: UserCluster,
   { login = 'password' }: UserSettings,
-  { mechanism, listener }: Wishes,
+  { client, mechanism, listener, scope, audience }: Wishes,
 ): string {
   const { properties, file } = cluster
   if (mechanism !== undefined) {
@@ -126,6 +143,15 @@ export function checkWishes(
       throw new ProvisionError(
         `the user logs in by ${login}, so ${mechanism} cannot work. Leave out --mechanism.`,
       )
+  }
+  if (login !== 'oauth' && (scope ?? audience) !== undefined)
+    throw new ProvisionError(
+      `the user logs in by ${login}, and asks for no token. Leave out --scope and --audience.`,
+    )
+  if (audience !== undefined && WITHOUT_AUDIENCE.includes(client)) {
+    throw new ProvisionError(
+      `the client ${client} cannot ask for an audience. Set a default audience at the issuer, and leave out --audience. Or choose another --client.`,
+    )
   }
   const lacks = (what: string, lines: string): ProvisionError =>
     new ProvisionError(

@@ -84,7 +84,7 @@ function refuseExisting(
   throw new ProvisionError(
     `the user ${name} exists already${listed === undefined ? `, but not in ${fileName}` : `: ${userText(listed)}`}. Nothing was changed.\n` +
       `For other rights, write them under users in ${file.path}, and run: npm run provision\n` +
-      `For a new password: npm run provision -- reset-password ${name}`,
+      `For a new password: npm run provision -- reset-password ${quote(name)}`,
   )
 }
 

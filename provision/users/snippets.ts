@@ -12,7 +12,7 @@ export type Mechanism = (typeof MECHANISMS)[number]
 export type ClientLogin =
   | { readonly by: 'nothing' }
   | PasswordLogin
-  | { readonly by: 'oauth' }
+  | OauthLogin
   /** Both are PEM. */
   | { readonly by: 'certificate'; readonly key: string; readonly certificate: string }
 
@@ -25,6 +25,21 @@ interface PasswordLogin {
   readonly password: string | undefined
 }
 
+/** What a client asks the issuer of tokens for. The values must match TOKEN_PARAMETER. */
+export interface TokenWishes {
+  readonly scope?: string | undefined
+  readonly audience?: string | undefined
+}
+
+interface OauthLogin extends TokenWishes {
+  readonly by: 'oauth'
+}
+
+/** Such a value needs no escaping in any language. */
+export const TOKEN_PARAMETER = /^[\w.:/@+=,|!*-]+( [\w.:/@+=,|!*-]+)*$/
+/** Kafka's Java client and librdkafka have no setting for the audience. */
+export const WITHOUT_AUDIENCE: readonly Client[] = ['java', 'kcat']
+
 export interface Connection {
   readonly bootstrap: readonly string[]
   /** Every login but `nothing` comes with TLS. */
@@ -34,6 +49,10 @@ export interface Connection {
   /** A topic and a group for the examples. */
   readonly topic: string
   readonly group: string
+  /** The topic of the consumer's example, if the user may not read `topic`. */
+  readonly readTopic?: string
+  /** The user may only write or only read, so the other example is left out. */
+  readonly only?: 'write' | 'read' | undefined
   /** The user may join no other group. */
   readonly isOnlyGroup: boolean
 }
@@ -84,17 +103,37 @@ function heading(mark: string, login: ClientLogin, usage: Lines): Lines {
   )
 }
 
+/** The example of a producer and that of a consumer, if the user has the right. `read` gets its topic. */
+function examples(
+  { topic, readTopic = topic, only }: Connection,
+  write: Lines,
+  read: (topic: string) => Lines,
+): Lines {
+  return [...(only === 'read' ? [] : write), ...(only === 'write' ? [] : read(readTopic))]
+}
+
+/** The further fields of the form with which a client asks for a token. */
+function formFields(
+  { scope, audience }: TokenWishes,
+  field: (name: string, value: string) => string,
+): string {
+  const given = Object.entries({ scope, audience })
+  return given.map(([name, value]) => (value === undefined ? '' : field(name, value))).join('')
+}
+
 function quoted(texts: readonly string[], mark: string): string {
   return texts.map((text) => `${mark}${text}${mark}`).join(', ')
 }
 
-function java({ bootstrap, login, trust, topic, group, isOnlyGroup }: Connection): Lines {
-  const common = `--bootstrap-server ${bootstrap[0]} --command-config client.properties --topic ${topic}`
+function java(connection: Connection): Lines {
+  const { bootstrap, login, trust, topic, group, isOnlyGroup } = connection
+  const common = `--bootstrap-server ${bootstrap[0]} --command-config client.properties`
   return [
     ...heading('#', login, [
       "client.properties, for Java clients and Kafka's tools:",
-      `  kafka-console-producer.sh ${common} --sync`,
-      `  kafka-console-consumer.sh ${common} --group ${quote(group)} --from-beginning`,
+      ...examples(connection, [`  kafka-console-producer.sh ${common} --topic ${topic} --sync`], (read) => [
+        `  kafka-console-consumer.sh ${common} --topic ${read} --group ${quote(group)} --from-beginning`,
+      ]),
       login.by === 'oauth' &&
         `Start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=$${TOKEN_URL}`,
     ]),
@@ -119,11 +158,12 @@ function javaLogin(login: ClientLogin): Lines {
     ]
   }
   if (login.by === 'oauth') {
+    const scope = login.scope === undefined ? '' : ` scope="${login.scope}"`
     return [
       'sasl.mechanism=OAUTHBEARER',
       `sasl.login.callback.handler.class=${security}.oauthbearer.OAuthBearerLoginCallbackHandler`,
       `sasl.oauthbearer.token.endpoint.url=\${env:${TOKEN_URL}}`,
-      `sasl.jaas.config=${security}.oauthbearer.OAuthBearerLoginModule required clientId="\${env:${CLIENT_ID}}" clientSecret="\${env:${CLIENT_SECRET}}";`,
+      `sasl.jaas.config=${security}.oauthbearer.OAuthBearerLoginModule required clientId="\${env:${CLIENT_ID}}" clientSecret="\${env:${CLIENT_SECRET}}"${scope};`,
     ]
   }
   const { mechanism, user, password = `\${env:${PASSWORD}}` } = login
@@ -147,15 +187,17 @@ function oneLine(pem: string): string {
  * This is a script, because a value in kcat's own file cannot have several lines, as a certificate has. Secrets reach kcat
  * through file descriptors, so other users of the machine do not see them among its arguments.
  */
-function kcat({ bootstrap, login, trust, topic, group }: Connection): Lines {
+function kcat(connection: Connection): Lines {
+  const { bootstrap, login, trust, topic, group } = connection
   const hasKey = login.by === 'certificate'
   return [
     '#!/bin/sh',
     ...heading('#', login, [
       'kcat.sh runs kcat with these settings, which all clients on librdkafka understand:',
-      `  echo 'first record' | sh kcat.sh -P -t ${topic}`,
-      `  sh kcat.sh -C -t ${topic} -e`,
-      `  sh kcat.sh -G ${quote(group)} ${topic}`,
+      ...examples(connection, [`  echo 'first record' | sh kcat.sh -P -t ${topic}`], (read) => [
+        `  sh kcat.sh -C -t ${read} -e`,
+        `  sh kcat.sh -G ${quote(group)} ${read}`,
+      ]),
       login.by === 'oauth' && 'kcat -V must list the feature oidc.',
     ]),
     'kcat -F /dev/fd/3 \\',
@@ -174,18 +216,19 @@ sasl.oauthbearer.method=oidc
 sasl.oauthbearer.token.endpoint.url=\${${TOKEN_URL}:?}
 sasl.oauthbearer.client.id=\${${CLIENT_ID}:?}
 sasl.oauthbearer.client.secret=\${${CLIENT_SECRET}:?}`,
+    login.by === 'oauth' && login.scope !== undefined && `sasl.oauthbearer.scope=${login.scope}`,
     hasKey && 'ssl.key.location=/dev/fd/4',
     'SETTINGS',
     hasKey && `${login.key}\nKEY`,
   ]
 }
 
-const JAVASCRIPT_TOKEN = `
+const javascriptToken = (wishes: TokenWishes): string => `
 async function token() {
   const { ${TOKEN_URL}, ${CLIENT_ID}, ${CLIENT_SECRET} } = process.env
   const response = await fetch(${TOKEN_URL}, {
     method: 'POST',
-    body: new URLSearchParams({ grant_type: 'client_credentials', client_id: ${CLIENT_ID}, client_secret: ${CLIENT_SECRET} }),
+    body: new URLSearchParams({ grant_type: 'client_credentials', client_id: ${CLIENT_ID}, client_secret: ${CLIENT_SECRET}${formFields(wishes, (name, value) => `, ${name}: '${value}'`)} }),
     signal: AbortSignal.timeout(10_000),
   })
   if (!response.ok) throw new Error(\`the issuer gave no token: \${response.status}\`)
@@ -200,12 +243,18 @@ function kafkajs(connection: Connection): Lines {
       "  import kafkajs from 'kafkajs'",
       "  import { createKafka } from './kafka-config.mjs'",
       '  const kafka = createKafka(kafkajs)',
-      '  const producer = kafka.producer()',
-      '  await producer.connect()',
-      `  await producer.send({ topic: '${topic}', messages: [{ value: 'first record' }] })`,
-      '  await producer.disconnect()',
-      `  const consumer = kafka.consumer({ groupId: ${JSON.stringify(group)} })`,
-      'Do not write through new Kafka(config): its producers drop records without an error when a leader moves.',
+      ...examples(
+        connection,
+        [
+          '  const producer = kafka.producer()',
+          '  await producer.connect()',
+          `  await producer.send({ topic: '${topic}', messages: [{ value: 'first record' }] })`,
+          '  await producer.disconnect()',
+        ],
+        () => [`  const consumer = kafka.consumer({ groupId: ${JSON.stringify(group)} })`],
+      ),
+      connection.only !== 'read' &&
+        'Do not write through new Kafka(config): its producers drop records without an error when a leader moves.',
     ]),
     'export const config = {',
     `  brokers: [${quoted(bootstrap, "'")}],`,
@@ -214,7 +263,7 @@ function kafkajs(connection: Connection): Lines {
       "  sasl: { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: await token() }) },",
     ...javascriptTls('ssl', connection),
     '}',
-    login.by === 'oauth' && JAVASCRIPT_TOKEN,
+    login.by === 'oauth' && javascriptToken(login),
     KAFKAJS_GUARD,
   ]
 }
@@ -227,11 +276,17 @@ function platformatic(connection: Connection): Lines {
       `kafka-config.mjs, for ${library}:`,
       `  import { Consumer, Producer } from '${library}'`,
       "  import { config } from './kafka-config.mjs'",
-      '  const producer = new Producer(config)',
-      `  await producer.send({ acks: -1, messages: [{ topic: '${topic}', value: Buffer.from('first record') }] })`,
-      '  await producer.close()',
-      `  const consumer = new Consumer({ ...config, groupId: ${JSON.stringify(group)} })`,
-      'Give acks: -1 to every send. Without it, records can be lost when a leader moves. The constructor ignores acks.',
+      ...examples(
+        connection,
+        [
+          '  const producer = new Producer(config)',
+          `  await producer.send({ acks: -1, messages: [{ topic: '${topic}', value: Buffer.from('first record') }] })`,
+          '  await producer.close()',
+        ],
+        () => [`  const consumer = new Consumer({ ...config, groupId: ${JSON.stringify(group)} })`],
+      ),
+      connection.only !== 'read' &&
+        'Give acks: -1 to every send. Without it, records can be lost when a leader moves. The constructor ignores acks.',
     ]),
     'export const config = {',
     "  clientId: 'app',",
@@ -240,7 +295,7 @@ function platformatic(connection: Connection): Lines {
     login.by === 'oauth' && "  sasl: { mechanism: 'OAUTHBEARER', token },",
     ...javascriptTls('tls', connection),
     '}',
-    login.by === 'oauth' && JAVASCRIPT_TOKEN,
+    login.by === 'oauth' && javascriptToken(login),
   ]
 }
 
@@ -252,11 +307,18 @@ function brokerkit(connection: Connection): Lines {
       "  import { Cluster, Consumer, Producer } from 'brokerkit/client'",
       "  import { config } from './kafka-config.mjs'",
       '  const cluster = new Cluster(config)',
-      '  const producer = new Producer(cluster)',
-      `  await producer.send({ topic: '${topic}', value: 'first record' })`,
-      `  const consumer = new Consumer(cluster, { groupId: ${JSON.stringify(group)}, autoOffsetReset: 'earliest' })`,
-      `  consumer.subscribe(['${topic}'])`,
-      '  await consumer.run((record) => console.log(String(record.value)))',
+      ...examples(
+        connection,
+        [
+          '  const producer = new Producer(cluster)',
+          `  await producer.send({ topic: '${topic}', value: 'first record' })`,
+        ],
+        (read) => [
+          `  const consumer = new Consumer(cluster, { groupId: ${JSON.stringify(group)}, autoOffsetReset: 'earliest' })`,
+          `  consumer.subscribe(['${read}'])`,
+          '  await consumer.run((record) => console.log(String(record.value)))',
+        ],
+      ),
       '  cluster.close()',
     ]),
     ...variablesOf(login).map(
@@ -270,7 +332,7 @@ function brokerkit(connection: Connection): Lines {
     login.by === 'oauth' && "  login: async () => ({ mechanism: 'OAUTHBEARER', token: await token() }),",
     ...javascriptTls('tls', connection),
     '}',
-    login.by === 'oauth' && JAVASCRIPT_TOKEN,
+    login.by === 'oauth' && javascriptToken(login),
   ]
 }
 
@@ -292,7 +354,7 @@ function javascriptTls(field: string, { login, trust }: Connection): Lines {
   ]
 }
 
-const PYTHON_TOKEN = `from urllib.parse import urlencode
+const pythonToken = (wishes: TokenWishes): string => `from urllib.parse import urlencode
 from urllib.request import urlopen
 
 from kafka.net.sasl.oauth import AbstractTokenProvider
@@ -303,28 +365,34 @@ class Tokens(AbstractTokenProvider):
         form = {
             "grant_type": "client_credentials",
             "client_id": os.environ["${CLIENT_ID}"],
-            "client_secret": os.environ["${CLIENT_SECRET}"],
+            "client_secret": os.environ["${CLIENT_SECRET}"],${formFields(wishes, (name, value) => `\n            "${name}": "${value}",`)}
         }
         with urlopen(os.environ["${TOKEN_URL}"], urlencode(form).encode(), timeout=10) as response:
             return json.load(response)["access_token"]
 `
 
-function python({ bootstrap, login, trust, topic, group }: Connection): Lines {
+function python(connection: Connection): Lines {
+  const { bootstrap, login, trust, topic, group } = connection
   const hasTls = login.by !== 'nothing'
   return [
     ...heading('#', login, [
       'kafka_config.py, for kafka-python:',
       '  from kafka import KafkaConsumer, KafkaProducer',
       '  from kafka_config import config',
-      '  producer = KafkaProducer(**config)',
-      `  producer.send("${topic}", b"first record").get()  # get() raises a failed delivery; flush() does not`,
-      `  consumer = KafkaConsumer("${topic}", group_id=${JSON.stringify(group)}, **config)`,
+      ...examples(
+        connection,
+        [
+          '  producer = KafkaProducer(**config)',
+          `  producer.send("${topic}", b"first record").get()  # get() raises a failed delivery; flush() does not`,
+        ],
+        (read) => [`  consumer = KafkaConsumer("${read}", group_id=${JSON.stringify(group)}, **config)`],
+      ),
     ]),
     login.by === 'oauth' && 'import json',
     variablesOf(login).length > 0 && 'import os',
     hasTls && 'import ssl',
     login.by === 'certificate' && 'import tempfile',
-    login.by === 'oauth' && PYTHON_TOKEN,
+    login.by === 'oauth' && pythonToken(login),
     hasTls &&
       `\ncontext = ssl.create_default_context(${trust === undefined ? '' : `cadata="""${trust}"""`})\n`,
     login.by === 'certificate' &&
@@ -348,13 +416,13 @@ with tempfile.TemporaryDirectory() as folder:
   ]
 }
 
-const GO_TOKEN = `
+const goToken = (wishes: TokenWishes): string => `
 func kafkaToken(context.Context) (oauth.Auth, error) {
 	client := http.Client{Timeout: 10 * time.Second}
 	response, err := client.PostForm(os.Getenv("${TOKEN_URL}"), url.Values{
 		"grant_type":    {"client_credentials"},
 		"client_id":     {os.Getenv("${CLIENT_ID}")},
-		"client_secret": {os.Getenv("${CLIENT_SECRET}")},
+		"client_secret": {os.Getenv("${CLIENT_SECRET}")},${formFields(wishes, (name, value) => `\n\t\t${`"${name}":`.padEnd(17)}{"${value}"},`)}
 	})
 	if err != nil {
 		return oauth.Auth{}, err
@@ -383,7 +451,8 @@ const GO_PACKAGES = [
   'time',
 ]
 
-function go({ bootstrap, login, trust, topic, group }: Connection): Lines {
+function go({ bootstrap, login, trust, topic, readTopic = topic, only, group }: Connection): Lines {
+  const consuming = `kgo.ConsumerGroup(${JSON.stringify(group)}), kgo.ConsumeTopics("${readTopic}")`
   const hasTls = login.by !== 'nothing'
   const code = [
     'func kafkaOptions() []kgo.Opt {',
@@ -401,7 +470,7 @@ function go({ bootstrap, login, trust, topic, group }: Connection): Lines {
     login.by === 'password' && `\t\tkgo.SASL(${goMechanism(login)}),`,
     login.by === 'oauth' && '\t\tkgo.SASL(oauth.Oauth(kafkaToken)),',
     '\t}\n}',
-    login.by === 'oauth' && GO_TOKEN,
+    login.by === 'oauth' && goToken(login),
   ]
   // Go refuses an import that the code does not use.
   const used = new Set(
@@ -413,9 +482,11 @@ function go({ bootstrap, login, trust, topic, group }: Connection): Lines {
   return [
     ...heading('//', login, [
       'kafka_options.go, for franz-go:',
-      `  client, err := kgo.NewClient(append(kafkaOptions(), kgo.ConsumerGroup(${JSON.stringify(group)}), kgo.ConsumeTopics("${topic}"))...)`,
+      `  client, err := kgo.NewClient(${only === 'write' ? 'kafkaOptions()' : `append(kafkaOptions(), ${consuming})`}...)`,
       '  if err != nil { panic(err) }',
-      `  err = client.ProduceSync(context.Background(), &kgo.Record{Topic: "${topic}", Value: []byte("first record")}).FirstErr()`,
+      only === 'read'
+        ? '  err = client.PollFetches(context.Background()).Err()'
+        : `  err = client.ProduceSync(context.Background(), &kgo.Record{Topic: "${topic}", Value: []byte("first record")}).FirstErr()`,
       '  if err != nil { panic(err) }',
     ]),
     'package main\n\nimport (',

@@ -21,13 +21,14 @@ import { decodeText } from '../../common/runtime/text-file.ts'
 import { userProblem } from '../cluster-file/cluster-file.ts'
 import { LOGINS, type UserSettings } from '../cluster-file/security.ts'
 import { extraPortsLines } from '../cluster-file/processes.ts'
+import { quote } from '../commands/shell.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { createProgress, silentProgress, type Progress } from '../operator/progress.ts'
 import { UsageError } from '../operator/provision-error.ts'
 import type { Question } from '../users/access.ts'
 import type { Wishes } from '../users/connect.ts'
 import type { Credentials } from '../users/manage.ts'
-import { CLIENT_NAMES, MECHANISMS, PASSWORD } from '../users/snippets.ts'
+import { CLIENT_NAMES, MECHANISMS, PASSWORD, TOKEN_PARAMETER } from '../users/snippets.ts'
 import type { UserCluster } from '../users/user-cluster.ts'
 import { clusterNameOption, verb, type Place, type VerbOf, type VerbParts } from './verb.ts'
 
@@ -91,6 +92,7 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
     new Option('--login <kind>', 'how the user logs in, if not by password').choices(LOGINS),
     passwordOption(),
     ...clientOptions(),
+    ...tokenOptions(),
   ],
   locks: true,
   async perform(withCluster, options, [name], progress) {
@@ -147,6 +149,7 @@ export const connect = userVerb<Wishes & { readonly output?: string }>({
   arguments: [new Argument('[user]', 'needed if the cluster has several users')],
   options: [
     ...clientOptions(),
+    ...tokenOptions(),
     new Option('--output <file>', 'write the settings into a file that only you can read'),
   ],
   locks: false,
@@ -217,7 +220,7 @@ function admitted(credentials: Credentials, progress: Progress): Outcome {
   if (credentials.password !== undefined)
     progress.line('The settings have the password. It is shown only this once.')
   progress.line(
-    `For ${CLIENT_NAMES.join(', ')}: npm run provision -- connect ${credentials.user} --client NAME\n`,
+    `For ${CLIENT_NAMES.join(', ')}: npm run provision -- connect ${quote(credentials.user!)} --client NAME\n`,
   )
   warnOfNpm(progress)
   return { exitCode: EXIT_CODES.done, text: credentials.snippet, json: { ok: true, ...credentials } }
@@ -303,5 +306,19 @@ function clientOptions(): Option[] {
       .default('java'),
     new Option('--mechanism <name>', 'the SASL mechanism, if not the first of these').choices(MECHANISMS),
     new Option('--listener <name>', "the listener (default: the first that takes the user's login)"),
+  ]
+}
+
+function tokenOptions(): Option[] {
+  const parse = (text: string): string => {
+    if (TOKEN_PARAMETER.test(text)) return text
+    throw new InvalidArgumentError('It may have letters, digits, single spaces and _ . : / @ + = , | ! * -')
+  }
+  return [
+    new Option(
+      '--scope <scopes>',
+      'with OAuth: the scope that the client asks for, as api://kafka/.default',
+    ).argParser(parse),
+    new Option('--audience <name>', 'with OAuth: the audience that the client asks for').argParser(parse),
   ]
 }

@@ -34,12 +34,15 @@ const ROOT = path.resolve(import.meta.dirname, '../..')
 /** The examples name this topic and this group. The topic refuses every record. */
 const EXAMPLE = 'by-1'
 const PROGRAMS = path.join(import.meta.dirname, 'clients/snippets')
+/** The claim sub of the tokens. The issuer gives them only for this scope. */
+const ROBOT = 'system:shop|robot/1'
+const SCOPE = 'api://kafka/.default'
 /** The words after `connect`. */
 const LOGINS = {
   'SCRAM-SHA-512': 'shop',
   'SCRAM-SHA-256': 'shop --mechanism SCRAM-SHA-256',
   PLAIN: 'shop --mechanism PLAIN',
-  OAUTHBEARER: 'robot',
+  OAUTHBEARER: `${ROBOT} --scope ${SCOPE}`,
   certificate: 'sensor',
 }
 type Login = keyof typeof LOGINS | 'nothing'
@@ -74,7 +77,8 @@ const issuer = createServer((request, response) => {
     const basic = request.headers.authorization?.replace('Basic ', '')
     const shown = basic === undefined ? `${form.get('client_id')}:${form.get('client_secret')}` : atob(basic)
     if (shown !== `robot:${env.KAFKA_CLIENT_SECRET}`) return { error: 'invalid_client' }
-    const token = new SignJWT({ sub: 'robot', iss: 'mock', aud: 'kafka' }).setProtectedHeader({
+    if (form.get('scope') !== SCOPE) return { error: 'invalid_scope' }
+    const token = new SignJWT({ sub: ROBOT, iss: 'mock', aud: 'kafka' }).setProtectedHeader({
       alg: 'RS256',
       kid: 'one',
     })
@@ -98,7 +102,7 @@ beforeAll(async () => {
     oauth: { issuer: 'mock', audience: 'kafka', jwksUrl: `${url}/keys` },
     users: {
       shop: rights,
-      robot: { ...rights, login: 'oauth' },
+      [ROBOT]: { ...rights, login: 'oauth' },
       sensor: { ...rights, login: 'certificate' },
     },
     topics: {

@@ -1,4 +1,8 @@
-import { parseClusterFile, parseUsersFile } from '../../../provision/cluster-file/cluster-file.ts'
+import {
+  parseClusterFile,
+  parseUsersFile,
+  userProblem,
+} from '../../../provision/cluster-file/cluster-file.ts'
 import { withSecurity, withUser, withoutUser } from '../../../provision/cluster-file/edit.ts'
 
 const BASE = 'name: demo\nnodes: [{ id: 1, address: 10.0.0.1 }]\n'
@@ -80,4 +84,33 @@ test('a file in JSON stays JSON', () => {
   const added = withUser(JSON.stringify(before, undefined, 4), 'ops', { admin: true }, FILE)
   const after = { ...before, users: { ops: { admin: true } }, security: 'optional' }
   expect(withSecurity(added, 'optional', FILE)).toBe(`${JSON.stringify(after, undefined, 4)}\n`)
+})
+
+describe('OAuth', () => {
+  const issuer = (audience: string): string =>
+    `${BASE}oauth: { issuer: a, jwksUrl: 'https://a.example', ${audience} }\n`
+  const NAMES = [
+    'system:serviceaccount:shop:app',
+    'auth0|5f7c',
+    'spiffe://corp/shop',
+    'ends:',
+    'x'.repeat(249),
+  ]
+
+  test('the audience may be empty, but not forgotten', () => {
+    expect(parseClusterFile(issuer("audience: ''"), FILE).oauth).toMatchObject({ audience: '' })
+    for (const forgotten of ['', 'audience: '])
+      expect(() => parseClusterFile(issuer(forgotten), FILE)).toThrow("'' if the issuer's tokens have none")
+  })
+
+  test.each(NAMES)('only its users may have the name %s', (name) => {
+    for (const users of ['', 'users: { a: {} }\n']) {
+      const added = withUser(issuer('audience: b') + users, name, { login: 'oauth' }, FILE)
+      expect(parseClusterFile(added, FILE).users![name]).toEqual({ login: 'oauth' })
+      expect(withoutUser(added, name, FILE)).not.toContain(name)
+    }
+    expect(userProblem(name, { login: 'oauth' })).toBeUndefined()
+    for (const user of [{}, { login: 'certificate' }] as const)
+      expect(userProblem(name, user)).toContain('Only a user with login: oauth')
+  })
 })
