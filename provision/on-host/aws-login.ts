@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 const ROLES = '/latest/meta-data/iam/security-credentials/'
 const TRIES = 3
-const TIMEOUT_MS = 2_000
+const TIMEOUT_MS = 5_000
 const PAUSE_MS = 500
 /** Each line of the file, with the field of the metadata service that fills it. */
 const FIELDS = {

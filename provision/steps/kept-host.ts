@@ -14,6 +14,7 @@ import { parseProperties } from '../../common/properties/properties-file.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
 import { securityModeOf, withSecurityOf } from '../plan/security.ts'
 import { releaseHas } from './files.ts'
+import { SIGN_OF_TOPIC_KEYS } from './kept-topic-keys.ts'
 import { withPresentProcesses } from './kept-processes.ts'
 
 /** Only releases that can run a secure cluster have this file. */
@@ -28,7 +29,7 @@ export async function usedBy({ host }: Node): Promise<HostReleases> {
  * it.
  *
  * If the release is in use, its files are read from their normal places. The exception is an unfinished rollback, which
- * may not have restored all files yet. The nodes keep their present addresses, security and number of brokers.
+ * may not have restored all files yet. The nodes keep their present addresses, security, key services and number of brokers.
  */
 export async function keptHost(
   node: Node,
@@ -53,8 +54,9 @@ export async function keptHost(
     text(unitFileOf(QUORUM_UNIT)),
   ])
   const present = await presentSettings(node)
+  const secured = await withPresentSecurity(node, release, serverProperties, present)
   const texts = {
-    serverProperties: await withPresentSecurity(node, release, serverProperties, present),
+    serverProperties: await withPresentKeyServices(node, release, secured, present),
     quorumConfig,
     units: { [BROKER_UNIT]: broker, [QUORUM_UNIT]: quorum },
   }
@@ -87,4 +89,19 @@ async function withPresentSecurity(
   if (securityModeOf(present) === 'none') return kept
   if (!(await releaseHas(node.host, release, SIGN_OF_SECURITY))) throw lacksSecurity(release)
   return propertiesText(withSecurityOf(present, parseProperties(kept)))
+}
+
+/** Topics may have got keys in Vault or AWS KMS since the `kept` settings were in use. */
+async function withPresentKeyServices(
+  { host }: Node,
+  release: string,
+  kept: string,
+  present: ReadonlyMap<string, string>,
+): Promise<string> {
+  const before = parseProperties(kept)
+  const changed = [...present].filter(
+    ([key, value]) => /^encryption\.(aws|vault)\./.test(key) && before.get(key) !== value,
+  )
+  if (changed.length === 0 || !(await releaseHas(host, release, SIGN_OF_TOPIC_KEYS))) return kept
+  return propertiesText(new Map([...before, ...changed]))
 }
