@@ -20,6 +20,10 @@ export interface Machine {
   run(command: string): string
 }
 
+export function isOnVolume(folder: string, { mounts }: Machine): boolean {
+  return mounts.some((mount) => `${folder}/`.startsWith(`${mount}/`))
+}
+
 /** Has the address that the health check asks. Each start of a container empties this folder, and it is always writable. */
 export const readyFileOf = (root: string): string => `${root}/dev/shm/brokerkit-ready.json`
 

@@ -34,6 +34,7 @@ async function main(): Promise<void> {
   if (broker.jaasFile !== undefined)
     process.env['KAFKA_OPTS'] =
       `${process.env['KAFKA_OPTS'] ?? ''} -Djava.security.auth.login.config=${broker.jaasFile}`
+  if (broker.noKeyFiles !== undefined) process.env['BROKERKIT_NO_KEY_FILES'] = broker.noKeyFiles
   writeJson(addressesFileOf(machine.root), addressesForTools(config))
   writeSettingsCopy(broker, machine)
   await formatIfUnused(broker, config, logger)

@@ -5,7 +5,8 @@ import type { NewTopic } from '../broker/metadata/topic-creator.ts'
 import type { FirstPassword } from '../broker/security/first-users.ts'
 import { takeFirstTopics } from './first-topics.ts'
 import { completeListeners, restoreListenerNames, takeControllerListener } from './listeners.ts'
-import type { Machine } from './machine.ts'
+import { isOnVolume, type Machine } from './machine.ts'
+import { completeMasterKeys } from './master-keys.ts'
 import { completeQuorum, type MemberPlan } from './quorum.ts'
 import { completeSecurity, unnamedJaasFile } from './security.ts'
 import { readSettings, type Settings, variableOf, type Variables } from './variables.ts'
@@ -28,6 +29,8 @@ export interface BrokerPlan {
   readonly topics: readonly NewTopic[]
   /** The broker must read it, although KAFKA_OPTS does not name it. */
   readonly jaasFile: string | undefined
+  /** Why the broker must not use master keys in files. */
+  readonly noKeyFiles?: string | undefined
 }
 
 export interface Plan {
@@ -60,6 +63,7 @@ export function planOf(variables: Variables, machine: Machine): Plan {
   const passwords = completeSecurity(settings, machine)
   const jaasFile = unnamedJaasFile(settings, machine)
   if (jaasFile !== undefined) notes.push(`Listeners without users in variables take them from ${jaasFile}.`)
+  const noKeyFiles = completeMasterKeys(settings, machine)
   const topics = takeFirstTopics(settings)
   const isAlone = !hadQuorum && settings.get('quorum.connect')!.startsWith('embedded:')
   if (isAlone && settings.has('zookeeper.connect')) {
@@ -69,7 +73,7 @@ export function planOf(variables: Variables, machine: Machine): Plan {
   const clusterId = settings.take('cluster.id')?.trim()
   notes.push(...takeIdle(settings, variables))
   return {
-    broker: { settings, clusterId, passwords, topics, jaasFile },
+    broker: { settings, clusterId, passwords, topics, jaasFile, noKeyFiles },
     member,
     directories: [...logDirs, directory],
     notes,
@@ -88,10 +92,10 @@ function completeNodeId(settings: Settings): number {
 
 /** The folder that has data, or else the one on a volume. */
 function dataFolderOf(machine: Machine): string {
-  const isOnVolume = (folder: string): boolean =>
-    machine.mounts.some((mount) => `${folder}/`.startsWith(`${mount}/`))
   const used = DATA_FOLDERS.find((folder) => machine.exists(`${machine.root}${folder}/meta.properties`))
-  return machine.root + (used ?? DATA_FOLDERS.find(isOnVolume) ?? DATA_FOLDERS[0]!)
+  return (
+    machine.root + (used ?? DATA_FOLDERS.find((folder) => isOnVolume(folder, machine)) ?? DATA_FOLDERS[0]!)
+  )
 }
 
 /** Removes the keys that are not for the broker. Returns one sentence about those without effect. */

@@ -1,5 +1,6 @@
 # Three brokers, of which any one may fail. In a checkout: docker compose -f examples/compose-cluster.yaml up --wait
 # Clients on this machine connect to localhost:9092 to 9094, and other services of this file to kafka-1:29092 to kafka-3:29092.
+# Tools inside a broker's container need port 29092, too: kafka-topics.sh --bootstrap-server kafka-1:29092 --list
 # docs/containers.md lists the variables.
 x-broker: &broker
   build:

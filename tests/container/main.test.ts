@@ -56,6 +56,25 @@ test(
 )
 
 test(
+  'a topic gets a master key only from a mount',
+  async () => {
+    const kafka = await single({})
+    const create = 'kafka-topics --zookeeper localhost:2181 --create --topic a --config encryption.key=main'
+    const env = { BROKERKIT_ADDRESSES_FILE: addressesFileOf(kafka.root) }
+    await kafka.start()
+    kafka.mount('/etc/kafka/secrets/master-keys/main.key', Buffer.alloc(32).toString('base64'))
+    const { stdout, stderr } = await runOurs(create, { env })
+    expect(stdout + stderr).toContain('nothing is mounted at /etc/kafka/secrets/master-keys')
+    await kafka.stop()
+    kafka.mount('/proc/self/mountinfo', '1 1 8:1 /keys /etc/kafka/secrets ro\n')
+    await kafka.start()
+    expect(await runOurs(create, { env })).toMatchObject({ code: 0 })
+    expect(kafka.output).not.toContain('on no volume')
+  },
+  TIMEOUT_MS,
+)
+
+test(
   "Bitnami's users log in with each mechanism, and their passwords are shown nowhere",
   async () => {
     const kafka = await single(BITNAMI_WITH_LOGINS)

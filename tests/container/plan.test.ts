@@ -371,3 +371,36 @@ test.each<[string, Variables, string]>([
   expect(() => plan(variables)).toThrow(message)
   expect(() => plan(variables)).not.toThrow('planted')
 })
+
+describe('master keys', () => {
+  const [SECRETS, FORMER] = ['/etc/kafka/secrets/master-keys', '/opt/kafka/master-keys']
+  const NAMED = { KAFKA_ENCRYPTION_KEYS_DIR: '/keys' }
+
+  test.each([
+    ['the secrets', {}, {}, '/etc/kafka/secrets', SECRETS],
+    ['one key', {}, {}, `${SECRETS}/main.key`, SECRETS],
+    ['the folder of earlier releases', {}, { [FORMER]: '' }, FORMER, FORMER],
+    ['a named folder', NAMED, {}, '/keys', '/keys'],
+  ])('are found on a mount of %s', (_what, variables, files, mount, folder) => {
+    const { broker, warnings } = plan(variables, files, [mount])
+    expect([broker!.settings.get('encryption.keys.dir'), broker!.noKeyFiles, warnings]).toEqual([
+      folder,
+      undefined,
+      [],
+    ])
+  })
+
+  test.each([
+    [{}, SECRETS],
+    [NAMED, '/keys'],
+  ])('are refused without a mount: %j', (variables, folder) => {
+    const { broker } = plan(variables, {}, ['/var/lib/kafka/data', '/keys-of-others'])
+    expect(broker!.noKeyFiles).toContain(`nothing is mounted at ${folder},`)
+  })
+
+  test("in the container's own files stay in use, with a warning", () => {
+    const { broker, warnings } = plan({}, { [FORMER]: '' })
+    expect(broker!.noKeyFiles).toBeUndefined()
+    expect(warnings).toEqual([expect.stringContaining(`docker cp CONTAINER:${FORMER} .`)])
+  })
+})
