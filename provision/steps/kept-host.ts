@@ -14,6 +14,7 @@ import { parseProperties } from '../../common/properties/properties-file.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
 import { securityModeOf, withSecurityOf } from '../plan/security.ts'
 import { releaseHas } from './files.ts'
+import { withPresentDisks } from './kept-disks.ts'
 import { SIGN_OF_TOPIC_KEYS } from './kept-topic-keys.ts'
 import { withPresentProcesses } from './kept-processes.ts'
 
@@ -29,7 +30,8 @@ export async function usedBy({ host }: Node): Promise<HostReleases> {
  * it.
  *
  * If the release is in use, its files are read from their normal places. The exception is an unfinished rollback, which
- * may not have restored all files yet. The nodes keep their present addresses, security, key services and number of brokers.
+ * may not have restored all files yet. The nodes keep their present addresses, security, key services, disks and number
+ * of brokers.
  */
 export async function keptHost(
   node: Node,
@@ -60,7 +62,8 @@ export async function keptHost(
     quorumConfig,
     units: { [BROKER_UNIT]: broker, [QUORUM_UNIT]: quorum },
   }
-  const kept = await withPresentProcesses(node, release, texts, processesOf(present))
+  const withDisks = await withPresentDisks(node, release, texts, present)
+  const kept = await withPresentProcesses(node, release, withDisks, processesOf(present))
   return { ...node, plan: planFromTexts(node.inventory, withAddresses(kept, node.inventory, places)) }
 }
 
