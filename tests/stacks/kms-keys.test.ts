@@ -24,7 +24,7 @@ test.each([
   ['publicAddresses: false, kmsKeys: [alias/a], vpcId: vpc-0123456789abcdef0', 0],
 ])("only nodes without a way out of the stack's VPC get an endpoint: %s", async (aws, count) => {
   const endpoint = { service_name: 'com.amazonaws.eu-central-1.kms', private_dns_enabled: true }
-  expect((await stackWith(aws)).resources('aws_vpc_endpoint')).toMatchObject(Array(count).fill(endpoint))
+  expect((await stackWith(aws)).resources('aws_vpc_endpoint')).toMatchObject(count === 0 ? [] : [endpoint])
 })
 
 test.each(['orders', 'alias/', 'arn:aws:kms:eu-west-1:111122223333:key/orders'])(
