@@ -1,10 +1,20 @@
 /** Runs `rotate-certs` on the hosts: connects to them, locks them and writes to their audit logs. */
 import { systemClock } from '../../common/runtime/clock.ts'
+import { viewFromAny } from '../cluster/cluster-view.ts'
+import type { Node } from '../hosts/node.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
 import { audited } from '../hosts/audit.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { plannedHosts, type HostsOptions } from './planned-hosts.ts'
-import { rollOptions, withHosts } from './with-hosts.ts'
-import { replaceUsersAuthority, rotateCertificates, type RotationEnd } from './rotation.ts'
+import { rollOptions, withHosts, type Away } from './with-hosts.ts'
+import { repairCertificates } from './repair-certificates.ts'
+import {
+  replaceUsersAuthority,
+  rotateCertificates,
+  withoutMemberData,
+  type RotationEnd,
+  type RotationOptions,
+} from './rotation.ts'
 
 export interface RotatedCertificate {
   readonly node: number
@@ -14,37 +24,71 @@ export interface RotatedCertificate {
 export interface RotationWish {
   readonly newCa?: boolean
   readonly newUsersCa?: boolean
+  /** Only replace files that are missing or unusable. */
+  readonly repair?: boolean
   /** The operator confirms that all clients trust the new authority. */
   readonly clientsReady?: boolean
 }
 
-/** Returns what was done, in order. Throws ProvisionError. */
+export interface Rotated {
+  /** In order. */
+  readonly changes: readonly RotatedCertificate[]
+  readonly end: RotationEnd
+  /** The nodes whose machines are empty, or whose members have lost their data. */
+  readonly lost: readonly number[]
+}
+
+/** Throws ProvisionError. */
 export async function rotateCertificatesOfHosts(
   target: HostsTarget,
   options: HostsOptions,
-  { newCa = false, newUsersCa = false, clientsReady = false }: RotationWish,
-): Promise<{ readonly changes: readonly RotatedCertificate[]; readonly end: RotationEnd }> {
-  return withHosts(target, options, (nodes) =>
+  { newCa = false, newUsersCa = false, clientsReady = false, repair = false }: RotationWish,
+): Promise<Rotated> {
+  const rotate = (nodes: readonly Node[], away: Away): Promise<Rotated> =>
     whileLocked(nodes, 'rotate-certs', async (assertLocked) => {
-      const hosts = await plannedHosts(nodes, target, options)
+      for (const why of away.values()) options.progress.line(`  left out: ${why}`)
+      if (!repair) await refuseLiveNodes(nodes, target, options.without)
+      const hosts = repair ? [] : await plannedHosts(nodes, target, options)
       const changes: RotatedCertificate[] = []
       const meant = (): string[] => [
-        newUsersCa
-          ? "replace the users' authority"
-          : `renew certificates${newCa ? ' with a new authority' : ''}`,
+        repair
+          ? 'repair certificates'
+          : newUsersCa
+            ? "replace the users' authority"
+            : `renew certificates${newCa ? ' with a new authority' : ''}`,
       ]
       const made = (node: number): string[] =>
         changes.filter((change) => change.node === node).map(({ what }) => what)
-      const rotate = newUsersCa ? replaceUsersAuthority : rotateCertificates
-      const end = await audited(nodes, 'rotate-certs', systemClock, meant, made, () =>
-        rotate(hosts, {
-          ...rollOptions(options, assertLocked),
-          newAuthority: newCa,
-          clientsReady,
-          tell: (node, what) => changes.push({ node, what }),
-        }),
-      )
-      return { changes, end }
-    }),
+      const how: RotationOptions = {
+        ...rollOptions(options, assertLocked),
+        newAuthority: newCa,
+        clientsReady,
+        tell: (node, what) => changes.push({ node, what }),
+      }
+      const end = await audited(nodes, 'rotate-certs', systemClock, meant, made, async () => {
+        if (!repair) return (newUsersCa ? replaceUsersAuthority : rotateCertificates)(hosts, how)
+        await repairCertificates(nodes, target, how)
+        return 'done'
+      })
+      return { changes, end, lost: await withoutMemberData(nodes) }
+    })
+  // withHosts() would tell the operator to repeat the command for a node that was left out. That node needs --repair.
+  const progress = { ...options.progress, line: () => {} }
+  return withHosts(target, { ...options, progress }, rotate, () => repair)
+}
+
+/** A node that is left out keeps its authorities. If it serves clients, a new authority would cut it off. */
+async function refuseLiveNodes(
+  nodes: readonly Node[],
+  { inventory }: HostsTarget,
+  without: readonly number[] = [],
+): Promise<void> {
+  if (without.length === 0) return
+  const view = await viewFromAny(nodes, inventory.nodes)
+  const live = view?.members.find(({ node, healthy }) => healthy && without.includes(node))?.node
+  if (live === undefined) return
+  throw new ProvisionError(
+    `node ${live} cannot be left out, because its quorum member runs. Nothing was changed. Make SSH to its machine work, ` +
+      'or switch the machine off.',
   )
 }

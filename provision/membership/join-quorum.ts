@@ -7,10 +7,12 @@ import { putFile } from '../commands/files.ts'
 import type { Difference } from '../plan/difference.ts'
 import { changesOf } from '../apply/look.ts'
 import { CONFIG_FILES, QUORUM_FOLDER, QUORUM_UNIT, READABLE, memberName } from '../commands/host-layout.ts'
+import { tellNowAndThen } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { RollOptions } from '../apply/roll.ts'
-import { awaitQuorum, hasMemberData, restart, stopWhereRunning } from '../steps/services.ts'
+import { awaitQuorum, hasMemberData, lastWords, restart, stopWhereRunning } from '../steps/services.ts'
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
+import { unitState } from '../steps/units.ts'
 import { joinSettings, peerUrlOf } from './join-settings.ts'
 import {
   addLearner,
@@ -23,6 +25,8 @@ import {
 /** How long a learner may take to copy the metadata, which is a few MiB. */
 const LEARNER_TIMEOUT_MS = 10 * 60_000
 const PROMOTE_POLL_MS = 500
+/** A new member may end once or twice, until all others have heard of it. */
+const FAILED_STARTS = 4
 
 /** Makes all planned changes on the host. Does not start its services. */
 export async function prepareNode(
@@ -78,16 +82,7 @@ export async function joinQuorum(
     const settings = joinSettings(quorumConfig, members)
     await host.host.run(putFile(CONFIG_FILES[QUORUM_UNIT], READABLE), { stdin: settings })
     await restart(host, QUORUM_UNIT)
-    const deadline = clock.monotonicMs() + LEARNER_TIMEOUT_MS
-    for (let why = await promote(asked, learner); why !== undefined; why = await promote(asked, learner)) {
-      if (clock.monotonicMs() > deadline) {
-        throw new ProvisionError(
-          `${host.host.name}: the new quorum member still has no vote after ${LEARNER_TIMEOUT_MS / 60_000} minutes: ${why}. ` +
-            'See quorum.log there, then run this again',
-        )
-      }
-      await clock.sleep(PROMOTE_POLL_MS)
-    }
+    await awaitVote(host, asked, learner, { progress, clock })
     await host.host.run(putFile(CONFIG_FILES[QUORUM_UNIT], READABLE), { stdin: quorumConfig })
     await restart(host, QUORUM_UNIT)
     const names = members.map(({ name }) => name)
@@ -95,6 +90,36 @@ export async function joinQuorum(
     await awaitQuorum(whole, clock)
     result('the new member has caught up and has a vote')
   })
+}
+
+/** Throws ProvisionError with the member's last messages if it keeps ending, or takes too long. */
+async function awaitVote(
+  host: PlannedHost,
+  asked: PlannedHost,
+  learner: QuorumMember,
+  { progress, clock }: Pick<RollOptions, 'progress' | 'clock'>,
+): Promise<void> {
+  const deadline = clock.monotonicMs() + LEARNER_TIMEOUT_MS
+  const tell = tellNowAndThen(progress, clock)
+  // systemd may go on counting from an earlier run.
+  let before = Infinity
+  for (let why = await promote(asked, learner); why !== undefined; why = await promote(asked, learner)) {
+    const { active, restarts } = await unitState(host, QUORUM_UNIT)
+    before = Math.min(before, restarts)
+    const keepsEnding = active === 'failed' || restarts - before >= FAILED_STARTS
+    if (keepsEnding || clock.monotonicMs() > deadline) {
+      const what = keepsEnding
+        ? 'ends again and again'
+        : `still has no vote after ${LEARNER_TIMEOUT_MS / 60_000} minutes: ${why}`
+      const words = await lastWords([host], QUORUM_UNIT)
+      throw new ProvisionError(
+        `${[`${host.host.name}: the new quorum member ${what}`, ...words].join('\n  ')}\n` +
+          'It needs the ports 2379 and 2380 to and from the other nodes, and a right clock. Remove the cause, then run this again.',
+      )
+    }
+    tell([`the new member has no vote yet: ${why}`])
+    await clock.sleep(PROMOTE_POLL_MS)
+  }
 }
 
 /** A new member must start without data. Data of an unusable member is renamed and kept. */

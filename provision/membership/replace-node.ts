@@ -12,6 +12,8 @@ import { audited } from '../hosts/audit.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { nodeCountProblem } from '../cluster-file/rules.ts'
+import type { Node } from '../hosts/node.ts'
 import { absentBrokers, viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import type { Difference } from '../plan/difference.ts'
 import { nodesMeant, settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
@@ -24,8 +26,9 @@ import type { RollOptions } from '../apply/roll.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
 import { awaitServices, hasLogs, hasMemberData, nodesOf, restart } from '../steps/services.ts'
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
+import { refuseUntrusted } from '../steps/certificates.ts'
 import { unitState } from '../steps/units.ts'
-import { rollOptions, withHosts, type ChangingOptions } from '../apply/with-hosts.ts'
+import { rollOptions, withHosts, type Away, type ChangingOptions } from '../apply/with-hosts.ts'
 import type { Move } from './assignment.ts'
 import { joinQuorum, learnerAt, prepareNode } from './join-quorum.ts'
 import { peerUrlOf } from './join-settings.ts'
@@ -67,11 +70,27 @@ export async function replaceNode(
   id: number,
 ): Promise<ReplacedNode> {
   nodesMeant(target, id)
-  return withHosts(target, options, (nodes) =>
-    whileLocked(nodes, 'replace-node', async (assertLocked) => {
+  const replace = (nodes: readonly Node[], away: Away): Promise<ReplacedNode> => {
+    if (away.has(id)) throw new ProvisionError(`${away.get(id)}\n${needsMachine(id, target)}`)
+    return whileLocked(nodes, 'replace-node', async (assertLocked) => {
       const hosts = await plannedHosts(nodes, target, options)
       return takePlace(hosts, id, settingsOf(target), options, rollOptions(options, assertLocked))
-    }),
+    })
+  }
+  return withHosts(target, options, replace, (node) => node === id)
+}
+
+function needsMachine(id: number, { clusterFile, inventory }: HostsTarget): string {
+  const make =
+    clusterFile?.aws === undefined
+      ? 'If it has another address, write that into cluster.yaml.'
+      : 'To make it: npm run deploy.'
+  const canShrink = nodeCountProblem(inventory.nodes.length - 1) === undefined
+  return (
+    `Nothing was changed. Node ${id} needs an empty machine that SSH reaches. ${make} Then run this again.` +
+    (canShrink
+      ? `\nTo go on without a machine in its place: npm run provision -- remove-node --node ${id}`
+      : '')
   )
 }
 
@@ -91,6 +110,7 @@ export async function takePlace(
   const isThere = brokersOn(id, ids)
   const { image, hasJoined } = await refuseUnlessLost(host, others, hosts, isThere, options)
   refuseTooFewBrokers(host, isThere, image)
+  await refuseUntrusted(host.authority, others)
   await refuseSecondMachine(host, others, roll)
   await backUpBefore(others, roll.progress)
   const made = (node: number): string[] =>

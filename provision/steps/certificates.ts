@@ -15,6 +15,8 @@ import {
 import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { sealed, type FoundCertificates } from '../commands/certificates.ts'
 import { putFile, readFile } from '../commands/files.ts'
+import type { Node } from '../hosts/node.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
 import { HostError, type Host } from '../ssh/host.ts'
 import {
@@ -26,15 +28,20 @@ import {
   USER,
   type Unit,
 } from '../commands/host-layout.ts'
-import { accessOf, lookAtFolder } from './files.ts'
+import { accessOf, lookAtFolder, sha256Of } from './files.ts'
 import type { ReleasedHost } from './services.ts'
-import { UNITS } from './units.ts'
+import { UNITS, unitState } from './units.ts'
 import { plannedMode } from '../plan/plan.ts'
-import { filePending, lookAtClientCertificates } from './client-certificates.ts'
+import {
+  filePending,
+  IF_ONLY_THIS_NODE,
+  lookAtClientCertificates,
+  type ServingHost,
+} from './client-certificates.ts'
 
 const FOLDER_ACCESS = { owner: `root:${USER}`, mode: '0750' } as const
 
-type CertifiedHost = Omit<ReleasedHost, 'release'>
+export type CertifiedHost = ServingHost & Pick<ReleasedHost, 'inventory' | 'authority'>
 
 export interface CertificatesLook {
   readonly pending: readonly Pending[]
@@ -134,8 +141,35 @@ export function otherAuthority(
   return (
     `${host.name}: it trusts ${described(trust.text)}, but ${authority.file} is of ${described(authority.trust)}. ` +
     `The cluster's certificates were made or renewed with another copy of that file. ${howToGet(authority.file)}\n` +
-    'If only this node has missed a change of the authority: npm run provision -- rotate-certs --repair'
+    IF_ONLY_THIS_NODE
   )
+}
+
+/**
+ * Throws ProvisionError if the member on one of these nodes would refuse a certificate from this authority. A member trusts
+ * the authorities that its file had when it started.
+ */
+export async function refuseUntrusted(authority: Authority, peers: readonly Node[]): Promise<void> {
+  if (!authority.hasKey) return
+  const own = certificatesIn(authority.trust)[0]!
+  const refusalOf = async (peer: Node): Promise<string | undefined> => {
+    const [found, { startedWith }] = await Promise.all([
+      readHostCertificates(peer),
+      unitState(peer, QUORUM_UNIT),
+    ])
+    const { trust } = found
+    if (trust?.isWhole !== true) return undefined
+    const started = startedWith.get(CERTIFICATE_FILES.trust)
+    const hasRead = started === undefined || started === sha256Of(sealed(trust.text))
+    if (hasRead && certificatesIn(trust.text).includes(own)) return undefined
+    return (
+      otherAuthority({ ...peer, authority }, found) ??
+      `${peer.host.name} does not trust ${described(own)} yet, because a change of the authority is unfinished. It would refuse ` +
+        'a new certificate. Nothing was changed. Continue that change, then run this again: npm run provision -- rotate-certs'
+    )
+  }
+  const refusal = (await Promise.all(peers.map(refusalOf))).find((text) => text !== undefined)
+  if (refusal !== undefined) throw new ProvisionError(refusal)
 }
 
 export function withoutKey({ file }: Pick<Authority, 'file'>): string {

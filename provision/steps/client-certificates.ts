@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises'
 
 import { certificatesIn, firstCertificate } from '../../common/runtime/pem.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
-import { isVouchedFor, type Authority } from '../certificates/authority.ts'
+import { howToGet, isVouchedFor, type Authority } from '../certificates/authority.ts'
 import {
   advertisedNames,
   dayOf,
@@ -25,7 +25,12 @@ import type { Host } from '../ssh/host.ts'
 import { accessOf } from './files.ts'
 import type { ReleasedHost } from './services.ts'
 
-type ServingHost = Pick<ReleasedHost, 'host' | 'plan' | 'usersAuthority' | 'forClients'>
+export interface ServingHost extends Pick<ReleasedHost, 'host' | 'usersAuthority' | 'forClients'> {
+  readonly plan: Pick<ReleasedHost['plan'], 'node' | 'serverProperties'>
+}
+
+export const IF_ONLY_THIS_NODE =
+  'If only this node has missed a change of the authority: npm run provision -- rotate-certs --repair'
 
 /** Returns the private key and the chain that cluster.yaml names, as one PEM text. Throws ProvisionError. */
 export async function readOwnCertificate(tls: NonNullable<ClusterFile['tls']>): Promise<string> {
@@ -88,8 +93,8 @@ function usersTrustPending(
   const { trust, file } = usersAuthority
   if (found?.isWhole === true && found.text !== trust) {
     throw new ProvisionError(
-      `${host.name} trusts users of ${described(found.text)}, but ${file} is of ${described(trust)}. Copy that file here from the machine ` +
-        'that made it. If it is lost, make a new authority: npm run provision -- rotate-certs --new-users-ca',
+      `${host.name} trusts users of ${described(found.text)}, but ${file} is of ${described(trust)}. ` +
+        `${howToGet(file, true)}\n${IF_ONLY_THIS_NODE}`,
     )
   }
   return filePending(host, CLIENT_CERTIFICATE_FILES.usersTrust, found, trust, () =>

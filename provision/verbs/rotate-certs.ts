@@ -2,13 +2,11 @@
 import { Option } from 'commander'
 
 import { EXIT_CODES } from '../operator/outcome.ts'
-import { clusterNameOption, verb } from './verb.ts'
-import type { RotationWish } from '../apply/rotate-hosts.ts'
+import { clusterNameOption, verb, withoutOption } from './verb.ts'
+import type { Rotated, RotationWish } from '../apply/rotate-hosts.ts'
 
-const WAITS_FOR_CLIENTS = `The hosts trust the new authority, but the brokers still show their old certificates. Clients must learn the new authority first.
-  1. Give each client its new snippet, which has both authorities: npm run provision -- connect USER
-  2. Then finish: npm run provision -- rotate-certs --clients-ready
-Until then, a node that you add, replace or move gets a certificate of the new authority.`
+const WAITS_FOR_CLIENTS =
+  'The hosts trust the new authority, but the brokers still show their old certificates. Clients must learn the new authority first.'
 const USERS_NEED_CERTIFICATES =
   'Each user with login: certificate now needs a new certificate: npm run provision -- connect USER'
 
@@ -28,21 +26,64 @@ export const rotateCerts = verb<RotationWish>({
       '--new-users-ca',
       "replace only the users' authority; all certificates of users stop working",
     ).conflicts(['newCa', 'clientsReady']),
+    new Option(
+      '--repair',
+      'only replace certificate files that are missing or unusable, on the hosts that can be reached',
+    ).conflicts(['newCa', 'clientsReady', 'newUsersCa']),
+    withoutOption(),
     clusterNameOption(),
   ],
   async hosts({ target, ...options }, wish) {
     const { rotateCertificatesOfHosts } = await import('../apply/rotate-hosts.ts')
-    const { changes, end } = await rotateCertificatesOfHosts(target, options, wish)
-    const waitsForClients = end === 'waits for clients'
+    const rotated = await rotateCertificatesOfHosts(target, options, wish)
+    const { changes, end, lost } = rotated
     return {
       exitCode: EXIT_CODES.done,
       text: [
         ...changes.map(({ node, what }) => `  node ${node}: ${what}`),
-        ...(waitsForClients ? [WAITS_FOR_CLIENTS] : []),
-        ...(wish.newUsersCa === true ? [USERS_NEED_CERTIFICATES] : []),
+        ...whatNext(rotated, wish, options.without ?? []),
       ].join('\n'),
-      json: { ok: true, changes, changed: changes.length, waitsForClients },
+      json: {
+        ok: true,
+        changes,
+        changed: changes.length,
+        waitsForClients: end === 'waits for clients',
+        lost,
+      },
     }
   },
   local: { instead: 'npm run provision renews its certificates, if it has any' },
 })
+
+function whatNext({ changes, end, lost }: Rotated, wish: RotationWish, without: readonly number[]): string[] {
+  const nodes = [
+    ...lost.map(
+      (id) =>
+        `Node ${id} has no quorum data. If it is new, use add-node. Otherwise: npm run provision -- replace-node --node ${id}`,
+    ),
+    ...without.map(
+      (id) =>
+        `If node ${id} comes back with its disks: npm run provision -- rotate-certs --repair. ` +
+        `For an empty machine in its place: npm run provision -- replace-node --node ${id}`,
+    ),
+  ]
+  if (wish.repair === true) {
+    const did =
+      changes.length === 0
+        ? 'No certificate file needs a repair.'
+        : 'If a service is down: npm run provision -- start'
+    return [did, ...nodes]
+  }
+  if (wish.newUsersCa === true) return [USERS_NEED_CERTIFICATES, ...nodes]
+  if (end === 'done') return nodes
+  const steps = [
+    'Give each client its new snippet, which has both authorities: npm run provision -- connect USER',
+    ...nodes,
+    'Then finish: npm run provision -- rotate-certs --clients-ready',
+  ]
+  return [
+    WAITS_FOR_CLIENTS,
+    ...steps.map((step, index) => `  ${index + 1}. ${step}`),
+    'Until then, a node that you add, replace or move gets a certificate of the new authority.',
+  ]
+}
