@@ -24,7 +24,7 @@ import { tellNowAndThen } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { RollOptions } from '../apply/roll.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
-import { awaitServices, hasLogs, hasMemberData, nodesOf, restart } from '../steps/services.ts'
+import { awaitServices, hasAllLogs, hasMemberData, nodesOf, restart } from '../steps/services.ts'
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import { refuseUntrusted } from '../steps/certificates.ts'
 import { unitState } from '../steps/units.ts'
@@ -186,7 +186,7 @@ async function refuseUnlessLost(
   const hasJoined = hasData && !isLearning && member?.healthy === true && isUnfinished
   if (hasData && !isLearning && !hasJoined) throw new ProvisionError(notEmpty(host, member?.healthy === true))
   // The new machine may have the disk with the node's records.
-  const lost = (await hasLogs(host)) ? [] : onlyCopies(image, isThere)
+  const lost = (await hasAllLogs(host)) ? [] : onlyCopies(image, isThere)
   if (lost.length > 0 && !acceptDataLoss) throw new ProvisionError(wouldLose(id, lost))
   return { image, hasJoined }
 }
