@@ -6,8 +6,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { audited } from '../hosts/audit.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import { plannedHosts, type HostsOptions } from './planned-hosts.ts'
-import { rollOptions, withHosts, type Away } from './with-hosts.ts'
-import { repairCertificates } from './repair-certificates.ts'
+import { rollOptions, withHosts } from './with-hosts.ts'
 import {
   replaceUsersAuthority,
   rotateCertificates,
@@ -24,8 +23,6 @@ export interface RotatedCertificate {
 export interface RotationWish {
   readonly newCa?: boolean
   readonly newUsersCa?: boolean
-  /** Only replace files that are missing or unusable. */
-  readonly repair?: boolean
   /** The operator confirms that all clients trust the new authority. */
   readonly clientsReady?: boolean
 }
@@ -42,39 +39,36 @@ export interface Rotated {
 export async function rotateCertificatesOfHosts(
   target: HostsTarget,
   options: HostsOptions,
-  { newCa = false, newUsersCa = false, clientsReady = false, repair = false }: RotationWish,
+  { newCa = false, newUsersCa = false, clientsReady = false }: RotationWish,
 ): Promise<Rotated> {
-  const rotate = (nodes: readonly Node[], away: Away): Promise<Rotated> =>
-    whileLocked(nodes, 'rotate-certs', async (assertLocked) => {
-      for (const why of away.values()) options.progress.line(`  left out: ${why}`)
-      if (!repair) await refuseLiveNodes(nodes, target, options.without)
-      const hosts = repair ? [] : await plannedHosts(nodes, target, options)
-      const changes: RotatedCertificate[] = []
-      const meant = (): string[] => [
-        repair
-          ? 'repair certificates'
-          : newUsersCa
-            ? "replace the users' authority"
-            : `renew certificates${newCa ? ' with a new authority' : ''}`,
-      ]
-      const made = (node: number): string[] =>
-        changes.filter((change) => change.node === node).map(({ what }) => what)
-      const how: RotationOptions = {
-        ...rollOptions(options, assertLocked),
-        newAuthority: newCa,
-        clientsReady,
-        tell: (node, what) => changes.push({ node, what }),
-      }
-      const end = await audited(nodes, 'rotate-certs', systemClock, meant, made, async () => {
-        if (!repair) return (newUsersCa ? replaceUsersAuthority : rotateCertificates)(hosts, how)
-        await repairCertificates(nodes, target, how)
-        return 'done'
-      })
-      return { changes, end, lost: await withoutMemberData(nodes) }
-    })
+  const [rotate, meant] = newUsersCa
+    ? [replaceUsersAuthority, "replace the users' authority"]
+    : [rotateCertificates, `renew certificates${newCa ? ' with a new authority' : ''}`]
   // withHosts() would tell the operator to repeat the command for a node that was left out. That node needs --repair.
   const progress = { ...options.progress, line: () => {} }
-  return withHosts(target, { ...options, progress }, rotate, () => repair)
+  return withHosts(target, { ...options, progress }, (nodes) =>
+    whileLocked(nodes, 'rotate-certs', async (assertLocked) => {
+      await refuseLiveNodes(nodes, target, options.without)
+      const hosts = await plannedHosts(nodes, target, options)
+      return withAudit(nodes, meant, (tell) =>
+        rotate(hosts, { ...rollOptions(options, assertLocked), newAuthority: newCa, clientsReady, tell }),
+      )
+    }),
+  )
+}
+
+/** Writes to the audit logs of the locked hosts what `work` has told. */
+export async function withAudit(
+  nodes: readonly Node[],
+  meant: string,
+  work: (tell: RotationOptions['tell']) => Promise<RotationEnd>,
+): Promise<Rotated> {
+  const changes: RotatedCertificate[] = []
+  const made = (node: number): string[] =>
+    changes.filter((change) => change.node === node).map(({ what }) => what)
+  const run = (): Promise<RotationEnd> => work((node, what) => changes.push({ node, what }))
+  const end = await audited(nodes, 'rotate-certs', systemClock, () => [meant], made, run)
+  return { changes, end, lost: await withoutMemberData(nodes) }
 }
 
 /** A node that is left out keeps its authorities. If it serves clients, a new authority would cut it off. */

@@ -5,12 +5,14 @@ import { EXIT_CODES } from '../operator/outcome.ts'
 import { clusterNameOption, verb, withoutOption } from './verb.ts'
 import type { Rotated, RotationWish } from '../apply/rotate-hosts.ts'
 
+type Wish = RotationWish & { readonly repair?: true }
+
 const WAITS_FOR_CLIENTS =
   'The hosts trust the new authority, but the brokers still show their old certificates. Clients must learn the new authority first.'
 const USERS_NEED_CERTIFICATES =
   'Each user with login: certificate now needs a new certificate: npm run provision -- connect USER'
 
-export const rotateCerts = verb<RotationWish>({
+export const rotateCerts = verb<Wish>({
   name: 'rotate-certs',
   summary: 'renew the certificates of the quorum and the brokers',
   description:
@@ -35,7 +37,12 @@ export const rotateCerts = verb<RotationWish>({
   ],
   async hosts({ target, ...options }, wish) {
     const { rotateCertificatesOfHosts } = await import('../apply/rotate-hosts.ts')
-    const rotated = await rotateCertificatesOfHosts(target, options, wish)
+    const { repairCertificatesOfHosts } = await import('../recovery/repair-certificates.ts')
+    const rotated = await (wish.repair === true ? repairCertificatesOfHosts : rotateCertificatesOfHosts)(
+      target,
+      options,
+      wish,
+    )
     const { changes, end, lost } = rotated
     return {
       exitCode: EXIT_CODES.done,
@@ -55,7 +62,7 @@ export const rotateCerts = verb<RotationWish>({
   local: { instead: 'npm run provision renews its certificates, if it has any' },
 })
 
-function whatNext({ changes, end, lost }: Rotated, wish: RotationWish, without: readonly number[]): string[] {
+function whatNext({ changes, end, lost }: Rotated, wish: Wish, without: readonly number[]): string[] {
   const nodes = [
     ...lost.map(
       (id) =>

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 
-import { repairCertificates } from '../../../provision/apply/repair-certificates.ts'
+import { repairCertificates } from '../../../provision/recovery/repair-certificates.ts'
 import {
   replaceUsersAuthority,
   rotateCertificates,

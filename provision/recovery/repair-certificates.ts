@@ -3,6 +3,10 @@
  * the hosts, not from cluster.yaml, and needs no release. So it is safe from a stale checkout, and while other hosts are off.
  */
 import { certificatesIn } from '../../common/runtime/pem.ts'
+import type { HostsOptions } from '../apply/planned-hosts.ts'
+import { withAudit, type Rotated } from '../apply/rotate-hosts.ts'
+import { NO_CERTIFICATES, withoutEmptyMachines, type RotationOptions } from '../apply/rotation.ts'
+import { rollOptions, withHosts, type Away } from '../apply/with-hosts.ts'
 import { Authority } from '../certificates/authority.ts'
 import { authorityOf, authorityPlace } from '../certificates/cluster-authority.ts'
 import { readHostCertificates, type HostCertificates } from '../certificates/host-certificates.ts'
@@ -16,7 +20,7 @@ import {
   QUORUM_UNIT,
 } from '../commands/host-layout.ts'
 import { isRunning } from '../commands/units.ts'
-import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
+import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import {
@@ -30,12 +34,24 @@ import {
 import { putUsersTrust, readOwnCertificate } from '../steps/client-certificates.ts'
 import { restart } from '../steps/services.ts'
 import { UNITS, unitState } from '../steps/units.ts'
-import { NO_CERTIFICATES, withoutEmptyMachines, type RotationOptions } from './rotation.ts'
 
 type RepairOptions = Pick<RotationOptions, 'clock' | 'assertLocked' | 'tell'>
 
 interface SeenHost extends CertifiedHost {
   readonly found: HostCertificates
+}
+
+/** Runs `rotate-certs --repair` on the hosts that can be reached. Throws ProvisionError. */
+export function repairCertificatesOfHosts(target: HostsTarget, options: HostsOptions): Promise<Rotated> {
+  const repairAll = (nodes: readonly Node[], away: Away): Promise<Rotated> =>
+    whileLocked(nodes, 'rotate-certs', (assertLocked) => {
+      for (const why of away.values()) options.progress.line(`  left out: ${why}`)
+      return withAudit(nodes, 'repair certificates', async (tell) => {
+        await repairCertificates(nodes, target, { ...rollOptions(options, assertLocked), tell })
+        return 'done'
+      })
+    })
+  return withHosts(target, options, repairAll, () => true)
 }
 
 /** Throws ProvisionError if most nodes do not trust the authority of this machine, or if its key is needed and missing. */
