@@ -153,10 +153,10 @@ await describeWith(hostsWithEtcd, 'three hosts', (needed) => {
 
   test('provisioning refuses a host that another run has locked, and names that run', async () => {
     const hold =
-      'exec 9>> /run/brokerkit.lock; flock 9; echo "provisioning by ann@desk" > /run/brokerkit.owner; sleep 600'
+      'exec 9>> /run/brokerkit-run.lock; flock 9; echo "provisioning by ann@desk" > /run/brokerkit-run.owner; sleep 600'
     await used.trial.onHost(2, `systemd-run --quiet --unit=holder sh -c '${hold}'`)
     await waitUntil(
-      async () => (await used.trial.onHost(2, 'cat /run/brokerkit.owner')).includes('ann@desk'),
+      async () => (await used.trial.onHost(2, 'cat /run/brokerkit-run.owner')).includes('ann@desk'),
       'the lock is held',
     )
     await expect(used.trial.provision()).rejects.toThrow(
