@@ -83,6 +83,27 @@ await describeWith(both(ext4Disks, cryptsetup), 'a device', () => {
     TIMEOUT_MS,
   )
 
+  test(
+    'that crypttab opens as a second disk is known as that disk, and its line leaves alone',
+    async () => {
+      const [table, second] = [newPath('crypttab'), luks.mappingOf('/home/kafka/logs2')]
+      const lookAs = async (mapping: string): Promise<luks.FoundEncryption> =>
+        luks.parseEncryption(await run(luks.lookAtEncryption(device.path, newPath('key'), table, mapping)))
+      await makeVolume(LABEL)
+      await run(luks.openAtBoot('0a', table))
+      await run(luks.openAtBoot(uuid, table, second))
+      expect(await lookAs(luks.MAPPING)).toMatchObject({
+        atBoot: luks.crypttabLine('0a'),
+        elsewhere: '/home/kafka/logs2',
+      })
+      const own = await lookAs(second)
+      expect([luks.isHostsVolume(own), own.elsewhere]).toEqual([true, undefined])
+      await run(luks.openAtBoot(undefined, table, second))
+      expect(readFileSync(table, 'utf8')).toBe(`${luks.crypttabLine('0a')}\n`)
+    },
+    TIMEOUT_MS,
+  )
+
   test.each([
     ['a plain file system', () => run(makeFileSystem(device.path)), undefined],
     ['a foreign LUKS volume', () => makeVolume('theirs'), undefined],
