@@ -2,16 +2,19 @@
  * Sends requests to the cluster's brokers with the release's tool on a host, because this machine may not reach the
  * brokers.
  */
-import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
+import { directoryOfBroker, nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
 import { tool } from '../commands/on-host.ts'
-import { HOME, USER } from '../commands/host-layout.ts'
+import { HOME, LOG_FOLDER, USER } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import type { DiskUse, SettingsToAlter } from '../on-host/broker-admin.ts'
+import type { FolderOrder, LogFolder } from '../on-host/log-folders.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Node } from '../hosts/node.ts'
 
 /** The tool's exit code for a command that it does not know. */
 const WRONG_WORDS = 2
+
+class OlderRelease extends ProvisionError {}
 
 /**
  * Removes a setting that was changed while brokers ran, so that their files count again. `broker` is "" for all
@@ -19,11 +22,18 @@ const WRONG_WORDS = 2
  */
 export async function unsetSetting(nodes: readonly Node[], broker: string, key: string): Promise<void> {
   if (broker === '') return void (await ask(nodes[0]!, nodes, ['unset', '--key', key]))
+  const words = ['unset', '--key', key, '--broker', broker]
+  await askAt(nodeOf(Number(broker), nodes), [addressOf(Number(broker), nodes)], words)
+}
+
+function nodeOf(broker: number, nodes: readonly Node[]): Node {
   const ids = nodes.map(({ inventory }) => inventory.id)
-  const id = nodeOfBroker(Number(broker), ids)
-  const node = nodes[ids.indexOf(id)]!
-  const address = hostAndPort(node.inventory.address, portOfBroker(9092, id, Number(broker)))
-  await askAt(node, [address], ['unset', '--key', key, '--broker', broker])
+  return nodes[ids.indexOf(nodeOfBroker(broker, ids))]!
+}
+
+function addressOf(broker: number, nodes: readonly Node[]): string {
+  const { id, address } = nodeOf(broker, nodes).inventory
+  return hostAndPort(address, portOfBroker(9092, id, broker))
 }
 
 /** Changes a setting of all brokers while they run. The value goes through stdin, because it may be a secret. */
@@ -66,6 +76,44 @@ export async function diskUse(nodes: readonly Node[]): Promise<ReadonlyMap<numbe
   return new Map(nodes.map(({ inventory }, index) => [inventory.id, brokers[index]!]))
 }
 
+/** Returns the log directories of these brokers. */
+export async function logFolders(
+  nodes: readonly Node[],
+  brokers: readonly number[],
+): Promise<ReadonlyMap<number, readonly LogFolder[]>> {
+  const addresses = brokers.map((broker) => addressOf(broker, nodes))
+  try {
+    const answer = await askAt<{ brokers: readonly LogFolder[][] }>(nodes[0]!, addresses, ['log-folders'])
+    return new Map(brokers.map((broker, index) => [broker, answer.brokers[index]!]))
+  } catch (error) {
+    if (!(error instanceof OlderRelease)) throw error
+    const answer = await askAt<{ brokers: readonly DiskUse[] }>(nodes[0]!, addresses, ['disk-use'])
+    return new Map(
+      brokers.map((broker, index) => {
+        const path = directoryOfBroker(LOG_FOLDER, nodeOf(broker, nodes).inventory.id, broker)
+        return [broker, [onlyFolder(path, answer.brokers[index]!)]]
+      }),
+    )
+  }
+}
+
+/** A release without the command `log-folders` reports the disks of a broker as one. */
+function onlyFolder(path: string, { freeBytes, totalBytes, partitions }: DiskUse): LogFolder {
+  const logs = Object.entries(partitions).flatMap(([topic, sizes]) =>
+    Object.entries(sizes).map(([index, bytes]) => [`${topic}-${index}`, bytes] as const),
+  )
+  return { path, isOnline: true, totalBytes, freeBytes: freeBytes ?? -1, logs, futures: [] }
+}
+
+/** Moves replicas to other log directories of their brokers. When this returns, copying has begun. */
+export async function moveToFolders(
+  nodes: readonly Node[],
+  orders: ReadonlyMap<number, readonly FolderOrder[]>,
+): Promise<void> {
+  const addresses = [...orders.keys()].map((broker) => addressOf(broker, nodes))
+  await askAt(nodes[0]!, addresses, ['move-to-folders'], JSON.stringify([...orders.values()]))
+}
+
 /** Runs a command of provision/on-host/broker-admin.ts on a host, and returns its answer. */
 function ask<Found extends object>(
   asking: Node,
@@ -88,7 +136,7 @@ export async function askAt<Found extends object>(
   const answer = parseAnswer(output.stdout)
   if (answer?.ok === true) return answer as Answer & Found
   if (output.exitCode === WRONG_WORDS) {
-    throw new ProvisionError(
+    throw new OlderRelease(
       `${host.name}: its release is older than this checkout and cannot do this (${words[0]}). Upgrade first: npm run provision -- upgrade`,
     )
   }

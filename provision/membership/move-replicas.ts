@@ -27,12 +27,12 @@ export interface Moved {
 }
 
 /** Partitions that move at the same time. */
-const AT_ONCE = 20
+export const AT_ONCE = 20
 /** Enough for disks of several TB at a low throttle. */
-const MOVE_TIMEOUT_MS = 7 * 24 * 60 * 60_000
+export const MOVE_TIMEOUT_MS = 7 * 24 * 60 * 60_000
 const TOLD_EVERY_MS = 5_000
 /** A broker deletes the copy of a replica that has moved after log.segment.delete.delay.ms, by default a minute. */
-const ROOM_TIMEOUT_MS = 10 * 60_000
+export const ROOM_TIMEOUT_MS = 10 * 60_000
 const ROOM_POLL_MS = 5_000
 
 /**
@@ -151,7 +151,7 @@ async function* inPortions(
 }
 
 /** Returns the new replicas by topic and partition. */
-function byTopic(moves: readonly Move[]): Record<string, Record<string, readonly number[]>> {
+export function byTopic(moves: readonly Move[]): Record<string, Record<string, readonly number[]>> {
   const topics = Map.groupBy(moves, ({ topic }) => topic)
   return Object.fromEntries(
     [...topics].map(([topic, those]) => [

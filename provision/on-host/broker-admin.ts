@@ -10,6 +10,8 @@
  *   reassign                        assigns other replicas; stdin: {"topic": {"0": [4, 2, 3]}}
  *   users                           changes rights, a password or a topic; stdin: AdminRequest
  *   disk-use                        prints the DiskUse of each of these brokers; with their ids on stdin, [1, 2], of their nodes
+ *   log-folders                     prints the LogFolders of each of these brokers
+ *   move-to-folders                 moves replicas to other log directories; stdin: the FolderOrders of each of these brokers
  *
  * Prints {"ok":true} and exits with 0, or prints {"ok":false,"error":…} and exits with 1. A wrong command line exits
  * with 2.
@@ -20,26 +22,18 @@ import { text } from 'node:stream/consumers'
 import { Command } from 'commander'
 
 import { portOfBroker } from '../../broker/config/node-brokers.ts'
-import { AlterPartitionReassignments } from '../../common/protocol/apis/alter-partition-reassignments.ts'
 import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
-import { ElectLeaders } from '../../common/protocol/apis/elect-leaders.ts'
-import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
-import { errorName } from '../../common/protocol/errors.ts'
 import { addressText, parseAddress } from '../../client/address.ts'
 import { brokersByNode } from '../../client/broker-nodes.ts'
+import { ALL_BROKERS, alter, alterMany, electPreferred, reassign, TIMEOUT_MS } from './admin-requests.ts'
+import type { Replicas, SettingsToAlter } from './admin-requests.ts'
 import { requestOfAny } from './broker-request.ts'
 import { routeTo, type Route } from './broker-route.ts'
+import { logFolders, moveToFolders, type FolderOrder } from './log-folders.ts'
 import { carryOutRequest, type AdminRequest } from './users.ts'
 
-/** Settings by key; null removes a setting. */
-export type Settings = Readonly<Record<string, string | null>>
-
-export interface SettingsToAlter {
-  /** Settings of all brokers, changed while they run. */
-  readonly brokers: Settings
-  readonly topics: Readonly<Record<string, Settings>>
-}
+export type { Settings, SettingsToAlter } from './admin-requests.ts'
 
 /** The use of the disks of one broker, or of all brokers of a node. */
 export interface DiskUse {
@@ -50,21 +44,6 @@ export interface DiskUse {
   /** Size of the replicas in bytes, by topic and partition. */
   readonly partitions: Readonly<Record<string, Readonly<Record<string, number>>>>
 }
-
-const TIMEOUT_MS = 10_000
-const PREFERRED = 0
-const TOPIC_RESOURCE = 2
-const BROKER_RESOURCE = 4
-const ALL_BROKERS = ''
-const SET = 0
-const DELETE = 1
-/** Results that are no failures: the preferred replica already leads, or the caller waits for it and asks again. */
-const NOT_FAILURES: ReadonlySet<string> = new Set([
-  'NONE',
-  'ELECTION_NOT_NEEDED',
-  'PREFERRED_LEADER_NOT_AVAILABLE',
-  'UNKNOWN_TOPIC_OR_PARTITION',
-])
 
 const program = new Command('broker-admin')
   .requiredOption('--bootstrap <host:port,...>', 'some brokers of the cluster')
@@ -137,78 +116,26 @@ program
     }),
   )
 
-async function electPreferred(route: Route, partitions: Readonly<Record<string, number[]>>): Promise<void> {
-  const topicPartitions = Object.entries(partitions).map(([topic, indexes]) => ({
-    topic,
-    partitions: indexes,
-  }))
-  const request = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
-  const { replicaElectionResults } = await requestOfAny(route, ElectLeaders, request, TIMEOUT_MS)
-  for (const { topic, partitionResult } of replicaElectionResults) {
-    for (const { partitionId, errorCode, errorMessage } of partitionResult) {
-      if (NOT_FAILURES.has(errorName(errorCode))) continue
-      throw new Error(`${topic}-${partitionId}: ${errorName(errorCode)}: ${errorMessage}`)
-    }
-  }
-}
-
-/** `value`: null removes the setting. */
-async function alter(route: Route, broker: string, key: string, value: string | null): Promise<void> {
-  const configs = [{ name: key, configOperation: value === null ? DELETE : SET, value }]
-  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: broker, configs }]
-  const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, request, TIMEOUT_MS)
-  const { errorCode, errorMessage } = responses[0]!
-  if (errorCode !== 0) throw new Error(`${key}: ${errorName(errorCode)}: ${errorMessage}`)
-}
-
-/** Sends all changes in one request. Ignores topics that no longer exist. */
-async function alterMany(route: Route, { brokers, topics }: SettingsToAlter): Promise<void> {
-  const resource = (resourceType: number, resourceName: string, settings: Settings) => ({
-    resourceType,
-    resourceName,
-    configs: Object.entries(settings).map(([name, value]) => {
-      return { name, configOperation: value === null ? DELETE : SET, value }
-    }),
-  })
-  const resources = [
-    resource(BROKER_RESOURCE, ALL_BROKERS, brokers),
-    ...Object.entries(topics).map(([topic, settings]) => resource(TOPIC_RESOURCE, topic, settings)),
-  ].filter(({ configs }) => configs.length > 0)
-  const request = { resources, validateOnly: false }
-  const { responses } = await requestOfAny(route, IncrementalAlterConfigs, request, TIMEOUT_MS)
-  for (const { resourceName, errorCode, errorMessage } of responses) {
-    if (errorCode === 0 || errorName(errorCode) === 'UNKNOWN_TOPIC_OR_PARTITION') continue
-    throw new Error(`settings of ${resourceName || 'all brokers'}: ${errorName(errorCode)}: ${errorMessage}`)
-  }
-}
-
-/** Broker ids by topic and partition, the preferred leader first. */
-type Replicas = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>
-
-async function reassign(route: Route, replicas: Replicas): Promise<void> {
-  const topics = Object.entries(replicas).map(([name, partitions]) => ({
-    name,
-    partitions: Object.entries(partitions).map(([index, ids]) => {
-      return { partitionIndex: Number(index), replicas: [...ids] }
-    }),
-  }))
-  const request = { timeoutMs: TIMEOUT_MS, topics }
-  const { errorCode, errorMessage, responses } = await requestOfAny(
-    route,
-    AlterPartitionReassignments,
-    request,
-    TIMEOUT_MS,
+program
+  .command('log-folders')
+  .description('shows the log directories of these brokers, with their replicas and their free space')
+  .action((_options, command: Command) =>
+    report(async () => ({ brokers: await Promise.all(eachOf(await routeOf(command)).map(logFolders)) })),
   )
-  if (errorCode !== 0) throw new Error(`${errorName(errorCode)}: ${errorMessage}`)
-  for (const { name, partitions } of responses) {
-    for (const partition of partitions) {
-      if (partition.errorCode === 0 || errorName(partition.errorCode) === 'UNKNOWN_TOPIC_OR_PARTITION')
-        continue
-      const reason = `${errorName(partition.errorCode)}: ${partition.errorMessage}`
-      throw new Error(`${name}-${partition.partitionIndex}: ${reason}`)
-    }
-  }
+
+program
+  .command('move-to-folders')
+  .description('moves replicas to other log directories of their brokers; answers once the moves have begun')
+  .action((_options, command: Command) =>
+    report(async () => {
+      const orders = JSON.parse(await text(process.stdin)) as FolderOrder[][]
+      const routes = eachOf(await routeOf(command))
+      await Promise.all(routes.map((route, index) => moveToFolders(route, orders[index]!)))
+    }),
+  )
+
+function eachOf({ bootstrap, tls }: Route): Route[] {
+  return bootstrap.map((address) => ({ bootstrap: [address], tls }))
 }
 
 /** `first` leads to the first broker of `node`. Returns it, and the routes to the extra brokers that are registered. */

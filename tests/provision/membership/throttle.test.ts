@@ -54,3 +54,11 @@ test('the sending brokers of a node share its rate, and so do the receiving brok
   expect(rates(lowering)).toEqual(['300', '900'])
   expect(rates(raising, [1, 2, 3, 1001, 2001, 3001])).toEqual(['900', '900'])
 })
+
+test("another verb removes the rate between disks that rebalance has left, but not an operator's", () => {
+  const diskRate = 'replica.alter.log.dirs.io.max.bytes.per.second'
+  const rates = Object.fromEntries(RATES.map((key) => [key, '5']))
+  const removed = (rate: string) => throttleChanges(image({}, { ...rates, [diskRate]: rate }), [], undefined)!
+  expect(Object.keys(removed('5').brokers)).toEqual([...RATES, diskRate])
+  expect(Object.keys(removed('7').brokers)).toEqual(RATES)
+})
