@@ -30,6 +30,7 @@ import { backUpBefore } from '../cluster/backups.ts'
 import { replicaCounts } from '../cluster/brokers-of-node.ts'
 import { quorumProblems, type ClusterView } from '../cluster/cluster-view.ts'
 import { lookAtBrokerFolders, parseBrokerFolders, removeBrokerFolder } from '../commands/broker-folders.ts'
+import { logFoldersOf } from '../commands/data-disks.ts'
 import { BROKER_UNIT, LOG_FOLDER } from '../commands/host-layout.ts'
 import { audited } from '../hosts/audit.ts'
 import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
@@ -290,15 +291,18 @@ class BrokerChange {
 
   /** A folder stays if it has anything but deleted logs, because a person must decide about a log that was set aside. */
   async #removeFolders(): Promise<BrokersSet['kept']> {
+    const disks = this.#hosts.flatMap((host) =>
+      logFoldersOf(host.inventory).map((logFolder) => ({ host, logFolder })),
+    )
     const found = await Promise.all(
-      this.#hosts.map(async (host) => {
-        const folders = parseBrokerFolders((await host.host.run(lookAtBrokerFolders())).stdout)
+      disks.map(async ({ host, logFolder }) => {
+        const folders = parseBrokerFolders((await host.host.run(lookAtBrokerFolders(logFolder))).stdout)
         const node = host.inventory.id
         return this.#going(folders.keys())
           .filter((broker) => nodeOfBroker(broker, this.#ids) === node)
           .map((broker) => {
             const isEmpty = folders.get(broker)!.every((name) => disuseOf(name) === 'delete')
-            return { host, node, path: directoryOfBroker(LOG_FOLDER, node, broker), isEmpty }
+            return { host, node, path: directoryOfBroker(logFolder, node, broker), isEmpty }
           })
       }),
     )
