@@ -26,7 +26,7 @@ function nodeWithout(...unknown: string[]): Node[] {
       .map((address) => cluster.address(Number(address.split(':')[1]) - 9091))
     const words = [TOOL, '--bootstrap', bootstrap.join(), unknown.includes(word!) ? 'unknown' : word!]
     const { exitCode, stdout, stderr } = await execa(process.execPath, words, {
-      input: options!.stdin,
+      input: options!.stdin as string,
       reject: false,
     })
     return { exitCode: exitCode!, stdout, stderr }
