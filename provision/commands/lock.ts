@@ -2,6 +2,9 @@
  * Lets only one provisioning run at a time change a host. A process on the host holds the lock and ends with our SSH
  * connection, so a run that dies releases it. The process also expects heartbeats. Without them it ends by itself,
  * because a connection can be lost silently (this machine is off, or the network is cut).
+ *
+ * The first releases lock another file, brokerkit.lock, and need it for themselves alone. A run shares that lock, as
+ * systemd/kit-guard.service does. So it excludes their runs, and they exclude it.
  */
 import { asRoot, script, type Command } from './shell.ts'
 
@@ -23,12 +26,13 @@ export function holdLock(
 ): Command {
   return asRoot(
     script(
-      `exec 9>> "$3/brokerkit.lock"
-if ! flock --nonblock 9; then cat "$3/brokerkit.owner" 2>/dev/null || true; exit ${LOCK_TAKEN}; fi
-echo "$1" > "$3/brokerkit.owner"
+      `exec 8>> "$3/brokerkit.lock" 9>> "$3/brokerkit-run.lock"
+if ! flock --nonblock --shared 8; then cat "$3/brokerkit.owner" 2>/dev/null || true; exit ${LOCK_TAKEN}; fi
+if ! flock --nonblock 9; then cat "$3/brokerkit-run.owner" 2>/dev/null || true; exit ${LOCK_TAKEN}; fi
+echo "$1" > "$3/brokerkit-run.owner"
 echo ${LOCKED}
 while [ "$(timeout "$2" dd bs=1 count=1 2>/dev/null)" = ${HEARTBEAT} ]; do :; done
-rm -f "$3/brokerkit.owner"`,
+rm -f "$3/brokerkit-run.owner"`,
       owner,
       String(expiresAfterSeconds),
       folder,

@@ -166,7 +166,7 @@ export class ProvisionedHosts {
 
   /** Waits until the host has noticed that the run which held its lock is gone. */
   async #waitForLock(id: number): Promise<void> {
-    const take = 'flock --nonblock /run/brokerkit.lock echo free'
+    const take = 'flock --nonblock /run/brokerkit-run.lock echo free'
     await waitUntil(
       async () => (await this.onHost(id, take)) === 'free',
       `host ${id} can be locked`,

@@ -22,7 +22,10 @@ interface Run {
 }
 
 function take(folder: string, owner: string, expiresAfterSeconds = 300, searched = process.env['PATH']): Run {
-  const { argv } = holdLock(owner, expiresAfterSeconds, folder)
+  return started(holdLock(owner, expiresAfterSeconds, folder).argv, searched)
+}
+
+function started(argv: readonly string[], searched = process.env['PATH']): Run {
   const env = { ...process.env, PATH: searched }
   const child = spawn(argv[0]!, argv.slice(1), { stdio: ['pipe', 'pipe', 'inherit'], env })
   running.push(child)
@@ -47,7 +50,7 @@ test("a second run is refused with the holder's name until the lock is released"
   const third = await held(take(folder, 'apply by bob@lap'))
   third.child.stdin!.end()
   await third.ended
-  expect(existsSync(path.join(folder, 'brokerkit.owner'))).toBe(false)
+  expect(existsSync(path.join(folder, 'brokerkit-run.owner'))).toBe(false)
 })
 
 test('the lock expires if its holder sends nothing', async () => {
@@ -75,3 +78,26 @@ test('each heartbeat gives the lock its full time again', async () => {
   run.child.stdin!.end()
   expect(await run.ended).toBe(0)
 }, 120_000)
+
+test('a run and the first releases exclude each other, and the guard excludes only the first releases', async () => {
+  const folder = newPath('lock')
+  mkdirSync(folder)
+  const file = path.join(folder, 'brokerkit.lock')
+  const holding = (...options: string[]): Promise<Run> =>
+    held(started(['flock', ...options, file, 'sh', '-c', `echo ${LOCKED}; cat`]))
+  const asFirstRelease = (): Promise<number | null> => started(['flock', '--nonblock', file, 'true']).ended
+  const end = async ({ child, ended }: Run): Promise<unknown> => (child.stdin!.end(), ended)
+
+  const old = await holding()
+  writeFileSync(path.join(folder, 'brokerkit.owner'), 'apply by an old kit\n')
+  const refused = take(folder, 'apply by bob@lap')
+  expect([await refused.ended, refused.said()]).toEqual([LOCK_TAKEN, 'apply by an old kit\n'])
+  await end(old)
+
+  const guard = await holding('--shared')
+  const run = await held(take(folder, 'apply by bob@lap'))
+  await end(guard)
+  expect(await asFirstRelease()).toBe(1)
+  await end(run)
+  expect(await asFirstRelease()).toBe(0)
+})
