@@ -17,6 +17,10 @@ import { BROKER_UNIT } from '../commands/host-layout.ts'
 import { plannedHosts, type HostsOptions } from './planned-hosts.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import type { AppliedRun } from '../applied/record.ts'
+import type { Undone } from '../applied/undone.ts'
+import { RecordedRun, whileRecorded } from './recorded-run.ts'
+import { riskLine, risksOf, type Risk } from './risks.ts'
 import { awaitSafe, controllerLast, disruptionsOf, refuseLastCopies, restartBroker } from './roll.ts'
 import { hostsInTurn, scheduleOf } from './schedule.ts'
 import * as services from '../steps/services.ts'
@@ -42,6 +46,8 @@ export interface ProvisionHostsResult {
   readonly addedBrokers?: readonly number[]
   /** The differences that were removed. Empty if there were none. */
   readonly changes: readonly Difference[]
+  /** The changes among them that `plan` marks. */
+  readonly risks: readonly Risk[]
   readonly started: readonly UnitOnNode[]
   readonly restarted: readonly UnitOnNode[]
   /** Users and topics that differ from cluster.yaml, and are left to the operator. */
@@ -79,6 +85,12 @@ export interface HostsPlan {
   readonly unavailable: readonly string[]
   /** Brokers that would leave with their replicas, in words. `apply` refuses that. */
   readonly leaving: readonly string[]
+  /** Changes that delete records, weaken security or go back to an older release. */
+  readonly risks?: readonly Risk[]
+  /** Changes of other checkouts that this one would undo unseen. `apply` refuses that. */
+  readonly undone?: readonly Undone[]
+  /** The last run that has changed the cluster. */
+  readonly lastRun?: AppliedRun | null
   readonly remarks: readonly string[]
 }
 
@@ -88,13 +100,17 @@ export async function provisionHosts(
   options: ChangingOptions,
 ): Promise<ProvisionHostsResult> {
   return withHosts(target, options, (nodes) =>
-    whileLocked(nodes, 'apply', async (assertLocked) => {
+    whileRecorded(nodes, target, options, 'apply', async (run, roll) => {
+      await run.refuseStaleFile()
       const hosts = await plannedHosts(nodes, target, options)
-      const roll = rollOptions(options, assertLocked)
+      const back = await run.refuseStaleRelease(hosts)
       const { cluster, nodes: all } = target.inventory
       const look = await lookAtAll(hosts, settingsOf(target), roll)
       if (look.view === undefined && hosts.length < all.length)
         throw new ProvisionError('a new cluster needs all of its hosts. Nothing was changed.')
+      const risks = risksOf(hosts, look, settingsOf(target), back)
+      for (const risk of risks) options.progress.line(`  ${riskLine(risk)}`)
+      run.applies()
       const { changes, deeds, clusterId } = await carryOut(hosts, look, roll, 'apply')
       const bootstrap = bootstrapOf(target.inventory)
       const others = bootstrapByListener(target.inventory)
@@ -108,6 +124,7 @@ export async function provisionHosts(
         bootstrapByListener: others,
         ...brokersOf(hosts, look, [bootstrap, ...Object.values(others)].flat()),
         changes,
+        risks,
         ...sorted(deeds),
         ...users,
       }
@@ -124,9 +141,19 @@ export async function planHosts(
   options: HostsOptions & { readonly verify?: boolean },
 ): Promise<HostsPlan> {
   return withHosts(target, options, async (nodes) => {
-    const hosts = await plannedHosts(nodes, target, options)
-    const look = await options.progress.step('look', () =>
-      lookAtCluster(hosts, settingsOf(target), { report: () => {}, verify: options.verify === true }),
+    const file = settingsOf(target)
+    const run = await RecordedRun.on(nodes, target, options, 'plan')
+    const undone = await run.undoneByFile()
+    const hosts = await plannedHosts(nodes, target, options).catch((error: unknown) => {
+      // An outdated file is the likelier cause, and its cure comes first.
+      run.refuse(undone)
+      throw error
+    })
+    const [look, releases] = await options.progress.step('look', () =>
+      Promise.all([
+        lookAtCluster(hosts, file, { report: () => {}, verify: options.verify === true }),
+        run.lookAtReleases(hosts),
+      ]),
     )
     return {
       cluster: target.inventory.cluster,
@@ -138,6 +165,9 @@ export async function planHosts(
       order: orderOf(hosts, look),
       unavailable: unavailableDuring(hosts, look),
       leaving: leavingWithReplicas(hosts, look),
+      risks: risksOf(hosts, look, file, releases.back),
+      undone: [...undone, ...releases.undone],
+      lastRun: run.record.runs.at(-1) ?? null,
       remarks: [...look.remarks, ...roomForMore(hosts[0]!)],
     }
   })

@@ -74,6 +74,7 @@ export async function carryOut(
     ...changes.filter((change) => change.node === node).map(({ what }) => what),
     ...deeds.filter((deed) => deed.node === node).map(({ unit, what }) => `${what} ${unit}`),
   ]
+  await options.beforeChanges?.()
   const carried = (): Promise<string> => carryOutAll(hosts, look, options, done)
   const clusterId = await audited(hosts, verb, options.clock, meant, made, carried)
   return { clusterId, changes, deeds }

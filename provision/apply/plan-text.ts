@@ -1,6 +1,9 @@
 /** Formats a plan for people: host by host, with files as diffs, and in colour on a terminal. */
 import { styleText } from 'node:util'
 
+import { runText } from '../applied/record.ts'
+import { undoneLines } from '../applied/undone.ts'
+import { riskLine } from './risks.ts'
 import type { Difference } from '../plan/difference.ts'
 import type { HostsPlan, PlannedStage } from './apply-hosts.ts'
 import { accessText } from '../steps/files.ts'
@@ -19,7 +22,11 @@ const WHAT_SECURE_DOES = {
   required: [],
 }
 
-export function formatPlan(plan: HostsPlan, output: { readonly isTTY?: boolean }): string {
+export function formatPlan(
+  plan: HostsPlan,
+  output: { readonly isTTY?: boolean },
+  fileName = 'cluster.yaml',
+): string {
   const colour = (format: Parameters<typeof styleText>[0], text: string): string =>
     output.isTTY === true ? styleText(format, text, { validateStream: false }) : text
   const sections = plan.nodes.flatMap(({ id, name }) => {
@@ -29,7 +36,9 @@ export function formatPlan(plan: HostsPlan, output: { readonly isTTY?: boolean }
     const lines = [...differences.flatMap((one) => differenceLines(one)), ...services.map(serviceLine)]
     return [colour('bold', `node ${id} (${name})`), ...lines.map((line) => painted(line, colour)), '']
   })
+  const { risks = [], undone = [], lastRun } = plan
   return [
+    ...(lastRun ? [`The last change was ${runText(lastRun)}.`, ''] : []),
     ...sections,
     ...remarkLines('Not changed by brokerkit:', plan.remarks),
     ...(plan.order.length < 2
@@ -41,6 +50,17 @@ export function formatPlan(plan: HostsPlan, output: { readonly isTTY?: boolean }
       plan.leaving,
     ),
     ...WHAT_SECURE_DOES[plan.security],
+    ...remarkLines(
+      'Look twice at these changes:',
+      risks.map((risk) => colour('red', `!! ${riskLine(risk)}`)),
+    ),
+    ...(undone.length === 0
+      ? []
+      : [
+          'apply refuses to undo changes that this checkout has never seen:',
+          ...undoneLines(undone, fileName),
+          '',
+        ]),
     summary(plan),
   ].join('\n')
 }
@@ -80,12 +100,12 @@ function remarkLines(title: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`), '']
 }
 
-function summary({ differences, services, nodes }: HostsPlan): string {
+function summary({ differences, services, nodes, undone = [] }: HostsPlan): string {
   const concerned = new Set([...differences, ...services].map(({ node }) => node))
   if (concerned.size === 0) return '0 changes: everything is as it should be.'
   const count = (what: string): number => services.filter((change) => change.what === what).length
   return (
     `${differences.length} to change, ${count('start')} to start, ${count('restart')} to restart on ` +
-    `${concerned.size} of ${nodes.length} hosts. npm run provision -- apply does it.`
+    `${concerned.size} of ${nodes.length} hosts. ${undone.length === 0 ? 'npm run provision -- apply does it' : 'apply refuses it'}.`
   )
 }

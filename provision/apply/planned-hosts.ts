@@ -47,9 +47,11 @@ export interface HostsOptions {
    * The operator confirms with this name which cluster is on the hosts, although cluster.yaml describes it differently.
    */
   readonly clusterName?: string
+  /** The operator undoes the changes of the recorded runs up to this number, although the checkout has not seen them. */
+  readonly undo?: number | undefined
 }
 
-const ROOT = path.resolve(import.meta.dirname, '../..')
+export const ROOT = path.resolve(import.meta.dirname, '../..')
 
 /**
  * Checks that the hosts are suitable, and prepares their releases. Throws ProvisionError with all problems found. For

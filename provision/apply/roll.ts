@@ -22,6 +22,8 @@ export interface RollOptions {
   readonly acceptUnavailable: boolean
   /** Throws if this run has lost the lock of a host. */
   readonly assertLocked: () => void
+  /** Records on the hosts that the run begins to change them. */
+  readonly beforeChanges?: () => Promise<void>
 }
 
 /** Replicas that are behind may catch up within this time. */

@@ -8,7 +8,7 @@ import { carryOut, type Done } from './apply.ts'
 import { beginRollback, endRollback, lookAtRelease, parseRelease } from '../commands/release.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { Difference, Pending } from '../plan/difference.ts'
-import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import type { HostsTarget } from '../hosts/fleet.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { keptHost, usedBy } from '../steps/kept-host.ts'
 import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
@@ -17,6 +17,7 @@ import { firstView, type ClusterLook, type PlannedChange, type StepName } from '
 import { HOME } from '../commands/host-layout.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { whileRecorded } from './recorded-run.ts'
 import { whileNamed } from './release-meant.ts'
 import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollback-target.ts'
 import type { RollOptions } from './roll.ts'
@@ -26,14 +27,7 @@ import { lookAtServices, type ServiceStart, type PlannedHost } from '../steps/se
 import { lookAtServiceSettings } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { lookAtUnits, unitStates } from '../steps/units.ts'
-import {
-  needsHosts,
-  rollOptions,
-  tellLeft,
-  withHosts,
-  type Away,
-  type ChangingOptions,
-} from './with-hosts.ts'
+import { needsHosts, tellLeft, withHosts, type Away, type ChangingOptions } from './with-hosts.ts'
 
 export interface RollbackResult {
   /** The release that all nodes use now. */
@@ -46,14 +40,8 @@ export interface RollbackResult {
 export function rollbackHosts(target: HostsTarget, options: ChangingOptions): Promise<RollbackResult> {
   const back = async (nodes: readonly Node[], away: Away): Promise<RollbackResult> => {
     const missing = away.size === 0 ? undefined : needsHosts(away, options)
-    const done = await whileLocked(nodes, 'rollback', (assertLocked) =>
-      rollBack(
-        nodes,
-        rollOptions(options, assertLocked),
-        target.inventory.nodes,
-        missing,
-        target.clusterFile,
-      ),
+    const done = await whileRecorded(nodes, target, options, 'rollback', (_run, roll) =>
+      rollBack(nodes, roll, target.inventory.nodes, missing, target.clusterFile),
     )
     tellLeft([...away.keys()], options.progress)
     return done

@@ -17,7 +17,7 @@ import { securityModeOn } from '../cluster/security-mode.ts'
 import { formatUnsecuredClients, unsecuredClientsOn } from '../cluster/unsecured-clients.ts'
 import { BROKERS_PORT, BROKER_UNIT } from '../commands/host-layout.ts'
 import { audited } from '../hosts/audit.ts'
-import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
@@ -34,8 +34,9 @@ import { carryOut, inOrder, lookAtAll, type Done } from './apply.ts'
 import { whileWritten } from './file-edit.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { plannedHosts } from './planned-hosts.ts'
+import { below, whileRecorded } from './recorded-run.ts'
 import type { RollOptions } from './roll.ts'
-import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
+import { withHosts, type ChangingOptions } from './with-hosts.ts'
 
 type Mode = SecuritySettings['mode']
 
@@ -52,16 +53,21 @@ export interface Switch {
 /** Without `wish`, adds security to a plain cluster, and never opens a secure one. Throws ProvisionError. */
 export function secureHosts(target: HostsTarget, options: ChangingOptions, wish?: Switch): Promise<Secured> {
   return withHosts(target, options, (nodes) =>
-    whileLocked(nodes, 'secure', async (assertLocked) => {
-      const roll = rollOptions(options, assertLocked)
+    whileRecorded(nodes, target, options, 'secure', async (run, roll) => {
       const present = await securityModeOn(nodes)
       if (present === undefined)
         throw new ProvisionError(
           'there is no cluster on these hosts. A new cluster is secure from the start: npm run provision',
         )
-      if (wish === undefined && present !== 'required')
-        return addSecurity(await plannedHosts(nodes, target, options, 'secure'), target, roll)
-      return switchMode(nodes, target.clusterFile, wish ?? { mode: 'required' }, roll)
+      if (wish !== undefined || present === 'required') {
+        run.applies(below('security'))
+        return switchMode(nodes, target.clusterFile, wish ?? { mode: 'required' }, roll)
+      }
+      await run.refuseStaleFile((key) => key !== 'security')
+      const hosts = await plannedHosts(nodes, target, options, 'secure')
+      await run.refuseStaleRelease(hosts)
+      run.applies()
+      return addSecurity(hosts, target, roll)
     }),
   )
 }

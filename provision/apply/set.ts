@@ -19,12 +19,13 @@ import { brokerProblems, quorumProblems, type ClusterView } from '../cluster/clu
 import { quote } from '../commands/shell.ts'
 import { isRunning, type UnitState } from '../commands/units.ts'
 import type { Difference, Pending } from '../plan/difference.ts'
-import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import type { HostsTarget } from '../hosts/fleet.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import { PROCESSES, planFromTexts, propertiesOf } from '../plan/plan.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { below, whileRecorded } from './recorded-run.ts'
 import type { RollOptions } from './roll.ts'
 import { maskValue } from '../operator/secrets.ts'
 import { differingKeys, keysThatWantARestart } from '../plan/settings-in-effect.ts'
@@ -39,14 +40,7 @@ import {
 import { lookAtServiceSettings, textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { startedSettings, unitState } from '../steps/units.ts'
-import {
-  needsHosts,
-  rollOptions,
-  tellLeft,
-  withHosts,
-  type Away,
-  type ChangingOptions,
-} from './with-hosts.ts'
+import { needsHosts, tellLeft, withHosts, type Away, type ChangingOptions } from './with-hosts.ts'
 import { settingsWithoutTrust } from './planned-hosts.ts'
 
 export interface SetResult {
@@ -85,9 +79,12 @@ export async function setHosts(
   const request = await requestOf(target, changes)
   const set = async (nodes: readonly Node[], away: Away): Promise<SetResult> => {
     const missing = away.size === 0 ? undefined : needsHosts(away, options)
-    const done = await whileLocked(nodes, 'set', (assertLocked) =>
-      fulfil(request, nodes, rollOptions(options, assertLocked), missing),
-    )
+    const done = await whileRecorded(nodes, target, options, 'set', async (run, roll) => {
+      const settings = below('broker.settings')
+      await run.refuseStaleFile(settings)
+      run.applies(settings)
+      return fulfil(request, nodes, roll, missing)
+    })
     tellLeft([...away.keys()], options.progress)
     return done
   }

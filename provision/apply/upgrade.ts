@@ -2,29 +2,30 @@
  * Brings the release of this checkout to the hosts, one node at a time, with its units and nothing else. Other
  * differences stay and are reported.
  *
- * Settings that differ from cluster.yaml stop the upgrade, because its restarts would activate them. If cluster.yaml
- * has the key `release`, only edits that were not applied stop it. Settings that the new release writes differently are
- * then part of the upgrade.
+ * Edits of cluster.yaml that were not applied stop the upgrade, because its restarts would activate them. Settings that
+ * the new release writes differently are part of the upgrade.
  */
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import { carryOut, lookAtAll, type Done } from './apply.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { describeDifference, type Difference } from '../plan/difference.ts'
-import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { ClusterLook, PlannedChange } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
 import { CONFIG_FILES } from '../commands/host-layout.ts'
 import { plannedHosts, settingsWithoutTrust } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { propertiesOf } from '../plan/plan.ts'
+import { below, whileRecorded } from './recorded-run.ts'
 import { whileNamed } from './release-meant.ts'
 import type { RollOptions } from './roll.ts'
 import { differingKeys } from '../plan/settings-in-effect.ts'
 import type { ServiceStart, ReleasedHost } from '../steps/services.ts'
 import { textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
-import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
+import { withHosts, type ChangingOptions } from './with-hosts.ts'
 
 export interface UpgradeResult {
   /** The releases that the nodes use now, one for each architecture. */
@@ -38,21 +39,21 @@ export interface UpgradeResult {
 /** Throws ProvisionError. If some nodes already use the new release, the error names them and says how to go back. */
 export function upgradeHosts(target: HostsTarget, options: ChangingOptions): Promise<UpgradeResult> {
   return withHosts(target, options, (nodes) =>
-    whileLocked(nodes, 'upgrade', async (assertLocked) => {
+    whileRecorded(nodes, target, options, 'upgrade', async (run, roll) => {
+      await run.refuseStaleFile()
       const hosts = await plannedHosts(nodes, target, options, 'upgrade')
-      const roll = rollOptions(options, assertLocked)
+      await run.refuseStaleRelease(hosts)
       const look = await lookAtAll(hosts, settingsOf(target), roll)
       if (look.view !== undefined && look.changes.some(isOfRelease))
         await backUpBefore(nodes, options.progress)
-      const file = target.clusterFile
-      if (file?.release === undefined) return upgradeTo(hosts, look, roll)
+      run.applies(below('broker', 'quorum', 'listeners', 'oauth', 'security'))
       const edits = look.changes.some(isSetting) ? await editsOf(nodes, target) : []
-      return upgradeTo(hosts, look, roll, { file, edits })
+      return upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
     }),
   )
 }
 
-/** A cluster.yaml with the key `release`. */
+/** Tells edits of cluster.yaml from settings that the new release writes differently. Without it, all differences are edits. */
 export interface Keeping {
   readonly file: ClusterFile
   /** Edits of cluster.yaml that were not applied yet, as lines for people. */
@@ -64,7 +65,10 @@ async function editsOf(nodes: readonly Node[], target: HostsTarget): Promise<rea
   const settings = await settingsWithoutTrust(nodes, target)
   const found = await Promise.all(
     nodes.map(async (node) => {
-      const planned = await propertiesByRelease(node, settings)
+      // The first release cannot say what it writes. If cluster.yaml names it, nothing can apply an edit before the upgrade.
+      const planned =
+        (await propertiesByRelease(node, settings)) ??
+        (settingsOf(target).release === undefined ? propertiesOf(node.inventory, settings) : undefined)
       if (planned === undefined) return []
       const { serverProperties } = await textsOn(node)
       const keys = differingKeys(parseProperties(serverProperties), parseProperties(planned))
@@ -120,7 +124,7 @@ function refuseEdits(changes: readonly PlannedChange[], keeping: Keeping | undef
     [
       'upgrade changes only the release, but its restarts would also apply these settings:',
       ...lines,
-      keeping !== undefined
+      keeping?.file.release !== undefined
         ? 'To see them: npm run provision -- plan. To apply them: npm run provision -- apply. Then upgrade again.'
         : 'To see them: npm run provision -- plan. To roll out the release and the settings together: npm run provision -- apply. A rollback undoes both.',
     ].join('\n'),

@@ -11,7 +11,7 @@ import { parseClusterFile } from '../cluster-file/cluster-file.ts'
 import { bootstrapByListener, bootstrapOf } from '../cluster-file/inventory.ts'
 import type { TlsFiles } from '../cluster-file/security.ts'
 import { audited } from '../hosts/audit.ts'
-import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -25,19 +25,34 @@ import { addFirstUser, type Credentials } from '../users/manage.ts'
 import { changeInSteps, isSecure, type UserCluster } from '../users/user-cluster.ts'
 import { replaceFile } from './file-edit.ts'
 import type { HostsOptions } from './planned-hosts.ts'
+import { whileRecorded } from './recorded-run.ts'
 import { withHosts } from './with-hosts.ts'
 
-/** `verb` is for the locks and the audit log. */
+/** `verb` is for the locks and the audit log. `user` is the user whom the verb changes. */
 export function withUsersOnHosts<T>(
   target: HostsTarget,
-  options: HostsOptions & { readonly verb: string; readonly locks: boolean },
+  options: HostsOptions & {
+    readonly verb: string
+    readonly locks: boolean
+    readonly user?: string | undefined
+  },
   work: (cluster: UserCluster) => Promise<T>,
 ): Promise<T> {
   const onNodes = async (nodes: readonly Node[]): Promise<T> => {
     const hosts = await presentHosts(nodes)
-    const run = (assertLocked: () => void): Promise<T> =>
+    const perform = (assertLocked: () => void): Promise<T> =>
       work(usersOnHosts(hosts, target, { ...options, assertLocked }))
-    return options.locks ? whileLocked(hosts, options.verb, run) : run(() => {})
+    if (!options.locks) return perform(() => {})
+    return whileRecorded(hosts, target, options, options.verb, async (run, { assertLocked }) => {
+      const user = `users.${options.user}`
+      // A user must be removed, or get a new password, at once and from any checkout.
+      if (options.verb === 'remove-user') run.remove(user)
+      if (options.verb === 'add-user') {
+        await run.refuseStaleFile((key) => key === user)
+        run.applies((key) => key === user)
+      }
+      return perform(assertLocked)
+    })
   }
   return withHosts(target, options, onNodes, () => true)
 }

@@ -12,7 +12,10 @@ import type { Clock } from '../../common/runtime/clock.ts'
 import { appendAudit } from '../commands/audit.ts'
 import { endingBetweenSteps, withWhatIsDone } from '../operator/interruption.ts'
 import { InterruptedError } from '../operator/outcome.ts'
+import { inLine } from '../operator/printable.ts'
 import type { Node } from './node.ts'
+
+const MOST_NAME_CHARS = 200
 
 export interface AuditLine {
   readonly when: string
@@ -25,9 +28,18 @@ export interface AuditLine {
   readonly error?: string
 }
 
-/** The user who runs this command: "ann@desk". */
+/** The user who runs this command: "ann@desk". A CI job can say for whom it runs. */
 export function operator(): string {
-  return `${os.userInfo().username}@${os.hostname()}`
+  return inLine(process.env['BROKERKIT_OPERATOR'] || `${userName()}@${os.hostname()}`, MOST_NAME_CHARS)
+}
+
+/** The user of a container may have only a number. */
+function userName(): string {
+  try {
+    return os.userInfo().username
+  } catch {
+    return String(process.getuid?.())
+  }
 }
 
 /**

@@ -13,21 +13,23 @@ import {
   acceptUnavailableOption,
   clusterNameOption,
   withoutOption,
+  undoOption,
   verb,
   type AcceptUnavailable,
+  type Undo,
 } from './verb.ts'
 
-export const apply = verb<AcceptUnavailable>({
+export const apply = verb<AcceptUnavailable & Undo>({
   name: 'apply',
   summary: 'create the cluster, or change only what differs',
   description:
     'Creates the cluster that cluster.yaml describes, or changes what differs from it, and nothing else. ' +
     'This also runs when you name no command.\n\n' +
     'Hosts get the release of this checkout, unless cluster.yaml has the key release.',
-  options: [acceptUnavailableOption(), withoutOption(), clusterNameOption()],
-  async hosts({ target, ...options }, { acceptUnavailable = false }) {
+  options: [acceptUnavailableOption(), withoutOption(), clusterNameOption(), undoOption()],
+  async hosts({ target, ...options }, { acceptUnavailable = false, undo }) {
     const { provisionHosts } = await import('../apply/apply-hosts.ts')
-    return provisioned(await provisionHosts(target, { ...options, acceptUnavailable }))
+    return provisioned(await provisionHosts(target, { ...options, acceptUnavailable, undo }))
   },
   async local(place) {
     const startedMs = performance.now()

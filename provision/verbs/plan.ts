@@ -1,4 +1,5 @@
 /** `plan` shows what `apply` would do. */
+import path from 'node:path'
 import process from 'node:process'
 
 import { Option } from 'commander'
@@ -11,7 +12,8 @@ export const plan = verb<{ readonly verify?: true; readonly without?: readonly n
   name: 'plan',
   summary: 'show what apply would change',
   description:
-    'Shows what apply would change: on hosts, as a diff of files, units, settings and releases. Changes nothing.\n\n' +
+    'Shows what apply would change: on hosts, as a diff of files, units, settings and releases. Changes nothing. ' +
+    'Marks each change that deletes records, weakens security or goes back to an older release.\n\n' +
     'Exit code: 0 if there is nothing to change, 2 if there is something, 1 if it could not find out.',
   options: [
     hostsOnly(
@@ -29,7 +31,7 @@ export const plan = verb<{ readonly verify?: true; readonly without?: readonly n
     const differs = found.differences.length + found.services.length > 0
     return {
       exitCode: differs ? EXIT_CODES.changes : EXIT_CODES.done,
-      text: formatPlan(found, process.stdout),
+      text: formatPlan(found, process.stdout, path.basename(target.clusterFile?.path ?? 'cluster.yaml')),
       json: { ok: true, ...found },
     }
   },

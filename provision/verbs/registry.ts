@@ -5,6 +5,7 @@ import { backup } from './backup.ts'
 import { bundle } from './bundle.ts'
 import { destroy } from './destroy.ts'
 import { doctor } from './doctor.ts'
+import { history } from './history.ts'
 import { init } from './init.ts'
 import { logs } from './logs.ts'
 import { masterKey } from './master-key.ts'
@@ -17,6 +18,7 @@ import { restart } from './restart.ts'
 import { restore } from './restore.ts'
 import { rollback } from './rollback.ts'
 import { rotateCerts } from './rotate-certs.ts'
+import { secrets } from './secrets.ts'
 import { secure } from './secure.ts'
 import { selfTest } from './self-test.ts'
 import { setAddress } from './set-address.ts'
@@ -44,10 +46,12 @@ export const VERBS: readonly Verb[] = [
   secure,
   rotateCerts,
   masterKey,
+  secrets,
   set,
   setBrokers,
   status,
   doctor,
+  history,
   logs,
   bundle,
   selfTest,

@@ -143,6 +143,23 @@ export function clusterNameOption(): Option {
   )
 }
 
+export interface Undo {
+  readonly undo?: number
+}
+
+/** It names a run, so that a script cannot keep it for all later runs. */
+export function undoOption(): Option {
+  return hostsOnly(
+    new Option(
+      '--undo <run>',
+      'undo changes up to this run of the history, although this checkout has never seen them',
+    ).argParser((text: string) => {
+      if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
+      throw new InvalidArgumentError('A run is a number from: npm run provision -- history')
+    }),
+  )
+}
+
 /** For verbs that can leave out some hosts. */
 export function withoutOption(): Option {
   return hostsOnly(

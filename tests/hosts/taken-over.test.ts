@@ -4,6 +4,7 @@
  */
 import { execa } from 'execa'
 
+import { upgradeHosts } from '../../provision/apply/upgrade.ts'
 import { BROKER_UNIT } from '../../provision/commands/host-layout.ts'
 import { plan } from '../../provision/verbs/plan.ts'
 import { rollback } from '../../provision/verbs/rollback.ts'
@@ -23,6 +24,7 @@ const newPath = tempFolder()
 await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts of the first release', ([needed, kcat]) => {
   const used = useHosts(needed, { bare: true })
 
+  const former = newPath('former-release')
   const runSecure = async (options: Parameters<typeof secure.perform>[1]) =>
     secure.perform(await used.trial.placeOfFile(), options)
   const takesPlainText = (): Promise<boolean> =>
@@ -39,21 +41,35 @@ await describeWith(both(hostsWithEtcd, kcatProgram), 'hosts of the first release
 
   test('are upgraded without a failed send or a lost record, and kafka keeps sudo', async () => {
     used.trial.keys = {}
-    const former = newPath('former-release')
     unpackFormerRelease(former)
     await execa(process.execPath, used.trial.commandLineOf(former))
     await used.openLedger()
     await used.ledger.write(1_000)
     used.ledger.startWriting()
-    const { changes, restarted } = await used.trial.provision()
+    const { changes, deeds } = await upgradeHosts(used.trial.target(), used.trial.place())
     await used.ledger.stopWriting()
-    expect(restarted.length).toBeGreaterThan(0)
-    expect(changes.map(({ what }) => what).filter((what) => /user|sudo|home of|\.pem/.test(what))).toEqual([])
+    expect(deeds.length).toBeGreaterThan(0)
+    const rest = await used.trial.provision()
+    expect(rest.restarted).toEqual([])
+    expect(
+      [...changes, ...rest.changes]
+        .map(({ what }) => what)
+        .filter((what) => /user|sudo|home of|\.pem/.test(what)),
+    ).toEqual([])
     expect(used.ledger.failedSends).toBe(0)
     expect(await used.client.readAll(TOPIC, 0)).toEqual(used.ledger.acknowledged)
     expect((await used.trial.waitUntilHealthy()).problems).toEqual([])
     expect(await used.trial.onHost(1, 'runuser -u kafka -- sudo -n id -un')).toBe('root')
     expect(await used.trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })
+  })
+
+  test('refuse the first kit from then on', async () => {
+    const before = await used.trial.invocations(BROKER_UNIT)
+    const { exitCode, stderr } = await execa(process.execPath, used.trial.commandLineOf(former), {
+      reject: false,
+    })
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a newer brokerkit manages this cluster')])
+    expect(await used.trial.invocations(BROKER_UNIT)).toEqual(before)
   })
 
   test('secure is killed after each step, and plain clients keep working', async () => {

@@ -13,6 +13,7 @@ export const SLOW = [
   'broker/worst-clients',
   'chaos/chaos',
   'hosts/{certificates,killed,membership,one-host-away,set-address,several-brokers,watching}',
+  'hosts/{lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',
   'provision/lost-words',
 ]
 
@@ -31,7 +32,7 @@ export const HEAVY = [
   'compat/platformatic',
   'fuzz/*',
   'promises/{offer,stored-local-cluster}',
-  'provision/apply/rotation',
+  'provision/apply/{recorded-run,rotation}',
   'provision/local/{lifecycle,set-brokers-local,several-brokers-status}',
   'provision/membership/{add-node,remove-node,set-address,set-brokers}',
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/users,watch/client-problems}',

@@ -31,7 +31,7 @@ test('the README names only verbs that exist', () => {
 })
 
 test('every verb that does more than look at hosts has --cluster-name', () => {
-  const looks = ['init', 'status', 'doctor', 'logs', 'bundle']
+  const looks = ['init', 'status', 'doctor', 'logs', 'bundle', 'secrets', 'history']
   const without = registered().filter(({ options }) => !options.some(({ long }) => long === '--cluster-name'))
   expect(without.map((command) => command.name()).toSorted((a, b) => a.localeCompare(b))).toEqual(
     looks.toSorted((a, b) => a.localeCompare(b)),

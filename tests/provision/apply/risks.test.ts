@@ -1,0 +1,85 @@
+import { riskLine, risksOf } from '../../../provision/apply/risks.ts'
+import { lookAtCluster } from '../../../provision/apply/look.ts'
+import type { ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
+import type { SecuritySettings } from '../../../provision/plan/security.ts'
+import {
+  CLUSTER_FILE,
+  provisioned,
+  ProvisioningTrial,
+  type Wanted,
+} from '../../support/provisioning-trial.ts'
+
+async function marks(
+  trial: ProvisioningTrial,
+  wanted: Wanted,
+  keys: Partial<ClusterFile> = {},
+): Promise<string[]> {
+  const [hosts, file] = [trial.hosts(wanted), { ...CLUSTER_FILE, ...keys }]
+  return risksOf(hosts, await lookAtCluster(hosts, file, { report: () => {} }), file).map(riskLine)
+}
+
+async function withTopics(wanted: Wanted = {}): Promise<ProvisioningTrial> {
+  const trial = await provisioned(wanted)
+  for (const name of ['orders', 'clicks']) trial.fate.topics.set(name, [[1, 2, 3]])
+  return trial
+}
+
+test('a shorter retention is marked with its topics, by whichever key it comes', async () => {
+  const trial = await withTopics()
+  const shorter = [
+    'DELETES RECORDS: retention.ms: 259200000 (3 days) → 3600000 (1 h), for topics clicks, orders',
+  ]
+  expect(await marks(trial, { retentionHours: '1' })).toEqual(shorter)
+  expect(await marks(trial, { retentionHours: '720', settings: { 'log.retention.minutes': '60' } })).toEqual(
+    shorter,
+  )
+  expect(await marks(trial, { settings: { 'log.retention.bytes': '5000' } })).toEqual([
+    'DELETES RECORDS: retention.bytes: no limit → 5000, for topics clicks, orders',
+  ])
+})
+
+test('no change, a longer retention and a new cluster have no marks', async () => {
+  const trial = await withTopics()
+  for (const retentionHours of ['72', '720', '-1']) expect(await marks(trial, { retentionHours })).toEqual([])
+  expect(await marks(new ProvisioningTrial(), { retentionHours: '1' })).toEqual([])
+})
+
+test('a value that was set while brokers ran is marked only if apply takes it away', async () => {
+  const trial = await withTopics({ settings: { 'log.retention.bytes': '5000' } })
+  trial.fate.overrides.set('log.retention.bytes', '-1').set('log.retention.ms', '-1')
+  expect(await marks(trial, { retentionHours: '1', settings: { 'log.retention.bytes': '5000' } })).toEqual([
+    'DELETES RECORDS: retention.bytes: no limit → 5000, for topics clicks, orders',
+  ])
+})
+
+test("a topic's own settings are marked, but not a retention that compaction ignores", async () => {
+  const settings = { 'cleanup.policy': 'compact', 'retention.ms': 1, 'unclean.leader.election.enable': true }
+  const topics = { orders: { settings }, fresh: { settings } }
+  expect(await marks(await withTopics(), {}, { topics })).toEqual([
+    'DELETES RECORDS: cleanup.policy: delete → compact, for topic orders',
+    'MAY LOSE RECORDS: unclean.leader.election.enable: false → true, for topic orders',
+  ])
+})
+
+test('wider access is marked, but not the rights of an application', async () => {
+  const files = { trust: '/t', broker: '/b', usersTrust: '/u' }
+  const security: SecuritySettings = { mode: 'required', logins: {}, files }
+  const trial = await provisioned({ security })
+  const settings = { 'super.users': 'User:shop', 'allow.everyone.if.no.acl.found': 'true' }
+  const users = { shop: { read: ['orders'] }, boss: { admin: true }, mirror: { read: ['*'] } }
+  expect(await marks(trial, { security, settings }, { users, kafkaUser: { sudo: true } })).toEqual([
+    'WEAKENS SECURITY: allow.everyone.if.no.acl.found: false → true',
+    'WEAKENS SECURITY: super.users: (none) → User:shop',
+    'WEAKENS SECURITY: the user kafka can become root without a password',
+    'WEAKENS SECURITY: User:boss gets all rights',
+    expect.stringContaining('WEAKENS SECURITY: User:mirror gets rights for all topics'),
+  ])
+})
+
+test('an older release is marked', async () => {
+  const trial = await provisioned()
+  const back = { current: 'r2', planned: 'r1', history: ['r1', 'r2'], backTo: undefined }
+  expect(risksOf(trial.hosts(), await trial.look(), CLUSTER_FILE, back).map(riskLine)).toEqual([
+    'GOES BACK TO AN OLDER RELEASE: r2 → r1',
+  ])
+})
