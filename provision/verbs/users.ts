@@ -58,7 +58,11 @@ function userVerb<O extends object>({ locks, perform, options = [], ...parts }: 
         return withUsersHere(place.folder, { progress, locks }, work)
       }
       const { withUsersOnHosts } = await import('../apply/users-on-hosts.ts')
-      return withUsersOnHosts(place.target, { ...place, progress, locks, verb: parts.name }, work)
+      return withUsersOnHosts(
+        place.target,
+        { ...place, progress, locks, verb: parts.name, user: words[0] },
+        work,
+      )
     }
     return perform(withCluster, given, words, progress)
   }
