@@ -62,22 +62,34 @@ export function parseVitals(stdout: string): Vitals {
 export interface FileAccess {
   /** The files and folders that exist, but that the services' user cannot read. */
   readonly unreadable: readonly string[]
+  /** The files that the services' settings name, but that do not exist. */
+  readonly missing?: readonly string[]
   /** The mount points of the data folders that are mounted read-only. */
   readonly readOnly: readonly string[]
 }
 
 /** `dataFolder` also stands for the folders whose names begin with it. */
-export function askAccess(user: string, dataFolder: string, files: readonly string[]): Command {
+export function askAccess(
+  user: string,
+  dataFolder: string,
+  configFolder: string,
+  files: readonly string[],
+): Command {
   return asRoot(
     script(
-      `user=$1; data=$2; shift 2
+      `user=$1; data=$2; config=$3; shift 3
 for folder in "$data"*; do
   findmnt --noheadings --raw --output TARGET,OPTIONS --target "$folder" | tail -n 1 | sed -n 's/^\\([^ ]*\\) ro\\(,.*\\)\\?$/read-only \\1/p'
 done
-for file; do shift; if [ -e "$file" ]; then set -- "$@" "$file"; fi; done
+for file; do
+  shift
+  if [ -e "$file" ]; then set -- "$@" "$file"
+  elif grep -qsF "$file" "$config/server.properties" "$config/quorum.json"; then echo "missing $file"; fi
+done
 runuser --user "$user" -- sh -c 'for file; do [ -r "$file" ] || echo "unreadable $file"; done' sh "$@" 2>/dev/null || true`,
       user,
       dataFolder,
+      configFolder,
       ...files,
     ),
   )
@@ -89,7 +101,7 @@ export function parseAccess(stdout: string): FileAccess {
       stdout.split('\n').flatMap((line) => (line.startsWith(word) ? [line.slice(word.length)] : [])),
     ),
   ]
-  return { unreadable: after('unreadable '), readOnly: after('read-only ') }
+  return { unreadable: after('unreadable '), missing: after('missing '), readOnly: after('read-only ') }
 }
 
 /** Used space in percent of the space that we can use. */

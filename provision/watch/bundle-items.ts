@@ -67,7 +67,7 @@ export const BUNDLE_ITEMS: readonly BundleItem[] = [
     command: asUser(
       USER,
       script(
-        `set +e; for folder in "$1" "$1"/broker.*/; do
+        `set +e; for folder in "$1" "$1"/broker.*/ "$1"[0-9]*/ "$1"[0-9]*/broker.*/; do
   [ "$folder" = "$1" ] || [ -d "$folder" ] || continue
   du -k --max-depth=1 "$folder" | sort -rn | head -n 5000; cat "$folder/meta.properties"
 done 2>&1`,

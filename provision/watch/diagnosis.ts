@@ -41,6 +41,8 @@ const AFTER_EXPIRY: ReadonlySet<ProblemKind> = new Set([
 const EFFECTS: Partial<Readonly<Record<ProblemKind, readonly ProblemKind[]>>> = {
   'node-cut-off': ['quorum-member-unwell', 'quorum-port-blocked'],
   'quorum-port-blocked': ['quorum-member-unwell'],
+  'certificate-missing': ['keystore-unreadable', 'quorum-member-unwell'],
+  'file-unreadable': ['keystore-unreadable'],
   'disk-read-only': ['disk-failing'],
   'wrong-advertised-address': ['certificate-other-address'],
 }

@@ -5,6 +5,7 @@
 import { LEAD_ABOVE } from '../../broker/storage/directories/disk-reserve.ts'
 import { usedPercent } from '../commands/vitals.ts'
 import { LOG_FOLDER } from '../commands/host-layout.ts'
+import { failedDisks, type DiskFacts } from './data-disks.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
 import type { Problem } from './known-problems.ts'
 import { brokersOn } from './node-brokers.ts'
@@ -17,16 +18,14 @@ const FORECAST_WARNING_DAYS = 14
 const FORECAST_CRITICAL_DAYS = 2
 
 export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
-  const { vitals, reserveBytes } = node.host
-  const { logs, quorum } = vitals
-  const where = `the log disk on node ${node.id}`
-  const inodes = usedPercent({ ...logs, usedBytes: logs.usedInodes, freeBytes: logs.freeInodes })
-  const text = `${inodes} % of the inodes of ${where} are used`
-  const isShort = brokersOn(node, facts).some(({ id }) => facts.view?.image?.brokers.get(id)?.shortOfSpace)
+  const {
+    vitals: { logs, quorum },
+    disks,
+  } = node.host
+  const usable = disks?.filter(({ flaw }) => flaw === undefined)
   return [
-    ...(isShort || logs.freeBytes < Math.max(reserveBytes, NO_SPACE_BYTES)
-      ? [shortProblem(node, facts)]
-      : [...fillingProblem(node, where), ...usedProblem(node, where, usedPercent(logs), 'warning')]),
+    ...failedDisks(node, facts),
+    ...(usable?.flatMap((disk) => oneOfSeveral(node, facts, disk)) ?? spaceProblems(node, facts)),
     ...(usedPercent(quorum) === usedPercent(logs)
       ? []
       : usedProblem(
@@ -35,12 +34,43 @@ export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
           usedPercent(quorum),
           usedPercent(quorum) >= NEARLY_FULL_PERCENT ? 'critical' : 'warning',
         )),
+  ]
+}
+
+/** The forecast is for all disks together, so only the fullest one reports it. */
+function oneOfSeveral(node: SeenNode, facts: ClusterFacts, disk: DiskFacts): Problem[] {
+  const { vitals, forecast } = node.host
+  const own = {
+    reserveBytes: disk.reserveBytes,
+    logBytes: undefined,
+    forecast: disk === vitals.logs ? forecast : undefined,
+  }
+  const host = { ...node.host, ...own, vitals: { ...vitals, logs: disk } }
+  return spaceProblems({ ...node, host }, facts, disk.folder)
+}
+
+/** `folder` names the disk if the node has several. */
+function spaceProblems(node: SeenNode, facts: ClusterFacts, folder?: string): Problem[] {
+  const {
+    vitals: { logs },
+    reserveBytes,
+  } = node.host
+  const where = `the log disk ${folder === undefined ? '' : `${folder} `}on node ${node.id}`
+  const inodes = usedPercent({ ...logs, usedBytes: logs.usedInodes, freeBytes: logs.freeInodes })
+  const text = `${inodes} % of the inodes of ${where} are used`
+  const isShort =
+    (folder === undefined || logs.freeBytes < reserveBytes * LEAD_ABOVE) &&
+    brokersOn(node, facts).some(({ id }) => facts.view?.image?.brokers.get(id)?.shortOfSpace)
+  return [
+    ...(isShort || logs.freeBytes < Math.max(reserveBytes, NO_SPACE_BYTES)
+      ? [shortProblem(node, facts, folder)]
+      : [...fillingProblem(node, where), ...usedProblem(node, where, usedPercent(logs), 'warning')]),
     ...(inodes >= INODES_PERCENT ? [{ kind: 'inodes-nearly-used', node, text } as const] : []),
   ]
 }
 
 /** Other nodes take over the leadership of this node's partitions where they can. */
-function shortProblem(node: SeenNode, facts: ClusterFacts): Problem {
+function shortProblem(node: SeenNode, facts: ClusterFacts, folder?: string): Problem {
   const { id, ssh, host } = node
   const { usedBytes, freeBytes } = host.vitals.logs
   const { logBytes, reserveBytes } = host
@@ -55,13 +85,13 @@ function shortProblem(node: SeenNode, facts: ClusterFacts): Problem {
   return {
     kind: isFull ? 'disk-full' : 'disk-below-reserve',
     node,
-    text: `node ${id} has ${gib(freeBytes)} GiB free${leading}${taken}`,
+    text: `node ${id} has ${gib(freeBytes)} GiB free${folder === undefined ? '' : ` in ${folder}`}${leading}${taken}`,
     cause: areOthers
       ? 'other files, not records, fill the disk.'
       : 'records arrive faster than retention deletes them. The last free space is reserved for the cluster itself.',
     command: areOthers
       ? `${ssh} -- 'sudo du -xh --max-depth=2 / ${LOG_FOLDER} | sort -h | tail'`
-      : 'delete topics or records (kafka-delete-records), shorten retention.ms (kafka-configs), or enlarge the volume',
+      : `${folder === undefined ? '' : 'to use the other disks: npm run provision -- rebalance. Or '}delete topics or records (kafka-delete-records), shorten retention.ms (kafka-configs), or enlarge the volume`,
     ...(leadsNone &&
       !isFull && {
         severity: 'warning',

@@ -12,6 +12,7 @@ import type { FileAccess, Vitals } from '../commands/vitals.ts'
 import type { ClockOffset } from '../steps/preflight.ts'
 import type { UnitStates } from '../steps/units.ts'
 import type { LogLine } from '../commands/log-line.ts'
+import type { DiskFacts } from './data-disks.ts'
 import type { Forecast } from './disk-forecast.ts'
 import type { BlockedPort } from './extra-ports.ts'
 import type { TriedPort } from './gather-ports.ts'
@@ -62,6 +63,8 @@ export interface HostFacts {
   /** The ports of other nodes' extra brokers that this host cannot connect to. */
   readonly blockedPorts: readonly BlockedPort[]
   readonly vitals: Vitals
+  /** Only if the node has several data disks. `vitals.logs` and `reserveBytes` are then those of the fullest. */
+  readonly disks?: readonly DiskFacts[] | undefined
   readonly clock: ClockOffset
   /** The reserve: bytes that must stay free on the disk of the logs. */
   readonly reserveBytes: number
@@ -110,6 +113,8 @@ export interface CertificateFacts {
   readonly use: string
   readonly path: string
   readonly expiresMs: number
+  /** The SHA-256 of the certificate. */
+  readonly fingerprint?: string
   /** Whether this is the certificate of the authority. */
   readonly isAuthority?: boolean
   /** The operator has put it on the host, so the kit cannot renew it. `path` names a setting if there is no file. */

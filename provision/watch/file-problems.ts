@@ -6,10 +6,13 @@ import type { Problem } from './known-problems.ts'
 
 export function fileProblems(node: SeenNode): Problem[] {
   const { id, ssh, host } = node
-  const { unreadable = [], readOnly = [] } = host.access ?? {}
+  const { unreadable = [], missing = [], readOnly = [] } = host.access ?? {}
   const text = `the user kafka cannot read ${unreadable.join(', ')} on node ${id}`
   return [
     ...(unreadable.length === 0 ? [] : [{ kind: 'file-unreadable', node, text } as const]),
+    ...(missing.length === 0
+      ? []
+      : [{ kind: 'certificate-missing', node, text: `node ${id} has lost ${missing.join(', ')}` } as const]),
     ...readOnly.map((mount): Problem => ({
       kind: 'disk-read-only',
       node,

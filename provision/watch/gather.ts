@@ -11,7 +11,6 @@ import { keyFilesOn } from '../cluster/topic-keys.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
 import { askBackups, parseBackups } from '../commands/backups.ts'
-import { whyLocked } from '../commands/encryption.ts'
 import { isRunning } from '../commands/units.ts'
 import { readFile as readText } from '../commands/files.ts'
 import { runProgram } from '../commands/on-host.ts'
@@ -19,7 +18,7 @@ import { programText } from '../hosts/program-text.ts'
 import { certificatesOf, readHostCertificates } from '../certificates/host-certificates.ts'
 import { lookAtRelease, parseRelease } from '../commands/release.ts'
 import { sudoersFile } from '../commands/users.ts'
-import { askAccess, askVitals, parseAccess, parseVitals } from '../commands/vitals.ts'
+import { askAccess, askVitals, parseAccess, parseVitals, type DiskSpace } from '../commands/vitals.ts'
 import { connectForStreams, disconnect, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { GatheringHost } from '../ssh/gathering-host.ts'
 import type { InventoryNode, PlannedNode } from '../cluster-file/inventory.ts'
@@ -40,13 +39,14 @@ import { partsOf } from '../operator/host-and-port.ts'
 import { processesOf } from '../plan/plan.ts'
 import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
 import { DEFRAGMENTATION_TIMER } from '../steps/defragmentation.ts'
-import { encryptionOf } from '../steps/encryption.ts'
+import { whyAnyLocked } from '../steps/encryption.ts'
 import { readLastWords } from '../steps/last-words.ts'
 import { memberLoss } from '../steps/member-data.ts'
 import { clockOffset } from '../steps/preflight.ts'
 import { ROTATION_TIMER } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { startedSettings, UNITS, unitState, unitStates } from '../steps/units.ts'
+import { fullestOf, lookAtDisks } from './data-disks.ts'
 import { forecast, type TopicGrowth } from './disk-forecast.ts'
 import { blockedExtraPorts } from './extra-ports.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
@@ -120,14 +120,27 @@ function nodeFacts(
 
 function hostFacts(id: number, { use, ...look }: HostLook, image: MetadataImage | undefined): HostFacts {
   const config = use === undefined ? undefined : configOf(id, use, image)
-  const { usedBytes, freeBytes } = look.vitals.logs
-  const reserveBytes = config === undefined ? 0 : reserveOf(config, usedBytes + freeBytes)
+  const withReserve = <T extends DiskSpace>(disk: T): T & { reserveBytes: number } => {
+    return {
+      ...disk,
+      reserveBytes: config === undefined ? 0 : reserveOf(config, disk.usedBytes + disk.freeBytes),
+    }
+  }
+  const disks = look.disks?.map((disk) => withReserve(disk))
+  const logs = fullestOf(disks ?? []) ?? look.vitals.logs
+  const total = (key: 'freeBytes' | 'reserveBytes'): number =>
+    (disks ?? [withReserve(logs)]).reduce((sum, disk) => sum + disk[key], 0)
   const growth = config === undefined ? undefined : growthOf(use!, config, image)
   const sizes = use?.topics.flatMap(({ bytesByDay }) => bytesByDay.map(([, bytes]) => bytes))
   return {
     ...look,
-    reserveBytes,
-    forecast: growth === undefined ? undefined : forecast(growth, { freeBytes, reserveBytes }),
+    disks,
+    vitals: { ...look.vitals, logs },
+    reserveBytes: withReserve(logs).reserveBytes,
+    forecast:
+      growth === undefined
+        ? undefined
+        : forecast(growth, { freeBytes: total('freeBytes'), reserveBytes: total('reserveBytes') }),
     logBytes: sizes?.reduce((sum, bytes) => sum + bytes, 0),
   }
 }
@@ -161,6 +174,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     processes,
     blockedPorts: await blockedExtraPorts(node, others, { mode: security.mode, processes, mustListen: true }),
     vitals,
+    disks: await lookAtDisks(node, started ?? parseProperties(file.stdout)),
     clock,
     memberLoss: loss,
     keyFiles: await keyFiles,
@@ -171,12 +185,11 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     altered: UNITS.every((unit) => units[unit].active === 'active')
       ? []
       : await alteredFiles(node, vitals.release),
-    locked: isRunning(units[BROKER_UNIT])
-      ? undefined
-      : await encryptionOf(node).then(whyLocked, () => undefined),
+    locked: isRunning(units[BROKER_UNIT]) ? undefined : await whyAnyLocked(node).catch(() => undefined),
     lastWords: lastWords.flat(),
     certificates: certificatesOf(certificates).map(({ use, path, certificate }) => {
-      return { use, path, expiresMs: certificate.validToDate.getTime(), isAuthority: certificate.ca }
+      const { validToDate, ca: isAuthority, fingerprint256: fingerprint } = certificate
+      return { use, path, expiresMs: validToDate.getTime(), isAuthority, fingerprint }
     }),
   }
 }
@@ -193,7 +206,7 @@ async function lookAtUpkeep(
   nodes: readonly PlannedNode[],
 ): Promise<Pick<HostFacts, 'access' | 'unreachedMembers' | 'backups' | 'timers'>> {
   const [access, unreached, backups, service, ...timers] = await Promise.all([
-    node.host.run(askAccess(USER, LOG_FOLDER, READ_AT_START)),
+    node.host.run(askAccess(USER, LOG_FOLDER, CONFIG_FOLDER, READ_AT_START)),
     unreachedMembers(node, nodes),
     node.host.run(askBackups(BACKUP_SERVICE)),
     unitState(node, BACKUP_SERVICE),

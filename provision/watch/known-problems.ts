@@ -28,6 +28,15 @@ const QUORUM_RUNBOOK = 'docs/runbooks/quorum.md'
 
 const start: KnownProblem['command'] = (_on, { id }) => `${PROVISION} start --node ${id}`
 
+/** The end of a command that repairs a file. systemd may have given up a service that needs the file. */
+function andStart(id: number, host: NodeFacts['host']): string {
+  const isDown = Object.values(host?.units ?? {}).some(({ active }) => active !== 'active')
+  return isDown ? ` && ${PROVISION} start --node ${id}` : ''
+}
+
+const repairCertificates: KnownProblem['command'] = (_on, { id, host }) =>
+  `${PROVISION} rotate-certs --repair${andStart(id, host)}`
+
 export const KNOWN_PROBLEMS = {
   'certificate-expired': {
     severity: 'critical',
@@ -160,11 +169,18 @@ export const KNOWN_PROBLEMS = {
     why: 'once it has expired, every certificate that it signed is refused, even a new one.',
     command: () => `${PROVISION} rotate-certs --new-ca`,
   },
+  'certificate-missing': {
+    severity: 'warning',
+    cause: 'somebody has deleted the file.',
+    why: 'a service that needs the file cannot start, also not after a crash or a reboot.',
+    command: repairCertificates,
+  },
   'keystore-unreadable': {
     severity: 'warning',
     cause: 'the file is missing, damaged or not readable by the user kafka, or its password is wrong.',
     why: 'a running broker keeps its old certificates, but no broker starts with this file.',
-    command: () => `if the file is your own, correct it on the node. In any case: ${APPLY}`,
+    command: (on, node) =>
+      `if the file is your own, correct it on the node. In any case: ${repairCertificates(on, node)}`,
   },
   'topic-key-missing': {
     severity: 'critical',
@@ -327,8 +343,7 @@ export const KNOWN_PROBLEMS = {
     command: (on, { id, host }) => {
       const files = host?.access?.unreadable.join(' ') ?? ''
       if (files === '') return APPLY
-      const isDown = Object.values(host!.units).some(({ active }) => active !== 'active')
-      return `${on} 'sudo chown ${READABLE.owner} ${files} && sudo chmod u=rwX,g=rX,o= ${files}'${isDown ? ` && ${PROVISION} start --node ${id}` : ''}`
+      return `${on} 'sudo chown ${READABLE.owner} ${files} && sudo chmod u=rwX,g=rX,o= ${files}'${andStart(id, host)}`
     },
   },
   'permission-denied': {

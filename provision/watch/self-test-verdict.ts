@@ -1,4 +1,7 @@
 /** Compares the measurements with what brokers and quorum need (docs/design/provisioning.md). These are pure functions. */
+import path from 'node:path'
+
+import { LOG_FOLDER } from '../commands/host-layout.ts'
 import type { DiskTest } from '../on-host/disk-test.ts'
 import type { NetworkTest } from '../on-host/network-test.ts'
 import { formatTable } from '../operator/table.ts'
@@ -7,6 +10,8 @@ import { hanging } from './hanging.ts'
 
 export interface DiskFigures {
   readonly node: number
+  /** Only if the node has several data disks. */
+  readonly folder?: string
   readonly quorum: DiskTest
   readonly logs: DiskTest
 }
@@ -29,6 +34,8 @@ export interface BlockedPorts {
 /** A value is null if it was not measured; `shortfalls` says why. 1 MBps is 10^6 bytes per second. */
 export interface DiskResult {
   readonly node: number
+  /** Only if the node has several data disks. It then has one result for each. */
+  readonly folder?: string
   readonly quorumSyncP50Ms: number | null
   readonly quorumSyncP99Ms: number | null
   readonly logSyncP50Ms: number | null
@@ -85,9 +92,9 @@ export function judge(
   return { passed: shortfalls.length === 0, disks: results, network: pairs, shortfalls }
 }
 
-function diskResult({ node, quorum, logs }: DiskFigures): DiskResult {
+function diskResult({ quorum, logs, ...place }: DiskFigures): DiskResult {
   return {
-    node,
+    ...place,
     quorumSyncP50Ms: percentile(quorum.syncMs, 50),
     quorumSyncP99Ms: percentile(quorum.syncMs, 99),
     logSyncP50Ms: percentile(logs.syncMs, 50),
@@ -108,15 +115,19 @@ function networkResult({ from, to, test }: NetworkFigures): NetworkResult {
 }
 
 function diskShortfalls(
-  { node, quorum, logs }: DiskFigures,
+  { node, folder, quorum, logs }: DiskFigures,
   result: DiskResult,
 ): SelfTestResult['shortfalls'] {
+  const isFirst = folder === undefined || folder === LOG_FOLDER
+  const which = folder === undefined ? '' : ` ${folder}`
   const texts = [
-    quorum.refused,
+    isFirst ? quorum.refused : undefined,
     logs.refused,
-    above(`a sync of the quorum folder takes`, result.quorumSyncP99Ms, MAX_QUORUM_SYNC_P99_MS),
-    above(`a sync of the log folder takes`, result.logSyncP99Ms, MAX_LOG_SYNC_P99_MS),
-    below(`the log disk writes`, result.writeMBps, MIN_WRITE_MBPS),
+    isFirst
+      ? above(`a sync of the quorum folder takes`, result.quorumSyncP99Ms, MAX_QUORUM_SYNC_P99_MS)
+      : undefined,
+    above(`a sync of the log folder${which} takes`, result.logSyncP99Ms, MAX_LOG_SYNC_P99_MS),
+    below(`the log disk${which} writes`, result.writeMBps, MIN_WRITE_MBPS),
   ]
   return texts.flatMap((text) => (text === undefined ? [] : [{ node, text: `node ${node}: ${text}` }]))
 }
@@ -162,7 +173,7 @@ export function formatSelfTest({ cluster, passed, disks, network, shortfalls }: 
   const figure = (value: number | null): string => (value === null ? '-' : String(value))
   const times = (p50: number | null, p99: number | null): string => `${figure(p50)} / ${figure(p99)}`
   const diskRows = disks.map((disk) => [
-    String(disk.node),
+    disk.folder === undefined ? String(disk.node) : `${disk.node} ${path.basename(disk.folder)}`,
     times(disk.quorumSyncP50Ms, disk.quorumSyncP99Ms),
     times(disk.logSyncP50Ms, disk.logSyncP99Ms),
     figure(disk.writeMBps),

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 
 import { parseProperties } from '../../common/properties/properties-file.ts'
+import { logFoldersOf } from '../commands/data-disks.ts'
 import { readFile } from '../commands/files.ts'
 import { runProgram } from '../commands/on-host.ts'
 import { programText } from '../hosts/program-text.ts'
@@ -13,7 +14,7 @@ import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Output } from '../ssh/host.ts'
 import type { DiskTest } from '../on-host/disk-test.ts'
 import type { NetworkTest, NetworkTestTask } from '../on-host/network-test.ts'
-import { BROKER_UNIT, CONFIG_FILES, HOME, LOG_FOLDER, QUORUM_FOLDER, USER } from '../commands/host-layout.ts'
+import { BROKER_UNIT, CONFIG_FILES, HOME, QUORUM_FOLDER, USER } from '../commands/host-layout.ts'
 import type { HostsOptions } from '../apply/planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Node } from '../hosts/node.ts'
@@ -47,7 +48,9 @@ export async function selfTest(target: HostsTarget, port: number, options: Hosts
   const { progress } = options
   return withHosts(target, options, (nodes) =>
     whileLocked(nodes, 'self-test', async () => {
-      const disks = await progress.step('disks', () => Promise.all(nodes.map((node) => testDisk(node))))
+      const disks = await progress.step('disks', async () =>
+        (await Promise.all(nodes.map((node) => testDisks(node)))).flat(),
+      )
       const network: NetworkFigures[] = []
       const blocked = await progress.step('network', async () => {
         // Test one pair after another, because two pairs at once might share a link.
@@ -79,10 +82,15 @@ function pairsOf(nodes: readonly Node[]): [Node, Node][] {
 }
 
 /** Tests one folder after the other, because they may be on the same disk. */
-async function testDisk(node: Node): Promise<DiskFigures> {
+async function testDisks(node: Node): Promise<DiskFigures[]> {
   const quorum = await runDiskTest(node, QUORUM_FOLDER, 0)
-  const logs = await runDiskTest(node, LOG_FOLDER, DISK_BYTES)
-  return { node: node.inventory.id, quorum, logs }
+  const folders = logFoldersOf(node.inventory)
+  const figures: DiskFigures[] = []
+  for (const folder of folders) {
+    const logs = await runDiskTest(node, folder, DISK_BYTES)
+    figures.push({ node: node.inventory.id, ...(folders.length > 1 && { folder }), quorum, logs })
+  }
+  return figures
 }
 
 async function runDiskTest({ host }: Node, folder: string, bytes: number): Promise<DiskTest> {

@@ -21,6 +21,7 @@ const MEASURED: ReadonlySet<ProblemKind> = new Set([
   'disk-full',
   'disk-below-reserve',
   'file-unreadable',
+  'certificate-missing',
   'quorum-full',
   'quorum-corrupt',
   'quorum-reset',
@@ -92,6 +93,8 @@ function endedProblem(node: SeenNode, unit: Unit, facts: ClusterFacts): Problem[
   // quorum-problems.ts reports that the member has lost its data.
   if (unit === QUORUM_UNIT && host.memberLoss !== undefined && facts.view !== undefined) return []
   if (isRefused) {
+    // data-disks.ts names the disk.
+    if (host.disks?.some(({ flaw }) => flaw === 'not mounted') === true) return []
     const text = `${unit} on node ${id} refuses to start: its data volume is not mounted at ${LOG_FOLDER}`
     return [{ kind: 'volume-not-mounted', node, text }]
   }

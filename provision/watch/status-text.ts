@@ -26,6 +26,7 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
     title,
     '',
     nodeTable(status),
+    ...diskTable(status),
     '',
     formatTable(summary(status)),
     ...checkedLines(status),
@@ -55,6 +56,20 @@ function tableWith({ nodes, controllerNode, quorum }: HostsStatus, addressWidth:
       node.clockOffsetMs === null ? '-' : offset(node.clockOffsetMs),
     ]),
   ])
+}
+
+/** Only for nodes with several data disks. */
+function diskTable({ nodes }: HostsStatus): string[] {
+  const rows = nodes.flatMap(({ id, disks = [] }) =>
+    disks.map(({ folder, flaw, usedPercent, freeMiB, replicas }) => [
+      String(id),
+      folder,
+      ...(flaw === null
+        ? [`${usedPercent} %`, `${(freeMiB / 1024).toFixed(1)} GiB`, String(replicas)]
+        : [flaw, '-', '-']),
+    ]),
+  )
+  return rows.length === 0 ? [] : ['', formatTable([['node', 'disk', 'used', 'free', 'replicas'], ...rows])]
 }
 
 function brokerWord({ id, broker, registered }: NodeStatus, controller: number | null): string {

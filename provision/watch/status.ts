@@ -5,11 +5,12 @@
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
 import { mergeClients } from '../cluster/unsecured-clients.ts'
 import { quorumLeader } from '../cluster/cluster-view.ts'
-import { usedPercent } from '../commands/vitals.ts'
+import { usedPercent, type DiskSpace } from '../commands/vitals.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
 import { bootstrapOf } from '../cluster-file/inventory.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { backupStatus, type BackupStatus } from './backup-problems.ts'
+import { flawOf } from './data-disks.ts'
 import { diagnose } from './diagnosis.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { isHealthy, type Finding } from './finding.ts'
@@ -90,6 +91,8 @@ export interface NodeStatus {
   /** This field and all below it are null if the host cannot be reached. */
   readonly release: string | null
   readonly disk: DiskStatus | null
+  /** Only if the node has several data disks. `disk` is then the fullest one, with the growth of all together. */
+  readonly disks?: readonly DataDiskStatus[]
   /** The host's clock minus the clock of this machine, exact to half a round trip. */
   readonly clockOffsetMs: number | null
   /** Days until the first certificate expires. Also null if there is no certificate. */
@@ -107,6 +110,13 @@ export interface DiskStatus {
   readonly growsMiBPerDay: number | null
   /** Null if it takes more than a year, or if the growth is unknown. */
   readonly daysUntilReserve: number | null
+}
+
+export interface DataDiskStatus extends Omit<DiskStatus, 'growsMiBPerDay' | 'daysUntilReserve'> {
+  readonly folder: string
+  readonly replicas: number
+  /** Why the brokers do not use the disk: "not mounted", "read-only", "not readable" or "offline". Null if they do. */
+  readonly flaw: string | null
 }
 
 export interface StatusOptions {
@@ -217,19 +227,36 @@ function nodeStatus(node: NodeFacts, facts: ClusterFacts): NodeStatus {
     restarts: { quorum: quorum.restarts, broker: broker.restarts },
     release: host.vitals.release ?? null,
     disk: diskStatus(host),
+    ...(host.disks !== undefined && {
+      disks: host.disks.map((disk) => ({
+        folder: disk.folder,
+        ...spaceStatus(disk, disk.reserveBytes),
+        replicas: disk.partitions.length,
+        flaw: flawOf(disk, { ...node, host }, facts) ?? null,
+      })),
+    }),
     clockOffsetMs: Math.round(host.clock.clockOffsetMs),
     certificateDays: expires.length === 0 ? null : Math.floor((Math.min(...expires) - nowMs) / DAY_MS),
   }
 }
 
 function diskStatus({ vitals: { logs }, reserveBytes, forecast }: HostFacts): DiskStatus {
+  return {
+    ...spaceStatus(logs, reserveBytes),
+    growsMiBPerDay: forecast === undefined ? null : Math.round(forecast.growsBytesPerDay / MIB),
+    daysUntilReserve: forecast?.daysUntilReserve ?? null,
+  }
+}
+
+function spaceStatus(
+  logs: DiskSpace,
+  reserveBytes: number,
+): Omit<DiskStatus, 'growsMiBPerDay' | 'daysUntilReserve'> {
   const mib = (bytes: number): number => Math.floor(bytes / MIB)
   return {
     totalMiB: mib(logs.usedBytes + logs.freeBytes),
     freeMiB: mib(logs.freeBytes),
     usedPercent: usedPercent(logs),
     reserveMiB: mib(reserveBytes),
-    growsMiBPerDay: forecast === undefined ? null : Math.round(forecast.growsBytesPerDay / MIB),
-    daysUntilReserve: forecast?.daysUntilReserve ?? null,
   }
 }

@@ -15,6 +15,7 @@ import {
 } from '../../provision/commands/host-layout.ts'
 import { apply } from '../../provision/verbs/apply.ts'
 import { doctor } from '../../provision/verbs/doctor.ts'
+import { rotateCerts } from '../../provision/verbs/rotate-certs.ts'
 import { secure } from '../../provision/verbs/secure.ts'
 import { start } from '../../provision/verbs/start.ts'
 import { status } from '../../provision/verbs/status.ts'
@@ -25,8 +26,14 @@ import { subnetOf } from '../support/systemd-hosts.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
-/** The test machine causes the first two, and the others tell of earlier faults. */
-const ASIDE = new Set(['quorum-slow', 'clock-apart', 'unit-restarted', 'extra-broker-restarted'])
+/** The test machine causes the first two. The others tell of earlier faults, and of keys that nobody has shared. */
+const ASIDE = new Set([
+  'quorum-slow',
+  'clock-apart',
+  'unit-restarted',
+  'extra-broker-restarted',
+  'secret-in-one-place',
+])
 const PROPERTIES = CONFIG_FILES[BROKER_UNIT]
 const RESTART = 'systemctl reset-failed broker; systemctl restart --no-block broker'
 const METRICS = '/var/lib/brokerkit/metrics/backup.prom'
@@ -105,6 +112,12 @@ pkill -KILL --parent "$(systemctl show --property=MainPID --value broker)"`,
     problem: /does not run: .*ca.pem cannot be read/,
   },
   {
+    what: 'a deleted certificate',
+    make: `rm ${CERTIFICATE_FILES[BROKER_UNIT]}; ${RESTART}`,
+    kind: 'certificate-missing',
+    problem: /does not run: .*broker.pem/,
+  },
+  {
     what: 'a drop-in with a mistyped option',
     make: `mkdir ${DROP_IN}; printf '[Service]\\nEnvironment=NODE_OPTIONS=--max-old-space=4096\\n' > ${DROP_IN}/override.conf
 systemctl daemon-reload; ${RESTART}`,
@@ -162,7 +175,7 @@ await describeWith(hostsWithEtcd, 'faults on three hosts', (needed) => {
 
   /** Runs the command as `doctor` has printed it. A shell reads the words for ssh. */
   async function obey({ command }: Finding): Promise<void> {
-    const [first = '', verb] = command.split(/(?:^| && )npm run provision -- /)
+    const [first = '', ...verbs] = command.split(/(?:^| && )npm run provision -- /)
     const [, asRoot] = /^as root at the machine's console: (.+)/.exec(first) ?? []
     if (asRoot !== undefined) return atConsole(asRoot)
     if (first !== '') {
@@ -171,9 +184,13 @@ await describeWith(hostsWithEtcd, 'faults on three hosts', (needed) => {
       const { id } = used.trial.hosts.find((host) => host.address === address)!
       expect(await used.trial.onHost(id, `${text} && echo cured`)).toMatch(/cured$/)
     }
-    if (verb === 'apply') await apply.perform(used.trial.place(), {})
-    else if (verb === 'start --node 2') await start.perform(used.trial.place(), { node: 2 })
-    else expect(verb).toBeUndefined()
+    const place = used.trial.place()
+    const known: Readonly<Record<string, () => Promise<unknown>>> = {
+      apply: () => apply.perform(place, {}),
+      'start --node 2': () => start.perform(place, { node: 2 }),
+      'rotate-certs --repair': () => rotateCerts.perform(place, { repair: true }),
+    }
+    for (const verb of verbs) await known[verb]!()
   }
 
   test('a new cluster is well: all ports for clients are open, and no backup is due', async () => {

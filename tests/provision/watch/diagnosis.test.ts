@@ -207,6 +207,16 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     ended(QUORUM_UNIT, '{"level":"warn","msg":"failed to verify flags","error":"yaml: line 2"}'),
     { severity: 'warning', command: 'npm run provision -- apply' },
   ],
+  [
+    'certificate-missing',
+    facts(host({ access: { unreadable: [], missing: [CERTIFICATE_FILES.trust], readOnly: [] } })),
+    { severity: 'warning', command: 'npm run provision -- rotate-certs --repair' },
+  ],
+  [
+    'certificate-missing',
+    ended(BROKER_UNIT, `broker cannot start: ${CERTIFICATE_FILES[BROKER_UNIT]} cannot be read: ENOENT`),
+    { severity: 'critical', command: expect.stringMatching(/--repair && .* start --node 2$/) as string },
+  ],
   ['settings-damaged', ended(BROKER_UNIT, `sha256sum: ${PROPERTIES}: No such file or directory`), {}],
   [
     'release-damaged',
