@@ -109,7 +109,7 @@ function explained({ kind, node, text, ...special }: Problem, { nodes }: Cluster
     problem: text,
     cause: special.cause ?? cause,
     why: special.why ?? why,
-    command: special.command ?? command(`${place.ssh} --`, place),
+    command: special.command ?? command(`${place.ssh} --`, place, text),
   }
 }
 

@@ -15,6 +15,7 @@ export interface KnownProblem {
   readonly command: (
     on: string,
     node: Pick<NodeFacts, 'id' | 'address'> & Partial<Pick<NodeFacts, 'host'>>,
+    problem?: string,
   ) => string
 }
 
@@ -326,12 +327,14 @@ export const KNOWN_PROBLEMS = {
     severity: 'critical',
     cause: 'another process listens on a port that the service needs.',
     why: 'the service cannot start.',
-    command: (on, { host }) => {
-      const ports = [
+    command: (on, { host }, problem = '') => {
+      const named = /cannot listen on \S+:(\d+)/.exec(problem)?.[1]
+      const usual = [
         ...[9091, 9092].flatMap((port) => portsOfBrokers(port, host?.processes ?? 1)),
         2379,
         2380,
       ]
+      const ports = named === undefined || usual.includes(Number(named)) ? usual : [named]
       return `${on} 'sudo ss -ltnp "( ${ports.map((port) => `sport = :${port}`).join(' or ')} )"'`
     },
   },

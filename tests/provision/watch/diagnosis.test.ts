@@ -217,6 +217,11 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     ended(BROKER_UNIT, `broker cannot start: ${CERTIFICATE_FILES[BROKER_UNIT]} cannot be read: ENOENT`),
     { severity: 'critical', command: expect.stringMatching(/--repair && .* start --node 2$/) as string },
   ],
+  [
+    'port-taken',
+    ended(BROKER_UNIT, 'broker cannot start: cannot listen on OUTSIDE://10.0.1.12:10094: taken (EADDRINUSE)'),
+    { command: expect.stringContaining('( sport = :10094 )') as string },
+  ],
   ['settings-damaged', ended(BROKER_UNIT, `sha256sum: ${PROPERTIES}: No such file or directory`), {}],
   [
     'release-damaged',
