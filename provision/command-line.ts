@@ -28,6 +28,7 @@ const WITHOUT_SECRETS: ReadonlySet<string> = new Set([
   'plan',
   'status',
   'doctor',
+  'history',
   'logs',
   'bundle',
   'self-test',

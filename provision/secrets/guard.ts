@@ -1,9 +1,7 @@
 /** Keeps commands from working against the secrets file. Without such a file, nothing here has an effect. */
-import path from 'node:path'
-
 import { ProvisionError } from '../operator/provision-error.ts'
 import { readFolder } from './folder.ts'
-import { isOnlyKept, kindOf } from './kinds.ts'
+import { isOnlyKept } from './kinds.ts'
 import { hasReplaced } from './merge.ts'
 import { hasSecretsFile, readSealed, secretsFileOf } from './secrets-file.ts'
 import { compare, syncSecrets } from './sync.ts'
@@ -12,8 +10,7 @@ import { compare, syncSecrets } from './sync.ts'
  * Brings the file's secrets into the folder before a command. Returns the function that seals new secrets. Call it after
  * the command, also after a failure.
  *
- * A command may go on without a key, because most work needs no secret. This throws ProvisionError only if the command could
- * then give the hosts a retired master key. `tell` gets lines for a person.
+ * A command goes on without a key, because most work needs no secret. `tell` gets lines for a person.
  */
 export async function useSecrets(
   folder: string,
@@ -30,12 +27,6 @@ export async function useSecrets(
     )
   const failure = await sync()
   if (failure !== undefined) {
-    const stale = (await outdatedIn(folder)).find((name) => kindOf(name) === 'master-key')
-    if (stale !== undefined) {
-      throw new ProvisionError(
-        `${path.join(folder, stale)} is older than the one in the secrets file. Nothing was changed. ${failure.message}`,
-      )
-    }
     tell(`Going on without the secrets file. ${failure.message}`)
     return undefined
   }

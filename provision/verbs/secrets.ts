@@ -95,7 +95,7 @@ async function add(folder: string, name: string, publicKey: string | undefined):
   const added = await addPerson(folder, name, publicKey)
   return done(added, [
     ...(added.keyFile === undefined ? [] : [keepKey(added.keyFile)]),
-    `${name} can open ${path.basename(added.file)} with the key of ${added.person.publicKey}.`,
+    `${name} can open ${path.basename(added.file)}. The public key is ${added.person.publicKey}`,
     ...added.notes,
   ])
 }

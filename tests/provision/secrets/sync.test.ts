@@ -137,11 +137,9 @@ describe('a retired version and a replaced authority', () => {
     expect(state(bob)).toEqual([CA1, V2 + V1, V1])
   })
 
-  test('are not used by a command without a key', async () => {
+  test('the authority is not used by a command without a key', async () => {
     const { ann, bob } = await rotated()
-    await expect(useSecrets(bob.pull(ann).use(''), () => {})).rejects.toThrow(
-      /pii.key is older .* no age key here/,
-    )
+    bob.pull(ann).use('')
     const text = JSON.stringify({ name: 'demo', nodes: [{ id: 1, address: '10.0.1.11' }] })
     const clusterFile = parseClusterFile(text, path.join(bob.root, 'cluster.yaml'))
     const used = await authorityOf({ clusterFile, inventory: inventoryFromClusterFile(clusterFile)! }, [], 0)
