@@ -17,6 +17,7 @@ import { plannedHosts } from '../apply/planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { refuseLastCopies, type RollOptions } from '../apply/roll.ts'
 import { hasMemberData, restart, type PlannedHost, type ReleasedHost } from '../steps/services.ts'
+import { refuseUntrusted } from '../steps/certificates.ts'
 import { unitState } from '../steps/units.ts'
 import { rollOptions, withHosts } from '../apply/with-hosts.ts'
 import { movesOnto } from './assignment.ts'
@@ -71,6 +72,7 @@ export async function takeIn(
   const host = hosts.find(({ inventory }) => inventory.id === id)!
   const others = hosts.filter((other) => other !== host)
   const isMember = await refuseUnlessNew(host, others, roll)
+  await refuseUntrusted(host.authority, others)
   await backUpBefore(others, roll.progress)
   const done: Done = { changes: [], deeds: [] }
   const meant = (node: number): string[] => (node === id ? ['join the cluster'] : [])

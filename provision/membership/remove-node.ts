@@ -23,6 +23,7 @@ import { nodeCountProblem } from '../cluster-file/rules.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import { setQuorumAside } from '../commands/backups.ts'
+import { handOverMasterKeys } from '../steps/master-keys.ts'
 import { clearHost } from '../apply/destroy-hosts.ts'
 import { disruptionLines, disruptionsWithout } from '../cluster/disruption.ts'
 import { nodesMeant, settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
@@ -73,8 +74,9 @@ export async function removeNode(
       const there = await withoutOtherEmptyNodes(nodes, id)
       const others = there.filter((node) => node.inventory.id !== id)
       const inventory = { ...target.inventory, nodes: others.map((node) => node.inventory) }
-      const hosts = await plannedHosts(others, { ...target, inventory }, options)
       const leaving = there.find((node) => !others.includes(node))
+      if (leaving !== undefined) await handOverMasterKeys(leaving, others, settingsOf(target))
+      const hosts = await plannedHosts(others, { ...target, inventory }, options)
       if (leaving === undefined)
         options.progress.line(
           `  node ${id} cannot be reached. The other nodes copy its replicas from each other`,
@@ -156,6 +158,11 @@ async function refuseIfNeeded(
       [
         `node ${id} cannot be removed, and nothing was changed:`,
         ...(tooFew === undefined ? [] : [`without it, ${tooFew}. Add another node first (add-node)`]),
+        ...(tooFew === undefined || leaving !== undefined
+          ? []
+          : [
+              `If its machine is lost, write the address of an empty machine for it in cluster.yaml. Then: npm run provision -- replace-node --node ${id}`,
+            ]),
         ...reasons.slice(0, LISTED),
         ...more,
       ].join('\n  '),
