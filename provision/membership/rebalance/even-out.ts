@@ -73,7 +73,7 @@ export function unevenPairs<Holder>(
         (mean - loadOf(taker)) * weightOf(taker),
       )
       const largest = WORTHWHILE * Math.min(2 * gap, difference * weightOf(taker))
-      return [{ giver, taker, wanted: toMean >= LEAST_GAP_BYTES ? toMean : gap, largest }]
+      return [{ giver, taker, wanted: Math.round(toMean >= LEAST_GAP_BYTES ? toMean : gap), largest }]
     }),
   )
 }

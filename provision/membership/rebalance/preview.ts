@@ -6,7 +6,7 @@ import { arrivals, copiedBytes, sumOf, Sums, type Layout } from './layout.ts'
 import { missingBytesOf } from './mover.ts'
 import { Loads, type Balance } from './planner.ts'
 import { durationText, portionsOf, secondsOf } from './portions.ts'
-import type { Survey } from './survey.ts'
+import { misled, type Survey } from './survey.ts'
 
 export interface Change {
   readonly before: number
@@ -31,6 +31,8 @@ export interface Preview {
   readonly copies: { readonly replicas: number; readonly bytes: number; readonly seconds: number }
   /** The number of partitions that get another preferred leader. */
   readonly newLeaders: number
+  /** The number of partitions whose preferred leader could lead now, but does not. */
+  readonly elections: number
   readonly throttleMiB: number
   readonly tolerancePercent: number
   /** Whether the bytes are within the tolerance afterwards. If they are not, `remarks` says why. */
@@ -70,6 +72,7 @@ export function previewOf(
     newLeaders: after.partitions.filter(
       ({ replicas }, at) => replicas[0]!.broker !== layout.partitions[at]!.replicas[0]!.broker,
     ).length,
+    elections: sumOf([...misled(found.image).values()], ({ length }) => length),
     throttleMiB,
     tolerancePercent,
     isEvenAfter: uneven.length === 0,
@@ -125,8 +128,8 @@ function nodesOf(before: Layout, after: Layout): NodePreview[] {
   }))
 }
 
-export function hasWork({ copies, newLeaders }: Preview): boolean {
-  return copies.replicas + newLeaders > 0
+export function hasWork({ copies, newLeaders, elections }: Preview): boolean {
+  return copies.replicas + newLeaders + elections > 0
 }
 
 export function previewText(preview: Preview): string {
@@ -134,7 +137,7 @@ export function previewText(preview: Preview): string {
 }
 
 function workLines(preview: Preview): string[] {
-  const { copies, newLeaders, throttleMiB, tolerancePercent, isEvenAfter } = preview
+  const { copies, newLeaders, elections, throttleMiB, tolerancePercent, isEvenAfter } = preview
   if (!hasWork(preview)) {
     const even = `What can move is even within ${tolerancePercent} %, and the preferred leaders are as even as they can be.`
     return [isEvenAfter ? `Nothing can be gained. ${even}` : 'Nothing can be gained by moving replicas.']
@@ -145,6 +148,9 @@ function workLines(preview: Preview): string[] {
       : `To copy: ${counted(copies.replicas, 'replica')}, ${formatBytes(copies.bytes)}. That takes about ` +
         `${durationText(copies.seconds)} at ${throttleMiB} MiB/s for each node.`,
     ...(newLeaders === 0 ? [] : [`To get another preferred leader: ${counted(newLeaders, 'partition')}.`]),
+    ...(elections === 0
+      ? []
+      : [`To be led by the preferred leader again: ${counted(elections, 'partition')}.`]),
   ]
 }
 

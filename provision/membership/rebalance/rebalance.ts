@@ -11,15 +11,7 @@ import { nameOf, stayingDisks, sumOf, type Layout } from './layout.ts'
 import { Mover, type MoverOptions, type Tally } from './mover.ts'
 import { planBalance } from './planner.ts'
 import { counted, hasWork, previewOf, type Preview } from './preview.ts'
-import {
-  foreignMoves,
-  misled,
-  NotWhole,
-  survey,
-  type Brokers,
-  type IsLeaving,
-  type Survey,
-} from './survey.ts'
+import { foreignMoves, NotWhole, survey, type Brokers, type IsLeaving, type Survey } from './survey.ts'
 
 export interface RebalanceRequest {
   /** The limit for each node, in MiB/s. */
@@ -30,7 +22,7 @@ export interface RebalanceRequest {
 }
 
 export interface RebalanceOptions extends MoverOptions {
-  /** Is called before any change if replicas would move or change their order. Throws unless the operator agrees. */
+  /** Is called before any change if replicas or leaders would move. Throws unless the operator agrees. */
   readonly confirm: (preview: Preview) => Promise<void>
   /** Runs `change`, which makes all changes. `tally` grows meanwhile. */
   readonly changing: (change: () => Promise<void>, tally: Tally) => Promise<void>
@@ -59,7 +51,7 @@ export async function rebalance(
   if (hasWork(preview)) await options.confirm(preview)
   const mover = new Mover(brokers, found, request.throttleMiB * 2 ** 20, options)
   const removedThrottle = isRebalanceThrottle(found.image)
-  if (hasWork(preview) || removedThrottle || misled(found.image).size > 0) {
+  if (hasWork(preview) || removedThrottle) {
     await options.changing(() => mover.carryOut(balance), mover.tally)
     if (request.emptied !== undefined) {
       const left = leftOnDisks((await survey(brokers, leavingOf(request))).layout)

@@ -216,6 +216,10 @@ test('a node with twice the disk gets twice the bytes', () => {
   expect(gibOfNodes(after)).toEqual([100, 200])
 })
 
+test('a fourth node gets exactly a quarter', () => {
+  expect(gibOfNodes(planned([{}, {}, {}, {}], 10, onThree(60)).after)).toEqual([450, 450, 450, 450])
+})
+
 test('a replica does not move if two nodes would only change places', () => {
   expect(planned([{}, {}], 100, [[1], [1], [2]]).rounds).toEqual([])
 })

@@ -211,6 +211,16 @@ test('on three plain nodes it changes only leaders, and then says that nothing c
   )
 })
 
+test('the next run elects the leaders that an ended run has only put first', async () => {
+  await start([ONE_DISK, ONE_DISK], 2, [1, 2], 0)
+  const electPreferred = () => Promise.reject(new ProvisionError('the brokers could not be asked'))
+  await expect(run({}, {}, { electPreferred })).rejects.toThrow('To finish: run this command again.')
+  expect(previewText((await run()).preview)).toContain(
+    'To be led by the preferred leader again: 1 partition.',
+  )
+  expect(await leaders()).toEqual([1, 2])
+})
+
 test('it says so if a partition is too large to help', async () => {
   await start([ONE_DISK, ONE_DISK], 1, [1], 3)
   const { preview, done } = await run()
