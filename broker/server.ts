@@ -211,6 +211,7 @@ export class BrokerServer {
     await this.#serveMetrics(parts, logs)
     await this.#openListeners(parts)
     const registration = await this.#register(metadata, parts.replicas, logs)
+    encryption.watch.onChange((missing) => void registration.setMissingKeys(missing))
     parts.replicas.start()
     this.#closers.push('replicas', () => parts.replicas.close())
     const stopCleaning = startCleaning({
@@ -520,6 +521,7 @@ export class BrokerServer {
       connections: this.#connections,
       memory: this.#memory,
     })
+    this.metrics.watch('kafka_storage_topics_without_key', () => parts.encryption.watch.topicsWithoutKey)
     this.metrics.watch('kafka_network_failed_handshakes_total', () => this.#tls?.failedHandshakes() ?? [])
     this.metrics.watch('kafka_network_certificate_expiry_seconds', () => this.#tls?.secondsToExpiry() ?? [])
     if (metricsAddress === undefined) return

@@ -37,6 +37,8 @@ disk, which its brokers share.
   end of transactions. The producers of these transactions have to wait.
 - \`kafka_storage_short_directories > 0\`: a disk is nearly full.
 - \`kafka_storage_offline_directories > 0\`: a disk failed.
+- \`kafka_storage_topics_without_key > 0\`: a master key is missing, or its key service refuses. Do not
+  restart brokers.
 - \`kafka_metadata_quorum_silent_seconds > 5\`: the broker cannot reach etcd. Clients can still write and read
   records, but no metadata can change.
 - \`kafka_metadata_quorum_full > 0\`: etcd is out of space. Clients can still write and read records, but no

@@ -6,12 +6,12 @@
  *   batch        is sealed by the leader, and opened for consumers (log-sealing.ts, data-key.ts)
  *
  * This file follows the tree, and keeps all copies of the wrapped keys up to date. The controller also wraps them again
- * after a master key was rotated. A broker without such topics starts no timer.
+ * after a master key was rotated. Each broker checks that it can use its master keys (key-watch.ts). A broker without such topics starts no timer.
  */
 import { randomBytes as secureBytes } from 'node:crypto'
 import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
-import type { ImageDelta, MetadataImage } from '../metadata/image.ts'
+import type { ImageDelta, MetadataImage, TopicImage } from '../metadata/image.ts'
 import { meaningOf } from '../metadata/keys.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
@@ -24,7 +24,9 @@ import { type Files, nodeFiles } from '../storage/files.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { SealingOf } from '../storage/log/sealing.ts'
 import type { RandomBytes } from './data-key.ts'
+import { masterIn } from './kept-setting.ts'
 import { KeyRing, type KeyRingOptions } from './key-ring.ts'
+import { KeyWatch } from './key-watch.ts'
 import { type KeyRings, LogSealing } from './log-sealing.ts'
 import { MasterKeys } from './master-keys.ts'
 
@@ -43,6 +45,7 @@ export interface EncryptionOptions {
 }
 
 export class Encryption {
+  readonly watch: KeyWatch
   readonly #options: KeyRingOptions
   readonly #stop = new AbortController()
   readonly #unsubscribe: () => void
@@ -67,6 +70,7 @@ export class Encryption {
     const common = { config, clock, randomBytes, signal: this.#stop.signal }
     const masters = new MasterKeys({ ...common, files, environment: process.env })
     this.#options = { ...common, masters, metadata, logger: logger.child({ part: 'encryption' }) }
+    this.watch = new KeyWatch(this.#options, () => this.#ringsWithLogs())
     for (const { key } of metadata.settings()) this.#readTree(key)
     this.#unsubscribe = metadata.subscribe((image, delta, previous) => this.#changed(image, delta, previous))
   }
@@ -76,13 +80,16 @@ export class Encryption {
   /** Call this when the logs are open. */
   start(logs: () => Iterable<PartitionLog>): void {
     this.#logs = logs
-    if (this.#byTopicId.size > 0) void this.#copyKeys()
+    if (this.#byTopicId.size === 0) return
+    void this.#copyKeys()
+    void this.watch.check()
   }
 
   /** Calls that are under way end by themselves. */
   close(): void {
     this.#unsubscribe()
     this.#stopChecks?.()
+    this.watch.close()
     this.#stop.abort(new Error('the broker stops'))
   }
 
@@ -123,15 +130,30 @@ export class Encryption {
 
   #readTree(key: string): void {
     const meaning = meaningOf(key)
+    const { metadata } = this.#options
+    if (meaning?.kind === 'config') this.#follow(metadata.image.topics.get(meaning.topic))
     if (meaning?.kind !== 'dataKey') return
-    this.#ringOf(meaning.topicId).stored.readTree(meaning.id, this.#options.metadata.entry(key)?.value)
+    this.#ringOf(meaning.topicId).stored.readTree(meaning.id, metadata.entry(key)?.value)
   }
 
-  #changed(image: MetadataImage, { dataKeys, rewound, brokers }: ImageDelta, previous: MetadataImage): void {
+  /** A topic with the setting has a ring even before its first record, so that its master key is checked. */
+  #follow(topic: TopicImage | undefined): void {
+    if (topic !== undefined && masterIn(topic.configs) !== undefined) this.#ringOf(topic.id)
+  }
+
+  #ringsWithLogs(): KeyRing[] {
+    const { topicNames } = this.#options.metadata.image
+    const ids = new Set(Array.from(this.#logs?.() ?? [], ({ topicId }) => topicId))
+    return [...this.#byTopicId.values()].filter(({ topicId }) => ids.has(topicId) && topicNames.has(topicId))
+  }
+
+  #changed(image: MetadataImage, delta: ImageDelta, previous: MetadataImage): void {
+    const { dataKeys, rewound, brokers } = delta
+    for (const name of delta.topics.keys()) this.#follow(image.topics.get(name))
     for (const key of dataKeys ?? []) this.#readTree(key)
     if (this.#byTopicId.size === 0) return
+    if (rewound) this.#keepSettings(previous, image)
     if (dataKeys !== undefined || rewound) void this.#copyKeys()
-    if (rewound) this.#reportUnset(image, previous)
     const older = olderBrokers(image).filter((id) => brokers.has(id))
     if (older.length === 0) return
     this.#options.logger.error(
@@ -140,14 +162,13 @@ export class Encryption {
     )
   }
 
-  /** Settings are people's decisions, so the backup's count. But nobody must overlook this one. */
-  #reportUnset(restored: MetadataImage, previous: MetadataImage): void {
-    for (const [topicId, topic] of restored.topicNames) {
-      const master = masterOf(previous, topicId)
-      if (master === undefined || masterOf(restored, topicId) !== undefined) continue
-      this.#options.logger.error(
-        { topic, master },
-        'the restored metadata have no encryption.key for the topic, so new records are not encrypted. Set it again',
+  #keepSettings(previous: MetadataImage, restored: MetadataImage): void {
+    for (const [topicId, { setting }] of this.#byTopicId) {
+      const topic = restored.topicNames.get(topicId)
+      if (topic === undefined || !setting.remember(previous, restored)) continue
+      this.#options.logger.warn(
+        { topic, master: setting.master },
+        'the restored metadata have no encryption.key for the topic, or a former one. The present one stays',
       )
     }
   }
@@ -165,7 +186,7 @@ export class Encryption {
   async #copyRound(logs: readonly PartitionLog[]): Promise<void> {
     const logsOf = Map.groupBy(logs, ({ topicId }) => topicId)
     await this.#forEachRing('cannot write data keys back into the metadata quorum yet', (ring) =>
-      ring.stored.writeBack(),
+      ring.setting.writeBack(),
     )
     await this.#forEachRing(
       'cannot keep a copy of the data keys beside the logs yet',
@@ -176,10 +197,12 @@ export class Encryption {
     )
     const { image } = this.#options.metadata
     for (const [topicId, ring] of this.#byTopicId) {
-      const master = masterOf(image, topicId)
-      // A follower needs no master key. It reports a missing one when it leads.
-      if (master !== undefined && logsOf.has(topicId))
+      const { master } = ring.setting
+      if (master !== undefined && logsOf.has(topicId)) {
+        ring.renewIfRotated(master)
+        // The watch reports a failure.
         this.#prefetches.run(() => ring.prefetch(master)).catch(() => {})
+      }
       const isGone =
         !image.topicNames.has(topicId) && !logsOf.has(topicId) && ring.stored.inTree().length === 0
       if (isGone) this.#byTopicId.delete(topicId)
@@ -187,6 +210,7 @@ export class Encryption {
   }
 
   async #checkAll(): Promise<void> {
+    void this.watch.check()
     await this.#copyKeys()
     const { config, masters, metadata } = this.#options
     if (metadata.image.controller?.brokerId !== config.brokerId) return
@@ -196,7 +220,7 @@ export class Encryption {
       return versions.get(master)!
     }
     await this.#forEachRing('cannot wrap the data keys with the latest master key', (ring) =>
-      ring.rewrap(masterOf(metadata.image, ring.topicId), versionOf),
+      ring.rewrap(ring.setting.master, versionOf),
     )
   }
 
@@ -213,14 +237,6 @@ export class Encryption {
       })
     }
   }
-}
-
-function masterIn(settings: ReadonlyMap<string, string> | undefined): string | undefined {
-  return settings?.get('encryption.key')?.trim() || undefined
-}
-
-function masterOf({ topics, topicNames }: MetadataImage, topicId: string): string | undefined {
-  return masterIn(topics.get(topicNames.get(topicId) ?? '')?.configs)
 }
 
 function olderBrokers({ brokers }: MetadataImage): number[] {

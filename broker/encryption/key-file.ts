@@ -15,6 +15,8 @@ import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.
 /** The default folder of the files, beside server.properties. */
 export const MASTER_KEYS_FOLDER = 'master-keys'
 
+const RESTORE = 'Copy it from another broker or from your own copy. A new key cannot open the records'
+
 /** The versions of a master key by their fingerprints, in the order of the file. */
 export type KeyVersions = ReadonlyMap<string, Buffer>
 
@@ -56,7 +58,7 @@ export class KeyFile implements MasterKey {
   }
 
   async wrap(secret: Buffer, topicId: string): Promise<Wrapping> {
-    const [masterVersion, master] = [...this.#versions()][0]!
+    const [masterVersion, master] = [...this.#versions(() => this.#howToMake())][0]!
     const nonce = this.#randomBytes(NONCE_BYTES)
     const cipher = createCipheriv(CIPHER, master, nonce).setAAD(Buffer.from(topicId))
     const parts = [nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()]
@@ -64,7 +66,7 @@ export class KeyFile implements MasterKey {
   }
 
   async unwrap({ masterVersion, ciphertext }: Wrapping, topicId: string): Promise<Buffer> {
-    const master = this.#versions().get(masterVersion)
+    const master = this.#versions(() => RESTORE).get(masterVersion)
     if (master === undefined) {
       throw new MasterKeyLostError(
         `${this.#file} lacks the version ${masterVersion}. Add that line again, from another broker or from your copy`,
@@ -82,14 +84,19 @@ export class KeyFile implements MasterKey {
     }
   }
 
-  #versions(): KeyVersions {
+  /** `advice` says what to do if the file does not exist. */
+  #versions(advice: () => string): KeyVersions {
     const bytes = this.#files.readFile(this.#file)
-    if (bytes !== undefined) return parseKeyFile(decodeText(bytes), this.#file)
+    if (bytes === undefined) throw new Error(`${this.#file} does not exist. ${advice()}`)
+    return parseKeyFile(decodeText(bytes), this.#file)
+  }
+
+  #howToMake(): string {
     const { dir, name } = path.parse(this.#file)
     const verb = asTyped(`npm run provision -- master-key ${name}`)
-    throw new Error(
-      `${this.#file} does not exist. In a provisioned cluster, run: ${verb}. Otherwise copy the file from a broker that has it. ` +
-        `Or make a new key, and copy it to all brokers: (umask 077; set -C; mkdir -p ${dir}; openssl rand -base64 32 > ${this.#file})`,
+    return (
+      `In a provisioned cluster, run: ${verb}. Otherwise copy the file from a broker that has it. ` +
+      `If no topic has ever used this name, make a new key, and copy it to all brokers: (umask 077; set -C; mkdir -p ${dir}; openssl rand -base64 32 > ${this.#file})`
     )
   }
 }

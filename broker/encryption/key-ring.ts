@@ -10,6 +10,7 @@ import { KEY_ID_BYTES } from '../../common/protocol/sealed-batch.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { DataKeyError } from '../storage/log/sealing.ts'
 import { DataKey, KEY_BYTES } from './data-key.ts'
+import { KeptSetting } from './kept-setting.ts'
 import { KeyErrand } from './key-errand.ts'
 import { MasterKeyLostError } from './master-key.ts'
 import type { MasterKeys, MasterKeysOptions } from './master-keys.ts'
@@ -32,6 +33,7 @@ export interface KeyRingOptions extends Omit<MasterKeysOptions, 'files' | 'envir
 export class KeyRing {
   readonly topicId: string
   readonly stored: StoredKeys
+  readonly setting: KeptSetting
   readonly #options: KeyRingOptions
   readonly #unwrapped = new Map<string, DataKey>()
   readonly #errands = new Map<string, KeyErrand>()
@@ -46,6 +48,7 @@ export class KeyRing {
     this.topicId = topicId
     this.#options = options
     this.stored = new StoredKeys(topicId, options.metadata, options.logger)
+    this.setting = new KeptSetting(topicId, this.stored, options.metadata, options.logger)
     this.#beginning = new KeyErrand('get a data key for new records', options.clock, options.logger)
     this.#renewal = new KeyErrand(
       'replace the data key, so the present one goes on',
@@ -103,6 +106,13 @@ export class KeyRing {
     }
     if (this.#isDue(present, master)) void this.#renewal.start(() => this.#renew(master))
     return undefined
+  }
+
+  /** Does not wait for the next record, which would still get the key that a holder of the old master key may know. */
+  renewIfRotated(master: string): void {
+    const present = this.#present && this.stored.get(this.#present.id)
+    if (present?.master === master && present.wrappedMs !== present.createdMs)
+      void this.#renewal.start(() => this.#renew(master))
   }
 
   /** A key is also replaced after a rotation, because a holder of the old master key may know it. */
@@ -186,9 +196,16 @@ export class KeyRing {
   /**
    * Wraps each key with the latest version of `master`. Without `master`, each key stays with its master key. Leaves
    * out keys that are lost, and rejects for them at the end.
+   *
+   * It makes a new key first. So a broker that begins to lead afterwards finds one that the old version has never wrapped.
    */
   async rewrap(master: string | undefined, versionOf: (master: string) => Promise<string>): Promise<void> {
     const keys = this.stored.inTree()
+    const [newest] = keys
+    if (master !== undefined && newest !== undefined) {
+      const version = await versionOf(master)
+      if (newest.master !== master || newest.masterVersion !== version) await this.#make(master)
+    }
     let lost: Error | undefined
     for (let at = 0; at < keys.length; at += KEYS_PER_COMMIT) {
       const rewrapped: WrappedKey[] = []

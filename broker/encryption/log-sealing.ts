@@ -50,7 +50,8 @@ export class LogSealing implements Sealing {
 
   /** Empty if new batches are not sealed. */
   get #master(): string {
-    return this.#log.topicConfig.get('encryption.key')
+    const hasRing = this.#ownRing !== undefined || this.#rings.has(this.#log.topicId)
+    return (hasRing ? this.#ring.setting.master : undefined) ?? this.#log.topicConfig.get('encryption.key')
   }
 
   get #placeBytes(): Buffer {

@@ -65,6 +65,9 @@ export class MasterKeys {
     if (name.startsWith(AWS_KMS)) {
       return new (await import('./aws-kms.ts')).AwsKms(name.slice(AWS_KMS.length), this.#options)
     }
+    // A container says here why it has no safe place for them (container/master-keys.ts).
+    const refusal = this.#options.environment['BROKERKIT_NO_KEY_FILES']
+    if (refusal !== undefined) throw new Error(refusal)
     const folder = config.get('encryption.keys.dir') ?? path.join(config.folder, MASTER_KEYS_FOLDER)
     return new KeyFile(keyFileIn(folder, name), files, randomBytes)
   }

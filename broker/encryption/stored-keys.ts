@@ -6,7 +6,7 @@ import { alterValues, type ChangingMetadata } from '../metadata/alter-values.ts'
 import { dataKeyKey, topicKey } from '../metadata/keys.ts'
 import { type Change, type Condition, MAX_OPERATIONS } from '../metadata/store.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
-import { decodeWrappedKey, encodeWrappedKey, type WrappedKey } from './wrapped-key.ts'
+import { decodeWrappedKey, encodeWrappedKey, laterMaster, type WrappedKey } from './wrapped-key.ts'
 
 /** One condition of each transaction is for the topic. */
 export const KEYS_PER_COMMIT = MAX_OPERATIONS - 1
@@ -22,9 +22,11 @@ export class StoredKeys {
   readonly #metadata: ChangingMetadata
   readonly #logger: Logger
   readonly #keys = new Map<string, WrappedKey>()
-  /** The `wrappedMs` of each key in the tree. Infinity if the value cannot be read, so that it is not written over. */
-  readonly #inTree = new Map<string, number>()
+  /** Undefined for a value that cannot be read. Such a value is not written over. */
+  readonly #inTree = new Map<string, WrappedKey | undefined>()
   #copy: KeysCopy | undefined
+  #ofEachVersion: readonly WrappedKey[] | undefined
+  #forgotten: { readonly master: string | undefined } | undefined
 
   constructor(topicId: string, metadata: ChangingMetadata, logger: Logger) {
     this.#topicId = topicId
@@ -43,8 +45,26 @@ export class StoredKeys {
   /** The keys that the tree has in a readable form, the newest first. */
   inTree(): WrappedKey[] {
     return this.all()
-      .filter(({ id }) => Number.isFinite(this.#inTree.get(id)))
+      .filter(({ id }) => this.#inTree.get(id) !== undefined)
       .sort((a, b) => b.createdMs - a.createdMs)
+  }
+
+  /** One key for each version of a master key that the topic needs. */
+  get ofEachVersion(): readonly WrappedKey[] {
+    return (this.#ofEachVersion ??= [
+      ...new Map(this.all().map((key) => [`${key.master} ${key.masterVersion}`, key])).values(),
+    ])
+  }
+
+  /** The topic's master key, if keys show it that a restored quorum has forgotten. */
+  get forgottenMaster(): string | undefined {
+    this.#forgotten ??= {
+      master: laterMaster(
+        this.#inTree.values().filter((key) => key !== undefined),
+        this.#keys.values().filter((key) => this.#isLaterThanTree(key)),
+      ),
+    }
+    return this.#forgotten.master
   }
 
   /** Returns one and the same object until a key changes. */
@@ -57,8 +77,9 @@ export class StoredKeys {
 
   /** `value` is undefined if the tree no longer has the key. */
   readTree(id: string, value: string | undefined): void {
+    this.#forgotten = undefined
     if (value === undefined) this.#inTree.delete(id)
-    else this.#inTree.set(id, this.#learn(value, `the tree, as ${id}`)?.wrappedMs ?? Infinity)
+    else this.#inTree.set(id, this.#learn(value, `the tree, as ${id}`))
   }
 
   readCopy(text: string, partition: number): void {
@@ -72,7 +93,7 @@ export class StoredKeys {
       const key = decodeWrappedKey(text)
       if (key.wrappedMs > (this.#keys.get(key.id)?.wrappedMs ?? -Infinity)) {
         this.#keys.set(key.id, key)
-        this.#copy = undefined
+        this.#copy = this.#ofEachVersion = this.#forgotten = undefined
       }
       return key
     } catch (error) {
@@ -114,7 +135,7 @@ export class StoredKeys {
   }
 
   #isLaterThanTree({ id, wrappedMs }: WrappedKey): boolean {
-    return wrappedMs > (this.#inTree.get(id) ?? -Infinity)
+    return !this.#inTree.has(id) || wrappedMs > (this.#inTree.get(id)?.wrappedMs ?? Infinity)
   }
 
   #topic(): string {

@@ -43,3 +43,20 @@ export function decodeWrappedKey(text: string): WrappedKey {
     wrappedMs: integer(fields['wrapped_ms'], 'wrapped_ms'),
   }
 }
+
+/**
+ * Returns the topic's master key, if `copies` show that it was chosen after the tree's state. A key that the tree lacks, or has
+ * under another master key, got its master key from the topic's setting. A mere rotation says nothing about that setting.
+ */
+export function laterMaster(inTree: Iterable<WrappedKey>, copies: Iterable<WrappedKey>): string | undefined {
+  const masters = new Map<string, string>()
+  let latest: Pick<WrappedKey, 'wrappedMs'> & Partial<WrappedKey> = { wrappedMs: -Infinity }
+  for (const { id, master, wrappedMs } of inTree) {
+    masters.set(id, master)
+    if (wrappedMs > latest.wrappedMs) latest = { wrappedMs }
+  }
+  for (const key of copies) {
+    if (key.wrappedMs > latest.wrappedMs && masters.get(key.id) !== key.master) latest = key
+  }
+  return latest.master
+}

@@ -1,6 +1,6 @@
 /**
  * AlterConfigs: replaces all settings of a topic, group or broker. Settings that the request does not name return to
- * their defaults, except `security.optional.listeners`.
+ * their defaults, except `security.optional.listeners` and `encryption.key`.
  */
 import type { AlterConfigs } from '../../common/protocol/apis/alter-configs.ts'
 import type { RequestOf } from '../../common/protocol/schema.ts'
@@ -10,8 +10,11 @@ import type { ErrorResponse, Handler } from './context.ts'
 
 type Resource = RequestOf<typeof AlterConfigs>['resources'][number]
 
-/** Without its dynamic value, a broker that started with an optional listener would accept plain text again. */
-const KEPT_KEY = 'security.optional.listeners'
+/**
+ * Without the first, a broker that started with an optional listener would accept plain text again. Without the second, a
+ * topic would store plain records.
+ */
+const KEPT_KEYS = new Set(['security.optional.listeners', 'encryption.key'])
 
 export const alterConfigs: Handler<typeof AlterConfigs> = async (request, context) => ({
   throttleTimeMs: 0,
@@ -26,7 +29,7 @@ function replacement({ resourceType, resourceName, configs }: Resource): Resourc
     keyWithoutValue: configs.find(({ value }) => value === null)?.name,
     apply: (current) =>
       new Map([
-        ...current.entries().filter(([key]) => key === KEPT_KEY),
+        ...current.entries().filter(([key]) => KEPT_KEYS.has(key)),
         ...configs.map(({ name, value }) => [name, value!] as const),
       ]),
   }

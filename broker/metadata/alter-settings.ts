@@ -1,6 +1,6 @@
 /** Changes the settings under one key of the tree. A change is written only if the key is still as it was read. */
 import { KafkaError } from '../../common/protocol/errors.ts'
-import { alterValues } from './alter-values.ts'
+import { alterValues, type ChangingMetadata } from './alter-values.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { decodeConfigs, encodeConfigs } from './keys.ts'
 import { cannotChange, checkSettings, type Settings } from './readable-values.ts'
@@ -26,7 +26,7 @@ export function checkSettingsCount(count: number): void {
  * REQUEST_TIMED_OUT after too many conflicts, and with StoreUnavailableError.
  */
 export function alterSettings(
-  metadata: ClusterMetadata,
+  metadata: ChangingMetadata,
   key: string,
   change: (current: Settings) => Settings,
   guards: () => readonly Condition[] = () => [],

@@ -37,6 +37,16 @@ export function hasAuthorizer(config: Pick<Config, 'get'>): boolean {
   return Boolean(config.get('authorizer.class.name'))
 }
 
+/** Returns principals such as `User:alice`. */
+export function superUsersOf(config: Pick<Config, 'get'>): ReadonlySet<string> {
+  return new Set(
+    config
+      .get('super.users')
+      .split(';')
+      .map((principal) => principal.trim()),
+  )
+}
+
 export class Authorizer {
   readonly #rule: AclRule
   readonly #onRefusal: AuthorizerOptions['onRefusal']
@@ -48,12 +58,7 @@ export class Authorizer {
   constructor({ config, metadata, onRefusal }: AuthorizerOptions) {
     this.#onRefusal = onRefusal
     this.#rule = new AclRule({
-      superUsers: new Set(
-        config
-          .get('super.users')
-          .split(';')
-          .map((principal) => principal.trim()),
-      ),
+      superUsers: superUsersOf(config),
       allowIfNoAcl: config.get('allow.everyone.if.no.acl.found'),
     })
     if (!hasAuthorizer(config)) return

@@ -76,6 +76,10 @@ export const METRICS = {
     type: 'gauge',
     help: "Number of log directories with less free space than the reserve. Where possible, other brokers lead this broker's partitions.",
   },
+  kafka_storage_topics_without_key: {
+    type: 'gauge',
+    help: 'Number of topics with a replica on this broker whose master key the broker cannot use. Data keys in memory do not count.',
+  },
   kafka_storage_cleaner_compactions_total: {
     type: 'counter',
     help: 'Number of log compactions since the broker started.',

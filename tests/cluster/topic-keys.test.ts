@@ -3,7 +3,9 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { decodeWrappedKey, type WrappedKey } from '../../broker/encryption/wrapped-key.ts'
+import { brokerKey, decodeBroker, decodeConfigs, topicConfigKey } from '../../broker/metadata/keys.ts'
 import { StoreUnavailableError } from '../../broker/metadata/store.ts'
+import { AlterConfigs } from '../../common/protocol/apis/alter-configs.ts'
 import { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
 import { Fetch } from '../../common/protocol/apis/fetch.ts'
 import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
@@ -436,4 +438,115 @@ test("a follower's disk alone brings a data key back, and a damaged copy replace
     'the damaged copy is replaced',
   )
   expect(inTree('survivor')).toEqual(keys)
+})
+
+const valueAt = (key: string): string | undefined => cluster.quorum.backup().tree.get(key)?.value
+const settingOf = (topic: string): string | undefined =>
+  decodeConfigs(valueAt(topicConfigKey(topic)) ?? '{"config":{}}').get('encryption.key')
+
+test('other settings do not end the encryption, and the log says when somebody ends it', async () => {
+  await create('altered', 'main')
+  const configs = [{ name: 'retention.ms', value: '600000' }]
+  const resources = [{ resourceType: 2, resourceName: 'altered', configs }]
+  await client.send(cluster.address(1), AlterConfigs, 2, { resources, validateOnly: false })
+  await client.write('altered', 0, [PLANTED])
+  expect([settingOf('altered'), filesWith(PLANTED)]).toEqual(['main', []])
+  const warnings = () =>
+    cluster.log.lines.filter(
+      ({ msg, fields }) => msg.includes('was removed') && fields['topic'] === 'altered',
+    )
+  expect(warnings()).toEqual([])
+  await setKey('altered', '')
+  expect(warnings()).toMatchObject([{ level: 'warn', fields: { master: 'main', user: 'ANONYMOUS' } }])
+})
+
+test('running brokers keep the setting through a restore, also before the first record', async () => {
+  await create('unused', '')
+  const backup = cluster.quorum.backup()
+  await setKey('unused', 'main')
+  await client.waitForTopic(
+    'unused',
+    ALL.map((id) => cluster.address(id)),
+  )
+  cluster.quorum.restore(backup)
+  await waitUntil(() => settingOf('unused') === 'main', 'the setting is back')
+})
+
+test('an older copy of the metadata neither ends the encryption nor brings a former master key back', async () => {
+  for (const name of ['old', 'new']) putKey(name, [newVersion()])
+  await create('late', '')
+  await create('changed', 'old')
+  await create('ended', 'old')
+  for (const topic of ['changed', 'ended']) await client.write(topic, 0, ['a'])
+  await setKey('ended', '')
+  const backup = cluster.quorum.backup()
+  await setKey('late', 'new')
+  await setKey('changed', 'new')
+  await client.write('late', 0, ['a'])
+  const hasMoved = (id: number): boolean => copyOf('changed', id).every(({ master }) => master === 'new')
+  await waitUntil(() => ALL.every(hasMoved), 'all copies have the new master key')
+  const { masterVersion } = inTree('ended')[0]!
+  putKey('old', [newVersion(), readFileSync(keyFile(1, 'old'), 'utf8')])
+  await waitUntil(
+    () => ALL.every((id) => copyOf('ended', id)[0]!.masterVersion !== masterVersion),
+    'the rotation has reached the topic without the setting',
+  )
+  await cluster.stop()
+  cluster.restoreStopped(backup)
+  await cluster.start(...ALL)
+  await client.write('late', 0, [PLANTED])
+  await waitUntil(
+    () => inTree('changed').every(({ master }) => master === 'new') && inTree('late').length > 0,
+    'the keys are back',
+  )
+  expect(['late', 'changed', 'ended'].map(settingOf)).toEqual(['new', 'new', ''])
+  expect([filesWith(PLANTED), ALL.every(hasMoved)]).toEqual([[], true])
+})
+
+test('after a rotation, the first record of a quiet topic gets a new data key', async () => {
+  const before = newVersion()
+  for (const topic of ['nightly', 'busy']) {
+    putKey(topic, [before])
+    await create(topic, topic)
+    await client.write(topic, 0, ['old'])
+  }
+  const keyIds = (topic: string): number => new Set(sealedIn(topic).map(({ keyId }) => keyId)).size
+  putKey('nightly', [newVersion(), before])
+  await waitUntil(() => copyOf('nightly', 1).some((key) => key.wrappedMs > key.createdMs), 'it is rotated')
+  // A later rotation of another topic shows that enough time has passed.
+  putKey('busy', [newVersion(), before])
+  await waitUntil(() => client.write('busy', 0, ['new']).then(() => keyIds('busy') > 1), 'a new key seals')
+  await client.write('nightly', 0, ['new'])
+  expect(keyIds('nightly')).toBe(2)
+})
+
+test('a broker reports a master key that it cannot use, also as a follower with the data key in memory', async () => {
+  const version = newVersion()
+  putKey('watched', [version])
+  services.vaultKeys.set('watched', 1)
+  await create('watched', 'watched')
+  await create('served', 'vault:watched', {}, [1])
+  for (const topic of ['watched', 'served']) await client.write(topic, 0, ['a'])
+  const reasonOf = (id: number, name: string): string | undefined =>
+    decodeBroker(valueAt(brokerKey(id))!).missingKeys?.find(({ master }) => master === name)?.reason
+  const count = (): string | undefined =>
+    /^kafka_storage_topics_without_key (.*)/m.exec(cluster.server(3).metrics.text())?.[1]
+  expect(count()).toBe('0')
+  rmSync(keyFile(3, 'watched'))
+  await waitUntil(() => reasonOf(3, 'watched') !== undefined, 'broker 3 reports the file')
+  expect([reasonOf(3, 'watched'), reasonOf(2, 'watched'), count()]).toEqual([
+    expect.stringMatching(/does not exist.*A new key cannot open the records/),
+    undefined,
+    '1',
+  ])
+  putKey('watched', [version])
+  services.outage = [403, { errors: ['permission denied'] }]
+  await waitUntil(() => reasonOf(1, 'vault:watched')?.includes('permission denied') === true, 'Vault refuses')
+  expect([await client.readAll('served', 0), reasonOf(2, 'vault:watched')]).toEqual([['a'], undefined])
+  services.outage = undefined
+  await waitUntil(
+    () => ALL.every((id) => decodeBroker(valueAt(brokerKey(id))!).missingKeys === undefined),
+    'the reports end',
+  )
+  expect(count()).toBe('0')
 })

@@ -40,6 +40,10 @@ export class InProcessCluster {
     return `127.0.0.1:${this.#ports.get(id)}`
   }
 
+  server(id: number): BrokerServer {
+    return this.#running.get(id)!.server
+  }
+
   store(id: number): MemoryStore {
     return this.#running.get(id)!.store
   }

@@ -25,7 +25,7 @@ export const ENCRYPTION_KEYS = {
     type: 'long',
     default: 60_000,
     min: 1,
-    doc: 'Interval at which the controller looks for rotated master keys, in milliseconds. A data key that replaces another also waits this long before its first use.',
+    doc: 'Interval at which each broker checks that it can use its master keys, and the controller looks for rotated ones, in milliseconds. A data key that replaces another also waits this long before its first use.',
   },
   'encryption.vault.url': {
     type: 'string',
@@ -57,13 +57,13 @@ export const ENCRYPTION_KEYS = {
   'encryption.aws.region': {
     type: 'string',
     default: null,
-    doc: "Region of AWS KMS, for topics with encryption.key=aws-kms:KEY. The default is the region in the key's ARN, or else the environment variable AWS_REGION.",
+    doc: "Region of AWS KMS, for topics with encryption.key=aws-kms:KEY. The region in a key's ARN comes first, except for a multi-Region key. The default is the environment variable AWS_REGION.",
   },
   'encryption.aws.url': {
     type: 'string',
     default: null,
     pattern: ENDPOINT,
-    doc: 'Address of AWS KMS, such as a VPC endpoint. The default is https://kms.REGION.amazonaws.com.',
+    doc: "Address of AWS KMS for all calls, such as a VPC endpoint. The default is the public address of the key's region.",
   },
   'encryption.aws.login.file': {
     type: 'string',

@@ -9,6 +9,7 @@ import { whyIgnored } from '../../config/ignored-key.ts'
 import { rowOfSetting } from '../../config/listener-keys.ts'
 import { checkTopicConfigs, checkTopicConfigsTogether } from '../../config/topic-config.ts'
 import { isTopicKey, TOPIC_KEYS } from '../../config/topic-keys.ts'
+import { masterIn } from '../../encryption/kept-setting.ts'
 import {
   alterSettings,
   checkSettingsCount,
@@ -23,6 +24,7 @@ import { type LazyList, lazyMap } from '../../../common/protocol/lazy-list.ts'
 import type { RequestContext } from '../context.ts'
 import { repeatedNames, toKafkaError } from './each-partition.ts'
 import { answerEach, groupEach } from './long-lists.ts'
+import { demandRightToOpen } from './opening.ts'
 import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
 import { demand, demandOnCluster } from './rights.ts'
@@ -87,8 +89,11 @@ async function alterResource(
     if (change.keyWithoutValue !== undefined) throw invalid(`${change.keyWithoutValue} has no value`)
     demandOnResource(context, 'alterConfigs', change)
     const resource = resourceOf(change, context)
+    let endedKey: string | undefined
     const next = (current: Settings): Settings => {
       const settings = change.apply(current, resource.rowOf)
+      if (resourceType === RESOURCE.broker) demandRightToOpen(context, current, settings)
+      if (resourceType === RESOURCE.topic) endedKey = masterIn(settings) ? undefined : masterIn(current)
       ignored = resource.check(changed(current, settings), settings)
       return settings
     }
@@ -101,6 +106,10 @@ async function alterResource(
       resource.guards()
     } else {
       await quorumErrors(() => alterSettings(context.metadata, resource.key, next, resource.guards))
+      if (endedKey !== undefined) {
+        const fields = { topic: resourceName, master: endedKey, user: context.identity.user, clientId }
+        logger.warn(fields, 'encryption.key was removed, so new records of the topic are not encrypted')
+      }
       // One log line for all settings without an effect.
       const named = {
         resourceName,

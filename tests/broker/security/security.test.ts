@@ -2,12 +2,16 @@
 import { createHash } from 'node:crypto'
 import { openSync, readFileSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
+import { OPERATION_CODES } from '../../../common/protocol/acl-codes.ts'
+import { CreateAcls } from '../../../common/protocol/apis/create-acls.ts'
 import { CreateDelegationToken } from '../../../common/protocol/apis/create-delegation-token.ts'
 import { ExpireDelegationToken } from '../../../common/protocol/apis/expire-delegation-token.ts'
 import { ApiVersions } from '../../../common/protocol/apis/api-versions.ts'
 import { Fetch } from '../../../common/protocol/apis/fetch.ts'
+import { IncrementalAlterConfigs } from '../../../common/protocol/apis/incremental-alter-configs.ts'
 import { Metadata } from '../../../common/protocol/apis/metadata.ts'
 import { SaslHandshake } from '../../../common/protocol/apis/sasl-handshake.ts'
+import { errorName } from '../../../common/protocol/errors.ts'
 import { createLogger } from '../../../common/runtime/logger.ts'
 import { type ClientLogin, type PasswordLogin, runMechanism } from '../../../common/security/log-in.ts'
 import { Security } from '../../../broker/security/security.ts'
@@ -260,6 +264,38 @@ describe('a waiting fetch is cut off', () => {
     await expect(reader.nextFrame()).rejects.toThrow('closed')
     expect(await logged('session ended', 'delegation token')).toMatchObject({ principal: 'User:reader' })
   })
+})
+
+test('the right to change settings of the cluster is not enough to open a listener', async () => {
+  const tuner = { ...SHOP, user: 'tuner' }
+  await admin.setPassword(tuner.user, tuner.password)
+  const allow = (operation: 'alter' | 'alterConfigs') =>
+    admin.send(broker.address, CreateAcls, 3, {
+      creations: [
+        {
+          resourceType: 4,
+          resourceName: 'kafka-cluster',
+          resourcePatternType: 3,
+          principal: 'User:tuner',
+          host: '*',
+          operation: OPERATION_CODES[operation],
+          permissionType: 3,
+        },
+      ],
+    })
+  const client = WireClient.secure([broker.address], { tls, login: tuner })
+  const set = async (value: string | null): Promise<string> => {
+    const configs = [{ name: 'security.optional.listeners', configOperation: value === null ? 1 : 0, value }]
+    const request = { resources: [{ resourceType: 4, resourceName: '', configs }], validateOnly: false }
+    const { responses } = await client.send(broker.address, IncrementalAlterConfigs, 1, request)
+    return errorName(responses[0]!.errorCode)
+  }
+  await allow('alterConfigs')
+  const refused = 'CLUSTER_AUTHORIZATION_FAILED'
+  expect([await set('PLAINTEXT'), await set(''), await set(null)]).toEqual([refused, 'NONE', refused])
+  await allow('alter')
+  expect([await set('PLAINTEXT'), await set(null)]).toEqual(['NONE', 'NONE'])
+  await client.close()
 })
 
 test('an optional listener lists unsecured clients, and closes them when security becomes required', async () => {
