@@ -1,7 +1,7 @@
 /**
  * Removes a cluster from its hosts: services, units, settings, releases and kernel values. Records and the quorum's
- * data stay, with the user that owns them and the key of their volume, unless `deleteData` is set. The audit log always
- * stays.
+ * data stay, with the user that owns them, the key of their volume and the master keys of their topics, unless
+ * `deleteData` is set. The audit log always stays.
  *
  * It looks first, like everything that changes hosts. So the next run completes a killed one, and a run after that
  * changes nothing.
@@ -10,9 +10,11 @@ import path from 'node:path'
 
 import { systemClock } from '../../common/runtime/clock.ts'
 import { audited } from '../hosts/audit.ts'
+import { ALL_LOG_FOLDERS, logFoldersOf } from '../commands/data-disks.ts'
 import { KEY_FILE } from '../commands/encryption.ts'
 import { KERNEL_BEFORE, restoreKernel } from '../commands/kernel.ts'
 import * as removal from '../commands/removal.ts'
+import { KEYS_FOLDER, leaveMasterKeys, LEFT_KEYS_FOLDER } from '../commands/topic-keys.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'
 import * as users from '../commands/users.ts'
 import { describeDifference, type Difference, type Pending } from '../plan/difference.ts'
@@ -51,7 +53,7 @@ interface Removal {
 
 const STEP = 'destroy'
 const DELETE_TIMEOUT_MS = 30 * 60_000
-const DATA: readonly string[] = FOOTPRINT.data
+const ALL_DATA = [...new Set([...ALL_LOG_FOLDERS, ...FOOTPRINT.data])]
 const UNIT_FILES = FOOTPRINT.files.filter((file) => file.startsWith(`${UNIT_FOLDER}/`))
 /**
  * All units, in the order in which they are stopped. A service that a timer starts comes last, because its timer may
@@ -107,9 +109,12 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
   const folders: readonly string[] = FOOTPRINT.folders
   const states = await Promise.all(STOPPED.map((unit) => unitState(node, unit)))
   const running = STOPPED.filter((_unit, index) => !['inactive', 'failed'].includes(states[index]!.active))
-  const look = removal.lookForPaths([...files, ...folders, KERNEL_BEFORE], deleteData ? DATA : [])
+  const look = removal.lookForPaths(
+    [...files, ...folders, KERNEL_BEFORE, LEFT_KEYS_FOLDER],
+    [KEYS_FOLDER, ...ALL_DATA],
+  )
   const found = new Set(removal.parsePaths((await host.run(look)).stdout))
-  const pending: Pending[] = []
+  const pending = found.has(KEYS_FOLDER) ? [leavingKeys(node)] : []
   const goes = (
     kind: Pending['kind'],
     name: string,
@@ -139,22 +144,39 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
   pending.push(
     ...(await lookAtData(
       node,
-      DATA.filter((path) => deleteData && found.has(path)),
+      dataOf(node).filter((path) => deleteData && found.has(path)),
       deleteData,
     )),
   )
   if (deleteData) pending.push(...(await lookForErasure(node)))
+  // The keys go after the records, because a run may end in between. A disk that cluster.yaml does not name keeps its records.
+  const keepsRecords = ALL_DATA.some((path) => found.has(path) && !dataOf(node).includes(path))
+  if (deleteData && !keepsRecords && (found.has(KEYS_FOLDER) || found.has(LEFT_KEYS_FOLDER)))
+    goes('folder', LEFT_KEYS_FOLDER, removal.removePath(LEFT_KEYS_FOLDER))
   pending.push(...(await lookAtUser(node, deleteData)))
   return { node, running, pending }
 }
 
+/** The hosts may have the last copy of a master key, and its folder goes with the settings. The next `apply` finds this copy. */
+function leavingKeys({ host }: Node): Pending {
+  return {
+    kind: 'folder',
+    name: 'the master keys of topics',
+    before: KEYS_FOLDER,
+    after: LEFT_KEYS_FOLDER,
+    done: `copied the master keys to ${LEFT_KEYS_FOLDER}`,
+    carryOut: async () => void (await host.run(leaveMasterKeys(KEYS_FOLDER, LEFT_KEYS_FOLDER))),
+  }
+}
+
+function dataOf({ inventory }: Node): string[] {
+  return [...new Set([...logFoldersOf(inventory), ...FOOTPRINT.data])]
+}
+
 /** Deletes the content of the data folders. If a volume is mounted on one, it is also unmounted. */
-async function lookAtData(
-  { host }: Node,
-  filled: readonly string[],
-  deleteData: boolean,
-): Promise<Pending[]> {
+async function lookAtData(node: Node, filled: readonly string[], deleteData: boolean): Promise<Pending[]> {
   if (!deleteData) return []
+  const { host } = node
   const pending = filled.map((name): Pending => {
     const carryOut = async (): Promise<void> =>
       void (await host.run(removal.emptyFolder(name), { timeoutMs: DELETE_TIMEOUT_MS }))
@@ -167,7 +189,7 @@ async function lookAtData(
       carryOut,
     }
   })
-  const { stdout } = await host.run(removal.lookForPaths(DATA, []))
+  const { stdout } = await host.run(removal.lookForPaths(dataOf(node), []))
   for (const name of removal.parsePaths(stdout)) {
     const isMounted = (await host.run(removal.lookForMount(name))).stdout !== ''
     if (isMounted) {
@@ -264,8 +286,11 @@ async function stopAll(
 }
 
 async function leftOn(nodes: readonly Node[], deleteData: boolean): Promise<string[]> {
-  const { audit, data, user } = FOOTPRINT
-  const look = removal.lookForPaths([audit, KEY_FILE, ...(deleteData ? [user.home] : [])], data)
+  const { audit, user } = FOOTPRINT
+  const look = removal.lookForPaths(
+    [audit, KEY_FILE, ...(deleteData ? [user.home] : [])],
+    [...ALL_DATA, LEFT_KEYS_FOLDER],
+  )
   const found = await Promise.all(
     nodes.map(async ({ host }) => [host.name, removal.parsePaths((await host.run(look)).stdout)] as const),
   )

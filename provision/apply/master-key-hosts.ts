@@ -1,23 +1,27 @@
 /** Runs `master-key` on the hosts: connects to them, locks them and writes to their audit logs. */
 import { systemClock } from '../../common/runtime/clock.ts'
-import { changeMasterKey, KeptKey, type KeyWish } from '../certificates/master-keys.ts'
-import { clusterFolder } from '../cluster-file/inventory.ts'
+import { changeMasterKey, type KeptKey, type KeyWish } from '../certificates/master-keys.ts'
 import { audited } from '../hosts/audit.ts'
 import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
-import { hostsAsHolders } from '../steps/master-keys.ts'
+import type { Node } from '../hosts/node.ts'
+import { hostsAsHolders, wantedMasterKey } from '../steps/master-keys.ts'
 import type { HostsOptions } from './planned-hosts.ts'
-import { withHosts } from './with-hosts.ts'
+import { needsHosts, tellLeft, withHosts, type Away } from './with-hosts.ts'
 
-/** Returns the key as it is afterwards. Throws ProvisionError. */
+/**
+ * Returns the key as it is afterwards. A key that exists is installed also while some hosts are away, because that cures a
+ * missing key. Throws ProvisionError.
+ */
 export function changeKeyOfHosts(
   target: HostsTarget,
   options: HostsOptions,
   name: string,
   wish: KeyWish,
 ): Promise<KeptKey> {
-  return withHosts(target, options, (nodes) =>
-    whileLocked(nodes, 'master-key', () => {
-      const key = KeptKey.in(clusterFolder(settingsOf(target)), name)
+  const change = (nodes: readonly Node[], away: Away): Promise<KeptKey> =>
+    whileLocked(nodes, 'master-key', async () => {
+      const key = await wantedMasterKey(nodes, settingsOf(target), name)
+      if (key.isNew && away.size > 0) throw needsHosts(away, options)
       const changes: { node: number; what: string }[] = []
       const holders = hostsAsHolders(nodes, (node, what) => changes.push({ node, what }))
       const meant = (): string[] => [
@@ -25,9 +29,11 @@ export function changeKeyOfHosts(
       ]
       const made = (node: number): string[] =>
         changes.filter((one) => one.node === node).map(({ what }) => what)
-      return options.progress.step('master key', () =>
+      const changed = await options.progress.step('master key', () =>
         audited(nodes, 'master-key', systemClock, meant, made, () => changeMasterKey(key, wish, holders)),
       )
-    }),
-  )
+      tellLeft([...away.keys()], options.progress)
+      return changed
+    })
+  return withHosts(target, options, change, () => !wish.rotate && !wish.retire)
 }

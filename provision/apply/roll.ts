@@ -1,6 +1,6 @@
 /**
  * Restarts nodes one at a time, the controller's last. All brokers of a node restart together. Before each restart, it
- * checks that all partitions stay available. After it, it waits until the brokers lead and follow their partitions
+ * checks that all partitions stay available, and that the brokers can use the master keys of their topics. After it, it waits until the brokers lead and follow their partitions
  * again. So if a node does not come back, the others still serve.
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
@@ -8,12 +8,14 @@ import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import { disruptionLines, disruptionsWithout, type Disruption } from '../cluster/disruption.ts'
+import { keysRefusal } from '../cluster/topic-keys.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import { tellNowAndThen, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { ledByNode, missingLines, missingOnNode } from '../cluster/standing.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
 import { awaitServices, nodesOf, restart, type PlannedHost, type ServiceStart } from '../steps/services.ts'
+import { lacksInTheWay } from './roll-keys.ts'
 
 export interface RollOptions {
   readonly progress: Progress
@@ -28,6 +30,8 @@ export interface RollOptions {
 
 /** Replicas that are behind may catch up within this time. */
 const SAFE_TIMEOUT_MS = 30_000
+/** A broker notices within this time that it has got a missing key. */
+const KEYS_TIMEOUT_MS = 10_000
 /** A broker that was away for seconds has little to fetch, but thousands of partitions take time. */
 const RETURN_TIMEOUT_MS = 600_000
 const POLL_MS = 250
@@ -75,17 +79,25 @@ export async function awaitSafe(
   wish: 'restarted' | 'stopped' = 'restarted',
 ): Promise<MetadataImage> {
   const deadline = clock.monotonicMs() + SAFE_TIMEOUT_MS
+  const keysDeadline = clock.monotonicMs() + KEYS_TIMEOUT_MS
   for (;;) {
-    const { image } = await viewCluster(hosts[0]!, nodesOf(hosts))
+    const { image, tree } = await viewCluster(hosts[0]!, nodesOf(hosts))
     if (image === undefined) {
       throw new ProvisionError(
         `${host.host.name}: its broker was not ${wish}. The quorum does not answer, so no other broker could take over. ` +
           'To start what is down: npm run provision -- start',
       )
     }
+    if (acceptUnavailable) return image
     const found = disruptionsOf(host, image)
-    if (found.length === 0 || acceptUnavailable) return image
-    if (found.some(({ why }) => why === 'only copy') || clock.monotonicMs() > deadline) {
+    const lacks = await lacksInTheWay(hosts, host, { image, entries: tree?.entries ?? [] }, wish)
+    if (found.length + lacks.length === 0) return image
+    if (lacks.length > 0 && clock.monotonicMs() > keysDeadline) {
+      const { id } = host.inventory
+      const goOn = 'Or pass --accept-unavailable to go on anyway'
+      throw new ProvisionError([keysRefusal(`node ${id} was not ${wish}`, lacks), goOn].join('\n'))
+    }
+    if (found.some(({ why }) => why === 'only copy' || clock.monotonicMs() > deadline)) {
       throw new ProvisionError(refusal([host], found, wish))
     }
     await clock.sleep(POLL_MS)

@@ -16,13 +16,15 @@ import {
   parseKeyFile,
   type KeyVersions,
 } from '../../broker/encryption/key-file.ts'
-import { decodeWrappedKey } from '../../broker/encryption/wrapped-key.ts'
+import { decodeWrappedKey, type WrappedKey } from '../../broker/encryption/wrapped-key.ts'
 import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { nodeFiles, replaceFile } from '../../broker/storage/files.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { assertShareable } from '../secrets/guard.ts'
+import { mergedKey, type KeyPlaces } from './merged-key.ts'
 
 /** One master key with its versions. The first version wraps, and all of them unwrap. */
 export class KeptKey {
@@ -30,6 +32,9 @@ export class KeptKey {
   readonly file: string
   readonly versions: KeyVersions
   #saved: Promise<void> | undefined
+  #isMadeUp = false
+  /** Other versions that this machine must not lose. `save` adds them to `retiredFile`. */
+  #spare: readonly Buffer[] = []
 
   private constructor(name: string, file: string, secrets: readonly Buffer[]) {
     this.name = name
@@ -40,7 +45,11 @@ export class KeptKey {
   /** Returns the key in the cluster's folder. If it has none, returns a new key, which `save` writes. Throws ProvisionError. */
   static in(clusterFolder: string, name: string): KeptKey {
     const file = keyFileIn(path.join(clusterFolder, MASTER_KEYS_FOLDER), name)
-    if (!existsSync(file)) return new KeptKey(name, file, [randomBytes(KEY_BYTES)])
+    if (!existsSync(file)) {
+      const key = new KeptKey(name, file, [randomBytes(KEY_BYTES)])
+      key.#isMadeUp = true
+      return key
+    }
     try {
       const key = new KeptKey(name, file, [...parseKeyFile(decodeText(readFileSync(file)), file).values()])
       key.#saved = Promise.resolve()
@@ -65,8 +74,28 @@ export class KeptKey {
       .map((name) => KeptKey.in(clusterFolder, name))
   }
 
+  /** Whether the key was made up just now, and is not saved yet. */
   get isNew(): boolean {
-    return this.#saved === undefined
+    return this.#isMadeUp && this.#saved === undefined
+  }
+
+  /**
+   * Returns the key as the brokers must have it (merged-key.ts). Returns undefined if the key is lost: data keys have its name,
+   * but no place has it. `dataKeys` is called only if the result depends on them.
+   */
+  async with(
+    { inUse, left }: Pick<KeyPlaces, 'inUse' | 'left'>,
+    dataKeys: () => Promise<readonly WrappedKey[]>,
+  ): Promise<KeptKey | undefined> {
+    const places = { inUse, left, here: this.isNew ? new Map() : this.versions, retired: this.#retired() }
+    const found = mergedKey(places, new Set())
+    const isSettled = found.versions.size > 0 && found.spare.size === 0
+    const own = isSettled ? [] : (await dataKeys()).filter(({ master }) => master === this.name)
+    const { versions, spare } = mergedKey(places, new Set(own.map(({ masterVersion }) => masterVersion)))
+    if (versions.size === 0) return own.length === 0 ? this : undefined
+    const key = new KeptKey(this.name, this.file, [...versions.values()])
+    key.#spare = [...spare.values()]
+    return key
   }
 
   get text(): string {
@@ -75,7 +104,34 @@ export class KeptKey {
 
   /** Writes the file once, and resolves when it would survive a power cut. */
   save(): Promise<void> {
-    return (this.#saved ??= write(this.file, this.text))
+    return (this.#saved ??= this.#write())
+  }
+
+  async #write(): Promise<void> {
+    if (this.#isMadeUp) await assertShareable(this.clusterFolder, 'a new master key')
+    await this.#retire(this.#spare)
+    await write(this.file, this.text)
+  }
+
+  get clusterFolder(): string {
+    return path.dirname(path.dirname(this.file))
+  }
+
+  #retired(): KeyVersions {
+    const bytes = nodeFiles.readFile(this.retiredFile)
+    try {
+      return bytes === undefined ? new Map() : parseKeyFile(decodeText(bytes), this.retiredFile)
+    } catch (error) {
+      throw new ProvisionError(
+        `${(error as Error).message}. Restore the file from your copy, or move it away`,
+      )
+    }
+  }
+
+  async #retire(secrets: readonly Buffer[]): Promise<void> {
+    const before = this.#retired()
+    const added = secrets.filter((secret) => !before.has(fingerprintOf(secret)))
+    if (added.length > 0) await write(this.retiredFile, linesOf([...before.values(), ...added]))
   }
 
   /**
@@ -114,8 +170,7 @@ export class KeptKey {
           'within a minute of a rotation. Run this again then, or see why not: npm run provision -- logs',
       )
     }
-    const before = nodeFiles.readFile(this.retiredFile)?.toString() ?? ''
-    if (others.length > 0) await write(this.retiredFile, before + linesOf(others.map(([, secret]) => secret)))
+    await this.#retire(others.map(([, secret]) => secret))
     return new KeptKey(this.name, this.file, [first![1]])
   }
 
@@ -123,6 +178,15 @@ export class KeptKey {
   get retiredFile(): string {
     return this.file.replace(/key$/, 'retired')
   }
+}
+
+/** What the operator reads about a key for which `KeptKey.with` has returned undefined. */
+export function lostText({ name, file }: KeptKey): string {
+  return (
+    `records are encrypted with the master key ${name}, but neither a broker nor this machine has it. A new key could not open ` +
+    `them, so none was made. Put your copy at ${file}, and run: npm run provision -- master-key ${name}. If it is lost for good, ` +
+    'delete the topics that have used it, or give them a key with another name'
+  )
 }
 
 function linesOf(secrets: readonly Buffer[]): string {
@@ -157,7 +221,7 @@ export interface KeyHolders {
 
 /**
  * Makes a key, rotates it, or retires its earlier versions. The control machine gets a version first and loses it last. So
- * after an interruption it has all versions that any broker has, and the next provisioning evens them out.
+ * after an interruption it has all versions that any broker has, and the next provisioning evens the brokers out.
  */
 export async function changeMasterKey(key: KeptKey, wish: KeyWish, holders: KeyHolders): Promise<KeptKey> {
   if (key.isNew && (wish.rotate || wish.retire)) {
@@ -165,6 +229,7 @@ export async function changeMasterKey(key: KeptKey, wish: KeyWish, holders: KeyH
       `${key.file} does not exist. For a new key, leave out --${wish.rotate ? 'rotate' : 'retire'}`,
     )
   }
+  if (wish.rotate || wish.retire) await assertShareable(key.clusterFolder, 'a change of a master key')
   await holders.put(key, key)
   await key.save()
   let last = key

@@ -39,6 +39,7 @@ export interface DataKeyOfTopic extends WrappedKey {
 type Entries = readonly Pick<Entry, 'key' | 'value'>[]
 
 const LISTED = 3
+const REFUSALS_LISTED = 20
 
 /** Returns undefined if the node has no broker, or if its broker looks for keys in another folder. */
 export async function keyFilesOn({ host }: Pick<Node, 'host'>): Promise<KeyFiles | undefined> {
@@ -82,6 +83,12 @@ export function wrappedKeyIn(text: string): WrappedKey[] {
   }
 }
 
+/** Of several copies of a data key, the one that was wrapped last counts. */
+export function latestOf(copies: readonly WrappedKey[]): WrappedKey[] {
+  const inOrder = copies.toSorted((a, b) => a.wrappedMs - b.wrappedMs)
+  return [...new Map(inOrder.map((key) => [key.id, key])).values()]
+}
+
 /** Returns one lack for each node and master key. `entries` are those of the quorum. */
 export function keyLacks(
   image: Pick<MetadataImage, 'topics' | 'brokers'>,
@@ -111,6 +118,11 @@ interface Need {
   readonly master: string
   /** The versions that have wrapped the topic's data keys. */
   readonly versions: readonly string[]
+}
+
+/** Whether any topic needs a master key. */
+export function needsKeys(image: Pick<MetadataImage, 'topics'>, entries: Entries): boolean {
+  return needsOf(image, entries).length > 0
 }
 
 function needsOf({ topics }: Pick<MetadataImage, 'topics'>, entries: Entries): Need[] {
@@ -145,4 +157,13 @@ export function lackText({ node, master, topics, reason }: KeyLack): string {
 export function cureOf({ master }: Pick<KeyLack, 'master'>): string {
   if (isKeyFile(master)) return `npm run provision -- master-key ${master}`
   return `make the key service accept the brokers for ${master} again; they notice that by themselves (docs/security/topic-keys.md)`
+}
+
+/** `what` says what was not done: "node 1 was not restarted". */
+export function keysRefusal(what: string, lacks: readonly KeyLack[]): string {
+  return [
+    `${what}, because encrypted topics could become unavailable:`,
+    ...lacks.slice(0, REFUSALS_LISTED).map((lack) => `  ${lackText(lack)}`),
+    ...new Set(lacks.slice(0, REFUSALS_LISTED).map((lack) => `To fix it: ${cureOf(lack)}`)),
+  ].join('\n')
 }

@@ -2,7 +2,6 @@
 import path from 'node:path'
 
 import { isKeyFile, MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
-import { parsePartitionDirectory } from '../../broker/storage/file-names.ts'
 import { DATA_KEYS_FILE } from '../../broker/storage/log/sealing.ts'
 import { CONFIG_FOLDER } from './host-layout.ts'
 import { asRoot, script, type Command } from './shell.ts'
@@ -71,15 +70,11 @@ done | xargs -0 -r awk '!seen[$0]++ { print FILENAME "\\t" $0 }'`,
 export interface DataKeyLine {
   /** The folder of the log. */
   readonly folder: string
-  readonly topic: string
   /** A wrapped key (broker/encryption/wrapped-key.ts). It may be damaged. */
   readonly text: string
 }
 
 export function parseDataKeys(stdout: string): DataKeyLine[] {
-  return [...stdout.matchAll(/^([^\t\n]+)\t(.+)$/gm)].flatMap(([, file, text]) => {
-    const folder = path.posix.dirname(file!)
-    const topic = parsePartitionDirectory(path.posix.basename(folder))?.topic
-    return topic === undefined ? [] : [{ folder, topic, text: text! }]
-  })
+  const lines = [...stdout.matchAll(/^([^\t\n]+)\t(.+)$/gm)]
+  return lines.map(([, file, text]) => ({ folder: path.posix.dirname(file!), text: text! }))
 }

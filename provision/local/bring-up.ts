@@ -12,6 +12,7 @@ import { STOP_TIMEOUT_MS } from './stop-local.ts'
 import { prove, waitUntilInSync } from './health.ts'
 import { brokerNames, writing } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster } from './local-cluster.ts'
+import { refuseWithoutKeys } from './security-local.ts'
 import { isRunning } from '../../common/runtime/process-identity.ts'
 
 /** Long enough for a slow machine. A broker that has ended is reported at once. */
@@ -63,6 +64,7 @@ export async function restartBroker(
   cancel.throwIfAborted()
   const files = cluster.files(broker)
   const running = await runningBroker(files)
+  if (running !== undefined) await refuseWithoutKeys(cluster, broker)
   if (running !== undefined) await stopBroker(files, running, STOP_TIMEOUT_MS)
   await writing(cluster, write)
   await bringUp(cluster, [broker], { progress: silentProgress, cancel })

@@ -4,27 +4,43 @@ import { mkdir, symlink } from 'node:fs/promises'
 import path from 'node:path'
 
 import { MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
-import { changeMasterKey, KeptKey, type KeyWish } from '../certificates/master-keys.ts'
+import type { Entry } from '../../broker/metadata/store.ts'
+import { changeMasterKey, KeptKey, lostText, type KeyWish } from '../certificates/master-keys.ts'
+import { dataKeysIn } from '../cluster/topic-keys.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
 import type { DueFile } from './certificates-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { presentCluster, writing, type LocalCluster } from './local-cluster.ts'
 import { readMetadata, readUsersFile } from './users-local.ts'
 
-/** Returns the keys that topics in users.yaml name and that are missing. Changes nothing. */
+/** Returns the keys that topics in users.yaml name and that are missing, except lost ones. Changes nothing. */
 export async function dueMasterKeys(cluster: LocalCluster): Promise<DueFile[]> {
   const missing = KeptKey.allIn(cluster.folder, await readUsersFile(cluster)).filter(({ isNew }) => isNew)
-  return missing.map((key) => ({ path: key.file, write: () => put(cluster, key) }))
+  const keys = await Promise.all(missing.map((key) => completed(cluster, key)))
+  return keys.flatMap((key) => (key === undefined ? [] : { path: key.file, write: () => put(cluster, key) }))
 }
 
 /** Returns the key as it is afterwards. Throws ProvisionError. */
 export function changeKeyHere(folder: string, name: string, wish: KeyWish): Promise<KeptKey> {
   return withFolderLock(folder, async () => {
     const cluster = await presentCluster(folder)
-    return changeMasterKey(KeptKey.in(cluster.folder, name), wish, {
-      put: (key) => writing(cluster, () => put(cluster, key)),
-      tree: async () => (await readMetadata(cluster, (metadata) => metadata.settings())) ?? [],
+    const kept = KeptKey.in(cluster.folder, name)
+    const key = await completed(cluster, kept)
+    if (key === undefined) throw new ProvisionError(lostText(kept))
+    return changeMasterKey(key, wish, {
+      put: (next) => writing(cluster, () => put(cluster, next)),
+      tree: () => treeOf(cluster),
     })
   })
+}
+
+/** Adds retired versions that data keys need. Returns undefined if the key is lost. */
+function completed(cluster: LocalCluster, key: KeptKey): Promise<KeptKey | undefined> {
+  return key.with({ inUse: [], left: [] }, async () => dataKeysIn(await treeOf(cluster)))
+}
+
+async function treeOf(cluster: LocalCluster): Promise<readonly Entry[]> {
+  return (await readMetadata(cluster, (metadata) => metadata.settings())) ?? []
 }
 
 async function put(cluster: LocalCluster, key: KeptKey): Promise<void> {

@@ -1,5 +1,7 @@
 /** Shows the state of the local cluster. Changes nothing and needs no lock. */
 import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
+import { cureOf, lackText, type KeyLack } from '../cluster/topic-keys.ts'
+import type { SecurityMode } from '../cluster-file/security.ts'
 import type { ClusterState } from '../on-host/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
 import { runningBroker } from './broker-process.ts'
@@ -7,6 +9,7 @@ import { brokersOfNodes } from './broker-settings.ts'
 import { stateOf } from './health.ts'
 import { CLUSTER_NAME, readLocalCluster } from './local-cluster.ts'
 import { lackOfRoom } from './room-for-records.ts'
+import { securityHere } from './security-local.ts'
 
 /** serving: the process runs and the cluster lists the broker. running: only the process runs. */
 export type BrokerRunState = 'serving' | 'running' | 'stopped'
@@ -36,9 +39,16 @@ export interface LocalNodeStatus {
 export interface LocalStatus {
   readonly cluster: string
   readonly folder: string
-  /** True if all brokers serve and have room for records, and all partitions have a leader and all their replicas in sync. */
+  /**
+   * True if all brokers serve and have room for records and their master keys, and all partitions have a leader and all their
+   * replicas in sync. A secure cluster must also require security.
+   */
   readonly healthy: boolean
+  /** True only if clients need TLS and a login. */
   readonly secure: boolean
+  /** `optional` if somebody has opened a listener of a secure cluster. */
+  readonly security: SecurityMode
+  readonly missingKeys: readonly KeyLack[]
   readonly clusterId: string | null
   readonly bootstrap: readonly string[]
   /** The bootstrap servers for containers and other machines. Empty if no broker listens for them. */
@@ -87,6 +97,10 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     nodeStatus(first, processes[index]!.configured, listed.get(first.id)?.map(({ id }) => id) ?? []),
   )
   problem ??= (await lackOfRoom(cluster, running)) ?? null
+  const { mode, missingKeys } = await securityHere(cluster).catch((error: Error) => {
+    problem ??= `${cluster.metadataFile} cannot be read: ${error.message}`
+    return { mode: cluster.security ? 'required' : 'none', missingKeys: [] } as const
+  })
   const underReplicated = state?.underReplicated ?? []
   const offline = state?.offline ?? []
   return {
@@ -95,8 +109,11 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     healthy:
       problem === null &&
       nodes.every((node) => node.brokers.every(isServing)) &&
-      underReplicated.length + offline.length === 0,
-    secure: cluster.security !== undefined,
+      mode !== 'optional' &&
+      underReplicated.length + offline.length + missingKeys.length === 0,
+    secure: mode === 'required',
+    security: mode,
+    missingKeys,
     clusterId: state?.clusterId ?? null,
     bootstrap: cluster.bootstrap,
     bootstrapForOthers: cluster.bootstrapForOthers,
@@ -125,6 +142,11 @@ function isServing({ state }: LocalNodeStatus['brokers'][number]): boolean {
   return state === 'serving'
 }
 
+const OPENED =
+  'critical: clients get in without TLS and without a login, because security.optional.listeners is set. To end that, run as an ' +
+  "administrator: kafka-configs --alter --entity-type brokers --entity-default --add-config 'security.optional.listeners=[]'. " +
+  'For a value of one broker, use --entity-name ID'
+
 /** Formats the status as a table, with the problems below it. */
 export function formatLocalStatus(status: LocalStatus): string {
   const all = status.nodes.flatMap(({ brokers }) => brokers)
@@ -152,6 +174,8 @@ export function formatLocalStatus(status: LocalStatus): string {
   }
   if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
   const findings = [
+    ...(status.security === 'optional' ? [OPENED] : []),
+    ...status.missingKeys.map((lack) => `critical: ${lackText(lack)}. To fix it: ${cureOf(lack)}`),
     ...status.nodes.flatMap(({ id, brokers }) =>
       brokers
         .filter(({ state }) => state === 'missing' && isServing(brokers[0]!))

@@ -1,5 +1,5 @@
 /** Stops the brokers of the local cluster and keeps the data, or deletes the cluster with its data. */
-import { existsSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { readdir, rm, rmdir } from 'node:fs/promises'
 import path from 'node:path'
 
@@ -70,7 +70,10 @@ export async function destroyLocal(
     if (!(await options.confirm(cluster))) throw new ProvisionError('nothing was touched')
     const stopped = await stopAll(cluster, options.progress)
     const left = await options.progress.step('delete', async (result) => {
-      const foreign = await deleteOwn(cluster)
+      const keepsKeys = hasRecordsElsewhere(cluster)
+      const foreign = await deleteOwn(cluster, keepsKeys)
+      if (keepsKeys && foreign.includes(MASTER_KEYS_FOLDER))
+        options.progress.line(`  ${MASTER_KEYS_FOLDER} stays, because the records behind a link stay`)
       result(
         foreign.length === 0
           ? cluster.folder
@@ -86,7 +89,7 @@ export async function destroyLocal(
  * Deletes the cluster's own files, the marker last, so that an interrupted run can be repeated. Returns the names of all other
  * files.
  */
-async function deleteOwn(cluster: LocalCluster): Promise<string[]> {
+async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<string[]> {
   const brokerFolders = cluster.brokers.map((broker) => cluster.files(broker).folder)
   // In a cluster that was never secure, files with these names are the operator's.
   const wasSecure =
@@ -94,7 +97,8 @@ async function deleteOwn(cluster: LocalCluster): Promise<string[]> {
   const own = [...brokerFolders, ...(wasSecure ? [cluster.usersFile, cluster.certificatesFolder] : [])].map(
     (file) => path.basename(file),
   )
-  if (existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER, '.gitignore'))) own.push(MASTER_KEYS_FOLDER)
+  const hasOwnKeys = existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER, '.gitignore'))
+  if (hasOwnKeys && !keepsKeys) own.push(MASTER_KEYS_FOLDER)
   const metadata = path.basename(cluster.metadataFile)
   const marker = path.basename(cluster.markerFile)
   const isOwn = (name: string): boolean =>
@@ -107,4 +111,12 @@ async function deleteOwn(cluster: LocalCluster): Promise<string[]> {
   const left = entries.filter((name) => !isOwn(name) && name !== marker)
   if (left.length === 0) await rmdir(cluster.folder)
   return left
+}
+
+/** A log directory may be a link to another disk. Only the link is deleted. */
+function hasRecordsElsewhere(cluster: LocalCluster): boolean {
+  const inside = `${realpathSync(cluster.folder)}${path.sep}`
+  return cluster.brokers
+    .map((broker) => cluster.files(broker).logs)
+    .some((logs) => existsSync(logs) && !realpathSync(logs).startsWith(inside))
 }

@@ -10,6 +10,8 @@ export interface RecoveryReport {
   readonly snapshot: { readonly place: string; readonly takenAt: string } | null
   readonly topics: readonly TopicSummary[]
   readonly access: AccessChanges
+  /** The topics whose `encryption.key` differs between the snapshot and the present, in words. */
+  readonly encryption?: readonly string[]
   readonly losses: readonly string[]
   readonly remarks: readonly string[]
 }
@@ -33,6 +35,7 @@ export function reportOf(
   snapshot: { readonly place: string; readonly content: { readonly takenAt: string } } | undefined,
   remarks: readonly string[],
   access: AccessChanges,
+  encryption: readonly string[] = [],
 ): RecoveryReport {
   return {
     cluster,
@@ -40,6 +43,7 @@ export function reportOf(
     snapshot: snapshot === undefined ? null : { place: snapshot.place, takenAt: snapshot.content.takenAt },
     topics: rebuilt.topics.map(summaryOf),
     access,
+    encryption,
     losses: rebuilt.losses,
     remarks: [...remarks, ...rebuilt.remarks],
   }
@@ -58,6 +62,7 @@ export function describeReport({
   snapshot,
   topics,
   access,
+  encryption = [],
   losses,
   remarks,
 }: RecoveryReport): string {
@@ -81,6 +86,7 @@ export function describeReport({
     '',
     ...shortened(formatTable(rows).split('\n')),
     ...(remarks.length === 0 ? [] : ['', ...shortened(remarks)]),
+    ...section('Topic keys:', shortened(encryption)),
     ...section('Not restored, because this cluster requires security:', access.leftOut),
     ...section('Access that ends (--keep-users keeps it):', shortened(access.goesAway)),
     // Never shortened, because the operator agrees to each line.

@@ -16,7 +16,7 @@ export interface Known {
 }
 
 /** A value that cannot be decoded counts as missing. */
-export function knownFrom(snapshot: MetadataSnapshot | undefined): Known {
+export function knownFrom(snapshot: Pick<MetadataSnapshot, 'entries'> | undefined): Known {
   const topics = new Map<string, keys.TopicValue>()
   const topicConfigs = new Map<string, string>()
   const states = new Map<string, Map<number, keys.PartitionState>>()

@@ -34,6 +34,7 @@ import { gather, type Gathered, type Source } from './gather.ts'
 import { brokersOf } from './placement.ts'
 import { rebuild, type Rebuilt } from './rebuild.ts'
 import { restoredAccess } from './restored-access.ts'
+import { keysOfLogs, restoredKeys } from './restored-keys.ts'
 
 export interface QuorumRecoveryOptions extends HostsOptions {
   readonly verb: 'restore' | 'recover-quorum'
@@ -141,13 +142,18 @@ async function look(
   result(
     `${logs.length} logs, ${snapshot === undefined ? 'no snapshot' : `snapshot of ${snapshot.content.takenAt}`}`,
   )
-  const [mode, present] = await Promise.all([securityModeOn(nodes), presentTree(view, rebuilt, gathered)])
+  const [mode, present, ofLogs] = await Promise.all([
+    securityModeOn(nodes),
+    presentTree(view, rebuilt, gathered),
+    keysOfLogs(gathered),
+  ])
   if (keepUsers && present === undefined) {
     throw new ProvisionError(
       'neither the quorum nor a snapshot on the hosts has the present users. Run this again without --keep-users',
     )
   }
-  const { entries, changes } = restoredAccess(rebuilt.entries, {
+  const encrypted = restoredKeys(rebuilt.entries, present, ofLogs)
+  const { entries, changes } = restoredAccess(encrypted.entries, {
     present,
     mode,
     keepUsers,
@@ -155,7 +161,14 @@ async function look(
   })
   const isSecure = mode !== undefined && mode !== 'none'
   const unknown = isSecure && present === undefined ? [USERS_UNKNOWN] : []
-  const report = reportOf(target.inventory.cluster, rebuilt, snapshot, [...unknown, ...remarks], changes)
+  const report = reportOf(
+    target.inventory.cluster,
+    rebuilt,
+    snapshot,
+    [...unknown, ...remarks],
+    changes,
+    encrypted.changes,
+  )
   return { gathered, rebuilt: { ...rebuilt, entries }, report }
 }
 

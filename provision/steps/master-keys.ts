@@ -1,36 +1,137 @@
 /** Installs the master keys of topics. Brokers read them for each use, so a change needs no restart. No report shows a key. */
-import { keyFileIn, MASTER_KEYS_FOLDER, parseKeyFile } from '../../broker/encryption/key-file.ts'
-import { KeptKey, type KeyHolders } from '../certificates/master-keys.ts'
-import { viewFromAny } from '../cluster/cluster-view.ts'
+import { keyFileIn, parseKeyFile, type KeyVersions } from '../../broker/encryption/key-file.ts'
+import type { WrappedKey } from '../../broker/encryption/wrapped-key.ts'
+import { KeptKey, lostText, type KeyHolders } from '../certificates/master-keys.ts'
+import { viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
+import { dataKeysIn, latestOf, versionsIn, wrappedKeyIn } from '../cluster/topic-keys.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
+import { ALL_LOG_FOLDERS } from '../commands/data-disks.ts'
 import { lookAt, parseLook, putFile, readFile } from '../commands/files.ts'
-import { CONFIG_FOLDER, READABLE } from '../commands/host-layout.ts'
+import { READABLE } from '../commands/host-layout.ts'
+import {
+  KEYS_FOLDER,
+  LEFT_KEYS_FOLDER,
+  parseDataKeys,
+  parseMasterKeys,
+  readDataKeys,
+  readMasterKeys,
+} from '../commands/topic-keys.ts'
 import type { Look, Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Host } from '../ssh/host.ts'
-import { accessOf, isThere, lookAtFolder, sha256Of } from './files.ts'
+import { accessOf, isThere, lookAtFolder, lookForNoFile, sha256Of } from './files.ts'
 
-/** Brokers look there without a setting. */
-export const KEYS_FOLDER = `${CONFIG_FOLDER}/${MASTER_KEYS_FOLDER}`
+export { KEYS_FOLDER }
 
-/** Returns the keys that every host must have. Throws ProvisionError if only hosts have one of them. */
+type KeysFile = Pick<ClusterFile, 'path' | 'name' | 'topics'>
+
+/**
+ * Returns the keys that every host must have: those of any host, of this machine, and new ones for other names in cluster.yaml.
+ * Changes nothing. It leaves out a key that is lost, and says so through `tell`: the other topics must not wait for it.
+ */
 export async function wantedMasterKeys(
   nodes: readonly Node[],
-  file: Pick<ClusterFile, 'path' | 'name' | 'topics'>,
+  file: KeysFile,
+  tell: (line: string) => void = () => {},
 ): Promise<readonly KeptKey[]> {
-  const keys = KeptKey.allIn(clusterFolder(file), file)
-  for (const key of keys.filter(({ isNew }) => isNew)) {
-    for (const { host } of nodes)
-      if (await isThere(host, keyFileIn(KEYS_FOLDER, key.name))) throw onlyOnHost(host, key)
+  const { names, merged } = await keysOf(nodes)
+  const folder = clusterFolder(file)
+  const here = KeptKey.allIn(folder, file)
+  const others = names.filter((name) => !here.some((key) => key.name === name))
+  const wanted: KeptKey[] = []
+  for (const key of [...here, ...others.map((name) => KeptKey.in(folder, name))]) {
+    const found = await merged(key)
+    if (found === undefined) tell(`  ${lostText(key)}`)
+    else wanted.push(found)
   }
-  return keys
+  return wanted
+}
+
+/** Returns one key as every host must have it, or a new key. Throws ProvisionError if the key is lost. */
+export async function wantedMasterKey(
+  nodes: readonly Node[],
+  file: KeysFile,
+  name: string,
+): Promise<KeptKey> {
+  const key = KeptKey.in(clusterFolder(file), name)
+  const found = await (await keysOf(nodes)).merged(key)
+  if (found === undefined) throw new ProvisionError(lostText(key))
+  return found
+}
+
+/** Gives the nodes that stay all keys of a node that leaves, because it may have the last copy. */
+export async function handOverMasterKeys(
+  leaving: Node,
+  staying: readonly Node[],
+  file: KeysFile,
+): Promise<void> {
+  const keys = (await wantedMasterKeys([...staying, leaving], file)).filter(({ isNew }) => !isNew)
+  for (const { host } of staying)
+    for (const { carryOut } of await lookAtMasterKeys(host, keys)) await carryOut()
+}
+
+interface KeysOfHosts {
+  readonly names: readonly string[]
+  /** Like `KeptKey.with`. */
+  readonly merged: (key: KeptKey) => Promise<KeptKey | undefined>
+}
+
+async function keysOf(nodes: readonly Node[]): Promise<KeysOfHosts> {
+  const filesIn = (folder: string): Promise<Map<string, Buffer>[]> =>
+    Promise.all(
+      nodes.map(async ({ host }) => parseMasterKeys((await host.run(readMasterKeys(folder))).stdout)),
+    )
+  const [inUse, left] = await Promise.all([filesIn(KEYS_FOLDER), filesIn(LEFT_KEYS_FOLDER)])
+  let dataKeys: Promise<WrappedKey[]> | undefined
+  return {
+    names: [...new Set([...inUse, ...left].flatMap((files) => [...files.keys()]))].toSorted(),
+    merged(key) {
+      const versionsOf = (hosts: readonly Map<string, Buffer>[]): KeyVersions[] =>
+        hosts
+          .map((files) => versionsIn(files.get(key.name) ?? Buffer.alloc(0)))
+          .filter(({ size }) => size > 0)
+      const places = { inUse: versionsOf(inUse), left: versionsOf(left) }
+      return key.with(places, () => (dataKeys ??= dataKeysOf(nodes)))
+    },
+  }
+}
+
+/** Asks the quorum. If it does not run or is new, reads the copies beside the logs. */
+async function dataKeysOf(nodes: readonly Node[]): Promise<WrappedKey[]> {
+  const view = await viewOf(nodes)
+  if (view?.image?.clusterId !== undefined) return dataKeysIn(view.tree!.entries)
+  const outputs = await Promise.all(nodes.map(({ host }) => host.run(readDataKeys(ALL_LOG_FOLDERS))))
+  return latestOf(
+    outputs.flatMap(({ stdout }) => parseDataKeys(stdout)).flatMap(({ text }) => wrappedKeyIn(text)),
+  )
+}
+
+function viewOf(nodes: readonly Node[]): Promise<ClusterView | undefined> {
+  return viewFromAny(
+    nodes,
+    nodes.map(({ inventory }) => inventory),
+  )
 }
 
 export async function lookAtMasterKeys(host: Host, keys: readonly KeptKey[] = [], former?: KeptKey): Look {
   if (keys.length === 0) return []
   const folder = lookAtFolder(host, KEYS_FOLDER, { ...READABLE, mode: '0750' })
-  return (await Promise.all([folder, ...keys.map((key) => lookAtKey(host, key, former ?? key))])).flat()
+  const installed = keys.map((key) => lookAtKey(host, key, former ?? key))
+  const left = keys.map((key) => lookAtLeftKey(host, former ?? key))
+  return (await Promise.all([folder, ...installed, ...left])).flat()
+}
+
+/** The copy that `destroy` has left goes once the key is installed again. Otherwise it would outlive `--retire`. */
+async function lookAtLeftKey(host: Host, key: KeptKey): Look {
+  const name = keyFileIn(LEFT_KEYS_FOLDER, key.name)
+  if (!(await isThere(host, name))) return []
+  // A damaged file is refused, because its versions were not taken over.
+  await versionsOn(host, name)
+  return (await lookForNoFile(host, name)).map((pending) => ({
+    ...pending,
+    carryOut: () => key.save().then(pending.carryOut),
+  }))
 }
 
 /** Throws ProvisionError if the host has a version that `known` lacks, because records may need it. */
@@ -92,10 +193,7 @@ export function hostsAsHolders(
       }
     },
     async tree() {
-      const view = await viewFromAny(
-        nodes,
-        nodes.map(({ inventory }) => inventory),
-      )
+      const view = await viewOf(nodes)
       if (view?.tree !== undefined) return view.tree.entries
       throw new ProvisionError(
         'the quorum, which keeps the data keys, does not answer. See: npm run provision -- status',

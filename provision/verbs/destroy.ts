@@ -20,7 +20,7 @@ export const destroy = verb<DestroyOptions>({
   summary: 'remove the cluster; deletes its data on this machine, but on hosts only with --delete-data',
   description:
     'Stops the cluster and removes it. Asks for the name of the cluster first.\n\n' +
-    'On hosts: removes everything that was installed. The data stays, unless you pass --delete-data.\n' +
+    'On hosts: removes everything that was installed. The data stays with its keys, unless you pass --delete-data.\n' +
     'On this machine: deletes the data as well.',
   options: [
     new Option('--cluster-name <name>', 'name of the cluster to remove, so that scripts are not asked'),

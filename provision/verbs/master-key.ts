@@ -8,10 +8,10 @@ import { clusterNameOption, verb } from './verb.ts'
 
 export const masterKey = verb<KeyWish>({
   name: 'master-key',
-  summary: 'make or rotate a master key for topics with encryption.key',
+  summary: 'make, repair or rotate a master key for topics with encryption.key',
   description:
-    'Makes the master key if it does not exist, and gives it to every broker. A topic uses it with the setting ' +
-    'encryption.key=NAME. No broker restarts.',
+    'Gives the master key to every broker and to this machine, from any place that has it. Makes it if it does not exist ' +
+    'and no record needs it. A topic uses it with the setting encryption.key=NAME. No broker restarts.',
   arguments: [new Argument('<name>', 'the name of the key, such as main').argParser(parseName)],
   options: [
     new Option('--rotate', 'add a new version, with which the brokers wrap all data keys again'),

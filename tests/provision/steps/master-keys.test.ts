@@ -2,12 +2,33 @@
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 
 import { encodeWrappedKey } from '../../../broker/encryption/wrapped-key.ts'
-import { dataKeyKey } from '../../../broker/metadata/keys.ts'
+import {
+  brokerKey,
+  dataKeyKey,
+  decodeBroker,
+  encodeBroker,
+  encodeConfigs,
+  topicConfigKey,
+} from '../../../broker/metadata/keys.ts'
+import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import type { Applied } from '../../../provision/apply/apply.ts'
+import { awaitSafe } from '../../../provision/apply/roll.ts'
 import { changeMasterKey, KeptKey, type KeyWish } from '../../../provision/certificates/master-keys.ts'
 import { clusterFolder } from '../../../provision/cluster-file/inventory.ts'
-import { hostsAsHolders, KEYS_FOLDER, wantedMasterKeys } from '../../../provision/steps/master-keys.ts'
-import { ProvisioningTrial } from '../../support/provisioning-trial.ts'
+import type { Command } from '../../../provision/commands/shell.ts'
+import { LEFT_KEYS_FOLDER, readDataKeys } from '../../../provision/commands/topic-keys.ts'
+import type { QuorumView } from '../../../provision/on-host/quorum-view.ts'
+import type { Output } from '../../../provision/ssh/host.ts'
+import {
+  handOverMasterKeys,
+  hostsAsHolders,
+  KEYS_FOLDER,
+  wantedMasterKey,
+  wantedMasterKeys,
+} from '../../../provision/steps/master-keys.ts'
+import { encodedBroker } from '../../support/fake-brokers.ts'
+import { same } from '../../support/machine-in-memory.ts'
+import { ProvisioningTrial, type Wanted } from '../../support/provisioning-trial.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 
 const newPath = tempFolder()
@@ -17,6 +38,47 @@ const topics = {
   cards: { settings: { 'encryption.key': 'vault:cards' } },
   plain: {},
 }
+
+function dataKey(masterVersion: string): KeyValue {
+  const id = '0123456789abcdef'
+  const value = encodeWrappedKey({
+    id,
+    master: 'main',
+    masterVersion,
+    ciphertext: '',
+    createdMs: 0,
+    wrappedMs: 0,
+  })
+  return [dataKeyKey('orders', 'orders'.padEnd(22, 'A'), id), value]
+}
+
+/** The quorum also has these entries, and the logs these data keys. */
+function withEntries(trial: ProvisioningTrial, added: readonly KeyValue[], besideLogs = ''): void {
+  const completed = (command: Command, output: Output): Output => {
+    if (same(command, readDataKeys([]))) return { ...output, stdout: besideLogs }
+    if (!output.stdout.includes('"/brokers/ids/')) return output
+    const { tree, ...view } = JSON.parse(output.stdout) as QuorumView
+    const entries = [
+      ...tree!.entries.filter((entry) => !added.some(([key]) => key === entry.key)),
+      ...added.map(([key, value]) => ({ key, value, createRevision: 1, modRevision: 1 })),
+    ]
+    return { ...output, stdout: JSON.stringify({ ...view, tree: { ...tree, entries } }) }
+  }
+  trial.wrap = (machine) => ({
+    name: machine.name,
+    run: async (command, options) => completed(command, await machine.run(command, options)),
+    attempt: async (command, options) => completed(command, await machine.attempt(command, options)),
+    hold: () => machine.hold(),
+    close: () => machine.close(),
+  })
+}
+
+function withDataKey(trial: ProvisioningTrial, masterVersion: string): void {
+  const entry = dataKey(masterVersion)
+  withEntries(trial, [entry], `/home/kafka/logs/orders-0/data-keys\t${entry[1]}\n`)
+}
+
+const fileWith = (text: string) => ({ kind: 'file', text, owner: 'root:root', mode: '0600' }) as const
 
 /** A control machine with a cluster.yaml that has these topics. */
 class Control {
@@ -37,27 +99,23 @@ class Control {
     return this.trial.machines.map(({ entries }) => entries.get(ON_HOST)?.text.trim().split('\n') ?? [])
   }
 
-  async apply(): Promise<Applied> {
+  wanted(name: string): Promise<KeptKey> {
+    return wantedMasterKey(this.trial.hosts(), this.file, name)
+  }
+
+  async apply(wanted: Wanted = {}): Promise<Applied> {
     const masterKeys = await wantedMasterKeys(this.trial.hosts(), this.file)
     return this.trial.apply(
       {},
       false,
-      this.trial.hosts().map((host) => ({ ...host, masterKeys })),
+      this.trial.hosts(wanted).map((host) => ({ ...host, masterKeys })),
     )
   }
 
   /** The quorum has one data key, wrapped with `masterVersion`. */
   change(wish: KeyWish, masterVersion = '', afterEach = (): void => {}): Promise<KeptKey> {
-    const id = '0123456789abcdef'
-    const value = encodeWrappedKey({
-      id,
-      master: 'main',
-      masterVersion,
-      ciphertext: '',
-      createdMs: 0,
-      wrappedMs: 0,
-    })
-    const entry = { key: dataKeyKey('orders', 'topic-id', id), value, createRevision: 1, modRevision: 1 }
+    const [key, value] = dataKey(masterVersion)
+    const entry = { key, value, createRevision: 1, modRevision: 1 }
     const holders = hostsAsHolders(this.trial.hosts(), afterEach)
     return changeMasterKey(this.key, wish, { ...holders, tree: () => Promise.resolve([entry]) })
   }
@@ -78,20 +136,125 @@ test('a key that a topic names is made once, reaches every host, and is never sh
   expect(await control.apply()).toMatchObject({ changes: [{ node: 2, what: `wrote ${ON_HOST}` }], deeds: [] })
 })
 
-test('a control machine without the key, or with an earlier state of it, replaces nothing', async () => {
+test('a checkout without the key, or with an earlier state of it, sees no drift and repairs a host', async () => {
   const control = new Control()
   await control.apply()
-  const other = new Control(control.trial)
-  await expect(other.apply()).rejects.toThrow(`sudo cat ${ON_HOST}`)
-  await expect(other.change({})).rejects.toThrow('Records may need it')
-  await expect(other.change({ rotate: true })).rejects.toThrow('does not exist')
-  expect(other.key.isNew).toBe(true)
-  const [earlier] = control.key.rotation()
+  const [fresh, stale] = [new Control(control.trial), new Control(control.trial)]
+  await expect(fresh.change({})).rejects.toThrow('Records may need it')
+  await expect(fresh.change({ rotate: true })).rejects.toThrow('does not exist')
+  await (await stale.wanted('main')).save()
   await control.change({ rotate: true })
   const before = control.onHosts
-  await earlier.save()
-  await expect(control.apply()).rejects.toThrow('Records may need it')
-  expect(control.onHosts).toEqual(before)
+  for (const other of [fresh, stale]) {
+    expect((await other.apply()).changes).toEqual([])
+    control.trial.machine(3).entries.delete(ON_HOST)
+    expect((await other.apply()).changes).toMatchObject([{ node: 3 }])
+    expect([control.onHosts, other.key.text]).toEqual([before, control.key.text])
+  }
+})
+
+test('a host gets the keys of its peers that neither cluster.yaml nor this machine knows, also from a node that leaves', async () => {
+  const { trial, file } = new Control()
+  await trial.apply()
+  const pii = `${KEYS_FOLDER}/pii.key`
+  trial
+    .machine(3)
+    .entries.set(pii, fileWith(`\uFEFF# by hand\r\n${KeptKey.in(newPath('elsewhere'), 'pii').text}`))
+  const [one, two, leaving] = trial.hosts()
+  await handOverMasterKeys(leaving!, [one!, two!], file)
+  const text = KeptKey.in(clusterFolder(file), 'pii').text
+  expect(trial.machines.map(({ entries }) => entries.get(pii)!.text)).toEqual([
+    text,
+    text,
+    expect.stringContaining(text),
+  ])
+})
+
+test('a stale checkout brings a retired version back only if a data key needs it, and never loses it', async () => {
+  const control = new Control()
+  await control.apply()
+  const stale = new Control(control.trial)
+  await (await stale.wanted('main')).save()
+  const [first, [earlier]] = [stale.key.text, [...stale.key.versions.keys()]]
+  const [latest] = (await control.change({ rotate: true })).versions.keys()
+  await control.change({ retire: true }, latest)
+  const retired = control.onHosts
+  control.trial.machine(1).entries.delete(ON_HOST)
+  await stale.apply()
+  expect([control.onHosts, readFileSync(stale.key.retiredFile, 'utf8')]).toEqual([retired, first])
+  withDataKey(control.trial, earlier!)
+  await stale.apply()
+  expect(control.onHosts).toEqual(retired.map((lines) => [...lines, first.trim()]))
+})
+
+test.each(['the quorum', 'the logs'])('no new key gets a name that %s show in use', async (place) => {
+  const control = new Control()
+  if (place === 'the quorum') await control.trial.apply()
+  withDataKey(control.trial, 'lost')
+  const told: string[] = []
+  expect(await wantedMasterKeys(control.trial.hosts(), control.file, (line) => told.push(line))).toEqual([])
+  expect(told).toEqual([expect.stringContaining(`Put your copy at ${control.key.file}`)])
+  await expect(control.wanted('main')).rejects.toThrow('none was made')
+  expect((await control.wanted('other')).isNew).toBe(true)
+})
+
+test('the keys that destroy has left are installed again, and only then removed', async () => {
+  const control = new Control()
+  const { text } = KeptKey.in(newPath('elsewhere'), 'main')
+  const left = `${LEFT_KEYS_FOLDER}/main.key`
+  control.trial.machine(2).entries.set(left, fileWith(text))
+  const { changes } = await control.apply()
+  expect([control.onHosts.flat(), control.key.text]).toEqual([[1, 2, 3].map(() => text.trim()), text])
+  const onTwo = changes.filter(({ node, name }) => node === 2 && name.endsWith('.key'))
+  expect(onTwo.map(({ what }) => what)).toEqual([`wrote ${ON_HOST}`, `removed ${left}`])
+})
+
+describe('a rolling restart', () => {
+  async function withoutKeyOnNode3(): Promise<Control> {
+    const control = new Control()
+    await control.apply()
+    control.trial.fate.topics.set('orders', [[1, 2, 3]])
+    withDataKey(control.trial, [...control.key.versions.keys()][0]!)
+    control.trial.machine(3).entries.delete(ON_HOST)
+    return control
+  }
+
+  test('stops before the first restart if a node lacks a key, unless the run itself installs the key', async () => {
+    const control = await withoutKeyOnNode3()
+    const { trial } = control
+    const { starts } = trial
+    await expect(trial.apply({ releaseId: 'r2' })).rejects.toThrow(
+      /node 3 cannot use the master key main of the topic orders: the file main.key does not exist\nTo fix it: .* master-key main\n/,
+    )
+    expect(trial.starts).toBe(starts)
+    expect((await control.apply({ releaseId: 'r2' })).deeds).toHaveLength(3)
+  })
+
+  test('lets the node stop that lacks the key, and no other', async () => {
+    const { trial } = await withoutKeyOnNode3()
+    const hosts = trial.hosts()
+    await expect(awaitSafe(hosts, hosts[2]!, trial.options(), 'stopped')).resolves.toBeDefined()
+    await expect(awaitSafe(hosts, hosts[0]!, trial.options(), 'stopped')).rejects.toThrow('was not stopped')
+    await expect(awaitSafe(hosts, hosts[0]!, trial.options(true))).resolves.toBeDefined()
+  })
+
+  test('tries new settings of the key service on one node, and ends there if they do not help', async () => {
+    const { trial } = new Control()
+    await trial.apply()
+    trial.fate.topics.set('orders', [[1, 2, 3]])
+    const missingKeys = [{ master: 'vault:cards', reason: 'the token has expired' }]
+    const registration = encodeBroker({ ...decodeBroker(encodedBroker()), missingKeys })
+    withEntries(trial, [
+      [topicConfigKey('orders'), encodeConfigs(new Map([['encryption.key', 'vault:cards']]))],
+      ...[1, 2, 3].map((id) => [brokerKey(id), registration] as const),
+    ])
+    const { starts } = trial
+    await expect(trial.apply({ releaseId: 'r2' })).rejects.toThrow('the token has expired')
+    expect(trial.starts).toBe(starts)
+    const settings = { 'encryption.vault.token.file': '/etc/token' }
+    await expect(trial.apply({ settings })).rejects.toThrow('node 3 was not restarted')
+    expect(trial.starts).toBe(starts + 1)
+  })
 })
 
 test('at each moment of a rotation, every host can unwrap what any host wraps', async () => {
