@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { MissingKey } from '../metadata/image.ts'
 import { SerialQueue } from '../../common/runtime/queue.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
+import { isKeyFile } from './key-file.ts'
 import type { KeyRing, KeyRingOptions } from './key-ring.ts'
 
 /** While a key is missing, checks come this often. So the report ends soon after the cure. */
@@ -59,12 +60,15 @@ export class KeyWatch {
       await call().catch(({ message }: Error) => reasons.set(master, message.slice(0, MAX_REASON_CHARS)))
     }
     const rings = this.#rings()
+    const toWrap = new Set(rings.flatMap(({ setting }) => setting.master ?? []))
     for (const { stored, topicId } of rings) {
-      for (const key of stored.ofEachVersion)
+      for (const key of stored.ofEachVersion) {
+        // A file that unwraps also wraps. A key service has a right for each.
+        if (isKeyFile(key.master)) toWrap.delete(key.master)
         await ask(key.master, key.masterVersion, () => masters.unwrap(key, topicId))
+      }
     }
-    for (const master of new Set(rings.flatMap(({ setting }) => setting.master ?? [])))
-      await ask(master, '', () => masters.versionOf(master))
+    for (const master of toWrap) await ask(master, '', () => masters.versionOf(master))
     if (signal.aborted) return
     this.#topicsWithoutKey = rings.filter(
       ({ setting, stored }) =>
