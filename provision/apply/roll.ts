@@ -15,7 +15,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { ledByNode, missingLines, missingOnNode } from '../cluster/standing.ts'
 import { electPreferred } from '../cluster/broker-admin.ts'
 import { awaitServices, nodesOf, restart, type PlannedHost, type ServiceStart } from '../steps/services.ts'
-import { lacksInTheWay } from './roll-keys.ts'
+import { lacksInTheWay } from '../steps/keys-before-restart.ts'
 
 export interface RollOptions {
   readonly progress: Progress
