@@ -6,6 +6,7 @@
  * (commands/device.ts), its line in /etc/crypttab and its key (steps/encryption.ts), kernel values (commands/kernel.ts),
  * the master keys that `destroy` leaves with the records (commands/topic-keys.ts), and /run/brokerkit*, which a reboot removes.
  */
+import { GUARD_UNIT } from '../applied/old-kits.ts'
 import { AUDIT_FOLDER } from '../commands/audit.ts'
 import { STATE_FOLDER } from '../commands/kernel.ts'
 import { UNIT_FOLDER } from '../commands/units.ts'
@@ -30,7 +31,15 @@ import { PROFILE_FILE, ROTATION_FILE, ROTATION_SERVICE, ROTATION_TIMER } from '.
 
 export const FOOTPRINT = {
   /** In the order in which they are stopped. */
-  units: [AWS_LOGIN_TIMER, BACKUP_TIMER, DEFRAGMENTATION_TIMER, ROTATION_TIMER, BROKER_UNIT, QUORUM_UNIT],
+  units: [
+    AWS_LOGIN_TIMER,
+    BACKUP_TIMER,
+    DEFRAGMENTATION_TIMER,
+    ROTATION_TIMER,
+    BROKER_UNIT,
+    QUORUM_UNIT,
+    GUARD_UNIT,
+  ],
   /** Single files in folders of the system. */
   files: [
     `${UNIT_FOLDER}/${BROKER_UNIT}`,
@@ -42,6 +51,7 @@ export const FOOTPRINT = {
     `${UNIT_FOLDER}/${ROTATION_SERVICE}`,
     `${UNIT_FOLDER}/${ROTATION_TIMER}`,
     ...AWS_LOGIN_FILES,
+    `${UNIT_FOLDER}/${GUARD_UNIT}`,
     ROTATION_FILE,
     PROFILE_FILE,
     NEEDRESTART_FILE,
