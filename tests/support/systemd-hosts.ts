@@ -37,6 +37,8 @@ export class SystemdHost {
   readonly bridge: string
   /** An empty block device of the host's own, if it has one. */
   volume: string | undefined
+  /** More such devices. */
+  readonly furtherVolumes: string[] = []
   readonly #machine: string
   #nspawn: ChildProcess | undefined
   #exited: Promise<void> = Promise.resolve()
@@ -148,6 +150,7 @@ export class SystemdHost {
       `--machine=${this.#machine}`,
       `--network-bridge=${this.bridge}`,
       ...(this.volume === undefined ? [] : [`--bind=${this.volume}`]),
+      ...this.furtherVolumes.map((volume) => `--bind=${volume}`),
     ])
     const child = spawn(shell!, words, { stdio: ['ignore', log, log], detached: true })
     closeSync(log)
@@ -178,6 +181,8 @@ export interface HostsOptions {
   readonly kept?: KeptHosts
   /** The size of each host's volume in MiB, by the host's id. */
   readonly volumes?: ReadonlyMap<number, number>
+  /** How many more volumes of that size each of these hosts gets. */
+  readonly furtherVolumes?: number
 }
 
 export class SystemdHosts {
@@ -216,7 +221,7 @@ export class SystemdHosts {
    */
   static async start(
     image: HostsImage,
-    { count = 3, volumes, kept }: HostsOptions = {},
+    { count = 3, volumes, furtherVolumes = 0, kept }: HostsOptions = {},
   ): Promise<SystemdHosts> {
     const folder = await mkdtemp(path.join(tmpdir(), 'brokerkit-hosts-'))
     const tag = randomBytes(2).toString('hex')
@@ -242,7 +247,12 @@ export class SystemdHosts {
       await Promise.all(hosts.map((host) => prepare(host, image, machines.identityFile, kept)))
       for (const host of hosts) {
         const sizeMiB = volumes?.get(host.id)
-        if (sizeMiB !== undefined) host.volume = (await LoopDevice.attach(host.folder, sizeMiB)).path
+        if (sizeMiB === undefined) continue
+        host.volume = (await LoopDevice.attach(host.folder, sizeMiB)).path
+        while (host.furtherVolumes.length < furtherVolumes) {
+          const own = await mkdtemp(path.join(host.folder, 'volume-'))
+          host.furtherVolumes.push((await LoopDevice.attach(own, sizeMiB)).path)
+        }
       }
       await Promise.all(hosts.map((host) => host.powerOn()))
       return machines

@@ -23,6 +23,7 @@ import { unitTemplates } from '../../../provision/plan/unit-templates.ts'
 import type { Host } from '../../../provision/ssh/host.ts'
 import { lookAtDevice } from '../../../provision/steps/device.ts'
 import { ENCRYPTION_PAGE, encryptionOf, lookForErasure } from '../../../provision/steps/encryption.ts'
+import { lookForLeavingDisks } from '../../../provision/steps/leaving-disks.ts'
 import { lookAtKernel } from '../../../provision/steps/kernel.ts'
 import { RecoveryKeys } from '../../../provision/steps/recovery-keys.ts'
 import { lookAtUser } from '../../../provision/steps/user.ts'
@@ -417,6 +418,34 @@ function onGuest(image: GuestImage): void {
       expect(await diesAfter(2, guest.node, lookForErasure)).toBe(true)
       await destroy(true)
       expect(await encryptionOf(guest.node)).toEqual({ lacks: [] })
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'a second disk gets a volume and a recovery key of its own, keeps its place, and leaves alone',
+    async () => {
+      const second = await guest.run(
+        'truncate -s 48M /root/second; modprobe loop; losetup --find --show /root/second',
+      )
+      const having = (...dataDevices: string[]): Node => ({
+        ...guest.node,
+        inventory: { ...guest.node.inventory, dataDevices },
+      })
+      const both = having(GUEST_DEVICE, second)
+      const open = (): Promise<string> =>
+        guest.run('cut -d " " -f 1 /etc/crypttab | xargs; ls /dev/mapper | xargs')
+      await carryOut(await lookAtUser(guest.node, false))
+      await ensure(both, guest.file)
+      expect(await look(both)).toEqual({ pending: [], remarks: [] })
+      expect(await open()).toBe('brokerkit_logs brokerkit_logs2\nbrokerkit_logs brokerkit_logs2 control')
+      await expect(look(having(second, GUEST_DEVICE))).rejects.toThrow(`${second} is disk 2`)
+      await carryOut(await lookForLeavingDisks(guest.node))
+      expect(await open()).toBe('brokerkit_logs\nbrokerkit_logs control')
+      expect(await ensure(both, guest.file)).toHaveLength(4)
+      await guest.run(`umount ${LOG_FOLDER} ${LOG_FOLDER}2`)
+      expect(await carryOut(await lookForErasure(both))).toContain(`erased ${second}`)
+      expect(await open()).toBe('control')
     },
     TIMEOUT_MS,
   )
