@@ -550,3 +550,15 @@ test('a broker reports a master key that it cannot use, also as a follower with 
   )
   expect(count()).toBe('0')
 })
+
+test('settings that cannot be read do not end the encryption', async () => {
+  await create('garbled', 'main')
+  await client.write('garbled', 0, ['a'])
+  await cluster.stop()
+  const { tree, revision } = cluster.quorum.backup()
+  const key = topicConfigKey('garbled')
+  cluster.restoreStopped({ revision, tree: new Map(tree).set(key, { ...tree.get(key)!, value: '{"con' }) })
+  await cluster.start(...ALL)
+  await client.write('garbled', 0, [PLANTED])
+  expect(filesWith(PLANTED)).toEqual([])
+})
