@@ -39,6 +39,8 @@ test('the footprint names every path that apply writes, so that destroy finds it
     NEEDRESTART_FILE,
     sudoersFile(USER),
     ...AWS_LOGIN_FILES,
+    // A run installs it with its record (recorded-run.test.ts).
+    '/etc/systemd/system/kit-guard.service',
   ]
   const { entries } = (await provisioned()).machine(1)
   expect([...entries.keys()].filter((name) => !isNamed(name))).toEqual([])
