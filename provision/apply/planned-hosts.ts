@@ -67,7 +67,7 @@ export async function plannedHosts(
   const { progress } = options
   const security = await wantedSecurity(nodes, file, verb === 'secure')
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
-  const masterKeys = await wantedMasterKeys(nodes, file)
+  const masterKeys = await wantedMasterKeys(nodes, file, (line) => progress.line(line))
   const { architectures, processes, isChosen, automatic } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
   )

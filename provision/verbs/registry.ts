@@ -10,6 +10,7 @@ import { init } from './init.ts'
 import { logs } from './logs.ts'
 import { masterKey } from './master-key.ts'
 import { plan } from './plan.ts'
+import { rebalance } from './rebalance.ts'
 import { recoverMeta } from './recover-meta.ts'
 import { recoverQuorum } from './recover-quorum.ts'
 import { removeNode } from './remove-node.ts'
@@ -49,6 +50,7 @@ export const VERBS: readonly Verb[] = [
   secrets,
   set,
   setBrokers,
+  rebalance,
   status,
   doctor,
   history,

@@ -34,7 +34,7 @@ export const HEAVY = [
   'promises/{offer,stored-local-cluster}',
   'provision/apply/{recorded-run,rotation}',
   'provision/local/{lifecycle,set-brokers-local,several-brokers-status}',
-  'provision/membership/{add-node,remove-node,set-address,set-brokers}',
+  'provision/membership/{add-node,rebalance/rebalance,remove-node,set-address,set-brokers}',
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/users,watch/client-problems}',
   'simulation/{planted-bugs,simulation,transactions/crash-matrix}',
   'stacks/{main,operations}',
