@@ -14,7 +14,7 @@ export const plan = verb<{ readonly verify?: true; readonly without?: readonly n
   description:
     'Shows what apply would change: on hosts, as a diff of files, units, settings and releases. Changes nothing. ' +
     'Marks each change that deletes records, weakens security or goes back to an older release.\n\n' +
-    'Exit code: 0 if there is nothing to change, 2 if there is something, 1 if it could not find out.',
+    'Exit code: 0 if there is nothing to change, 2 if there is something, 1 if it could not find out, or if this checkout is behind the cluster.',
   options: [
     hostsOnly(
       new Option('--verify', 'read every file of the installed releases, even files that look unchanged'),
@@ -29,10 +29,15 @@ export const plan = verb<{ readonly verify?: true; readonly without?: readonly n
     ]
     const found = await planHosts(target, { ...options, verify })
     const differs = found.differences.length + found.services.length > 0
+    const isOutdated = found.undone !== undefined && found.undone.length > 0
     return {
-      exitCode: differs ? EXIT_CODES.changes : EXIT_CODES.done,
+      exitCode: isOutdated ? EXIT_CODES.failed : differs ? EXIT_CODES.changes : EXIT_CODES.done,
       text: formatPlan(found, process.stdout, path.basename(target.clusterFile?.path ?? 'cluster.yaml')),
-      json: { ok: true, ...found },
+      json: {
+        ok: !isOutdated,
+        ...(isOutdated && { error: 'this checkout would undo changes that it has never seen' }),
+        ...found,
+      },
     }
   },
   async local(place, options) {
