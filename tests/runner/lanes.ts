@@ -33,7 +33,7 @@ export const HEAVY = [
   'fuzz/*',
   'promises/{offer,stored-local-cluster}',
   'provision/apply/{recorded-run,rotation}',
-  'provision/local/{lifecycle,set-brokers-local,several-brokers-status}',
+  'provision/local/{lifecycle,set-brokers-local,several-brokers-status,topic-keys}',
   'provision/membership/{add-node,rebalance/rebalance,remove-node,set-address,set-brokers}',
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/users,watch/client-problems}',
   'simulation/{planted-bugs,simulation,transactions/crash-matrix}',
