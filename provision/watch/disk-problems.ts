@@ -13,6 +13,7 @@ import { brokersOn } from './node-brokers.ts'
 const NO_SPACE_BYTES = 16 * 2 ** 20
 const FULL_PERCENT = 85
 const NEARLY_FULL_PERCENT = 95
+const EMPTIER_PERCENT = 20
 const INODES_PERCENT = 90
 const FORECAST_WARNING_DAYS = 14
 const FORECAST_CRITICAL_DAYS = 2
@@ -64,9 +65,20 @@ function spaceProblems(node: SeenNode, facts: ClusterFacts, folder?: string): Pr
   return [
     ...(isShort || logs.freeBytes < Math.max(reserveBytes, NO_SPACE_BYTES)
       ? [shortProblem(node, facts, folder)]
-      : [...fillingProblem(node, where), ...usedProblem(node, where, usedPercent(logs), 'warning')]),
+      : [...fillingProblem(node, where), ...usedProblem(node, where, usedPercent(logs), 'warning')].map(
+          (problem) => ({ ...problem, ...rebalancing(node, facts) }),
+        )),
     ...(inodes >= INODES_PERCENT ? [{ kind: 'inodes-nearly-used', node, text } as const] : []),
   ]
+}
+
+/** Advises `rebalance` if replicas can go to a disk that is clearly emptier. Of three nodes, each usually has all partitions. */
+function rebalancing({ host }: SeenNode, { nodes }: ClusterFacts): Pick<Problem, 'command'> {
+  const others = nodes.length > 3 ? nodes.flatMap((other) => other.host?.vitals.logs ?? []) : []
+  const own = host.disks?.filter(({ flaw }) => flaw === undefined) ?? []
+  const least = Math.min(...[...own, ...others].map((disk) => usedPercent(disk)))
+  if (usedPercent(host.vitals.logs) - least < EMPTIER_PERCENT) return {}
+  return { command: `another disk is only ${least} % full: npm run provision -- rebalance --preview` }
 }
 
 /** Other nodes take over the leadership of this node's partitions where they can. */

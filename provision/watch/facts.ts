@@ -3,6 +3,7 @@
  * them is a pure function.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import type { AppliedRecord } from '../applied/record.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { FoundBackups } from '../commands/backups.ts'
 import type { UnitState } from '../commands/units.ts'
@@ -83,6 +84,8 @@ export interface HostFacts {
   /** The last lines of each service's output, and of systemd's messages about it. */
   readonly lastWords: readonly LogLine[]
   readonly security: SecurityFacts
+  /** The host's copy of the record of what was applied. Undefined if it cannot be read. */
+  readonly record?: AppliedRecord | undefined
   readonly access?: FileAccess
   /** The first files of the release in use that are changed or missing. They are looked for only if a service is down. */
   readonly altered?: readonly string[]

@@ -6,6 +6,7 @@ import { loadConfig, TopicConfig, type Config } from '../../broker/config/config
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk-reserve.ts'
+import { recordsOn } from '../applied/record.ts'
 import { viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
 import { keyFilesOn } from '../cluster/topic-keys.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
@@ -147,6 +148,7 @@ function hostFacts(id: number, { use, ...look }: HostLook, image: MetadataImage 
 
 async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<HostLook> {
   const { host } = node
+  const records = recordsOn([node]).catch(() => [])
   const keyFiles = keyFilesOn(node).catch(() => undefined)
   const [units, certificates, vitals, clock, loss, meta, file, use, security, upkeep, ...lastWords] =
     await Promise.all([
@@ -178,6 +180,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     clock,
     memberLoss: loss,
     keyFiles: await keyFiles,
+    record: (await records)[0],
     logCluster: /^cluster\.id=(\S+)/m.exec(meta.stdout)?.[1],
     use,
     security,

@@ -1,5 +1,6 @@
 /** Formats a status for a screen of 80 columns. */
 import type { HostsStatus, NodeStatus } from './status.ts'
+import { runText } from '../applied/record.ts'
 import { formatUnsecuredClients } from '../cluster/unsecured-clients.ts'
 import { formatTable } from '../operator/table.ts'
 import { backupText } from './backup-problems.ts'
@@ -30,6 +31,7 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
     '',
     formatTable(summary(status)),
     ...checkedLines(status),
+    ...(status.lastRun === null ? [] : [line('last change', runText(status.lastRun))]),
     ...migrationLines(status, nowMs),
     ...problemLines(status),
   ].join('\n')
@@ -150,13 +152,16 @@ export function checkedLines({
   clientPorts,
   backups,
 }: Pick<HostsStatus, 'clientPorts' | 'backups'>): string[] {
-  const line = (name: string, text: string): string => hanging(name.padEnd(NAME_WIDTH), text, WIDTH)
   return [
     ...(clientPorts === null || clientPorts.length === 0
       ? []
       : [line('clients', clientPortsText(clientPorts))]),
     ...(backups === null ? [] : [line('backup', backupText(backups))]),
   ]
+}
+
+function line(name: string, text: string): string {
+  return hanging(name.padEnd(NAME_WIDTH), text, WIDTH)
 }
 
 function migrationLines(

@@ -3,6 +3,7 @@
  * add fields. Never remove one or change its meaning.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import { newest, type AppliedRun } from '../applied/record.ts'
 import { mergeClients } from '../cluster/unsecured-clients.ts'
 import { quorumLeader } from '../cluster/cluster-view.ts'
 import { usedPercent, type DiskSpace } from '../commands/vitals.ts'
@@ -36,6 +37,8 @@ export interface HostsStatus extends PartitionCounts {
   readonly nodes: readonly NodeStatus[]
   /** Null if the quorum does not answer. */
   readonly clientPorts: readonly ClientPortStatus[] | null
+  /** What was applied last. Null if no host has a record of that. */
+  readonly lastRun: AppliedRun | null
   /** Null if no host can be reached. */
   readonly backups: BackupStatus | null
   /** The number of changes that `apply` would make. Null if this was not checked. */
@@ -160,6 +163,7 @@ export function statusFrom(
   const { cluster, view, nodes } = facts
   const findings = diagnose({ ...facts, drift }).filter(({ kind }) => !OF_DOCTOR.has(kind))
   const image = view?.image
+  const records = nodes.flatMap(({ host }) => host?.record ?? [])
   return {
     cluster,
     healthy: isHealthy(findings),
@@ -171,6 +175,7 @@ export function statusFrom(
     security: securityStatus(facts),
     nodes: nodes.map((node) => nodeStatus(node, facts)),
     ...checkedIn(facts),
+    lastRun: newest(records, cluster).runs.at(-1) ?? null,
     ...countPartitions(image, facts),
     drift,
     problems: findings.map(({ problem }) => problem),

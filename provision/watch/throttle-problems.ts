@@ -3,6 +3,7 @@ import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import { BROKER_UNIT, PORTS, USER } from '../commands/host-layout.ts'
 import { quote } from '../commands/shell.ts'
+import { isRebalanceThrottle } from '../membership/throttle.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
 import type { Problem } from './known-problems.ts'
@@ -17,6 +18,11 @@ export function throttleProblems(
 ): Problem[] {
   const all = [...topics.values()]
   if (all.some(({ partitions }) => partitions.some((partition) => isReassigned(partition)))) return []
+  if (isRebalanceThrottle({ brokerConfigs })) {
+    const text = 'the throttle of rebalance is set, but no replica is moving to another broker'
+    const cause = 'rebalance is running, or was interrupted.'
+    return [{ kind: 'throttle-left', text, cause, command: 'npm run provision -- rebalance' }]
+  }
   const throttled = all.filter(({ configs }) =>
     SIDES.some((side) => (configs.get(`${side}.replication.throttled.replicas`) ?? '') !== ''),
   )

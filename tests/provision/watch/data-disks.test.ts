@@ -53,3 +53,9 @@ test('status has a row for each disk of a node that has several', () => {
   expect(text).toContain('all is well')
   expect(text).toMatch(/^\s*2 +\/home\/kafka\/logs2 +20 % +80\.0 GiB +1$/m)
 })
+
+test('a full disk beside an emptier one gets the advice to rebalance', () => {
+  expect(diagnose(withSecond({ usedBytes: 90 * GIB, freeBytes: 10 * GIB }))).toMatchObject([
+    { command: 'another disk is only 20 % full: npm run provision -- rebalance --preview' },
+  ])
+})

@@ -120,6 +120,10 @@ const THROTTLED = {
   '/config/brokers/2': encodeConfigs(new Map([['follower.replication.throttled.rate', '1024']])),
   '/config/topics/orders': encodeConfigs(new Map([['follower.replication.throttled.replicas', '*']])),
 }
+const REBALANCING = new Map([
+  ['follower.replication.throttled.rate', '1024'],
+  ['replica.alter.log.dirs.io.max.bytes.per.second', '1024'],
+])
 const throttled = (isr: readonly number[]): ClusterFacts =>
   facts(undefined, { view: viewOf({ partitions: [{ leader: 1, isr }], entries: THROTTLED }) })
 
@@ -259,6 +263,13 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
         'name 2 --delete-config follower.replication.throttled.rate',
       ) as string,
     },
+  ],
+  [
+    'throttle-left',
+    facts(undefined, {
+      view: viewOf({ entries: { '/config/brokers/<default>': encodeConfigs(REBALANCING) } }),
+    }),
+    { severity: 'notice', command: 'npm run provision -- rebalance' },
   ],
   ['throttle-left', throttled([1, 3]), { severity: 'warning' }],
   [

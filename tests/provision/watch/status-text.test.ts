@@ -1,3 +1,4 @@
+import { NO_RECORD } from '../../../provision/applied/record.ts'
 import { statusFrom } from '../../../provision/watch/status.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
 import { formatFindings } from '../../../provision/watch/doctor-text.ts'
@@ -120,4 +121,12 @@ test('during a migration, status lists unsecured clients, and advises --require 
   )
   expect(textWith([], [], [])).toMatch(/: none\n.* secure --require$/)
   expect(textWith([], undefined, [])).toMatch(/: none\nThe clients of node 2 are not known\.$/)
+})
+
+test('status says what was applied last', () => {
+  const run = { number: 7, when: '2026-11-21T08:14:00Z', who: 'ann', verb: 'set', changes: [], releases: [] }
+  const record = { ...NO_RECORD, cluster: 'trial', runs: [{ ...run, outcome: 'done' } as const] }
+  const status = statusFrom(facts(host({ record })), BOOTSTRAP, null)
+  expect(status.lastRun).toMatchObject(run)
+  expect(formatStatus(status)).toContain('\nlast change run 7: set by ann at 2026-11-21 08:14 UTC')
 })
