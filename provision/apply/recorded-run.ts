@@ -33,7 +33,7 @@ import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { usedBy } from '../steps/kept-host.ts'
 import type { ReleasedHost } from '../steps/services.ts'
-import { ROOT, type HostsOptions } from './planned-hosts.ts'
+import { plannedHosts, ROOT, type HostsOptions } from './planned-hosts.ts'
 import type { RollOptions } from './roll.ts'
 import { rollOptions, type ChangingOptions } from './with-hosts.ts'
 
@@ -171,6 +171,19 @@ export class RecordedRun {
     const { back, undone } = await this.lookAtReleases(hosts)
     this.refuse(undone)
     return back
+  }
+
+  /** Like `plannedHosts`, but refuses a checkout whose cluster.yaml or release is behind the cluster. */
+  async plannedHosts(nodes: readonly Node[], target: HostsTarget): Promise<readonly ReleasedHost[]> {
+    await this.refuseStaleFile()
+    const hosts = await plannedHosts(
+      nodes,
+      target,
+      this.#options,
+      this.#verb === 'upgrade' ? 'upgrade' : undefined,
+    )
+    await this.refuseStaleRelease(hosts)
+    return hosts
   }
 
   /** The run applies these keys as cluster.yaml has them, besides its own edits. */

@@ -15,7 +15,7 @@ import type { ClusterLook, PlannedChange } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
 import { CONFIG_FILES } from '../commands/host-layout.ts'
-import { plannedHosts, settingsWithoutTrust } from './planned-hosts.ts'
+import { settingsWithoutTrust } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { propertiesOf } from '../plan/plan.ts'
 import { below, whileRecorded } from './recorded-run.ts'
@@ -40,9 +40,7 @@ export interface UpgradeResult {
 export function upgradeHosts(target: HostsTarget, options: ChangingOptions): Promise<UpgradeResult> {
   return withHosts(target, options, (nodes) =>
     whileRecorded(nodes, target, options, 'upgrade', async (run, roll) => {
-      await run.refuseStaleFile()
-      const hosts = await plannedHosts(nodes, target, options, 'upgrade')
-      await run.refuseStaleRelease(hosts)
+      const hosts = await run.plannedHosts(nodes, target)
       const look = await lookAtAll(hosts, settingsOf(target), roll)
       if (look.view !== undefined && look.changes.some(isOfRelease))
         await backUpBefore(nodes, options.progress)
