@@ -38,9 +38,11 @@ export interface RestartStage {
 export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): Stage[] {
   const { changes, services, view, withheld } = look
   const turns = hostsInTurn(hosts, services)
+  // No service can start before its damaged release is repaired (`restarts`).
   const startsAtOnce = ({ host, pending }: PlannedChange): boolean =>
     services.some(
-      ({ node, unit, atOnce }) => atOnce && node === host.inventory.id && unit === pending.withRestart,
+      ({ node, unit, atOnce }) =>
+        atOnce && node === host.inventory.id && (unit === pending.withRestart || pending.restarts === true),
     )
   const waits = (change: PlannedChange): boolean =>
     change.pending.withRestart !== undefined && turns.includes(change.host) && !startsAtOnce(change)

@@ -34,3 +34,18 @@ test("a change that needs a restart is made in its host's turn, and the controll
     [...others, controller].map((id) => `restart ${id}: units, ${BROKER_UNIT}`),
   )
 })
+
+test('a damaged release is repaired before the broker that it has stopped is started', async () => {
+  const look = await (await provisioned()).look({ memoryMiB: 1024 })
+  const { host, pending } = look.changes[0]!
+  const service = { node: host.inventory.id, what: 'restart', because: 'its release was altered' } as const
+  const stages = scheduleOf([host], {
+    ...look,
+    changes: [{ host, step: 'release', pending: { ...pending, withRestart: 'any', restarts: true } }],
+    services: [
+      { ...service, unit: QUORUM_UNIT, atOnce: false },
+      { ...service, unit: BROKER_UNIT, atOnce: true },
+    ],
+  })
+  expect(stages[0]).toMatchObject({ what: 'change', step: 'release' })
+})
