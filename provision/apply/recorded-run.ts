@@ -78,7 +78,7 @@ export function below(...keys: readonly string[]): Keys {
 const ALL: Keys = () => true
 
 interface Start {
-  readonly copies: readonly AppliedRecord[]
+  readonly copies: ReadonlyMap<Node, AppliedRecord>
   readonly checkout: Checkout
   readonly releases: readonly string[]
   /** What cluster.yaml had on disk. Undefined if there is no such file. */
@@ -88,7 +88,7 @@ interface Start {
 export class RecordedRun {
   /** As it was before this run. */
   readonly record: AppliedRecord
-  readonly #nodes: readonly Node[]
+  #nodes: readonly Node[]
   readonly #file: ClusterFile
   readonly #options: HostsOptions
   readonly #verb: string
@@ -106,7 +106,10 @@ export class RecordedRun {
     verb: string,
     start: Start,
   ) {
-    this.record = { ...newest(start.copies, file.name, options.clusterName), cluster: file.name }
+    this.record = {
+      ...newest([...start.copies.values()], file.name, options.clusterName),
+      cluster: file.name,
+    }
     this.#nodes = nodes
     this.#file = file
     this.#options = options
@@ -122,12 +125,13 @@ export class RecordedRun {
     verb: string,
   ): Promise<RecordedRun> {
     const file = settingsOf(target)
-    const [copies, checkout, releases, onDisk] = await Promise.all([
+    const [records, checkout, releases, onDisk] = await Promise.all([
       recordsOn(nodes),
       Checkout.of(file),
       releasesOn(nodes),
       valuesOnDisk(file),
     ])
+    const copies = new Map(nodes.map((node, index) => [node, records[index]!]))
     return new RecordedRun(nodes, file, options, verb, { copies, checkout, releases, onDisk })
   }
 
@@ -196,6 +200,11 @@ export class RecordedRun {
     this.#removed = [{ key, after: null }]
   }
 
+  /** The node leaves the cluster, so it gets neither the record nor the guard. */
+  leaveOut(id: number): void {
+    this.#nodes = this.#nodes.filter(({ inventory }) => inventory.id !== id)
+  }
+
   /** Adds the run to the record of each host. A run that has changed nothing only repairs copies that are behind. */
   async write(outcome: AppliedRun['outcome']): Promise<void> {
     if (outcome === 'failed' && !this.#hasBegun) this.#applies = undefined
@@ -221,8 +230,8 @@ export class RecordedRun {
     if (isNews) await checkout.remember([run], 'file', 'release')
     const setGuard = isDone && (await this.#isBackWithOldKits(releases)) ? liftGuard : guard
     const written = await Promise.allSettled(
-      this.#nodes.map(async (node, index) => {
-        if (!isDeepStrictEqual(record, copies[index])) await putRecord(node, record)
+      this.#nodes.map(async (node) => {
+        if (!isDeepStrictEqual(record, copies.get(node))) await putRecord(node, record)
         await setGuard(node)
       }),
     )
