@@ -12,13 +12,13 @@ export function lookForReadable(file: string, user: string): Command {
   )
 }
 
-/** Runs a oneshot service to its end. If that fails, prints its last messages and exits with 1. */
+/** Runs a oneshot service. If it fails, prints its last words and systemd's three lines after them, and exits with 1. */
 export function runOnce(unit: string): Command {
   return asRoot(
     script(
       `systemctl start "$1" 2>/dev/null && exit 0
 journalctl --sync 2>/dev/null || true
-journalctl --unit="$1" --lines=3 --no-pager --output=cat --quiet
+journalctl --unit="$1" --lines=5 --no-pager --output=cat --quiet
 exit 1`,
       unit,
     ),
