@@ -469,6 +469,8 @@ test('running brokers keep the setting through a restore, also before the first 
     ALL.map((id) => cluster.address(id)),
   )
   cluster.quorum.restore(backup)
+  await client.write('unused', 0, [PLANTED])
+  expect(filesWith(PLANTED)).toEqual([])
   await waitUntil(() => settingOf('unused') === 'main', 'the setting is back')
 })
 
