@@ -39,6 +39,9 @@ disk, which its brokers share.
 - \`kafka_storage_offline_directories > 0\`: a disk failed.
 - \`kafka_storage_topics_without_key > 0\`: a master key is missing, or its key service refuses. Do not
   restart brokers.
+- \`time() - brokerkit_backup_newest_timestamp_seconds > 3 * 3600\` or \`brokerkit_backup_failed > 0\`: a node's
+  hourly backups of the metadata fail. These two come from a
+  [file for node_exporter](runbooks/backups.md#is-it-backed-up), not from the broker.
 - \`kafka_metadata_quorum_silent_seconds > 5\`: the broker cannot reach etcd. Clients can still write and read
   records, but no metadata can change.
 - \`kafka_metadata_quorum_full > 0\`: etcd is out of space. Clients can still write and read records, but no

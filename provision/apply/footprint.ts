@@ -23,7 +23,7 @@ import {
 } from '../commands/host-layout.ts'
 import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
 import { DEFRAGMENTATION_SERVICE, DEFRAGMENTATION_TIMER } from '../steps/defragmentation.ts'
-import { DROP_IN_FOLDER } from '../steps/drop-in.ts'
+import { DROP_IN_FOLDER, FAILED_UNIT_FILE } from '../steps/drop-in.ts'
 import { KERNEL_FILES } from '../steps/kernel.ts'
 import { AWS_LOGIN_FILES, AWS_LOGIN_FOLDER, AWS_LOGIN_TIMER } from '../steps/key-services.ts'
 import { NEEDRESTART_FILE } from '../steps/needrestart.ts'
@@ -52,6 +52,7 @@ export const FOOTPRINT = {
     `${UNIT_FOLDER}/${ROTATION_TIMER}`,
     ...AWS_LOGIN_FILES,
     `${UNIT_FOLDER}/${GUARD_UNIT}`,
+    FAILED_UNIT_FILE,
     ROTATION_FILE,
     PROFILE_FILE,
     NEEDRESTART_FILE,
