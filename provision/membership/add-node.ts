@@ -11,15 +11,15 @@ import { audited } from '../hosts/audit.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { isRunning } from '../commands/units.ts'
-import { nodesMeant, settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { nodesMeant, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { BROKER_UNIT, QUORUM_FOLDER } from '../commands/host-layout.ts'
-import { plannedHosts } from '../apply/planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { refuseLastCopies, type RollOptions } from '../apply/roll.ts'
 import { hasMemberData, restart, type PlannedHost, type ReleasedHost } from '../steps/services.ts'
 import { refuseUntrusted } from '../steps/certificates.ts'
 import { unitState } from '../steps/units.ts'
-import { rollOptions, withHosts } from '../apply/with-hosts.ts'
+import { below, whileRecorded } from '../apply/recorded-run.ts'
+import { withHosts } from '../apply/with-hosts.ts'
 import { movesOnto } from './assignment.ts'
 import { joinQuorum, prepareNode } from './join-quorum.ts'
 import { moveReplicas, type Moved, type MovingOptions } from './move-replicas.ts'
@@ -46,11 +46,12 @@ export async function addNode(target: HostsTarget, options: MovingOptions, id: n
   refuseWithoutMachine(target, id)
   nodesMeant(target, id)
   return withHosts(target, options, (nodes) =>
-    whileLocked(nodes, 'add-node', async (assertLocked) => {
+    whileRecorded(nodes, target, options, 'add-node', async (run, roll) => {
+      run.applies(below(`nodes.${id}`))
       const those = await withoutOtherEmptyNodes(nodes, id)
       const inventory = { ...target.inventory, nodes: those.map((node) => node.inventory) }
-      const hosts = await plannedHosts(those, { ...target, inventory }, options)
-      return takeIn(hosts, id, settingsOf(target), options.throttleMiB, rollOptions(options, assertLocked))
+      const hosts = await run.plannedHosts(those, { ...target, inventory })
+      return takeIn(hosts, id, settingsOf(target), options.throttleMiB, roll)
     }),
   )
 }

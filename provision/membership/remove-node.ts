@@ -26,15 +26,15 @@ import { setQuorumAside } from '../commands/backups.ts'
 import { handOverMasterKeys } from '../steps/master-keys.ts'
 import { clearHost } from '../apply/destroy-hosts.ts'
 import { disruptionLines, disruptionsWithout } from '../cluster/disruption.ts'
-import { nodesMeant, settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { nodesMeant, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { BROKER_UNIT, QUORUM_FOLDER, memberName } from '../commands/host-layout.ts'
-import { plannedHosts } from '../apply/planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { refusal, type RollOptions } from '../apply/roll.ts'
 import { nodesOf, restart, stopWhereRunning } from '../steps/services.ts'
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
-import { rollOptions, withHosts } from '../apply/with-hosts.ts'
+import { whileRecorded } from '../apply/recorded-run.ts'
+import { withHosts } from '../apply/with-hosts.ts'
 import { movesOff } from './assignment.ts'
 import { moveReplicas, type Moved, type MovingOptions } from './move-replicas.ts'
 import {
@@ -70,18 +70,18 @@ export async function removeNode(
 ): Promise<RemovedNode> {
   nodesMeant(target, id)
   const remove = (nodes: readonly Node[]): Promise<RemovedNode> =>
-    whileLocked(nodes, 'remove-node', async (assertLocked) => {
+    whileRecorded(nodes, target, options, 'remove-node', async (run, roll) => {
+      run.leaveOut(id)
       const there = await withoutOtherEmptyNodes(nodes, id)
       const others = there.filter((node) => node.inventory.id !== id)
       const inventory = { ...target.inventory, nodes: others.map((node) => node.inventory) }
       const leaving = there.find((node) => !others.includes(node))
       if (leaving !== undefined) await handOverMasterKeys(leaving, others, settingsOf(target))
-      const hosts = await plannedHosts(others, { ...target, inventory }, options)
+      const hosts = await run.plannedHosts(others, { ...target, inventory })
       if (leaving === undefined)
         options.progress.line(
           `  node ${id} cannot be reached. The other nodes copy its replicas from each other`,
         )
-      const roll = rollOptions(options, assertLocked)
       const removed = await takeOut(hosts, id, leaving, settingsOf(target), options.throttleMiB, roll)
       return { ...removed, isOutOfFile: await takeOutOfFile(target, id) }
     })

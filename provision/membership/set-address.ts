@@ -19,14 +19,15 @@ import { withNodeFields } from '../cluster-file/nodes.ts'
 import { whileWritten, type FileEdit } from '../apply/file-edit.ts'
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { Difference } from '../plan/difference.ts'
-import { knownKeysOf, nodesMeant, settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { knownKeysOf, nodesMeant, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { inventoryFromClusterFile, type InventoryNode } from '../cluster-file/inventory.ts'
 import { sameKey, type HostKey } from '../ssh/known-hosts.ts'
 import type { RollOptions } from '../apply/roll.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { ServiceStart } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
-import { rollOptions, withHosts, type ChangingOptions } from '../apply/with-hosts.ts'
+import { below, whileRecorded } from '../apply/recorded-run.ts'
+import { withHosts, type ChangingOptions } from '../apply/with-hosts.ts'
 import { lookForAddress } from './address-look.ts'
 
 export interface MovedNode {
@@ -58,9 +59,10 @@ export async function setAddress(
 ): Promise<MovedNode> {
   const move = await moveOf(target, id, address)
   return withHosts(move.target, options, (nodes) =>
-    whileLocked(nodes, 'set-address', async (assertLocked) => {
+    whileRecorded(nodes, target, options, 'set-address', async (run, roll) => {
+      run.applies(below(`nodes.${id}.address`))
       const authority = await authorityOf(move.target, nodes, systemClock.now())
-      return fulfil(move, nodes, authority, rollOptions(options, assertLocked))
+      return fulfil(move, nodes, authority, roll)
     }),
   )
 }

@@ -18,11 +18,11 @@ import { disuseOf } from '../../broker/storage/file-names.ts'
 import { carryOut, inOrder, lookAtAll, type Done } from '../apply/apply.ts'
 import { replaceFile, type FileEdit } from '../apply/file-edit.ts'
 import type { ClusterLook, PlannedChange } from '../apply/look.ts'
-import { plannedHosts } from '../apply/planned-hosts.ts'
 import { refuseLastCopies, type RollOptions } from '../apply/roll.ts'
 import { hostsInTurn } from '../apply/schedule.ts'
 import { automaticOn, processesOn } from '../apply/wanted-processes.ts'
-import { rollOptions, withHosts } from '../apply/with-hosts.ts'
+import { below, whileRecorded } from '../apply/recorded-run.ts'
+import { withHosts } from '../apply/with-hosts.ts'
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import { withProcesses } from '../cluster-file/edit.ts'
 import { processesProblem } from '../cluster-file/processes.ts'
@@ -33,7 +33,7 @@ import { lookAtBrokerFolders, parseBrokerFolders, removeBrokerFolder } from '../
 import { logFoldersOf } from '../commands/data-disks.ts'
 import { BROKER_UNIT, LOG_FOLDER } from '../commands/host-layout.ts'
 import { audited } from '../hosts/audit.ts'
-import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import type { HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { isInterruption } from '../operator/outcome.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -88,10 +88,11 @@ export async function setBrokers(
   }
   if (wanted !== 'auto') refuseNumber(wanted, file)
   return withHosts(target, options, (nodes) =>
-    whileLocked(nodes, 'set-brokers', async (assertLocked) => {
+    whileRecorded(nodes, target, options, 'set-brokers', async (run, roll) => {
+      run.applies(below('broker.processes'))
       const request = await requestOf(nodes, file, wanted)
-      const hosts = await plannedHosts(nodes, { ...target, clusterFile: request.file }, options)
-      return changeBrokers(hosts, request, options, rollOptions(options, assertLocked))
+      const hosts = await run.plannedHosts(nodes, { ...target, clusterFile: request.file })
+      return changeBrokers(hosts, request, options, roll)
     }),
   )
 }
