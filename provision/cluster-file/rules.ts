@@ -192,7 +192,6 @@ const SETTINGS_OF_A_NODE = [
   'quorum.ssl.client.enable',
   'quorum.ssl.truststore.location',
   'quorum.ssl.keystore.location',
-  'log.dirs',
 ]
 
 /** Settings that follow from the nodes and from `listeners` at the top of the file. */
@@ -213,6 +212,8 @@ function checkSettings({ broker, listeners }: Checked, report: Report): void {
 
 /** Returns why cluster.yaml cannot have this setting, as the end of a sentence about the key. Undefined if it can. */
 export function settingProblem(key: string, value: string): string | undefined {
+  if (key === 'log.dirs')
+    return "follows from each node's own entry and cannot be set here. For several disks, give the node dataDevices"
   if (SETTINGS_OF_A_NODE.includes(key)) return "follows from each node's own entry and cannot be set here"
   if (key === 'broker.processes') {
     return (

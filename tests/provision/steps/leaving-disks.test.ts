@@ -1,6 +1,7 @@
 /** Several data disks on scripted hosts. tests/hosts/several-disks.test.ts has real ones. */
 import { parseClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { inventoryFromClusterFile } from '../../../provision/cluster-file/inventory.ts'
+import { settingProblem } from '../../../provision/cluster-file/rules.ts'
 import { logFoldersIn } from '../../../provision/commands/data-disks.ts'
 import { BROKER_UNIT, CONFIG_FILES, HOME, READABLE } from '../../../provision/commands/host-layout.ts'
 import { parseProperties } from '../../../common/properties/properties-file.ts'
@@ -43,6 +44,10 @@ describe('cluster.yaml', () => {
     ['dataDevices: []', 'dataDevices'],
   ])('%s is refused', (disks, message) => {
     expect(() => nodeWith(disks)).toThrow(message)
+  })
+
+  test('the refusal of log.dirs names dataDevices', () => {
+    expect(settingProblem('log.dirs', '/a,/b')).toContain('give the node dataDevices')
   })
 
   test('on AWS, the refusal names the volume that grows', () => {
