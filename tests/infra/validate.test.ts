@@ -28,7 +28,7 @@ const STACKS: Readonly<Record<string, string>> = {
     '',
     NODES,
   ),
-  keys: awsClusterFile(
+  kms: awsClusterFile(
     `ubuntu: 24.04, publicAddresses: false, kmsKeys: [alias/orders, mrk-${'0'.repeat(32)}]`,
   ),
   plain: awsClusterFile('privateDns: { enabled: false }, alarms: { recover: false }', '', '{ id: 1 }'),
