@@ -10,6 +10,8 @@ export interface UnitState {
   readonly active: string
   readonly sub: string
   readonly enabled: boolean
+  /** Set if the host has no file of this unit. */
+  readonly isAbsent?: true
   readonly mainPid: number
   readonly restarts: number
   /** Changes with every start of the unit. */
@@ -36,7 +38,7 @@ export interface UnitState {
 }
 
 const PROPERTIES =
-  'ActiveState,SubState,UnitFileState,MainPID,NRestarts,InvocationID,Result,NeedDaemonReload,DropInPaths,AssertResult,AssertTimestampMonotonic,ExecMainStartTimestamp,ExecMainExitTimestamp,ActiveEnterTimestamp'
+  'LoadState,ActiveState,SubState,UnitFileState,MainPID,NRestarts,InvocationID,Result,NeedDaemonReload,DropInPaths,AssertResult,AssertTimestampMonotonic,ExecMainStartTimestamp,ExecMainExitTimestamp,ActiveEnterTimestamp'
 
 export function lookAtUnit(unit: string): Command {
   return asRoot(
@@ -79,6 +81,7 @@ export function parseUnit(stdout: string): UnitState {
     active: values.get('ActiveState') ?? 'unknown',
     sub: values.get('SubState') ?? 'unknown',
     enabled: values.get('UnitFileState') === 'enabled',
+    ...(values.get('LoadState') === 'not-found' && { isAbsent: true }),
     mainPid: Number(values.get('MainPID') ?? 0),
     restarts: Number(values.get('NRestarts') ?? 0),
     invocation: values.get('InvocationID') ?? '',

@@ -60,9 +60,10 @@ export function backupProblems(node: SeenNode): Problem[] {
   return [{ kind: 'backup-old', node, text }]
 }
 
+/** An earlier release has fewer timers. `plan` shows a timer that is not installed. */
 export function timerProblems(node: SeenNode): Problem[] {
   const off = Object.entries(node.host.timers ?? {})
-    .filter(([, { active, enabled }]) => active !== 'active' || !enabled)
+    .filter(([, { active, enabled, isAbsent }]) => isAbsent !== true && (active !== 'active' || !enabled))
     .map(([timer]) => timer)
   if (off.length === 0) return []
   const text = `${off.join(', ')} on node ${node.id} ${off.length === 1 ? 'is' : 'are'} stopped or disabled`

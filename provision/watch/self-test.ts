@@ -21,6 +21,7 @@ import type { Node } from '../hosts/node.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { processesOf } from '../plan/plan.ts'
 import { securityModeOf } from '../plan/security.ts'
+import { startedSettings, unitState } from '../steps/units.ts'
 import { blockedExtraPorts } from './extra-ports.ts'
 import {
   judge,
@@ -66,10 +67,16 @@ export async function selfTest(target: HostsTarget, port: number, options: Hosts
 async function testPorts(from: Node, nodes: readonly Node[]): Promise<BlockedPorts[]> {
   const settings = parseProperties((await from.host.attempt(readFile(CONFIG_FILES[BROKER_UNIT]))).stdout)
   const others = nodes.filter((node) => node !== from).map(({ inventory }) => inventory)
+  // Only where brokers listen does a refused connection show a firewall.
+  const states = await Promise.all(nodes.map((node) => unitState(node, BROKER_UNIT)))
+  const mustListen = states.every(
+    (state) =>
+      state.active === 'active' && processesOf(startedSettings(state) ?? new Map()) >= processesOf(settings),
+  )
   const blocked = await blockedExtraPorts(
     from,
     others.map(({ address }) => address),
-    { mode: securityModeOf(settings), processes: processesOf(settings) },
+    { mode: securityModeOf(settings), processes: processesOf(settings), mustListen },
   )
   return others.flatMap(({ id, address }) => {
     const ports = blocked.filter((one) => one.address === address).map(({ port }) => port)

@@ -1,4 +1,4 @@
-import type { UnitState } from '../../../provision/commands/units.ts'
+import { parseUnit, type UnitState } from '../../../provision/commands/units.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
 import type { ClusterFacts } from '../../../provision/watch/facts.ts'
 import { formatStatus } from '../../../provision/watch/status-text.ts'
@@ -59,4 +59,9 @@ test('status has the age of the newest backup as text and as JSON', () => {
   expect(status.backups).toEqual({ ageSeconds: 720, nodes: [{ node: 2, ageSeconds: 720, failed: false }] })
   expect(formatStatus(status)).toContain('\nbackup      the newest backup of the metadata is 12 min old')
   expect(formatStatus(statusFrom(cluster({ timerSince: 1 }), [], null))).toContain('\nbackup      none yet')
+})
+
+test('a host of the first release, which has no timer for log rotation, is well', () => {
+  const timers = { 'log-rotation.timer': parseUnit('LoadState=not-found\nActiveState=inactive\n') }
+  expect(diagnose(facts(host({ timers })))).toEqual([])
 })
