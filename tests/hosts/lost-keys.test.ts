@@ -37,8 +37,10 @@ await describeWith(hostsWithEtcd, 'a secure cluster whose keys are lost', (neede
     let said = ''
     const program = new Command().exitOverride()
     for (const { register } of VERBS) {
-      register(program, async (_command, action) => {
-        said = await action(() => Promise.resolve(used.trial.place())).then(({ text }) => text, String)
+      register(program, async (command, action) => {
+        const { without } = command.opts<{ without?: number[] }>()
+        const place = { ...used.trial.place(), ...(without && { without }) }
+        said = await action(() => Promise.resolve(place)).then(({ text }) => text, String)
       })
     }
     await program.parseAsync(words.split(' '), { from: 'user' })
