@@ -16,10 +16,9 @@ import { nodeCountProblem } from '../cluster-file/rules.ts'
 import type { Node } from '../hosts/node.ts'
 import { absentBrokers, viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import type { Difference } from '../plan/difference.ts'
-import { nodesMeant, settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { nodesMeant, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { BROKER_UNIT, LOG_FOLDER, QUORUM_FOLDER, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { isRunning } from '../commands/units.ts'
-import { plannedHosts } from '../apply/planned-hosts.ts'
 import { tellNowAndThen } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { RollOptions } from '../apply/roll.ts'
@@ -28,7 +27,8 @@ import { awaitServices, hasAllLogs, hasMemberData, nodesOf, restart } from '../s
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import { refuseUntrusted } from '../steps/certificates.ts'
 import { unitState } from '../steps/units.ts'
-import { rollOptions, withHosts, type Away, type ChangingOptions } from '../apply/with-hosts.ts'
+import { below, whileRecorded } from '../apply/recorded-run.ts'
+import { withHosts, type Away, type ChangingOptions } from '../apply/with-hosts.ts'
 import type { Move } from './assignment.ts'
 import { joinQuorum, learnerAt, prepareNode } from './join-quorum.ts'
 import { peerUrlOf } from './join-settings.ts'
@@ -72,9 +72,10 @@ export async function replaceNode(
   nodesMeant(target, id)
   const replace = (nodes: readonly Node[], away: Away): Promise<ReplacedNode> => {
     if (away.has(id)) throw new ProvisionError(`${away.get(id)}\n${needsMachine(id, target)}`)
-    return whileLocked(nodes, 'replace-node', async (assertLocked) => {
-      const hosts = await plannedHosts(nodes, target, options)
-      return takePlace(hosts, id, settingsOf(target), options, rollOptions(options, assertLocked))
+    return whileRecorded(nodes, target, options, 'replace-node', async (run, roll) => {
+      run.applies(below(`nodes.${id}`))
+      const hosts = await run.plannedHosts(nodes, target)
+      return takePlace(hosts, id, settingsOf(target), options, roll)
     })
   }
   return withHosts(target, options, replace, (node) => node === id)
