@@ -46,7 +46,8 @@ async function addStack(app: App, file: ClusterFile, canWarn: boolean): Promise<
   const hostKeys = await ensureHostKeys(
     clusterFolder(file),
     settings.nodes.map(({ name }) => name),
-  ).finally(sealSecrets)
+  )
+  await sealSecrets?.()
   new ClusterStack(app, settings, {
     hostKeys,
     canWarn,

@@ -53,7 +53,8 @@ await describeWith(hostsWithEtcd, 'a secure cluster whose keys are lost', (neede
     const { authority } = (await connect.perform(used.trial.place(), { client: 'kcat' })).json as Login
     expect(authority.match(/BEGIN CERTIFICATE/g)).toHaveLength(1)
     const client = clientOf(used.trial.bootstrap, { ...(await used.trial.firstUser()), authority })
-    const records = await client.readAll(TOPIC, 0).finally(() => client.close())
+    const records = await client.readAll(TOPIC, 0)
+    await client.close()
     expect(records).toEqual(expect.arrayContaining([...used.ledger.acknowledged]))
     expect(await used.trial.provision()).toMatchObject({ changes: [], started: [], restarted: [] })
   }
@@ -66,7 +67,8 @@ await describeWith(hostsWithEtcd, 'a secure cluster whose keys are lost', (neede
     const [renew] = commandsIn(await type(replace!))
     expect(renew).toBe('rotate-certs --new-ca')
     used.ledger.startWriting()
-    const renewed = await type(renew!).finally(() => used.ledger.stopWriting())
+    const renewed = await type(renew!)
+    await used.ledger.stopWriting()
     expect([renewed, used.ledger.failedSends]).toEqual([expect.stringContaining('1. Give each client'), 0])
     const steps = commandsIn(renewed)
     expect(steps).toEqual(['connect USER', replace, 'rotate-certs --clients-ready'])

@@ -307,7 +307,7 @@ describe('a checkout with the file but without a key', () => {
 
   test.each(['age1notprivate', 'AGE-SECRET-KEY-1CUT'])('names the variable if it has %s', async (key) => {
     const { job } = await teamWith(ALL)
-    const message = String(await syncSecrets(job.use(key)).catch(String))
+    const message = await syncSecrets(job.use(key)).then(() => '', String)
     expect([message.includes('BROKERKIT_AGE_KEY'), message.includes(key)]).toEqual([true, false])
   })
 })
