@@ -103,7 +103,7 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'several disks on a host', ([
       await waitUntil(says, `${command} shows the reason`)
     }
     name(1, 2)
-    await used.trial.provision()
+    expect((await used.trial.provision()).started).toEqual([{ node: 3, unit: BROKER_UNIT }])
     await expectWell()
   })
 
