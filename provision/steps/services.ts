@@ -268,12 +268,15 @@ export async function awaitServices(
   const nodes = hosts.map(({ inventory }) => inventory)
   const startedMs = clock.monotonicMs()
   const deadline = startedMs + timeoutMs
+  // Restarts before this wait do not count, because somebody may just have removed their cause.
+  let before: readonly UnitState[] | undefined
   for (;;) {
     const view = await viewCluster(hosts[0]!, nodes)
     const problems = problemsOf(view)
     if (problems.length === 0) return view
     const states = await Promise.all(watched.map((node) => unitState(node, unit)))
-    const failed = watched.filter((_, index) => hasGivenUp(unit, states[index]!))
+    before ??= states
+    const failed = watched.filter((_, index) => hasGivenUp(unit, states[index]!, before![index]!))
     if (failed.length > 0 || clock.monotonicMs() > deadline) {
       const suspects = failed.length > 0 ? failed : watched
       throw new ProvisionError([...problems, ...(await lastWords(suspects, unit))].join('\n  '))
@@ -284,8 +287,9 @@ export async function awaitServices(
 }
 
 /** True if the unit will not start by itself, or if a broker has failed so often that waiting is useless. */
-function hasGivenUp(unit: Unit, state: UnitState): boolean {
-  const failsAgain = unit === BROKER_UNIT && state.active !== 'active' && state.restarts >= FAILED_STARTS
+function hasGivenUp(unit: Unit, state: UnitState, before: UnitState): boolean {
+  const restarts = state.restarts - before.restarts
+  const failsAgain = unit === BROKER_UNIT && state.active !== 'active' && restarts >= FAILED_STARTS
   return state.active === 'failed' || failsAgain || (state.isRefused && !commands.isRunning(state))
 }
 
