@@ -18,6 +18,7 @@ export interface Risk {
 }
 
 type Settings = ReadonlyMap<string, string>
+type Value = string | number | boolean | readonly string[] | null | undefined
 type IsWorse = (before: string, after: string) => boolean
 
 const limitOf = (value: string): number => (Number(value) < 0 ? Infinity : Number(value))
@@ -139,7 +140,7 @@ function risksOfSettings(
   return [...grouped, ...ofBrokers]
 }
 
-function worse(key: string, kind: Risk['kind'], isWorse: IsWorse, ...values: readonly unknown[]): Risk[] {
+function worse(key: string, kind: Risk['kind'], isWorse: IsWorse, ...values: readonly Value[]): Risk[] {
   const [before, after] = values.map((value) => [value ?? ''].flat().join(',')) as [string, string]
   if (before === after || !isWorse(before, after)) return []
   return [{ kind, text: `${key}: ${shown(key, before)} → ${shown(key, after)}` }]

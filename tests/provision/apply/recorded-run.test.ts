@@ -362,7 +362,7 @@ describe('the record', () => {
       await expect(first.apply()).rejects.toThrow('--undo 2')
       await second.apply()
       expect(hosts.map(({ record, isGuarded }) => [JSON.parse(record) as unknown, isGuarded])).toEqual(
-        Array(3).fill([JSON.parse(good), true]),
+        hosts.map(() => [JSON.parse(good) as unknown, true]),
       )
     }
   })
