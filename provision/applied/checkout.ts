@@ -11,7 +11,7 @@ import path from 'node:path'
 
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
-import { placeOf, Repository, type Commit } from './git.ts'
+import { isUncommitted, placeOf, Repository, type Commit } from '../cluster-file/git.ts'
 import type { AppliedRun } from './record.ts'
 import { valuesOf, type Values } from './values.ts'
 
@@ -48,6 +48,10 @@ export class Checkout {
 
   get commit(): Commit | undefined {
     return this.#repository?.head
+  }
+
+  isEdited(): Promise<boolean> {
+    return isUncommitted(this.#place)
   }
 
   remembers(run: AppliedRun, part: Part): boolean {

@@ -9,7 +9,7 @@ import { asRoot, command } from '../commands/shell.ts'
 import type { Node } from '../hosts/node.ts'
 import { inLine } from '../operator/printable.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import type { Commit } from './git.ts'
+import type { Commit } from '../cluster-file/git.ts'
 import { withChanges, type ValueChange, type Values } from './values.ts'
 
 export const RECORD_FILE = `${STATE_FOLDER}/applied.json`
@@ -35,8 +35,10 @@ export interface AppliedRun {
   readonly verb: string
   /** A run that stays `begun` was killed. */
   readonly outcome: 'begun' | 'done' | 'failed'
-  /** Where the checkout of cluster.yaml stood. The file may have had edits on top. */
+  /** Where the checkout of cluster.yaml stood. */
   readonly commit?: Commit
+  /** True if cluster.yaml had edits that `commit` lacks. */
+  readonly isEdited?: boolean
   readonly changes: readonly ValueChange[]
   /** The releases that the hosts used after the run. */
   readonly releases: readonly string[]
@@ -102,8 +104,11 @@ export function lastUpgrade({ runs }: Pick<AppliedRecord, 'runs'>): AppliedRun |
 }
 
 /** "run 7: set by ann@desk at 2026-11-21 20:15 UTC, commit 1a2b3c4". */
-export function runText({ number, verb, who, when, commit, outcome }: AppliedRun): string {
-  const from = commit === undefined ? '' : `, from commit ${commit.id.slice(0, 7)}`
+export function runText({ number, verb, who, when, commit, isEdited, outcome }: AppliedRun): string {
+  const from =
+    commit === undefined
+      ? ''
+      : `, from commit ${commit.id.slice(0, 7)}${isEdited ? ' with uncommitted edits' : ''}`
   const end = { done: '', begun: ' (not finished)', failed: ' (failed half-way)' }[outcome]
   return inLine(`run ${number}: ${verb} by ${who} at ${when.slice(0, 16).replace('T', ' ')} UTC${from}${end}`)
 }

@@ -4,7 +4,7 @@ import path from 'node:path'
 
 import type { UsedReleases } from '../commands/release.ts'
 import type { Checkout } from './checkout.ts'
-import { Repository } from './git.ts'
+import { Repository } from '../cluster-file/git.ts'
 import { lastUpgrade, type AppliedRecord, type Kit } from './record.ts'
 import { RELEASE_IN_USE, type Undone } from './undone.ts'
 

@@ -1,7 +1,7 @@
 /** Turns cluster.yaml into a flat list of what it wants of the hosts, so that two versions can be compared key by key. */
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 
-/** By keys such as `broker.settings.log.retention.hours`, `nodes.2.rack` and `users.shop`. */
+/** The keys are paths such as `broker.settings.log.retention.hours`, `nodes.2.rack` and `users.shop`. */
 export type Values = Readonly<Record<string, string>>
 
 export interface ValueChange {

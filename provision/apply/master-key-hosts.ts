@@ -2,10 +2,11 @@
 import { systemClock } from '../../common/runtime/clock.ts'
 import { changeMasterKey, type KeptKey, type KeyWish } from '../certificates/master-keys.ts'
 import { audited } from '../hosts/audit.ts'
-import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { hostsAsHolders, wantedMasterKey } from '../steps/master-keys.ts'
 import type { HostsOptions } from './planned-hosts.ts'
+import { whileRecorded } from './recorded-run.ts'
 import { needsHosts, tellLeft, withHosts, type Away } from './with-hosts.ts'
 
 /**
@@ -19,7 +20,7 @@ export function changeKeyOfHosts(
   wish: KeyWish,
 ): Promise<KeptKey> {
   const change = (nodes: readonly Node[], away: Away): Promise<KeptKey> =>
-    whileLocked(nodes, 'master-key', async () => {
+    whileRecorded(nodes, target, options, 'master-key', async (run) => {
       const key = await wantedMasterKey(nodes, settingsOf(target), name)
       if (key.isNew && away.size > 0) throw needsHosts(away, options)
       const changes: { node: number; what: string }[] = []
@@ -32,6 +33,7 @@ export function changeKeyOfHosts(
       const changed = await options.progress.step('master key', () =>
         audited(nodes, 'master-key', systemClock, meant, made, () => changeMasterKey(key, wish, holders)),
       )
+      if (changes.length > 0) run.hasChanged()
       tellLeft([...away.keys()], options.progress)
       return changed
     })

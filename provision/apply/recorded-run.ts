@@ -63,6 +63,10 @@ export function whileRecorded<T>(
       throw error
     })
     await end('done')
+    if (await run.needsCommit())
+      options.progress.line(
+        `  ${path.basename(settingsOf(target).path)} has changed. Commit and push it, because other checkouts need it`,
+      )
     return result
   })
 }
@@ -200,6 +204,11 @@ export class RecordedRun {
     this.#removed = [{ key, after: null }]
   }
 
+  /** The run belongs in the record, although it changes nothing of cluster.yaml. */
+  hasChanged(): void {
+    this.#hasBegun = true
+  }
+
   /** The node leaves the cluster, so it gets neither the record nor the guard. */
   leaveOut(id: number): void {
     this.#nodes = this.#nodes.filter(({ inventory }) => inventory.id !== id)
@@ -221,7 +230,7 @@ export class RecordedRun {
       who: operator(),
       verb: this.#verb,
       outcome,
-      ...(checkout.commit && { commit: checkout.commit }),
+      ...(checkout.commit && { commit: checkout.commit, isEdited: await checkout.isEdited() }),
       changes,
       releases,
       ...(!isDeepStrictEqual(releases, releasesBefore) && { releasesBefore }),
@@ -238,13 +247,19 @@ export class RecordedRun {
     for (const one of written) if (one.status === 'rejected') throw one.reason
   }
 
+  /** Whether the run has edited a cluster.yaml that is in a repository. */
+  async needsCommit(): Promise<boolean> {
+    return this.#start.checkout.commit !== undefined && (await this.#edits()).length > 0
+  }
+
+  async #edits(): Promise<ValueChange[]> {
+    const [before, after] = [this.#start.onDisk, await valuesOnDisk(this.#file)]
+    return before && after ? changesBetween(before, after) : []
+  }
+
   async #changes(isDone: boolean): Promise<ValueChange[]> {
     const { values, runs } = this.record
-    const [before, after] = [this.#start.onDisk, await valuesOnDisk(this.#file)]
-    const edits = [
-      ...(before && after ? changesBetween(before, after) : []),
-      ...(isDone ? this.#removed : []),
-    ]
+    const edits = [...(await this.#edits()), ...(isDone ? this.#removed : [])]
     const applied = changesByApply(values, valuesOf(this.#file)).filter(({ key }) => this.#applies?.(key))
     if (runs.length > 0) return changesBetween(values, withChanges(values, [...applied, ...edits]))
     // In the first run, only an edit knows the value before.

@@ -4,9 +4,10 @@ import { viewFromAny } from '../cluster/cluster-view.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { audited } from '../hosts/audit.ts'
-import { whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import type { HostsTarget } from '../hosts/fleet.ts'
 import { plannedHosts, type HostsOptions } from './planned-hosts.ts'
-import { rollOptions, withHosts } from './with-hosts.ts'
+import { below, whileRecorded } from './recorded-run.ts'
+import { withHosts } from './with-hosts.ts'
 import {
   replaceUsersAuthority,
   rotateCertificates,
@@ -47,12 +48,16 @@ export async function rotateCertificatesOfHosts(
   // withHosts() would tell the operator to repeat the command for a node that was left out. That node needs --repair.
   const progress = { ...options.progress, line: () => {} }
   return withHosts(target, { ...options, progress }, (nodes) =>
-    whileLocked(nodes, 'rotate-certs', async (assertLocked) => {
+    whileRecorded(nodes, target, options, 'rotate-certs', async (run, roll) => {
       await refuseLiveNodes(nodes, target, options.without)
+      // The certificates get their names from cluster.yaml.
+      await run.refuseStaleFile(below('nodes', 'listeners', 'tls'))
       const hosts = await plannedHosts(nodes, target, options)
-      return withAudit(nodes, meant, (tell) =>
-        rotate(hosts, { ...rollOptions(options, assertLocked), newAuthority: newCa, clientsReady, tell }),
+      const rotated = await withAudit(nodes, meant, (tell) =>
+        rotate(hosts, { ...roll, newAuthority: newCa, clientsReady, tell }),
       )
+      if (rotated.changes.length > 0) run.hasChanged()
+      return rotated
     }),
   )
 }

@@ -40,7 +40,7 @@ export function portsToReach({ nodes, listeners, broker }: ClusterFile, processe
 
 /**
  * Throws ProvisionError if a node does not reach a running extra broker at the port through which it replicates. Preflight has
- * checked these ports too, but a firewall that refuses connections looks like a port without a listener.
+ * checked these ports too, but only the running brokers show that they can be reached there.
  */
 export async function refuseUnreachable(hosts: readonly PlannedHost[], processes: number): Promise<void> {
   const first = replicationPort(plannedMode(hosts[0]!.plan) !== 'none')

@@ -1,16 +1,13 @@
 /** Finds out where each secret has copies, and which secrets could be lost. Needs no key, and writes nothing. */
 import path from 'node:path'
 
-import { execa } from 'execa'
-
+import { isUncommitted } from '../cluster-file/git.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { readFolder } from './folder.ts'
 import { AUTHORITY, fingerprintOf, kindOf, USERS_AUTHORITY, type Kind } from './kinds.ts'
-import { joinedTeam, type Team } from './label.ts'
+import { hasKey, joinedTeam, namesOf, type Person, type Team } from './label.ts'
 import { hasReplaced, type Version } from './merge.ts'
-import { readSealed, secretsFileOf } from './secrets-file.ts'
-
-const GIT_TIMEOUT_MS = 10_000
+import { readSealed, removedEarlier, secretsFileOf } from './secrets-file.ts'
 
 /** `older`: the other place has replaced this copy. `other`: the two copies differ, and neither has replaced the other. */
 export type Copy = 'yes' | 'no' | 'older' | 'other'
@@ -20,7 +17,7 @@ export interface SecretCopies {
   readonly kind: Kind
   readonly inFile: Copy
   readonly inFolder: Copy
-  /** Of an authority: the SHA-256 of its certificate in each copy. */
+  /** What the copies have: the SHA-256 of an authority's certificate, or the versions of a master key. */
   readonly fingerprints: readonly string[]
 }
 
@@ -29,6 +26,8 @@ export interface Copies extends Team {
   readonly folder: string
   readonly state: 'missing' | 'conflict' | 'uncommitted' | 'kept'
   readonly secrets: readonly SecretCopies[]
+  /** People who were removed, and can open this copy of the file all the same. */
+  readonly returned: readonly Person[]
 }
 
 /** What the cluster uses, according to its hosts. */
@@ -38,6 +37,8 @@ export interface InUse {
   readonly usersAuthorities: readonly string[]
   /** The names of the key files that topics use. */
   readonly masterKeys: readonly string[]
+  /** The versions of master keys that wrap data keys. */
+  readonly wrapping?: readonly { readonly master: string; readonly masterVersion: string }[]
 }
 
 export interface Risk {
@@ -62,7 +63,7 @@ export async function copiesOf(folder: string): Promise<Copies> {
       kind: kindOf(name)!,
       inFile: copyOf(inFile, inFolder),
       inFolder: copyOf(inFolder, inFile),
-      fingerprints: [...new Set(fingerprints)].filter((one) => one !== undefined),
+      fingerprints: [...new Set(fingerprints.flatMap((one) => one?.split(' ') ?? []))],
     }
   })
   const state =
@@ -73,7 +74,12 @@ export async function copiesOf(folder: string): Promise<Copies> {
       : sides.length === 0
         ? 'missing'
         : 'conflict'
-  return { file, folder, state, ...joinedTeam(sides.map(({ label }) => label)), secrets }
+  const removed = [...(here.synced?.removed ?? []), ...(await removedEarlier(folder))]
+  const team = joinedTeam([...sides.map(({ label }) => label), { people: [], removed }])
+  const returned = team.removed.filter(({ publicKey }) =>
+    sides.some(({ label }) => hasKey(label.people, publicKey)),
+  )
+  return { file, folder, state, ...team, secrets, returned }
 }
 
 /** For `doctor`. */
@@ -87,10 +93,20 @@ export async function risksOf(folder: string, inUse: InUse): Promise<Risk[]> {
   }
 }
 
-export function inOnePlace({ file, folder, state, people, secrets }: Copies): Risk[] {
+export function inOnePlace({ file, folder, state, people, secrets, returned }: Copies): Risk[] {
   const name = path.basename(file)
   if (state === 'conflict')
     return [unusable(`${name} has a conflict from git`, 'npm run provision -- secrets sync')]
+  if (returned.length > 0) {
+    const problem = `${namesOf(returned)} was removed, but can open this ${name}`
+    const [cause, why] = [
+      'an older copy of the file has come back.',
+      'a removed key must not get new secrets.',
+    ]
+    return [
+      { kind: 'secrets-file-unusable', problem, cause, why, command: 'npm run provision -- secrets sync' },
+    ]
+  }
   const risk = (problem: string, cause: string, command: string): Risk[] => {
     const why =
       'a lost authority means new settings for every client. A lost key can make records unreadable.'
@@ -128,6 +144,10 @@ function missing({ file, folder, secrets }: Copies, inUse: InUse): Risk[] {
   const kept = new Map(secrets.map((one) => [one.name, one]))
   const lacks = (name: string, used: readonly string[]): boolean =>
     used.length > 0 && !used.some((fingerprint) => kept.get(name)?.fingerprints.includes(fingerprint))
+  const lacksVersion = (name: string): boolean =>
+    (inUse.wrapping ?? []).some(
+      ({ master, masterVersion }) => master === name && lacks(`master-keys/${name}.key`, [masterVersion]),
+    )
   const risk = (what: string, why: string, cure: string): Risk => ({
     kind: 'secret-missing',
     problem: `${what} is neither in ${folder} nor in ${path.basename(file)}`,
@@ -155,10 +175,10 @@ function missing({ file, folder, secrets }: Copies, inUse: InUse): Risk[] {
         ]
       : []),
     ...inUse.masterKeys
-      .filter((name) => !kept.has(`master-keys/${name}.key`))
+      .filter((name) => !kept.has(`master-keys/${name}.key`) || lacksVersion(name))
       .map((name) =>
         risk(
-          `the master key ${name}`,
+          `${kept.has(`master-keys/${name}.key`) ? 'the latest version of ' : ''}the master key ${name}`,
           'if the hosts lose it, nobody can read its topics.',
           `master-key ${name}`,
         ),
@@ -178,22 +198,4 @@ function copyOf(one: Version | undefined, other: Version | undefined): Copy {
   if (one === undefined) return 'no'
   if (other === undefined || one.digest === other.digest || hasReplaced(one, other)) return 'yes'
   return hasReplaced(other, one) ? 'older' : 'other'
-}
-
-/** False outside of a repository, and without git. */
-async function isUncommitted(file: string): Promise<boolean> {
-  const { stdout } = await execa(
-    'git',
-    [
-      '--no-optional-locks',
-      'status',
-      '--porcelain',
-      '--ignored',
-      '--untracked-files=all',
-      '--',
-      path.basename(file),
-    ],
-    { cwd: path.dirname(file), reject: false, timeout: GIT_TIMEOUT_MS },
-  )
-  return Boolean(stdout)
 }

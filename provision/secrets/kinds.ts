@@ -50,7 +50,9 @@ export function versionsIn(text: string | undefined): string[] {
   return [...parseKeyFile(text, 'a master key').values()].map((secret) => secret.toString('base64'))
 }
 
-/** The SHA-256 of an authority's own certificate, by which hosts know it. Undefined for other secrets. */
+/** The public names by which hosts know a secret: the SHA-256 of an authority's certificate, or a master key's versions. */
 export function fingerprintOf(name: string, text: string): string | undefined {
+  if (kindOf(name) === 'master-key' && isUsable(name, text))
+    return [...parseKeyFile(text, name).keys()].join(' ')
   return name === AUTHORITY || name === USERS_AUTHORITY ? firstCertificate(text)?.fingerprint256 : undefined
 }

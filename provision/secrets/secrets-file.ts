@@ -8,10 +8,11 @@ import path from 'node:path'
 
 import { nodeFiles, replaceFile } from '../../broker/storage/files.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
+import { placeOf, Repository } from '../cluster-file/git.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { labelOf, seal, unseal } from './age.ts'
 import { isUsable } from './kinds.ts'
-import { hasKey, labelText, namesOf, parseLabel, type Label, type Team } from './label.ts'
+import { hasKey, labelText, namesOf, parseLabel, type Label, type Person, type Team } from './label.ts'
 import { secretOf, type Secrets } from './merge.ts'
 import { noOwnKey, ownKeys } from './own-key.ts'
 
@@ -50,6 +51,15 @@ export async function readSealed(folder: string): Promise<Sealed[]> {
       return { label, text }
     }),
   )
+}
+
+/** The people whom any committed version of the file has removed. So a revert in git lets nobody in again. */
+export async function removedEarlier(folder: string): Promise<Person[]> {
+  const file = await placeOf(secretsFileOf(folder))
+  if (!existsSync(file)) return []
+  const texts = await (await Repository.around(path.dirname(file)))?.versionsOf(file, undefined)
+  const labels = await Promise.all((texts ?? []).map((text) => labelOf(text.replaceAll('\r\n', '\n'))))
+  return labels.flatMap((label) => parseLabel(label)?.removed ?? [])
 }
 
 /** Throws ProvisionError if no key of this person or job fits, or if the content is damaged. */

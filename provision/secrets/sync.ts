@@ -6,11 +6,13 @@ import { putIntoFolder, readFolder, SYNCED, type FolderCopy } from './folder.ts'
 import { isUsable } from './kinds.ts'
 import { hasKey, joinedTeam, labelText, namesOf, type Team } from './label.ts'
 import { hasReplaced, merge, type Merged, type Secrets } from './merge.ts'
-import { openSealed, readSealed, secretsFileOf, writeSealed } from './secrets-file.ts'
+import { openSealed, readSealed, removedEarlier, secretsFileOf, writeSealed } from './secrets-file.ts'
 
 /** The file and the folder as they are, and what both must have. */
 export interface Comparison extends Merged {
   readonly team: Team
+  /** The removals that were known before this command. */
+  readonly removedBefore: Team['removed']
   /** No entry if there is no file, and two if git has left a conflict in it. */
   readonly sides: readonly { readonly team: Team; readonly secrets: Secrets }[]
   readonly here: FolderCopy
@@ -57,12 +59,12 @@ export async function compare(folder: string): Promise<Comparison> {
     { secrets: new Map(), conflicts: new Map() },
   )
   refuseStaleFile(folder, merged.secrets, here)
-  // The folder remembers removals, so that a checkout of an older file does not let a person in again.
+  // The folder and git remember removals, so that a checkout of an older file does not let a person in again.
   const team = joinedTeam([
     ...sides.map((side) => side.team),
-    { people: [], removed: here.synced?.removed ?? [] },
+    { people: [], removed: [...(here.synced?.removed ?? []), ...(await removedEarlier(folder))] },
   ])
-  return { ...merged, team, sides, here }
+  return { ...merged, team, removedBefore: team.removed, sides, here }
 }
 
 /** The file comes first, so that it has every secret before the folder loses one. */
@@ -88,14 +90,16 @@ export async function store(folder: string, comparison: Comparison): Promise<Syn
   return { file, fileChanged, opened, sealed, notes: [...surprisesOf(folder, comparison), ...commit] }
 }
 
-function surprisesOf(folder: string, { conflicts, team, sides, here: { synced } }: Comparison): string[] {
+function surprisesOf(
+  folder: string,
+  { conflicts, team, sides, removedBefore, here: { synced } }: Comparison,
+): string[] {
   const name = path.basename(secretsFileOf(folder))
   const isIn = (publicKey: string): boolean => sides.some((side) => hasKey(side.team.people, publicKey))
   const added = team.people.filter(
     ({ publicKey }) => synced !== undefined && isIn(publicKey) && !hasKey(synced.people, publicKey),
   )
-  const known = [synced?.removed ?? [], ...sides.map((side) => side.team.removed)].flat()
-  const stale = team.removed.filter(({ publicKey }) => isIn(publicKey) && hasKey(known, publicKey))
+  const stale = team.removed.filter(({ publicKey }) => isIn(publicKey) && hasKey(removedBefore, publicKey))
   return [
     ...(sides.length > 1
       ? [`${name} had a conflict. Both sides are merged now. Tell git: git add ${name}`]

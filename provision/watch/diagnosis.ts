@@ -3,6 +3,7 @@
  * known-problems.ts has the explanation of each kind of problem. A problem that only follows from another one is left out, so
  * that the first finding is the one to fix first. Equal problems of a node are one finding.
  */
+import { runText } from '../applied/record.ts'
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { clockFinding } from '../steps/preflight.ts'
@@ -10,7 +11,7 @@ import { backupProblems, timerProblems } from './backup-problems.ts'
 import { clientProblems } from './client-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { extraBrokerProblems } from './extra-broker-problems.ts'
-import { isSeen, namesOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
+import { isSeen, lastRunOf, namesOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
 import { fileProblems } from './file-problems.ts'
 import { SEVERITIES, type Finding } from './finding.ts'
 import { keyProblems } from './key-problems.ts'
@@ -74,6 +75,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...quorumProblems(facts),
     ...brokerProblems(facts),
     ...accessProblems(facts),
+    ...unfinishedRun(facts),
     ...driftProblems(facts),
   ]
   const broken = problems.some(({ kind }) => kind === 'release-broken')
@@ -230,6 +232,12 @@ function brokerProblems(facts: ClusterFacts): Problem[] {
     ...throttleProblems(image, facts),
     ...partitionProblems(image, facts),
   ]
+}
+
+function unfinishedRun(facts: ClusterFacts): Problem[] {
+  const run = lastRunOf(facts)
+  if (run === undefined || run.outcome === 'done') return []
+  return [{ kind: 'run-unfinished', text: `the last change is not complete: ${runText(run)}` }]
 }
 
 function driftProblems({ drift }: ClusterFacts): Problem[] {

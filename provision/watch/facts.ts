@@ -3,7 +3,7 @@
  * them is a pure function.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
-import type { AppliedRecord } from '../applied/record.ts'
+import { newest, type AppliedRecord, type AppliedRun } from '../applied/record.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { FoundBackups } from '../commands/backups.ts'
 import type { UnitState } from '../commands/units.ts'
@@ -126,6 +126,13 @@ export interface CertificateFacts {
 
 export function isSeen(node: NodeFacts): node is SeenNode {
   return node.host !== undefined
+}
+
+export function lastRunOf({ cluster, nodes }: ClusterFacts): AppliedRun | undefined {
+  return newest(
+    nodes.flatMap(({ host }) => host?.record ?? []),
+    cluster,
+  ).runs.at(-1)
 }
 
 export function namesOf(nodes: readonly Pick<NodeFacts, 'id'>[]): string {

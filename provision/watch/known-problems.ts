@@ -563,6 +563,12 @@ export const KNOWN_PROBLEMS = {
     why: 'these requests of the user fail. That may be what you want.',
     command: () => `${PROVISION} logs --audit`,
   },
+  'run-unfinished': {
+    severity: 'notice',
+    cause: 'the run was interrupted, has failed, or is still at work.',
+    why: 'some nodes may have its changes, and others not.',
+    command: () => `run the same command again in its checkout, or there: ${APPLY}`,
+  },
   drift: {
     severity: 'notice',
     cause: 'cluster.yaml or the kit has changed, or somebody has changed a host.',

@@ -4,6 +4,7 @@
  */
 import { isKeyFile } from '../../broker/encryption/key-file.ts'
 import { CERTIFICATE_FILES, CLIENT_CERTIFICATE_FILES } from '../commands/host-layout.ts'
+import { dataKeysIn } from '../cluster/topic-keys.ts'
 import { risksOf } from '../secrets/copies.ts'
 import type { ClusterFacts } from './facts.ts'
 import type { Finding } from './finding.ts'
@@ -18,6 +19,7 @@ export async function secretFindings(folder: string, { nodes, view }: ClusterFac
     authorities: firstIn(CERTIFICATE_FILES.trust),
     usersAuthorities: firstIn(CLIENT_CERTIFICATE_FILES.usersTrust),
     masterKeys: [...named].filter(isKeyFile),
+    wrapping: dataKeysIn(view?.tree?.entries ?? []),
   })
   return risks.map((risk) => ({ ...risk, severity: 'notice', node: null }))
 }

@@ -3,7 +3,7 @@
  * add fields. Never remove one or change its meaning.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
-import { newest, type AppliedRun } from '../applied/record.ts'
+import type { AppliedRun } from '../applied/record.ts'
 import { mergeClients } from '../cluster/unsecured-clients.ts'
 import { quorumLeader } from '../cluster/cluster-view.ts'
 import { usedPercent, type DiskSpace } from '../commands/vitals.ts'
@@ -13,7 +13,7 @@ import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { backupStatus, type BackupStatus } from './backup-problems.ts'
 import { flawOf } from './data-disks.ts'
 import { diagnose } from './diagnosis.ts'
-import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
+import { lastRunOf, type ClusterFacts, type HostFacts, type NodeFacts } from './facts.ts'
 import { isHealthy, type Finding } from './finding.ts'
 import { gatherFacts } from './gather.ts'
 import { brokersOn, nodeOf, type BrokerStatus } from './node-brokers.ts'
@@ -163,7 +163,6 @@ export function statusFrom(
   const { cluster, view, nodes } = facts
   const findings = diagnose({ ...facts, drift }).filter(({ kind }) => !OF_DOCTOR.has(kind))
   const image = view?.image
-  const records = nodes.flatMap(({ host }) => host?.record ?? [])
   return {
     cluster,
     healthy: isHealthy(findings),
@@ -175,7 +174,7 @@ export function statusFrom(
     security: securityStatus(facts),
     nodes: nodes.map((node) => nodeStatus(node, facts)),
     ...checkedIn(facts),
-    lastRun: newest(records, cluster).runs.at(-1) ?? null,
+    lastRun: lastRunOf(facts) ?? null,
     ...countPartitions(image, facts),
     drift,
     problems: findings.map(({ problem }) => problem),

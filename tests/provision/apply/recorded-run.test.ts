@@ -62,6 +62,7 @@ let origin: string
 /** A folder with cluster.yaml and with the kit's package.json. The file `kit` has the id of the release that it makes. */
 class Desk {
   readonly folder: string
+  readonly said: string[] = []
 
   constructor(folder = newPath('desk')) {
     this.folder = folder
@@ -138,7 +139,11 @@ class Desk {
     const clusterFile = await readClusterFile(path.join(this.folder, 'cluster.yaml'))
     const inventory = inventoryFromClusterFile(clusterFile)!
     const nodes = hosts.map((host, index) => ({ host, inventory: inventory.nodes[index]! }))
-    const options = { progress: silentProgress, root: this.folder, undo }
+    const options = {
+      progress: { ...silentProgress, line: (text: string) => void this.said.push(text) },
+      root: this.folder,
+      undo,
+    }
     await whileRecorded(nodes, { inventory, clusterFile }, options, verb, (run, roll) =>
       work(run, nodes, roll.beforeChanges!),
     )
@@ -170,11 +175,13 @@ describe('a checkout that is behind', () => {
   test('is refused with the change, its author and the ways forward, and the record stays', async () => {
     process.env['BROKERKIT_OPERATOR'] = 'the second desk'
     await second.set(720).finally(() => delete process.env['BROKERKIT_OPERATOR'])
+    expect(second.said).toEqual([expect.stringContaining('cluster.yaml has changed. Commit and push it')])
+    expect(first.said).toEqual([])
     const before = await record()
     const refusal = await first.apply().catch(String)
     expect(refusal).toContain(REFUSAL)
     expect(refusal).toMatch(
-      /run 2: set by the second desk at \d{4}-\d\d-\d\d \d\d:\d\d UTC, from commit \w{7}\n/,
+      /run 2: set by the second desk at \d{4}-\d\d-\d\d \d\d:\d\d UTC, from commit \w{7} with uncommitted edits\n/,
     )
     expect(refusal).toContain(`broker.settings.${HOURS}: (not set) → 720. This checkout has (not set)`)
     expect(refusal).toMatch(/git pull.*\n.*apply --undo 2$/)

@@ -106,6 +106,11 @@ test('a release is built once, and again when any of its files changes', async (
   expect(second.etcdSha256).toBe(first.etcdSha256)
 })
 
+test('git ignores the cache', async () => {
+  await build()
+  expect(readFileSync(path.join(folder, 'cache/.gitignore'), 'utf8')).toBe('*\n')
+})
+
 test('the cache keeps the last three releases', async () => {
   for (let i = 0; i < 5; i++) {
     checkout.write('broker/part.ts', `export const part = ${i}\n`)

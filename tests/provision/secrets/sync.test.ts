@@ -19,6 +19,7 @@ import { syncSecrets } from '../../../provision/secrets/sync.ts'
 import { RecoveryKeys } from '../../../provision/steps/recovery-keys.ts'
 import { ensureHostKeys } from '../../../stacks/host-keys.ts'
 import { Checkout, teamWith } from '../../support/checkouts.ts'
+import { commitAll, git } from '../../support/git.ts'
 
 const [KEY, RETIRED, RECOVERY] = ['master-keys/pii.key', 'master-keys/pii.retired', 'recovery-keys/u-1.key']
 const [V1, V2, V3] = [1, 2, 3].map(() => `${randomBytes(32).toString('base64')}\n`) as [
@@ -205,7 +206,34 @@ describe('after two people have changed the file at once', () => {
   })
 })
 
+test('doctor names a version of a master key that only a colleague has', async () => {
+  const { ann } = await teamWith({ [KEY]: V1 })
+  const problemsWith = async (version: string): Promise<string[]> => {
+    const wrapping = [{ master: 'pii', masterVersion: fingerprintOf(KEY, version)! }]
+    const risks = await risksOf(ann.folder, { ...NOTHING_IN_USE, masterKeys: ['pii'], wrapping })
+    return risks.map(({ problem }) => problem)
+  }
+  expect(await problemsWith(V1)).toEqual([])
+  expect(await problemsWith(V2)).toEqual([
+    expect.stringContaining('the latest version of the master key pii is neither'),
+  ])
+})
+
 describe('a removed person', () => {
+  test('gets no new secret after a revert of the removal, also from a fresh clone', async () => {
+    const { ann, bob, job } = await teamWith({})
+    git(job.root, 'init')
+    commitAll(job.root)
+    await removePerson(ann.use(), 'bob')
+    commitAll(job.pull(ann).root)
+    git(job.root, 'revert', '--no-edit', 'HEAD')
+    expect(await risksOf(job.folder, NOTHING_IN_USE)).toMatchObject([
+      { problem: 'bob was removed, but can open this demo.secrets.age' },
+    ])
+    expect((await job.write({ [KEY]: V1 }).sync()).notes.join()).toContain('bob was removed, but this copy')
+    await expect(bob.pull(job).sync()).rejects.toThrow('was removed from it')
+  })
+
   test('gets a list of what to rotate, again on request', async () => {
     const { ann } = await teamWith(ALL)
     const { rotate, notes } = await removePerson(ann.use(), 'bob')

@@ -120,6 +120,15 @@ const THROTTLED = {
   '/config/brokers/2': encodeConfigs(new Map([['follower.replication.throttled.rate', '1024']])),
   '/config/topics/orders': encodeConfigs(new Map([['follower.replication.throttled.replicas', '*']])),
 }
+const KILLED_RUN = {
+  number: 4,
+  when: '2026-11-21T08:14:00.000Z',
+  who: 'ann',
+  verb: 'apply',
+  outcome: 'begun',
+  changes: [],
+  releases: [],
+} as const
 const REBALANCING = new Map([
   ['follower.replication.throttled.rate', '1024'],
   ['replica.alter.log.dirs.io.max.bytes.per.second', '1024'],
@@ -482,6 +491,14 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     'open-to-internet',
     facts(undefined, { nodes: [{ ...node(1, host()), internet: ['8.8.8.8'] }] }),
     { node: null, severity: 'notice', problem: expect.stringContaining('8.8.8.8') as string },
+  ],
+  [
+    'run-unfinished',
+    facts(host({ record: { cluster: 'trial', values: {}, kits: {}, runs: [KILLED_RUN] } })),
+    {
+      severity: 'notice',
+      problem: 'the last change is not complete: run 4: apply by ann at 2026-11-21 08:14 UTC (not finished)',
+    },
   ],
   [
     'drift',

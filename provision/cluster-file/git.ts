@@ -1,4 +1,4 @@
-/** Asks git what a checkout has seen. Without git, or outside a repository, each question has no answer. */
+/** Asks git about the files beside cluster.yaml and their history. Without git, or outside a repository, each question has no answer. */
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
 
@@ -92,6 +92,12 @@ export class Repository {
   async #lines(...words: string[]): Promise<string[]> {
     return ((await git(this.#folder, ...words)) ?? '').split('\n').filter(Boolean)
   }
+}
+
+/** False outside of a repository, and without git. A file that git ignores is not committed either. */
+export async function isUncommitted(file: string): Promise<boolean> {
+  const status = ['status', '--porcelain', '--ignored', '--untracked-files=all', '--', path.basename(file)]
+  return Boolean(await git(path.dirname(file), ...status))
 }
 
 /** The real place of a file, because git has no history for what a link points to. */
