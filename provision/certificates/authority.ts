@@ -172,6 +172,12 @@ export class Authority {
     return new Authority(this.#place, made.key, [made.certificate, ...trusted], true)
   }
 
+  /** Returns this authority without the old ones that are not in `trusted` (each PEM). Its file stays as it is. */
+  amongTrusted(trusted: readonly string[]): Authority {
+    const certificates = this.#certificates.filter((pem, index) => index === 0 || trusted.includes(pem))
+    return new Authority(this.#place, this.#key, certificates, this.isNew)
+  }
+
   /** Returns this authority without the old ones, which are then no longer trusted. */
   withoutPredecessors(): Authority {
     if (!this.hasPredecessors) return this

@@ -39,23 +39,24 @@ async function authorityAt(place: AuthorityPlace, nodes: readonly Node[], nowMs:
   // A command without a key, such as `plan`, leaves a replaced authority in the folder.
   const isReplaced = (await outdatedIn(place.folder)).includes(place.ofUsers ? USERS_AUTHORITY : AUTHORITY)
   const own = isReplaced ? undefined : await Authority.load(place)
-  return own ?? (await authorityOfHosts(place, nodes)) ?? Authority.make(place, nowMs)
+  const lists = await trustedOn(nodes, place)
+  if (lists.length === 0) return own ?? Authority.make(place, nowMs)
+  // Another machine may have begun or finished a change of the authority. An older copy of the file must undo neither.
+  const [ours = ''] = certificatesIn(own?.trust ?? '')
+  const hasSuccessor = lists.some((list) => list.indexOf(ours) > 0)
+  const trusted = [...new Set(lists.toSorted((a, b) => b.length - a.length).flat())]
+  if (own === undefined || hasSuccessor) return Authority.ofHosts(place, trusted.join(''))
+  return trusted.includes(ours) ? own.amongTrusted(trusted) : own
 }
 
 export function authorityPlace(target: HostsTarget): AuthorityPlace {
   return { cluster: target.inventory.cluster, folder: clusterFolder(settingsOf(target)) }
 }
 
-/**
- * Returns all authorities that any host trusts, because hosts may differ while an authority is being replaced. Undefined if
- * there are none.
- */
-async function authorityOfHosts(
-  place: AuthorityPlace,
-  nodes: readonly Node[],
-): Promise<Authority | undefined> {
+/** The authorities in each host's file, the newest first. Hosts may differ while an authority is being replaced. */
+async function trustedOn(nodes: readonly Node[], { ofUsers }: AuthorityPlace): Promise<string[][]> {
   const found = await Promise.all(nodes.map((node) => readHostCertificates(node)))
-  const files = found.map(({ trust, usersTrust }) => (place.ofUsers ? usersTrust : trust))
-  const trusted = new Set(files.flatMap((file) => certificatesIn(file?.text ?? '')))
-  return trusted.size === 0 ? undefined : Authority.ofHosts(place, [...trusted].join(''))
+  return found
+    .map(({ trust, usersTrust }) => certificatesIn((ofUsers ? usersTrust : trust)?.text ?? ''))
+    .filter((list) => list.length > 0)
 }

@@ -75,7 +75,9 @@ export async function replaceNode(
     return whileRecorded(nodes, target, options, 'replace-node', async (run, roll) => {
       run.applies(below(`nodes.${id}`))
       const hosts = await run.plannedHosts(nodes, target)
-      return takePlace(hosts, id, settingsOf(target), options, roll)
+      const replaced = await takePlace(hosts, id, settingsOf(target), options, roll)
+      run.hasChanged()
+      return replaced
     })
   }
   return withHosts(target, options, replace, (node) => node === id)

@@ -4,6 +4,7 @@
  * it was started with, but shows the certificate that its file has now. A broker takes both from its files.
  */
 import type { X509Certificate } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { Authority, isVouchedFor } from '../../../provision/certificates/authority.ts'
@@ -20,7 +21,7 @@ import {
   type Unit,
 } from '../../../provision/commands/host-layout.ts'
 import { silentProgress } from '../../../provision/operator/progress.ts'
-import { lookAtCertificates } from '../../../provision/steps/certificates.ts'
+import { lookAtCertificates, putTrust } from '../../../provision/steps/certificates.ts'
 import { sha256Of } from '../../../provision/steps/files.ts'
 import { restart, type ReleasedHost } from '../../../provision/steps/services.ts'
 import { Fate, MachineInMemory } from '../../support/machine-in-memory.ts'
@@ -228,6 +229,43 @@ test('a rotate-certs --new-ca run that dies at any command is completed by the n
     expect(cluster.shutOut()).toEqual([])
   }
 }, 120_000)
+
+describe("a checkout with an older copy of the authority's file", () => {
+  const changesBy = async (cluster: Cluster): Promise<string[]> => {
+    const looks = await Promise.all((await cluster.hosts()).map((host) => lookAtCertificates(host, NOW)))
+    return looks.flatMap(({ pending }) => pending.map(({ done }) => done))
+  }
+
+  /** Makes a new authority in another folder, as far as some hosts trust both. Returns that folder's target. */
+  async function begunElsewhere(cluster: Cluster, count: number): Promise<HostsTarget> {
+    const hosts = await cluster.hosts()
+    const elsewhere = targetIn(folder('control'))
+    const { trust } = hosts[0]!.authority
+    const authority = await Authority.ofHosts(authorityPlace(elsewhere), trust).successor([trust], NOW)
+    for (const host of hosts.slice(-count)) await putTrust({ ...host, authority })
+    return elsewhere
+  }
+
+  test.each([1, 3])('does not take a new authority away from %i hosts, and issues nothing', async (count) => {
+    const cluster = await Cluster.start()
+    await begunElsewhere(cluster, count)
+    const both = cluster.trusted(3)
+    expect(certificatesIn((await cluster.hosts())[0]!.authority.trust)).toEqual(both)
+    expect(await changesBy(cluster)).toHaveLength(3 - count)
+    await expect(cluster.rotate()).rejects.toThrow(/the key .* is not on this machine/i)
+  })
+
+  test('does not bring a replaced authority back', async () => {
+    const cluster = await Cluster.start()
+    cluster.target = await begunElsewhere(cluster, 3)
+    const { file } = (await cluster.hosts())[0]!.authority
+    const halfWay = readFileSync(file)
+    await cluster.rotate()
+    writeFileSync(file, halfWay)
+    expect(await changesBy(cluster)).toEqual([])
+    expect((await cluster.hosts())[0]!.authority.hasKey).toBe(true)
+  })
+})
 
 describe('without the folder of the authority', () => {
   test('rotate-certs refuses and changes nothing', async () => {
