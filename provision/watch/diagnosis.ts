@@ -5,7 +5,7 @@
  */
 import { runText } from '../applied/record.ts'
 import { isRunning } from '../commands/units.ts'
-import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
+import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { clockFinding } from '../steps/preflight.ts'
 import { backupProblems, timerProblems } from './backup-problems.ts'
 import { clientProblems } from './client-problems.ts'
@@ -75,6 +75,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...quorumProblems(facts),
     ...brokerProblems(facts),
     ...accessProblems(facts),
+    ...unfinishedAuthority(facts),
     ...unfinishedRun(facts),
     ...driftProblems(facts),
   ]
@@ -231,6 +232,20 @@ function brokerProblems(facts: ClusterFacts): Problem[] {
     ...leaderless,
     ...throttleProblems(image, facts),
     ...partitionProblems(image, facts),
+  ]
+}
+
+function unfinishedAuthority({ nodes }: ClusterFacts): Problem[] {
+  const both = nodes.filter(
+    ({ host }) =>
+      (host?.certificates ?? []).filter(({ path }) => path === CERTIFICATE_FILES.trust).length > 1,
+  )
+  if (both.length === 0) return []
+  return [
+    {
+      kind: 'authority-change-unfinished',
+      text: `an old and a new authority are trusted on ${namesOf(both)}`,
+    },
   ]
 }
 

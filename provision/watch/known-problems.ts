@@ -563,6 +563,13 @@ export const KNOWN_PROBLEMS = {
     why: 'these requests of the user fail. That may be what you want.',
     command: () => `${PROVISION} logs --audit`,
   },
+  'authority-change-unfinished': {
+    severity: 'notice',
+    cause: 'rotate-certs --new-ca waits for the clients, or was interrupted.',
+    why: 'the old authority still opens the quorum. A node that is added or replaced shows clients the new one.',
+    command: () =>
+      `once every client has its new settings from connect: ${PROVISION} rotate-certs --clients-ready`,
+  },
   'run-unfinished': {
     severity: 'notice',
     cause: 'the run was interrupted, has failed, or is still at work.',

@@ -493,6 +493,19 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     { node: null, severity: 'notice', problem: expect.stringContaining('8.8.8.8') as string },
   ],
   [
+    'authority-change-unfinished',
+    facts(
+      host({
+        certificates: [1, 2].map(() => ({
+          use: 'the authority',
+          path: CERTIFICATE_FILES.trust,
+          expiresMs: Infinity,
+        })),
+      }),
+    ),
+    { severity: 'notice', problem: 'an old and a new authority are trusted on node 2' },
+  ],
+  [
     'run-unfinished',
     facts(host({ record: { cluster: 'trial', values: {}, kits: {}, runs: [KILLED_RUN] } })),
     {
