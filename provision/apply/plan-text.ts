@@ -1,7 +1,6 @@
 /** Formats a plan for people: host by host, with files as diffs, and in colour on a terminal. */
 import { styleText } from 'node:util'
 
-import { runText } from '../applied/record.ts'
 import { undoneLines } from '../applied/undone.ts'
 import { riskLine } from './risks.ts'
 import type { Difference } from '../plan/difference.ts'
@@ -36,9 +35,8 @@ export function formatPlan(
     const lines = [...differences.flatMap((one) => differenceLines(one)), ...services.map(serviceLine)]
     return [colour('bold', `node ${id} (${name})`), ...lines.map((line) => painted(line, colour)), '']
   })
-  const { risks = [], undone = [], lastRun } = plan
+  const { risks = [], undone = [] } = plan
   return [
-    ...(lastRun ? [`The last change was ${runText(lastRun)}.`, ''] : []),
     ...sections,
     ...remarkLines('Not changed by brokerkit:', plan.remarks),
     ...(plan.order.length < 2
