@@ -36,6 +36,7 @@ export const HEAVY = [
   'provision/local/{lifecycle,set-brokers-local,several-brokers-status,topic-keys}',
   'provision/membership/{add-node,rebalance/rebalance,remove-node,set-address,set-brokers}',
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/users,watch/client-problems}',
+  'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,verbs/secrets}',
   'simulation/{planted-bugs,simulation,transactions/crash-matrix}',
   'stacks/{main,operations}',
   'testing/*',

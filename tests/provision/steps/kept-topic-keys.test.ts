@@ -1,4 +1,5 @@
 import { HOME, READABLE } from '../../../provision/commands/host-layout.ts'
+import { KEYS_FOLDER } from '../../../provision/commands/topic-keys.ts'
 import { SIGN_OF_TOPIC_KEYS } from '../../../provision/steps/kept-topic-keys.ts'
 import { threeOfFour } from '../../support/growing-cluster.ts'
 
@@ -6,6 +7,9 @@ test('a rollback is refused while a topic has a key, unless the earlier release 
   const trial = await threeOfFour({ orders: [[1, 2, 3]] })
   await trial.apply({ releaseId: 'r2' })
   trial.cluster.settings.set('orders', new Map([['encryption.key', 'main']]))
+  const text = `${Buffer.alloc(32, 1).toString('base64')}\n`
+  for (const { entries } of trial.machines)
+    entries.set(`${KEYS_FOLDER}/main.key`, { kind: 'file', text, ...READABLE })
   const before = trial.state()
   await expect(trial.rollBack()).rejects.toThrow(
     'release r1 knows no topic keys, but these topics have encryption.key: orders. Nothing was changed.',
