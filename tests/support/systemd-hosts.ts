@@ -13,7 +13,7 @@ import { createConnection, createServer } from 'node:net'
 import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { randomBytes } from 'node:crypto'
-import { networkInterfaces, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { execa, execaSync } from 'execa'
 import { LoopDevice } from './loop-device.ts'
@@ -374,8 +374,10 @@ async function freeSubnet(): Promise<Subnet> {
  * goes away with its process, however that ends.
  */
 export async function claimSubnet(prefix: string): Promise<Subnet | undefined> {
-  const addresses = Object.values(networkInterfaces()).flatMap((list) => list ?? [])
-  if (addresses.some(({ address }) => address.startsWith(`${prefix}.`))) return undefined
+  // A run that was killed with its reaper leaves a bridge without a carrier. `networkInterfaces()` does not list such a bridge, but its
+  // route takes all packets for the subnet.
+  const { stdout: addresses } = await execa('ip', ['-oneline', 'address', 'show', 'to', `${prefix}.0/24`])
+  if (addresses !== '') return undefined
   const server = createServer().unref()
   const isClaimed = await new Promise<boolean>((resolve) => {
     server.once('error', () => resolve(false))
