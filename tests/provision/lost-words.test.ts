@@ -39,6 +39,7 @@ const NEEDED: Readonly<Record<string, readonly string[]>> = {
   'replace-node': ['--node', '3'],
   'recover-meta': ['--node', '3'],
   'master-key': ['main'],
+  secrets: ['add', 'ann', 'age1key'],
   'set-brokers': ['2'],
   'set-address': ['3', '10.0.1.23'],
 }
