@@ -1,12 +1,13 @@
 /**
- * `npm run generate`: writes bin/, lib/ and the commands in package.json. Run it after a change of client/, common/ or testing/, of a
- * dependency or of the list of tools. With `--check` it only names the files that are out of date.
+ * `npm run generate`: writes bin/, lib/ and the commands in package.json. Run it after a change of client/, common/, testing/ or
+ * console/page/, of a dependency or of the list of tools. With `--check` it only names the files that are out of date.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { commands, launchers } from './launchers.ts'
 import { libraries } from './libraries.ts'
+import { page } from './page.ts'
 
 process.chdir(path.resolve(import.meta.dirname, '..'))
 
@@ -29,6 +30,7 @@ function editLock({ packages }: Lock): void {
 const texts: Record<string, string> = {
   ...launchers(),
   ...(await libraries()),
+  ...(await page()),
   'package.json': editedJson('package.json', (manifest) => Object.assign(manifest, { bin: commands() })),
   'package-lock.json': editedJson('package-lock.json', editLock),
 }

@@ -6,6 +6,7 @@ import { execa } from 'execa'
 
 const STEPS = [
   ['tsc'],
+  ['tsc', '--project', 'console/page'],
   ['oxlint', '--type-aware', '--deny-warnings'],
   ['oxfmt', '--check', '.'],
   ['node', 'packaging/generate.ts', '--check'],

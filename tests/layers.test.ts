@@ -50,6 +50,11 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/storage/**',
   ],
   client: [],
+  diagnosis: ['broker/config', 'broker/storage/**', 'broker/metadata', 'broker/security'],
+  // The browser gets console/page/ and console/api/, so these two import nothing that needs Node.
+  'console/api': ['diagnosis'],
+  'console/page': ['console/api', 'diagnosis'],
+  console: ['console/api', 'client', 'diagnosis'],
   cli: [
     'broker/config',
     'broker/storage/**',
@@ -106,6 +111,9 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'broker/security',
       'broker/encryption',
       'client',
+      'diagnosis',
+      'console',
+      'console/api',
     ],
   ),
   provision: ['broker/config', 'provision/**'],
@@ -128,7 +136,9 @@ const FOLDERS = [
   'cli',
   'client',
   'common',
+  'console',
   'container',
+  'diagnosis',
   'docs',
   'packaging',
   'provision',
@@ -145,21 +155,32 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@node-rs/crc32': ['common/protocol/crc32c.ts'],
   '@node-rs/xxhash': ['broker/coordinator/groups/consumer/topic-hash.ts'],
   jose: ['broker/security/sasl/oauth-bearer.ts'],
+  hono: ['console/http/'],
+  '@hono/node-server': ['console/http/'],
+  nodemailer: ['console/alerts/'],
+  preact: ['console/page/'],
+  uplot: ['console/page/'],
   pino: ['common/runtime/logger.ts'],
   koffi: ['common/runtime/notify-socket.ts', 'broker/network/file-sender.ts'],
   'node:sqlite': [
     'broker/metadata/drivers/embedded-database.ts',
     'broker/storage/directories/directory-lock.ts',
+    'console/history/',
   ],
   cdktf: ['stacks/'],
   '@cdktf/provider-aws': ['stacks/'],
   '@platformatic/kafka': [],
-  re2js: ['cli/patterns.ts', 'broker/coordinator/patterns.ts', 'broker/security/principal-rules.ts'],
+  re2js: [
+    'console/messages/',
+    'cli/patterns.ts',
+    'broker/coordinator/patterns.ts',
+    'broker/security/principal-rules.ts',
+  ],
 }
 
 function sources(folder: string): string[] {
   return readdirSync(path.join(root, folder), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
+    .filter((entry) => entry.isFile() && /\.tsx?$/.test(entry.name))
     .map((entry) => path.relative(root, path.join(entry.parentPath, entry.name)))
 }
 

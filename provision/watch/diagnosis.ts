@@ -13,7 +13,7 @@ import { diskProblems } from './disk-problems.ts'
 import { extraBrokerProblems } from './extra-broker-problems.ts'
 import { isSeen, lastRunOf, namesOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
 import { fileProblems } from './file-problems.ts'
-import { SEVERITIES, type Finding } from './finding.ts'
+import { SEVERITIES, type Finding } from '../../diagnosis/finding.ts'
 import { keyProblems } from './key-problems.ts'
 import {
   KNOWN_PROBLEMS,

@@ -1,5 +1,5 @@
 /** Formats findings for people, each with its cause and the command that fixes it. */
-import type { Finding } from './finding.ts'
+import type { Finding } from '../../diagnosis/finding.ts'
 import { hanging } from './hanging.ts'
 
 const WIDTH = 80

@@ -2,7 +2,7 @@
 import { diagnose } from './diagnosis.ts'
 import { formatFindings } from './doctor-text.ts'
 import type { ClusterFacts } from './facts.ts'
-import { isHealthy, type Finding } from './finding.ts'
+import { isHealthy, type Finding } from '../../diagnosis/finding.ts'
 import { secretFindings } from './secret-findings.ts'
 import { checkedLines } from './status-text.ts'
 import { checkedIn, type HostsStatus } from './status.ts'

@@ -5,7 +5,7 @@
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { READABLE } from '../commands/host-layout.ts'
 import type { NodeFacts } from './facts.ts'
-import type { Severity } from './finding.ts'
+import type { Severity } from '../../diagnosis/finding.ts'
 
 export interface KnownProblem {
   readonly severity: Severity

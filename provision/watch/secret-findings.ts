@@ -7,7 +7,7 @@ import { CERTIFICATE_FILES, CLIENT_CERTIFICATE_FILES } from '../commands/host-la
 import { dataKeysIn } from '../cluster/topic-keys.ts'
 import { risksOf } from '../secrets/copies.ts'
 import type { ClusterFacts } from './facts.ts'
-import type { Finding } from './finding.ts'
+import type { Finding } from '../../diagnosis/finding.ts'
 
 /** `folder`: the cluster's folder on the control machine. */
 export async function secretFindings(folder: string, { nodes, view }: ClusterFacts): Promise<Finding[]> {

@@ -1,6 +1,6 @@
 import { decodeBroker, encodeBroker, encodeConfigs, encodeTopic } from '../../../broker/metadata/keys.ts'
 import type { ClusterFacts, HostFacts, SecurityFacts } from '../../../provision/watch/facts.ts'
-import { isHealthy, type Finding } from '../../../provision/watch/finding.ts'
+import { isHealthy, type Finding } from '../../../diagnosis/finding.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
 import { PROBLEM_KINDS, type ProblemKind } from '../../../provision/watch/known-problems.ts'
 import { LOG_PATTERNS } from '../../../provision/watch/log-patterns.ts'

@@ -9,7 +9,7 @@ import { statusFrom } from '../../../provision/watch/status.ts'
 import { refusedData } from '../../../provision/steps/member-data.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
 import type { ClusterFacts, HostFacts } from '../../../provision/watch/facts.ts'
-import { isHealthy } from '../../../provision/watch/finding.ts'
+import { isHealthy } from '../../../diagnosis/finding.ts'
 import { GIB, MEMBERS, NODES, facts, host, node, viewOf, viewWithout } from '../../support/cluster-facts.ts'
 
 const SSH = 'ssh ubuntu@10.0.1.12 --'

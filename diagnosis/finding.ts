@@ -21,6 +21,10 @@ export interface Finding {
   readonly why: string
   /** What fixes the problem: a command line, or instructions if no command does. */
   readonly command: string
+  /** Tells findings of one kind and node apart, such as the id of a group. */
+  readonly about?: string
+  /** The topics and groups that the texts name. The page hides the names from a visitor who may not describe them. */
+  readonly names?: { readonly topics?: readonly string[]; readonly groups?: readonly string[] }
 }
 
 export function isHealthy(findings: readonly Finding[]): boolean {

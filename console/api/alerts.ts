@@ -1,0 +1,68 @@
+/** Alerts, silences and channels. */
+import type { Finding, Severity } from '../../diagnosis/finding.ts'
+import { call, type NoInput } from './call.ts'
+
+export interface Alert {
+  /** The same on all nodes, for as long as the problem lasts. */
+  readonly key: string
+  readonly rule: string
+  readonly severity: Severity
+  readonly finding: Finding
+  /** What follows from it. These findings get no alert of their own. */
+  readonly effects: readonly Finding[]
+  readonly sinceMs: number
+  readonly endedMs: number | null
+  /** `waiting`: the problem has not lasted long enough. `planned`: a run of provisioning explains it. */
+  readonly state: 'waiting' | 'firing' | 'flapping' | 'silenced' | 'planned' | 'over'
+}
+
+export interface Silence {
+  readonly id: string
+  /** Null: all rules, or all nodes. */
+  readonly rule: string | null
+  readonly node: number | null
+  readonly untilMs: number
+  readonly reason: string
+  readonly by: string
+}
+
+export interface ChannelState {
+  readonly name: string
+  readonly kind: string
+  readonly lastSentMs: number | null
+  /** The number of messages that wait. */
+  readonly waiting: number
+  readonly error: string | null
+}
+
+export interface RuleState {
+  readonly name: string
+  readonly summary: string
+  readonly afterMs: number
+  readonly enabled: boolean
+  /** Why this console cannot check the rule, as with another Kafka. */
+  readonly leftOut: string | null
+}
+
+export interface AlertsState {
+  readonly open: readonly Alert[]
+  /** The last alerts that are over, the newest first. */
+  readonly past: readonly Alert[]
+  readonly silences: readonly Silence[]
+  readonly channels: readonly ChannelState[]
+  readonly rules: readonly RuleState[]
+  /** The node whose console sends the alerts. Null if there is only one console. */
+  readonly speaker: number | null
+}
+
+export const getAlerts = call<NoInput, AlertsState>('alerts.get', 'view')
+export const addSilence = call<{ rule?: string; node?: number; forMs: number; reason: string }, Silence>(
+  'alerts.silence',
+  'alerts',
+)
+export const endSilence = call<{ id: string }, null>('alerts.end-silence', 'alerts')
+/** Sends a test message from this console through each channel, or through one. */
+export const testChannels = call<{ channel?: string }, readonly { channel: string; error: string | null }[]>(
+  'alerts.test',
+  'alerts',
+)

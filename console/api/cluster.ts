@@ -1,0 +1,180 @@
+/** What the page shows of the cluster. The console answers from memory, and only with what the visitor may describe. */
+import type { Finding } from '../../diagnosis/finding.ts'
+import { call, stream, type NoInput } from './call.ts'
+
+/** A rate is for one second. Null always means: not known. */
+export interface Overview {
+  readonly clusterId: string | null
+  /** When a broker last answered. */
+  readonly seenMs: number | null
+  /** Why no broker answers. */
+  readonly unreachable: string | null
+  /** False until topics, offsets and groups were each read once. */
+  readonly isComplete: boolean
+  readonly controller: number | null
+  readonly partitions: number
+  readonly offline: number
+  readonly underMinIsr: number
+  readonly underReplicated: number
+  /** The partitions whose replicas are moving. */
+  readonly moving: number
+  readonly recordsRate: number | null
+  readonly bytesRate: number | null
+  readonly lag: number | null
+  readonly nodes: readonly NodeRow[]
+  readonly findings: readonly Finding[]
+  /** What this console cannot see of this cluster, a sentence each. */
+  readonly limits: readonly string[]
+}
+
+export interface NodeRow {
+  readonly id: number
+  readonly address: string
+  readonly rack: string | null
+  readonly quorum: 'leader' | 'follower' | 'away' | null
+  readonly brokers: readonly BrokerRow[]
+  /** The brokers of a node share its disks, so each disk is here once. */
+  readonly disks: readonly {
+    readonly path: string
+    readonly totalBytes: number | null
+    readonly freeBytes: number | null
+    readonly error: string | null
+  }[]
+}
+
+export interface BrokerRow {
+  readonly id: number
+  readonly port: number
+  readonly isUp: boolean
+  readonly leaders: number
+  readonly replicas: number
+  readonly inSync: number
+  readonly bytes: number | null
+}
+
+export interface TopicRow {
+  readonly name: string
+  readonly isInternal: boolean
+  readonly partitions: number
+  readonly replicationFactor: number
+  readonly health: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline'
+  /** The end offsets less the start offsets. */
+  readonly records: number | null
+  /** Of one replica of each partition. */
+  readonly bytes: number | null
+  readonly recordsRate: number | null
+  readonly groups: number
+  /** The largest lag of a group in this topic. */
+  readonly lag: number | null
+  readonly cleanup: string | null
+}
+
+export interface GroupRow {
+  readonly id: string
+  readonly state: string
+  /** `classic`, `consumer`, `connect` and so on. */
+  readonly protocol: string
+  readonly members: number
+  readonly topics: number
+  readonly lag: number | null
+  readonly lagSeconds: number | null
+  /** By how many records the lag grows in a second. */
+  readonly lagRate: number | null
+}
+
+/** Rows as columns, which is a third of the size. */
+export type Columns<Row> = { readonly [Key in keyof Row]: readonly Row[Key][] }
+
+export interface TableChange<Row> {
+  readonly changed: Columns<Row>
+  /** Names or ids. */
+  readonly removed: readonly string[]
+}
+
+/** The first item has `isFirst` and all rows. Later items have what changed. One comes at least every five seconds. */
+export interface LiveItem {
+  readonly isFirst: boolean
+  /** By the console's clock. */
+  readonly nowMs: number
+  readonly overview?: Overview
+  readonly topics?: TableChange<TopicRow>
+  readonly groups?: TableChange<GroupRow>
+}
+
+export const live = stream<NoInput, LiveItem>('cluster.live', 'view')
+
+export interface PartitionRow {
+  readonly partition: number
+  readonly leader: number | null
+  readonly replicas: readonly number[]
+  readonly inSync: readonly number[]
+  readonly start: number | null
+  readonly end: number | null
+  readonly bytes: number | null
+  readonly recordsRate: number | null
+  readonly error: string | null
+}
+
+export interface TopicDetail {
+  readonly topic: TopicRow
+  readonly minInsyncReplicas: number | null
+  readonly partitions: readonly PartitionRow[]
+  /** The groups that read it, with their lag in this topic only. */
+  readonly groups: readonly GroupRow[]
+}
+
+export const getTopic = call<{ name: string }, TopicDetail>('topic.get', 'view')
+
+export interface GroupDetail {
+  readonly group: GroupRow
+  readonly coordinator: number | null
+  readonly error: string | null
+  readonly members: readonly {
+    readonly id: string
+    readonly instanceId: string | null
+    readonly clientId: string
+    readonly host: string
+    readonly partitions: number
+    readonly lag: number | null
+  }[]
+  readonly partitions: readonly {
+    readonly topic: string
+    readonly partition: number
+    readonly committed: number | null
+    readonly end: number | null
+    readonly lag: number | null
+    readonly lagSeconds: number | null
+    /** The id of the member that reads it. */
+    readonly member: string | null
+    readonly error: string | null
+  }[]
+}
+
+export const getGroup = call<{ id: string }, GroupDetail>('group.get', 'view')
+
+/** The replicas that a broker has. */
+export const getBroker = call<{ id: number }, readonly (PartitionRow & { readonly topic: string })[]>(
+  'broker.get',
+  'view',
+)
+
+export type Series =
+  | { readonly of: 'cluster'; readonly what: 'recordsRate' | 'bytesRate' | 'lag' }
+  | { readonly of: 'node'; readonly id: number; readonly what: 'usedBytes' | 'freeBytes' }
+  | { readonly of: 'topic'; readonly name: string; readonly what: 'recordsRate' | 'bytes' }
+  | {
+      readonly of: 'group'
+      readonly id: string
+      readonly topic?: string
+      readonly what: 'lag' | 'lagSeconds'
+    }
+
+/** `values` has a list for each series that was asked for. Its first value is for `fromMs`. Null is a gap. */
+export interface History {
+  readonly fromMs: number
+  readonly stepMs: number
+  readonly values: readonly (readonly (number | null)[])[]
+}
+
+/** The last `spanMs`, seven days at most, in 720 points at most. */
+export const getHistory = call<{ series: readonly Series[]; spanMs: number }, History>('history.get', 'view')

@@ -1,0 +1,44 @@
+/** Who the visitor is. These calls need no right, and each answers with the session as it then is. */
+import { call, type NoInput } from './call.ts'
+import type { Right, Role } from './rights.ts'
+
+export interface Session {
+  readonly cluster: string
+  readonly place: 'hosts' | 'local' | 'other'
+  /** Null until the visitor has logged in. */
+  readonly visitor: { readonly name: string; readonly role: Role } | null
+  /** What the login form asks for: a Kafka user, an account, or nothing, because only a link lets a visitor in. */
+  readonly login: 'kafka' | 'account' | 'link'
+  /** Who the visitor is for Kafka. A visitor who came by a link has none at first, and needs one for messages and changes. */
+  readonly kafkaUser: string | null
+  readonly needsKafkaUser: boolean
+  /** The rights of the role on this console. The page shows no button for any other right. */
+  readonly rights: readonly Right[]
+  /** Null while the session is read-only. */
+  readonly changesUntilMs: number | null
+}
+
+export const getSession = call<NoInput, Session>('session.get', 'view')
+/** A link is `…/#link=TOKEN`, so that no log has the token. */
+export const logIn = call<{ user: string; password: string } | { link: string }, Session>(
+  'session.log-in',
+  'view',
+)
+export const logOut = call<NoInput, Session>('session.log-out', 'view')
+export const allowChanges = call<{ allow: boolean }, Session>('session.allow-changes', 'view')
+
+export interface AuditEntry {
+  readonly atMs: number
+  readonly who: string
+  readonly from: string
+  /** The name of the call. */
+  readonly action: string
+  readonly target: string | null
+  readonly outcome: 'done' | 'refused' | 'failed'
+  readonly before?: unknown
+  readonly after?: unknown
+  readonly message?: string
+}
+
+/** The newest first. */
+export const listAudit = call<NoInput, readonly AuditEntry[]>('audit.list', 'audit')

@@ -1,0 +1,87 @@
+/** How a part answers a call of `api/`. The server has checked the right and the input before `run` begins. */
+import type { SchemaObject } from 'ajv'
+
+import type { Cluster } from '../../client/cluster.ts'
+import type { Call, Download, Failure, Stream } from '../api/call.ts'
+import type { Right } from '../api/rights.ts'
+
+export interface Visit {
+  /** The visitor's name. */
+  readonly who: string
+  /** Ends when the browser goes away, or the session ends. */
+  readonly signal: AbortSignal
+  may(right: Right): boolean
+  /** A client that is logged in as the visitor. Do not close it. Throws a Refusal if the visitor has no Kafka login yet. */
+  cluster(): Cluster
+  /** Java's settings of that client, with its login, for another process. */
+  clientProperties(): Readonly<Record<string, string>>
+  /** What the visitor may describe. The object is the same until the rights change, so it can be the key of a cache. */
+  sight(): Promise<Sight>
+  /** Adds to the call's line in the audit log. The server writes that line for each call that changes something, reads messages or is refused. */
+  audit(details: { readonly target: string; readonly before?: unknown; readonly after?: unknown }): void
+}
+
+export interface Sight {
+  /** True if nothing is hidden. */
+  readonly isWhole: boolean
+  /** Describe on the cluster: disks, quorum, alerts, and findings about nodes. */
+  readonly cluster: boolean
+  topic(name: string): boolean
+  group(id: string): boolean
+}
+
+/** An error whose message is for the visitor. The server also passes on a KafkaError. Any other error is logged and hidden. */
+export class Refusal extends Error implements Failure {
+  readonly code: Failure['code']
+
+  constructor(code: Failure['code'], message: string) {
+    super(message)
+    this.code = code
+  }
+}
+
+export interface DownloadedFile {
+  readonly name: string
+  readonly type: string
+  readonly content: AsyncIterable<string>
+}
+
+export interface Handler {
+  readonly call: Call<unknown, unknown, 'call' | 'stream' | 'download'>
+  /** A JSON schema of the input. */
+  readonly input: SchemaObject
+  readonly run: (input: never, visit: Visit) => unknown
+}
+
+export function handler<In, Out>(
+  call: Call<In, Out>,
+  input: SchemaObject,
+  run: (input: In, visit: Visit) => Out | Promise<Out>,
+): Handler
+/** The server takes the next item only when the browser has taken the last. */
+export function handler<In, Item>(
+  call: Stream<In, Item>,
+  input: SchemaObject,
+  run: (input: In, visit: Visit) => AsyncIterable<Item>,
+): Handler
+export function handler<In>(
+  call: Download<In>,
+  input: SchemaObject,
+  run: (input: In, visit: Visit) => Promise<DownloadedFile>,
+): Handler
+export function handler(call: Handler['call'], input: SchemaObject, run: Handler['run']): Handler {
+  return { call, input, run }
+}
+
+/** The schema of an object that has all of `required`, any of `optional`, and nothing else. */
+export function fields(
+  required: Record<string, SchemaObject> = {},
+  optional: Record<string, SchemaObject> = {},
+): SchemaObject {
+  return {
+    type: 'object',
+    properties: { ...required, ...optional },
+    required: Object.keys(required),
+    additionalProperties: false,
+  }
+}

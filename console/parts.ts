@@ -1,0 +1,57 @@
+/** What the parts of a console offer each other. `console.ts` starts them in this order, and stops them in reverse. */
+import type { Clock } from '../common/runtime/clock.ts'
+import type { Logger } from '../common/runtime/logger.ts'
+import type { ClusterOptions } from '../client/cluster.ts'
+import type { Finding } from '../diagnosis/finding.ts'
+import type { Handler } from './http/handler.ts'
+import type { Picture } from './picture/picture.ts'
+import type { ConsoleSecrets, ConsoleSettings } from './settings.ts'
+
+export interface Context {
+  readonly settings: ConsoleSettings
+  readonly secrets: ConsoleSecrets
+  /** For the client that watches. */
+  readonly kafka: ClusterOptions
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface Part {
+  stop(): Promise<void>
+}
+
+/** A value that changes. `subscribe` returns the function that ends the subscription. */
+export interface Changing<T> {
+  readonly current: T
+  subscribe(listener: (value: T) => void): () => void
+}
+
+/** picture/: `startPicture(context)`. It does not wait for a broker. */
+export interface PictureSource extends Part, Changing<Picture> {
+  /** Resolves once the picture shows a change that was just made, or after a few seconds. It never rejects. */
+  refresh(): Promise<void>
+}
+
+/** alerts/: `startNeighbours(context)`. The consoles on the other nodes. Without `settings.self` there are none. */
+export interface Neighbours extends Part {
+  /** The other nodes whose consoles have answered one of the last three questions. */
+  answering(): readonly number[]
+  /** Offers a JSON value to the others. The returned function gives their last values, by node, also of nodes that have gone silent. */
+  share<T>(
+    name: string,
+    own: () => T,
+  ): () => ReadonlyMap<number, { readonly value: T; readonly heardMs: number }>
+}
+
+/** watch/: `startWatch(context, picture, neighbours)`. The findings of `diagnosis/`, the most severe first. */
+export interface Watch extends Part, Changing<readonly Finding[]> {}
+
+/**
+ * A part with calls for the page: `startViews(context, picture, watch)`, `startMessages(context)`, `startChanges(context, picture)`,
+ * `startAlerts(context, watch, neighbours)`.
+ */
+export interface Served extends Part {
+  readonly handlers: readonly Handler[]
+  /** Its lines for `/metrics`, in Prometheus' text format. */
+  metrics?(): string
+}

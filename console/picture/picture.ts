@@ -1,0 +1,111 @@
+/**
+ * What the console knows of the cluster through Kafka's protocol. A picture never changes. The next picture shares each topic and
+ * group that is still the same. Names come from users, so they are keys of a `Map` and never of an object. Null means: not known.
+ */
+
+export interface Picture {
+  readonly revision: number
+  readonly clusterId: string | null
+  /** When a broker last answered. */
+  readonly seenMs: number | null
+  /** Why no broker answers. The rest of the picture is then as it was at `seenMs`. */
+  readonly unreachable: string | null
+  /** False until topics, offsets and groups were each read once. */
+  readonly isComplete: boolean
+  readonly controller: number | null
+  /** The nodes that provisioning expects, and all others that have a broker or a replica. */
+  readonly nodes: readonly NodePicture[]
+  readonly topics: ReadonlyMap<string, TopicPicture>
+  readonly groups: ReadonlyMap<string, GroupPicture>
+  readonly quorum: {
+    readonly leader: number | null
+    readonly voters: readonly { readonly id: number; readonly isAway: boolean }[]
+  } | null
+  /** What cannot be seen of this cluster, a sentence each. */
+  readonly limits: readonly string[]
+}
+
+export interface NodePicture {
+  readonly id: number
+  readonly address: string
+  readonly rack: string | null
+  readonly brokers: readonly BrokerPicture[]
+  readonly disks: readonly DiskPicture[]
+}
+
+export interface BrokerPicture {
+  readonly id: number
+  readonly port: number
+  /** Whether the metadata lists it. */
+  readonly isListed: boolean
+  /** Why it does not answer the console. */
+  readonly silence: string | null
+}
+
+export interface DiskPicture {
+  readonly path: string
+  readonly totalBytes: number | null
+  readonly freeBytes: number | null
+  /** What the replicas take. */
+  readonly logBytes: number | null
+  /** Why the log directory is offline. */
+  readonly error: string | null
+}
+
+export interface TopicPicture {
+  readonly name: string
+  readonly isInternal: boolean
+  readonly minInsyncReplicas: number | null
+  readonly cleanup: string | null
+  /** The index of a partition is its number. */
+  readonly partitions: readonly PartitionPicture[]
+}
+
+export interface PartitionPicture {
+  readonly leader: number | null
+  readonly leaderEpoch: number
+  readonly replicas: readonly number[]
+  readonly inSync: readonly number[]
+  /** While its replicas move. `replicas` then has the old and the new ones. */
+  readonly move: { readonly adding: readonly number[]; readonly removing: readonly number[] } | null
+  readonly start: number | null
+  readonly end: number | null
+  readonly recordsRate: number | null
+  /** The size of each replica, in the order of `replicas`. */
+  readonly bytes: readonly (number | null)[]
+  readonly error: string | null
+}
+
+export interface GroupPicture {
+  readonly id: string
+  readonly state: string
+  readonly protocol: string
+  readonly coordinator: number | null
+  readonly members: readonly MemberPicture[]
+  readonly offsets: readonly OffsetPicture[]
+  readonly lag: number | null
+  readonly lagSeconds: number | null
+  /** By how many records the lag has grown in a second, over the last minute. */
+  readonly lagRate: number | null
+  readonly error: string | null
+}
+
+export interface MemberPicture {
+  readonly id: string
+  readonly instanceId: string | null
+  readonly clientId: string
+  readonly host: string
+}
+
+/** A partition for which the group has committed, or which a member reads. */
+export interface OffsetPicture {
+  readonly topic: string
+  readonly partition: number
+  readonly committed: number | null
+  readonly lag: number | null
+  readonly lagSeconds: number | null
+  /** Since when the partition has had lag while `committed` has not moved. */
+  readonly stillSinceMs: number | null
+  readonly member: string | null
+  readonly error: string | null
+}
