@@ -2,6 +2,7 @@
 import type { Config } from './config/config.ts'
 import type { TransactionCoordinator } from './coordinator/transaction-coordinator.ts'
 import type { FetchSessions } from './handlers/support/fetch-sessions.ts'
+import { OTHER_TOPICS, type Traffic } from './handlers/support/traffic.ts'
 import type { ClusterChanges } from './metadata/cluster-changes.ts'
 import type { ClusterMetadata } from './metadata/cluster-metadata.ts'
 import { countImbalanced, countLed, countReassigning, countWithoutLeader } from './metadata/led-partitions.ts'
@@ -13,12 +14,11 @@ import type { ReplicaManager } from './replication/replica-manager.ts'
 import type { Clock } from '../common/runtime/clock.ts'
 import type { Metrics } from '../common/runtime/metrics.ts'
 import type { Security } from './security/security.ts'
-import type { DirectoryHealth } from './storage/directory-health.ts'
+import type { DirectoryHealth, MeasuredSpace } from './storage/directory-health.ts'
 import type { LogManager } from './storage/directories/log-manager.ts'
 
 /** Maximum number of topics, partitions or followers that get their own time series. */
 const MAX_SERIES = 100
-const OTHER_TOPICS = '(others)'
 /** Time that a coordinator has to end a transaction after its timeout, before the transaction counts as late. */
 const LATE_TRANSACTION_MS = 5 * 60_000
 
@@ -34,11 +34,13 @@ export interface WatchedParts {
   readonly connections: Connections
   readonly memory: RequestMemory
   readonly fetchSessions: FetchSessions
+  readonly traffic: Traffic
   readonly security: Security
 }
 
 export function watchParts(metrics: Metrics, parts: WatchedParts): void {
   watchNetwork(metrics, parts)
+  watchTraffic(metrics, parts.traffic)
   watchSecurity(metrics, parts.security)
   watchStorage(metrics, parts)
   watchPartitions(metrics, parts)
@@ -56,6 +58,13 @@ function watchNetwork(metrics: Metrics, { connections, memory }: WatchedParts): 
   metrics.watch('kafka_network_request_memory_bytes', () => memory.requestBytes)
   metrics.watch('kafka_network_answer_memory_bytes', () => memory.answerBytes)
   metrics.watch('kafka_network_waiting_connections', () => memory.waiting)
+}
+
+function watchTraffic(metrics: Metrics, traffic: Traffic): void {
+  metrics.watch('kafka_topic_produced_bytes_total', () => traffic.bytesIn.read(MAX_SERIES))
+  metrics.watch('kafka_topic_produced_records_total', () => traffic.recordsIn.read(MAX_SERIES))
+  metrics.watch('kafka_topic_fetched_bytes_total', () => traffic.bytesOut.read(MAX_SERIES))
+  metrics.watch('kafka_network_errors_total', () => traffic.errors())
 }
 
 function watchSecurity(metrics: Metrics, { audit, sessions }: Security): void {
@@ -84,6 +93,13 @@ function watchStorage(metrics: Metrics, { logs }: WatchedParts): void {
     'kafka_storage_short_directories',
     directories(({ isOnline, isShort }) => isOnline && isShort),
   )
+  const disks = (field: keyof MeasuredSpace) => () =>
+    logs.healths.flatMap(({ path, isOnline, space }) =>
+      isOnline && space ? [[path, space[field]] as const] : [],
+    )
+  metrics.watch('kafka_storage_disk_size_bytes', disks('totalBytes'))
+  metrics.watch('kafka_storage_disk_free_bytes', disks('usableBytes'))
+  metrics.watch('kafka_storage_disk_reserve_bytes', disks('reserveBytes'))
   metrics.watch('kafka_storage_partitions', () => [...logs.logs()].length)
   metrics.watch('kafka_storage_log_bytes', () =>
     [...logs.logs()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),

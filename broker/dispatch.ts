@@ -70,6 +70,7 @@ export function createDispatch(parts: BrokerParts, metrics: Metrics): Dispatch {
     let busyMs = 0
     let outcome: RequestOutcome = 'answered'
     const answer = (response: unknown): Answer | Promise<Answer> => {
+      parts.traffic.countError((response as { errorCode?: number } | null)?.errorCode ?? 0)
       const told = isLoggingIn ? response : throttled(route, request, response, frame.length, busyMs, context)
       return told === null ? null : encodeAnswer(api, prefix, told, budget)
     }

@@ -42,6 +42,7 @@ import type { MetadataStore } from './metadata/store.ts'
 import { connectionLimits, requestMemoryBytes } from './network/connection-limits.ts'
 import { Connections, isLoopback } from './network/connections.ts'
 import { Listener } from './network/listener.ts'
+import { Traffic } from './handlers/support/traffic.ts'
 import { MetricsListener } from './network/metrics-listener.ts'
 import { type Network, tcp } from './network/network.ts'
 import { Peer } from './network/peer.ts'
@@ -387,6 +388,7 @@ export class BrokerServer {
       throttles,
       security,
       fetchSessions: new FetchSessions({ config, clock, random }),
+      traffic: new Traffic(() => metadata.image.topics),
     }
   }
 

@@ -26,6 +26,7 @@ import type { FetchSessions } from './support/fetch-sessions.ts'
 import type { ProducerIds } from '../metadata/producer-ids.ts'
 import type { Quotas } from './support/quotas.ts'
 import type { RequestBudget } from './support/request-budget.ts'
+import type { Traffic } from './support/traffic.ts'
 import type { TopicCreator } from '../metadata/topic-creator.ts'
 
 /** The parts of one broker, built by server.ts. */
@@ -44,6 +45,7 @@ export interface BrokerParts {
   readonly channels: BrokerChannels
   readonly verification: TransactionVerification
   readonly fetchSessions: FetchSessions
+  readonly traffic: Traffic
   readonly topics: TopicCreator
   readonly producerIds: ProducerIds
   readonly quotas: Quotas

@@ -168,6 +168,7 @@ function answer(
   targets.forEach((target, position) => {
     const outcome = outcomes[position]!
     const partition = answerPartition(target, outcome, leaderIds, context)
+    if (reader.replica === undefined) count(target, outcome, context)
     if (!round.tell(target, partition, given(target, outcome))) return
     const { topic, topicId } = target
     const last = responses.at(-1)
@@ -179,6 +180,12 @@ function answer(
   const isBroker = reader.replica !== undefined && context.metadata.image.brokers.has(reader.replica.id)
   const senderTimeMs = isBroker ? context.clock.tell() : -1
   return { throttleTimeMs: 0, errorCode: 0, sessionId: round.end(), responses, nodeEndpoints, senderTimeMs }
+}
+
+function count({ knownName }: FetchTarget, outcome: FetchOutcome, { traffic }: RequestContext): void {
+  if (!('read' in outcome)) traffic.countError(outcome.error.code)
+  else if (outcome.read.sizeBytes > 0 && knownName !== undefined)
+    traffic.bytesOut.add(knownName, outcome.read.sizeBytes)
 }
 
 function given({ asked }: FetchTarget, outcome: FetchOutcome): GivenRecords {

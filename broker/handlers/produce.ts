@@ -240,7 +240,12 @@ class Append implements Outcome<AppendInfo> {
     partition.beginAppend(batch, options, this)
   }
 
-  resolve({ baseOffset, logAppendTimeMs, logStartOffset }: AppendInfo): void {
+  resolve({ baseOffset, lastOffset, logAppendTimeMs, logStartOffset, duplicate }: AppendInfo): void {
+    if (!duplicate) {
+      const { bytesIn, recordsIn } = this.#production.context.traffic
+      bytesIn.add(this.#name!, this.records!.length)
+      recordsIn.add(this.#name!, lastOffset - baseOffset + 1)
+    }
     const response = { index: this.#index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
     this.#production.answer(this.#place, response)
   }
@@ -249,6 +254,7 @@ class Append implements Outcome<AppendInfo> {
     const { context } = this.#production
     const where = { topic: this.#name ?? this.#topic.topicId, partition: this.#index }
     const response = refused(toKafkaError(error, context.logger, where), this.#name, this.#index, context)
+    context.traffic.countError(response.errorCode)
     const log = this.records !== null && tellsLogStart(error, this.records) ? this.#asked?.log : undefined
     this.#production.answer(this.#place, log ? { ...response, logStartOffset: log.logStartOffset } : response)
   }

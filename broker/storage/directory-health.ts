@@ -15,8 +15,16 @@ import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { isNoSpace, isOutOfDescriptors } from './files.ts'
 
+export interface MeasuredSpace {
+  readonly totalBytes: number
+  readonly usableBytes: number
+  readonly reserveBytes: number
+}
+
 export class DirectoryHealth {
   readonly path: string
+  /** The last measurement of its file system. */
+  space: MeasuredSpace | undefined
   readonly #logger: Logger
   readonly #onOffline: () => void
   #failure: string | undefined

@@ -26,6 +26,11 @@ export const METRICS = {
     labels: ['api'],
     buckets: REQUEST_SECONDS,
   },
+  kafka_network_errors_total: {
+    type: 'counter',
+    help: "Number of errors in responses, by Kafka's name of the error. It counts the error of a whole response, and the error of each partition in a produce or a consumer's fetch.",
+    labels: ['error'],
+  },
   kafka_network_connections: {
     type: 'gauge',
     help: 'Number of open connections from clients and other brokers.',
@@ -58,6 +63,37 @@ export const METRICS = {
     help: 'Number of connections that the broker does not read from, because requests use all the memory that queued.max.request.bytes allows.',
   },
 
+  kafka_topic_produced_bytes_total: {
+    type: 'counter',
+    help: 'Bytes of record batches that clients have written through this broker. Lists the 100 topics with the most, and all other topics as "(others)".',
+    labels: ['topic'],
+  },
+  kafka_topic_produced_records_total: {
+    type: 'counter',
+    help: 'Number of records that clients have written through this broker. Lists the 100 topics with the most, and all other topics as "(others)".',
+    labels: ['topic'],
+  },
+  kafka_topic_fetched_bytes_total: {
+    type: 'counter',
+    help: 'Bytes of record batches that consumers have read from this broker. Lists the 100 topics with the most, and all other topics as "(others)".',
+    labels: ['topic'],
+  },
+
+  kafka_storage_disk_size_bytes: {
+    type: 'gauge',
+    help: 'Size of the file system of each log directory, in bytes.',
+    labels: ['directory'],
+  },
+  kafka_storage_disk_free_bytes: {
+    type: 'gauge',
+    help: 'Free space on the file system of each log directory, in bytes. The value is up to ten seconds old.',
+    labels: ['directory'],
+  },
+  kafka_storage_disk_reserve_bytes: {
+    type: 'gauge',
+    help: 'The reserve of each log directory, in bytes. With less free space, the broker refuses the records of clients.',
+    labels: ['directory'],
+  },
   kafka_storage_log_bytes: {
     type: 'gauge',
     help: 'Size of the records on disk in all log directories, in bytes.',
@@ -240,6 +276,11 @@ export const METRICS = {
   kafka_runtime_clock_ahead_seconds: {
     type: 'gauge',
     help: "How far the machine's clock is ahead of the time by which the broker deletes old records, committed offsets and transactional ids, in seconds. 0 unless the clock may be wrong. Negative if the clock is behind the clocks of other brokers.",
+  },
+  kafka_runtime_build_info: {
+    type: 'gauge',
+    help: 'Always 1. The label is the id of the release on a provisioned host, and otherwise the version of the package.',
+    labels: ['release'],
   },
   kafka_runtime_uptime_seconds: { type: 'gauge', help: 'Time since the process started, in seconds.' },
 } as const satisfies Readonly<Record<string, MetricRow>>

@@ -1,4 +1,6 @@
 /** Registers the metrics of the process: memory, processor time, and how long its event loop kept others waiting. */
+import { existsSync, readFileSync } from 'node:fs'
+import path from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { RecentMax, watchTurns } from './loop-turns.ts'
 import type { Metrics } from './metrics.ts'
@@ -24,7 +26,19 @@ export function watchProcess(metrics: Metrics): () => void {
     ]
   })
   metrics.watch('kafka_runtime_uptime_seconds', () => process.uptime())
+  const release = ownRelease()
+  metrics.watch('kafka_runtime_build_info', () => [[release, 1]])
   return watchEventLoop(metrics)
+}
+
+function ownRelease(): string {
+  const file = ['RELEASE', 'package.json']
+    .map((name) => path.resolve(import.meta.dirname, '../..', name))
+    .find(existsSync)
+  const { id, version } = JSON.parse(file === undefined ? '{}' : readFileSync(file, 'utf8')) as Partial<
+    Record<string, string>
+  >
+  return id ?? version ?? 'unknown'
 }
 
 function watchEventLoop(metrics: Metrics): () => void {

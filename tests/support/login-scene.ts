@@ -1,6 +1,7 @@
 /** The dispatch, sessions and mechanisms of one SASL listener, without sockets and with a manual clock. */
 import { createLocalJWKSet } from 'jose'
 import { createDispatch } from '../../broker/dispatch.ts'
+import { Traffic } from '../../broker/handlers/support/traffic.ts'
 import type { BrokerParts } from '../../broker/handlers/context.ts'
 import type { Credentials } from '../../broker/metadata/security-keys.ts'
 import { ShardedMap } from '../../broker/metadata/sharded-map.ts'
@@ -95,7 +96,14 @@ export async function loginScene(maxLifetimeMs = Infinity): Promise<LoginScene> 
     clock,
   })
   // Logins use no other parts.
-  const parts = { clock, logger, quotas: { active: false }, security: { sessions } } as unknown as BrokerParts
+  const traffic = new Traffic(() => new Map())
+  const parts = {
+    clock,
+    logger,
+    quotas: { active: false },
+    security: { sessions },
+    traffic,
+  } as unknown as BrokerParts
   const dispatch = createDispatch(parts, new Metrics())
 
   const scene: LoginScene = {

@@ -16,6 +16,7 @@ import type { DepartedBrokers } from '../../broker/metadata/departed-brokers.ts'
 import { FetchSessions } from '../../broker/handlers/support/fetch-sessions.ts'
 import type { ProducerIds } from '../../broker/metadata/producer-ids.ts'
 import { RequestBudget } from '../../broker/handlers/support/request-budget.ts'
+import { Traffic } from '../../broker/handlers/support/traffic.ts'
 import { Quotas } from '../../broker/handlers/support/quotas.ts'
 import { TopicCreator } from '../../broker/metadata/topic-creator.ts'
 import { ClusterMetadata } from '../../broker/metadata/cluster-metadata.ts'
@@ -122,6 +123,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
   if (options.withController === true) controller.start()
   const topics = new TopicCreator({ config, metadata, logger: silentLogger, random: () => 0 })
   const fetchSessions = new FetchSessions({ config, clock: systemClock, random: Math.random })
+  const traffic = new Traffic(() => metadata.image.topics)
   const quotas = new Quotas({ config, metadata, clock: systemClock })
   const security = new Security({ config, metadata, ...common })
   const gone = new AbortController()
@@ -163,6 +165,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
         quotas,
         throttles,
         fetchSessions,
+        traffic,
         security,
         // The handlers under test do not use these.
         session: {} as Session,

@@ -143,6 +143,7 @@ export class DiskReserve {
         this.#options.logger.info(fields, 'free space is above the reserve again: the broker accepts records')
     }
     for (const health of online) {
+      health.space = { totalBytes, usableBytes, reserveBytes }
       health.shortage = isBelow ? describe(health.path, space, reserveBytes) : undefined
       if (usableBytes >= Math.max(reserveBytes / 10, MIN_SPACE_TO_GO_ON)) health.spaceFound()
     }

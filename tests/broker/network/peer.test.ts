@@ -1,5 +1,6 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { createDispatch } from '../../../broker/dispatch.ts'
+import { Traffic } from '../../../broker/handlers/support/traffic.ts'
 import type { BrokerParts } from '../../../broker/handlers/context.ts'
 import { Connection, type Serve } from '../../../broker/network/connection.ts'
 import { Peer, PeerUnavailableError } from '../../../broker/network/peer.ts'
@@ -27,6 +28,7 @@ const parts = {
   logger: silentLogger,
   quotas: { active: false },
   security: { sessions },
+  traffic: new Traffic(() => new Map()),
 } as BrokerParts
 const dispatch = createDispatch(parts, new Metrics())
 
