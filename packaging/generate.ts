@@ -1,10 +1,11 @@
 /**
- * `npm run generate`: writes bin/, lib/ and the commands in package.json. Run it after a change of client/, common/, testing/ or
+ * `npm run generate`: writes bin/, lib/, Grafana's dashboard and the commands in package.json. Run it after a change of client/, common/, testing/ or
  * console/page/, of a dependency or of the list of tools. With `--check` it only names the files that are out of date.
  */
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
+import { dashboard } from '../provision/monitoring/dashboard.ts'
 import { commands, launchers } from './launchers.ts'
 import { libraries } from './libraries.ts'
 import { page } from './page.ts'
@@ -31,6 +32,7 @@ const texts: Record<string, string> = {
   ...launchers(),
   ...(await libraries()),
   ...(await page()),
+  'config/grafana-dashboard.json': `${JSON.stringify(dashboard(), undefined, 2)}\n`,
   'package.json': editedJson('package.json', (manifest) => Object.assign(manifest, { bin: commands() })),
   'package-lock.json': editedJson('package-lock.json', editLock),
 }

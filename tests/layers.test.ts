@@ -101,6 +101,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'recovery',
       'membership',
       'watch',
+      'monitoring',
       'local',
       'verbs',
     ],

@@ -1,0 +1,157 @@
+# Alerting rules for Prometheus. docs/monitoring.md says how to load them.
+# They expect the job "brokerkit" for the brokers and "brokerkit-console" for the consoles, and the labels cluster and node.
+# kafka_metadata_* and the consoles' metrics tell of the whole cluster, so the rules take their max.
+# kafka_replication_* tells of the partitions that one broker leads, so the rules take their sum.
+groups:
+  - name: brokerkit
+    rules:
+      - alert: KafkaBrokerUnreachable
+        expr: up{job="brokerkit"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Prometheus cannot read the metrics of {{ $labels.instance }} on node {{ $labels.node }}.
+          command: npm run provision -- doctor
+      - alert: KafkaClusterUnreachable
+        expr: max by (cluster) (up{job="brokerkit"}) == 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: No broker of {{ $labels.cluster }} answers Prometheus.
+          command: npm run provision -- doctor
+      - alert: KafkaBrokerMissing
+        expr: count by (cluster) (up{job="brokerkit"}) - max by (cluster) (kafka_metadata_brokers) > 0
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Brokers that are missing in {{ $labels.cluster }}: {{ $value }}.'
+          command: npm run provision -- doctor
+      - alert: KafkaPartitionsOffline
+        expr: max by (cluster) (kafka_metadata_offline_partitions) > 0
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Partitions without a leader: {{ $value }}. Clients can neither write nor read them.'
+          command: npm run provision -- doctor
+      - alert: KafkaPartitionsUnderMinIsr
+        expr: sum by (cluster) (kafka_replication_under_min_isr_partitions) > 0
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Partitions below min.insync.replicas: {{ $value }}. They refuse writes with acks=all.'
+          command: npm run provision -- doctor
+      - alert: KafkaPartitionsUnderReplicated
+        expr: sum by (cluster) (kafka_replication_under_replicated_partitions) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Partitions with a replica out of sync: {{ $value }}.'
+          command: npm run provision -- doctor
+      - alert: KafkaNoController
+        expr: sum by (cluster) (kafka_controller_active_controllers) != 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: The cluster has {{ $value }} controllers instead of one. It may be unable to elect leaders.
+          command: npm run provision -- doctor
+      - alert: KafkaUncleanElection
+        expr: sum by (cluster) (increase(kafka_controller_unclean_leader_elections_total[5m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A replica that was out of sync has become a leader. Acknowledged records may be lost.
+          command: npm run provision -- logs --since 1h --no-follow
+      - alert: KafkaLogDirectoryOffline
+        expr: max by (cluster, node) (kafka_storage_offline_directories) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A disk of node {{ $labels.node }} has failed.
+          command: npm run provision -- doctor
+      - alert: KafkaDiskBelowReserve
+        expr: max by (cluster, node) (kafka_storage_short_directories) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A disk of node {{ $labels.node }} has less free space than its reserve, and refuses the records of clients.
+          command: npm run provision -- doctor
+      - alert: KafkaDiskNearlyFull
+        expr: max by (cluster, node) (1 - kafka_storage_disk_free_bytes / kafka_storage_disk_size_bytes) > 0.85
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A disk of node {{ $labels.node }} is {{ $value | humanizePercentage }} full.
+          command: npm run provision -- doctor
+      - alert: KafkaDiskFills
+        expr: >-
+          min by (cluster, node)
+          (predict_linear(kafka_storage_disk_free_bytes[6h], 2 * 86400) - kafka_storage_disk_reserve_bytes) < 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: At the rate of the last six hours, a disk of node {{ $labels.node }} reaches its reserve within two days.
+          command: npm run provision -- doctor
+      - alert: KafkaTopicKeyMissing
+        expr: max by (cluster, node) (kafka_storage_topics_without_key) > 0
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: Node {{ $labels.node }} cannot use the master key of a topic. Do not restart its brokers.
+          command: npm run provision -- doctor
+      - alert: KafkaQuorumSilent
+        expr: max by (cluster, node) (kafka_metadata_quorum_silent_seconds) > 5
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: Node {{ $labels.node }} gets no answer from the quorum. No leader can be elected without it.
+          command: npm run provision -- doctor
+      - alert: KafkaQuorumFull
+        expr: max by (cluster) (kafka_metadata_quorum_full) > 0
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: The quorum is out of space, and refuses every change of metadata.
+          command: npm run provision -- doctor
+      - alert: KafkaQuorumMemberLost
+        expr: max by (cluster, member) (kafka_quorum_member_up) == 0
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: The quorum has lost its member {{ $labels.member }}.
+          command: npm run provision -- doctor
+      - alert: KafkaCertificateExpires
+        expr: >-
+          min by (cluster, node)
+          (kafka_network_certificate_expiry_seconds or kafka_metadata_quorum_certificate_left_seconds) < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate of node {{ $labels.node }} expires in {{ $value | humanizeDuration }}.
+          command: npm run provision -- rotate-certs
+      - alert: KafkaBrokerStalls
+        expr: kafka_runtime_event_loop_longest_delay_seconds{clock="wall"} > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The broker {{ $labels.instance }} makes all its clients wait for up to {{ $value | humanizeDuration }}.
+          command: npm run provision -- self-test
+      - alert: KafkaGroupLate
+        expr: >-
+          max by (cluster, consumergroup) (kafka_consumergroup_lag_seconds) > 300
+          and max by (cluster, consumergroup) (deriv(kafka_consumergroup_lag_seconds[5m])) > 0
+          and max by (cluster, consumergroup) (kafka_consumergroup_members) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The group {{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind, and falls further back.
+          command: npm run provision -- ui
+      - alert: KafkaConsolesUnreachable
+        expr: max by (cluster) (up{job="brokerkit-console"}) == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: No console of {{ $labels.cluster }} answers Prometheus. The lag of groups is unknown, and the consoles may send no alerts.
+          command: npm run provision -- doctor
+      - alert: KafkaAlertChannelFails
+        expr: max by (cluster, channel) (brokerkit_alert_channel_failing) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The consoles cannot deliver alerts to the channel {{ $labels.channel }}.
+          command: npm run provision -- alert-test
