@@ -1,0 +1,235 @@
+/** The rules: which findings become alerts, and how long each must last first. Provisioning imports this file, so it stays light. */
+import type { AlertSettings } from './settings.ts'
+
+export interface Rule {
+  readonly name: string
+  readonly summary: string
+  /** The kinds of findings. All findings of a rule and a node are one alert. */
+  readonly kinds: readonly string[]
+  readonly after: string
+  /** With this, each group, broker or channel gets its own alert. */
+  readonly each?: 'group' | 'broker' | 'channel' | 'kind'
+  /** The finding reports something that happened, and goes away by itself. */
+  readonly isEvent?: true
+  /** Planned work explains the finding: work on the finding's node, or work on at least half of the nodes. */
+  readonly planned?: 'node' | 'half'
+  /** Only the console on a host has the facts. */
+  readonly needsHosts?: true
+}
+
+export const RULES: readonly Rule[] = [
+  { name: 'node-gone', summary: 'A node is gone', kinds: ['node-gone'], after: '0s', planned: 'node' },
+  {
+    name: 'node-cut-off',
+    summary: 'A node reaches no other node',
+    kinds: ['node-cut-off'],
+    after: '0s',
+    planned: 'half',
+    needsHosts: true,
+  },
+  {
+    name: 'no-broker-answers',
+    summary: 'No broker answers',
+    kinds: ['no-broker-answers'],
+    after: '2s',
+    planned: 'half',
+  },
+  {
+    name: 'extra-broker-missing',
+    summary: 'One of the further brokers of a node is missing',
+    kinds: ['extra-broker-missing'],
+    after: '2s',
+    each: 'broker',
+    planned: 'node',
+  },
+  {
+    name: 'broker-silent',
+    summary: 'A broker is registered, but does not answer',
+    kinds: ['broker-silent'],
+    after: '1m',
+    each: 'broker',
+    planned: 'node',
+  },
+  {
+    name: 'partitions-offline',
+    summary: 'Partitions have no leader',
+    kinds: ['partitions-offline'],
+    after: '2s',
+  },
+  {
+    name: 'under-min-isr',
+    summary: 'Partitions have fewer in-sync replicas than min.insync.replicas',
+    kinds: ['partitions-under-min-isr'],
+    after: '2s',
+  },
+  {
+    name: 'replicas-behind',
+    summary: 'Replicas are behind, and no cause is known',
+    kinds: ['partitions-under-replicated'],
+    after: '5s',
+  },
+  {
+    name: 'leaders-changed',
+    summary: 'A node lost its leaders, and no cause is known',
+    kinds: ['leaders-changed'],
+    after: '2s',
+    isEvent: true,
+    planned: 'node',
+  },
+  {
+    name: 'unclean-election',
+    summary: 'A replica that was behind became the leader',
+    kinds: ['unclean-election'],
+    after: '0s',
+    isEvent: true,
+  },
+  {
+    name: 'no-controller',
+    summary: 'The cluster has no controller',
+    kinds: ['no-controller'],
+    after: '5s',
+    planned: 'half',
+  },
+  {
+    name: 'quorum-lost',
+    summary: 'The quorum has no majority',
+    kinds: ['quorum-without-majority'],
+    after: '5s',
+    planned: 'half',
+    needsHosts: true,
+  },
+  {
+    name: 'quorum-data',
+    summary: "The quorum's database is full, nearly full or corrupt",
+    kinds: ['quorum-full', 'quorum-nearly-full', 'quorum-corrupt'],
+    after: '5s',
+    needsHosts: true,
+  },
+  {
+    name: 'quorum-member-lost',
+    summary: 'A member of the quorum is lost',
+    kinds: ['quorum-down', 'quorum-member-unwell'],
+    after: '3s',
+    planned: 'node',
+    needsHosts: true,
+  },
+  {
+    name: 'disk-space',
+    summary: 'A disk is 85 % full, or reaches its reserve within 14 days',
+    kinds: ['disk-nearly-full', 'disk-fills', 'disk-below-reserve', 'disk-full'],
+    after: '5s',
+  },
+  { name: 'disk-offline', summary: 'A log directory is offline', kinds: ['disk-failing'], after: '0s' },
+  {
+    name: 'certificate',
+    summary: 'A certificate expires within 30 days, or has expired',
+    kinds: ['certificate-expires', 'authority-expires', 'certificate-expired'],
+    after: '0s',
+    needsHosts: true,
+  },
+  {
+    name: 'key-missing',
+    summary: 'A node lacks the master key of an encrypted topic',
+    kinds: ['topic-key-missing'],
+    after: '5s',
+    needsHosts: true,
+  },
+  {
+    name: 'backup-old',
+    summary: 'The backups of the metadata fail or are old',
+    kinds: ['backup-old', 'backup-failed'],
+    after: '1m',
+    needsHosts: true,
+  },
+  {
+    name: 'clocks-apart',
+    summary: "The nodes' clocks differ",
+    kinds: ['clock-apart'],
+    after: '1m',
+    needsHosts: true,
+  },
+  {
+    name: 'restarts',
+    summary: 'A service restarted 3 times in an hour',
+    kinds: ['unit-restarted'],
+    after: '1m',
+    needsHosts: true,
+  },
+  {
+    name: 'console-down',
+    summary: 'The console of a node does not answer, but its brokers do',
+    kinds: ['console-down'],
+    after: '1m',
+    planned: 'node',
+    needsHosts: true,
+  },
+  {
+    name: 'group-still',
+    summary: 'A group has lag, and has committed nothing for a minute',
+    kinds: ['group-still'],
+    after: '1m',
+    each: 'group',
+  },
+  {
+    name: 'group-late',
+    summary: 'A group is too far behind, and its lag grows',
+    kinds: ['group-late'],
+    after: '2m',
+    each: 'group',
+  },
+  {
+    name: 'channel-failing',
+    summary: 'A channel does not take alerts',
+    kinds: ['channel-failing'],
+    after: '1m',
+    each: 'channel',
+  },
+  { name: 'other', summary: 'Any other warning or critical problem', kinds: [], after: '5m', each: 'kind' },
+]
+
+export const RULE_NAMES = RULES.map(({ name }) => name)
+
+const RULE_OF_KIND = new Map(RULES.flatMap((rule) => rule.kinds.map((kind) => [kind, rule])))
+
+export function ruleOfKind(kind: string): Rule {
+  return RULE_OF_KIND.get(kind) ?? RULES.at(-1)!
+}
+
+export function afterMs(rule: Rule, { rules }: AlertSettings): number {
+  return durationOf(rules[rule.name]?.after ?? '') ?? durationOf(rule.after)!
+}
+
+/** How far behind a group may be before it is late. */
+export function behindMs({ rules }: AlertSettings): number {
+  return durationOf(rules['group-late']?.behind ?? '') ?? 5 * 60_000
+}
+
+const UNITS_MS = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+/** The milliseconds of a text such as `30s`, `5m`, `1h30m` or `2d`. Undefined if the text is no duration. */
+export function durationOf(text: string): number | undefined {
+  if (!/^(\d{1,6}[smhd])+$/.test(text)) return undefined
+  return [...text.matchAll(/(\d+)(\D)/g)].reduce(
+    (sum, [, amount, unit]) => sum + Number(amount) * UNITS_MS[unit as keyof typeof UNITS_MS],
+    0,
+  )
+}
+
+/** In a pattern, `*` stands for any text. */
+export function matchesAny(patterns: readonly string[] | undefined, text: string): boolean {
+  return patterns?.some((pattern) => matches(pattern, text)) ?? false
+}
+
+/** Not a regular expression, because clients choose the text, and could make that take long. */
+function matches(pattern: string, text: string): boolean {
+  const [first = '', ...middle] = pattern.split('*')
+  const last = middle.pop()
+  if (last === undefined) return text === first
+  let end = first.length
+  for (const part of middle) {
+    const start = text.indexOf(part, end)
+    if (start < 0) return false
+    end = start + part.length
+  }
+  return text.startsWith(first) && text.endsWith(last) && end <= text.length - last.length
+}
