@@ -1,6 +1,6 @@
 /**
- * Decides who can reach the nodes. SSH and clients are allowed from the ranges in cluster.yaml. The quorum and replication are
- * allowed only between the nodes, by rules in which the security group refers to itself. The nodes may connect to anything.
+ * Decides who can reach the nodes. SSH, clients, browsers and Prometheus are allowed from the ranges in cluster.yaml. The quorum,
+ * replication and the consoles' questions are allowed only between the nodes, by rules in which the security group refers to itself. The nodes may connect to anything.
  * Each port of an extra broker is open exactly like the matching port of the first broker.
  */
 import { Op, Token, conditional } from 'cdktf'
@@ -39,6 +39,11 @@ export class Firewall extends Construct {
     this.admitNodes('brokers', { fromPort: BROKERS_PORT, toPort: BROKERS_PORT })
     this.admitNodes('replication', REPLICATION_PORTS)
     this.admitNodes('quorum', QUORUM_PORTS)
+    const { page, neighbours, brokerMetrics, consoleMetrics } = settings.consolePorts
+    if (settings.admitsNeighbours) this.admitNodes('consoles', { fromPort: neighbours, toPort: neighbours })
+    this.admit('page', page, settings.pageFrom)
+    this.admit('metrics', brokerMetrics, settings.metricsFrom)
+    this.admit('console-metrics', consoleMetrics, settings.metricsFrom)
     for (let index = 1; index < brokers.most; index++) this.admitToExtraBroker(index, settings, brokers.count)
     new VpcSecurityGroupEgressRule(this, 'out', {
       securityGroupId: group.id,
@@ -53,6 +58,12 @@ export class Firewall extends Construct {
     const count = Token.asNumber(conditional(Op.gt(brokers, index), 1, 0))
     for (const port of [CLIENT_PORT, ...settings.listenerPorts])
       this.admit(`clients-${port}-broker-${index}`, port + shift, settings.clientsFrom, count)
+    this.admit(
+      `metrics-broker-${index}`,
+      settings.consolePorts.brokerMetrics + shift,
+      settings.metricsFrom,
+      count,
+    )
     this.admitNodes(
       `brokers-${index}`,
       { fromPort: BROKERS_PORT + shift, toPort: CLIENT_PORT + shift },

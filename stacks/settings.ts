@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { decodeText } from '../common/runtime/text-file.ts'
 import { hostOf, subnetOf } from '../provision/cluster-file/cidr.ts'
 import type { AwsSettings, ClusterFile } from '../provision/cluster-file/cluster-file.ts'
+import { consolePorts, type ConsolePorts } from '../provision/cluster-file/console.ts'
 import { DEFAULT_USER } from '../provision/cluster-file/inventory.ts'
 import { automaticFor } from '../provision/cluster-file/processes.ts'
 import { kmsKeysOf } from '../provision/cluster-file/security.ts'
@@ -27,6 +28,13 @@ export interface StackSettings extends Omit<
   readonly processes: { readonly most: number; readonly isAutomatic: boolean }
   /** The ports of the further listeners for clients. */
   readonly listenerPorts: readonly number[]
+  /** The ports of the console and of the metrics. */
+  readonly consolePorts: ConsolePorts
+  /** Whether the consoles may ask each other. */
+  readonly admitsNeighbours: boolean
+  /** The ranges that may reach the page, and those that may read the metrics. */
+  readonly pageFrom: readonly string[]
+  readonly metricsFrom: readonly string[]
   /** Findings that preflight accepts. */
   readonly accept: ClusterFile['accept']
   /** The ranges of the new subnets, one for each availability zone in use. Empty if cluster.yaml names existing subnets. */
@@ -99,6 +107,7 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
     )
   }
   const { processes } = file.broker
+  const most = processes === 'auto' ? mostAutomatic(file, aws) : processes
   const { enabled, zone = `${file.name}.internal`, ...existing } = privateDns
   return {
     ...aws,
@@ -109,10 +118,12 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
     ...(aws.keyName === undefined && { publicKey: await readPublicKey(publicKeyFile) }),
     sshUser: file.ssh.user ?? DEFAULT_USER,
     memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
-    processes: {
-      most: processes === 'auto' ? mostAutomatic(file, aws) : processes,
-      isAutomatic: processes === 'auto',
-    },
+    processes: { most, isAutomatic: processes === 'auto' },
+    consolePorts: consolePorts(file),
+    // The group of an existing cluster may be full. Consoles work without each other, but then each sends its own alerts.
+    admitsNeighbours: file.ui?.enabled !== false && rulesOf(file, aws, most) !== RULES_OF_A_GROUP,
+    pageFrom: file.ui?.from ?? [],
+    metricsFrom: file.monitoring?.from ?? [],
     listenerPorts: Object.values(file.listeners).map(({ port }) => port),
     accept: file.accept,
     ...(enabled && { names: { zone, ...existing } }),
@@ -142,14 +153,21 @@ function parseKmsKey(text: string): KmsKey {
   )
 }
 
-/** `auto` keeps the security group within AWS's default quota. Each broker needs a rule for each port and range of clients. */
-function mostAutomatic(
-  file: ClusterFile,
-  { sshFrom, clientsFrom }: Pick<AwsSettings, 'sshFrom' | 'clientsFrom'>,
-): number {
-  const perBroker = new Set(clientsFrom).size * (1 + Object.keys(file.listeners).length) + 1
-  const room = RULES_OF_A_GROUP - new Set(sshFrom).size - FURTHER_NODE_RULES
-  return Math.max(1, Math.min(automaticFor(Infinity, file), Math.floor(room / perBroker)))
+type Ranges = Pick<AwsSettings, 'sshFrom' | 'clientsFrom'>
+
+/** `auto` keeps the security group within AWS's default quota. */
+function mostAutomatic(file: ClusterFile, aws: Ranges): number {
+  let most = automaticFor(Infinity, file)
+  while (most > 1 && rulesOf(file, aws, most) > RULES_OF_A_GROUP) most -= 1
+  return most
+}
+
+/** The rules of the security group, without the one between the consoles. Each broker needs a rule for each of its ports and ranges. */
+function rulesOf(file: ClusterFile, { sshFrom, clientsFrom }: Ranges, brokers: number): number {
+  const count = (ranges: readonly string[] = []): number => new Set(ranges).size
+  const metrics = count(file.monitoring?.from)
+  const perBroker = count(clientsFrom) * (1 + Object.keys(file.listeners).length) + metrics + 1
+  return count(sshFrom) + FURTHER_NODE_RULES + count(file.ui?.from) + metrics + brokers * perBroker
 }
 
 type Places = Pick<StackSettings, 'subnets' | 'nodes'>

@@ -13,7 +13,8 @@ export interface ValueChange {
 
 /** Leaves out what differs from one control machine to the next, and `aws`, which Terraform compares. */
 export function valuesOf(file: ClusterFile): Values {
-  const { release, security, listeners, oauth, topics, kafkaUser, broker, quorum } = file
+  const { release, security, listeners, oauth, topics, kafkaUser, broker, quorum, ui, alerts, monitoring } =
+    file
   const nodes = file.nodes.map(({ id, sshAddress: _ssh, hostKeys: _keys, ...node }) => [id, node] as const)
   const users = Object.entries(file.users ?? {}).map(
     ([name, user]) => [name, JSON.stringify(user, Object.keys(user).toSorted())] as const,
@@ -27,6 +28,9 @@ export function valuesOf(file: ClusterFile): Values {
     tls: file.tls && 'your own certificate',
     users: Object.fromEntries(users),
     topics,
+    ui: ui && { ...ui, tls: ui.tls && 'your own certificate' },
+    alerts,
+    monitoring,
     kafkaUser,
     broker,
     quorum: {

@@ -7,6 +7,8 @@ import { readFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { decodeText } from '../../common/runtime/text-file.ts'
+import type { AlertSettings } from '../../console/alerts/settings.ts'
+import type { MonitoringSettings, UiSettings } from './console.ts'
 import { ruleMistakes } from './rules.ts'
 import { schemaMistakes } from './schema.ts'
 import { environmentsOf, inEnvironment } from './environments.ts'
@@ -60,6 +62,9 @@ export interface ClusterFile {
     readonly etcd?: EtcdChoice
     readonly memoryMiB: number
   }
+  readonly ui?: UiSettings
+  readonly alerts?: Partial<AlertSettings>
+  readonly monitoring?: MonitoringSettings
   readonly kafkaUser: { readonly sudo?: boolean }
   readonly accept: readonly AcceptedFinding[]
 }
@@ -248,7 +253,7 @@ export type Checked = Omit<ClusterFile, 'path' | 'broker' | 'aws'> & {
 }
 
 function withPaths(checked: Checked, file: string): ClusterFile {
-  const { aws, ssh, broker, quorum, tls, ...rest } = checked
+  const { aws, ssh, broker, quorum, tls, ui, ...rest } = checked
   const absolute = (name: string): string =>
     path.resolve(path.dirname(file), name.replace(/^~(?=\/|$)/, os.homedir()))
   const identityFile = ssh.identityFile === undefined ? undefined : absolute(ssh.identityFile)
@@ -268,6 +273,12 @@ function withPaths(checked: Checked, file: string): ClusterFile {
         certificate: absolute(tls.certificate),
         key: absolute(tls.key),
         ...(tls.authority !== undefined && { authority: absolute(tls.authority) }),
+      },
+    }),
+    ...(ui && {
+      ui: {
+        ...ui,
+        ...(ui.tls && { tls: { certificate: absolute(ui.tls.certificate), key: absolute(ui.tls.key) } }),
       },
     }),
     ...(aws && { aws: { ...aws, publicKeyFile: absolute(publicKeyFile) } }),

@@ -12,6 +12,7 @@ import { disksOf } from '../commands/data-disks.ts'
 import { USER } from '../commands/host-layout.ts'
 import { cidrProblem, isAnywhere } from './cidr.ts'
 import type { Checked } from './cluster-file.ts'
+import { checkConsole } from './console.ts'
 import { disksProblem, ONE_VOLUME_ON_AWS } from './disks.ts'
 import { checkListeners } from './listeners.ts'
 import { processesProblem } from './processes.ts'
@@ -33,6 +34,7 @@ export function ruleMistakes(file: Checked, source: YamlSource): Mistake[] {
   checkListeners(file, report)
   checkProcesses(file, report)
   checkSecurity(file, report)
+  checkConsole(file, report)
   return mistakes
 }
 

@@ -53,6 +53,22 @@ export const CLIENT_CERTIFICATE_FILES = {
   usersTrust: `${CERTIFICATES_FOLDER}/users-ca.pem`,
   forClients: `${CERTIFICATES_FOLDER}/for-clients.pem`,
 } as const
+/** The page and the alerts. It is no `Unit`, because it serves no clients and never waits for a host's turn. */
+export const CONSOLE_UNIT = 'console.service'
+export const CONSOLE_FOLDER = '/etc/brokerkit-console'
+export const CONSOLE_FILES = {
+  /** What cluster.yaml said of the console at the last `apply`. */
+  wishes: `${CONSOLE_FOLDER}/from-cluster-file.json`,
+  settings: `${CONSOLE_FOLDER}/console.json`,
+  secrets: `${CONSOLE_FOLDER}/secrets.json`,
+  certificate: `${CONSOLE_FOLDER}/page.pem`,
+} as const
+/** systemd keeps the folder of a dynamic user here. The console sees it as /var/lib/brokerkit-console. */
+export const CONSOLE_STATE_FOLDER = '/var/lib/private/brokerkit-console'
+/** A release with this file has a console. */
+export const CONSOLE_PROGRAM = 'console/main.ts'
+/** Tells the consoles which nodes a run restarts or stops. */
+export const PLANNED_FILE = '/run/brokerkit-planned.json'
 /** The port of the listener BROKERS, which only secure clusters have. */
 export const BROKERS_PORT = 9091
 export const PORTS = { [BROKER_UNIT]: [9092], [QUORUM_UNIT]: [2379, 2380] } as const

@@ -8,6 +8,7 @@ import { stringify } from 'yaml'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { operator } from './audit.ts'
 import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
+import { addedMetricsPort } from '../cluster-file/console.ts'
 import { brokerSettingsOf } from '../cluster-file/security.ts'
 import { GatheringHost } from '../ssh/gathering-host.ts'
 import { connect, LoginRefused, type StreamingHost } from '../ssh/host.ts'
@@ -50,6 +51,7 @@ export function clusterSettings(
     processes,
     trust,
     security,
+    metricsPort: addedMetricsPort(file),
     memory: { brokerMiB: file.broker.memoryMiB, quorumMiB: file.quorum.memoryMiB },
   }
 }

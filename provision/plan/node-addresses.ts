@@ -1,9 +1,18 @@
 /** Changes the nodes' addresses in the settings files of a node, as pure functions. */
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import { CONFIG_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
-import { brokerAddresses, parseQuorumSettings, propertiesText, quorumAddresses, quorumText } from './plan.ts'
+import {
+  METRICS_LISTENER,
+  metricsUrl,
+  brokerAddresses,
+  parseQuorumSettings,
+  propertiesText,
+  quorumAddresses,
+  quorumText,
+} from './plan.ts'
 import type { NodePlan } from './plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
+import { partsOf } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { protocolsOf, securityModeOf } from './security.ts'
 
@@ -31,6 +40,9 @@ export function withAddresses<T extends Texts>(
     ({ name }) => !isSecure || protocolsOf(properties).has(name),
   )
   const ofBroker = brokerAddresses({ ...node, listeners }, nodes, isSecure)
+  const metrics = partsOf(properties.get(METRICS_LISTENER)?.replace('http://', '') ?? '')
+  if (metrics.port !== undefined && metrics.host === listenAddress(properties))
+    ofBroker.set(METRICS_LISTENER, metricsUrl(node.address, metrics.port))
   const ofMember = quorumAddresses(node, nodes)
   const isSame = [...ofBroker].every(([key, value]) => properties.get(key) === value)
   const isSameMember = Object.entries(ofMember).every(([key, value]) => member[key] === value)

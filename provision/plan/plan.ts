@@ -42,6 +42,7 @@ import {
 import type { SecurityMode } from '../cluster-file/security.ts'
 
 export const PROCESSES = 'broker.processes'
+export const METRICS_LISTENER = 'metrics.listener'
 
 export interface ClusterSettings {
   readonly cluster: string
@@ -55,6 +56,8 @@ export interface ClusterSettings {
   readonly trust: string
   /** Undefined for a cluster without security. */
   readonly security?: SecuritySettings | undefined
+  /** If set, each node serves its brokers' metrics from this port of its address. */
+  readonly metricsPort?: number | undefined
 }
 
 /** The memory limit of each service on a node. The brokers of a node share theirs. */
@@ -173,7 +176,7 @@ function filesOf(unit: Unit, config: string, text: string): ReadonlyMap<string, 
  * override.
  */
 export function brokerProperties(node: PlannedNode, settings: ClusterSettings): Map<string, string> {
-  const { processes = 1 } = settings
+  const { processes = 1, metricsPort } = settings
   const count = settings.nodes.length
   const replicas = String(Math.min(3, count))
   const place = new Map([
@@ -185,6 +188,9 @@ export function brokerProperties(node: PlannedNode, settings: ClusterSettings): 
     ['quorum.ssl.keystore.location', CERTIFICATE_FILES[BROKER_UNIT]],
     ['log.dirs', logFoldersOf(node).join()],
     ...(node.rack === undefined ? [] : [['broker.rack', node.rack] as const]),
+    ...(metricsPort === undefined
+      ? []
+      : [[METRICS_LISTENER, metricsUrl(node.address, metricsPort)] as const]),
   ])
   const inSync = count >= 3 ? '2' : '1'
   const defaults = new Map([
@@ -259,6 +265,10 @@ export function quorumAddresses(node: PlannedNode, nodes: readonly PlannedNode[]
     'initial-advertise-peer-urls': peerUrl(node.address),
     'initial-cluster': nodes.map(({ id, address }) => `${memberName(id)}=${peerUrl(address)}`).join(','),
   }
+}
+
+export function metricsUrl(address: string, port: number): string {
+  return `http://${hostAndPort(address, port)}`
 }
 
 /** The URL at which other members reach a node's quorum member. */

@@ -1,0 +1,204 @@
+/** The parts of cluster.yaml for the console: `ui`, `alerts` and `monitoring`. Checks them and chooses their ports, as pure functions. */
+import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
+import type { Role } from '../../console/api/rights.ts'
+import { partsOf } from '../operator/host-and-port.ts'
+import { cidrProblem, isAnywhere } from './cidr.ts'
+import type { Checked } from './cluster-file.ts'
+import { RESERVED_PORTS, metricsPortOf } from './listeners.ts'
+import type { ValuePath } from './yaml-source.ts'
+
+export interface UiSettings {
+  /** If false, no console runs. */
+  readonly enabled?: boolean
+  /** "HOST:PORT". The host `node` stands for each node's own address. */
+  readonly listen?: string
+  /** The ranges that the stack's firewall admits. */
+  readonly from?: readonly string[]
+  readonly url?: string
+  readonly names?: readonly string[]
+  readonly path?: string
+  readonly tls?: { readonly certificate: string; readonly key: string }
+  readonly accounts?: Readonly<Record<string, Role>>
+  readonly anonymous?: Role
+  readonly changes?: boolean
+  readonly export?: boolean
+  readonly neighbourPort?: number
+}
+
+export interface MonitoringSettings {
+  /** The ranges from which Prometheus connects. */
+  readonly from: readonly string[]
+}
+
+export interface ConsolePorts {
+  readonly page: number
+  /** Where the consoles ask each other. */
+  readonly neighbours: number
+  /** With `monitoring`, a node's first broker serves its metrics here. `portsOfBrokers` gives the ports of the others. */
+  readonly brokerMetrics: number
+  /** With `monitoring`, the console serves its metrics here. */
+  readonly consoleMetrics: number
+}
+
+/** The Kafka user with which the consoles watch a secure cluster. It is also their client id. */
+export const CONSOLE_USER = 'brokerkit-console'
+export const OWN_ADDRESS = 'node'
+/** The name of a channel's secret. */
+export const SECRET_NAME = /^[A-Za-z0-9][\w-]{0,63}$/
+
+type PortsOfFile = Pick<Checked, 'listeners' | 'ui'> & {
+  readonly broker: Pick<Checked['broker'], 'settings'>
+}
+type Report = (path: ValuePath, message: string) => void
+
+/** A default gives way to the ports that the file names, whatever the number of brokers on a node. */
+export function consolePorts(file: PortsOfFile): ConsolePorts {
+  const [page, neighbours] = [partsOf(file.ui?.listen ?? '').port, file.ui?.neighbourPort]
+  const taken = [...brokerPorts(file).keys(), ...[page, neighbours].filter((port) => port !== undefined)]
+  const free = (port: number): number => {
+    if (taken.some((other) => (port - other) % BROKER_STEP === 0)) return free(port + 1)
+    taken.push(port)
+    return port
+  }
+  return {
+    page: page ?? free(8080),
+    neighbours: neighbours ?? free(9405),
+    consoleMetrics: free(9406),
+    brokerMetrics: metricsPortOf(file.broker.settings) || free(9404),
+  }
+}
+
+/** The port that the kit writes into metrics.listener. Undefined without `monitoring`, or if the operator sets that key. */
+export function addedMetricsPort(file: PortsOfFile & Pick<Checked, 'monitoring'>): number | undefined {
+  const isAdded = file.monitoring !== undefined && !('metrics.listener' in file.broker.settings)
+  return isAdded ? consolePorts(file).brokerMetrics : undefined
+}
+
+/** The host of `ui.listen`. */
+export function pageHostOf(ui: UiSettings = {}): string {
+  const { host } = partsOf(ui.listen ?? 'localhost')
+  return host === 'localhost' ? '127.0.0.1' : host
+}
+
+/** Whether other machines can reach the page. It then has TLS. */
+export function isBeyondLoopback(ui: UiSettings = {}): boolean {
+  return !['127.0.0.1', '::1'].includes(pageHostOf(ui))
+}
+
+/** Checks the rules that a schema cannot express. */
+export function checkConsole(file: Checked, report: Report): void {
+  checkPage(file, report)
+  checkPorts(file, report)
+  checkAlerts(file, report)
+  checkMonitoring(file, report)
+  if (Object.hasOwn(file.users ?? {}, CONSOLE_USER))
+    report(['users', CONSOLE_USER], 'the console logs in with this name; take another')
+}
+
+function checkPage({ ui = {}, users = {} }: Checked, report: Report): void {
+  const { listen, from = [], url, tls, accounts = {}, anonymous } = ui
+  const isOpen = isBeyondLoopback(ui)
+  if (isOpen && Object.keys(accounts).length === 0 && anonymous === undefined) {
+    report(
+      ['ui', 'listen'],
+      `${listen} opens the page to other machines, but nobody may log in. Add accounts: { NAME: viewer }, or let everybody look with anonymous: viewer`,
+    )
+  }
+  for (const key of isOpen ? [] : (['from', 'tls'] as const).filter((one) => ui[one] !== undefined))
+    report(
+      ['ui', key],
+      'has no effect while the page listens on loopback. Add listen: node:8080, or leave it out',
+    )
+  checkRanges(['ui', 'from'], from, report)
+  const parsed = URL.parse(url ?? '')
+  if (url !== undefined && (!/^https?:$/.test(parsed?.protocol ?? '') || /[@?#]/.test(url)))
+    report(['ui', 'url'], 'must be an address like https://kafka.example.com/, without a login, ? or #')
+  for (const key of tls === undefined ? [] : (['certificate', 'key'] as const)) {
+    if (!(key in tls!)) report(['ui', 'tls'], `${key} is missing: the path of a PEM file`)
+    else if (tls![key].includes('-----BEGIN'))
+      report(['ui', 'tls', key], 'must be the path of a PEM file, not its content')
+  }
+  for (const name of Object.keys(accounts)) {
+    const login = (Object.hasOwn(users, name) && users[name]!.login) || 'password'
+    if (name === CONSOLE_USER)
+      report(['ui', 'accounts', name], 'the console logs in with this name; take another')
+    else if (login !== 'password')
+      report(['ui', 'accounts', name], `the user logs in by ${login}, but the page asks for a password`)
+  }
+}
+
+function checkPorts(file: Checked, report: Report): void {
+  const { ui = {}, broker } = file
+  const page = partsOf(ui.listen ?? '').port
+  const brokers = broker.processes === 'auto' ? Infinity : Number(broker.processes)
+  const holderOf = (port: number): string | undefined =>
+    RESERVED_PORTS.get(port) ??
+    [...brokerPorts(file)].find(([first]) => {
+      const index = (port - first) / BROKER_STEP
+      return Number.isInteger(index) && index >= 0 && index < brokers
+    })?.[1]
+  if (page !== undefined && (page < 1024 || page > 65_535))
+    report(
+      ['ui', 'listen'],
+      `the port must be 1024 to 65535, not ${page}, because the console does not run as root`,
+    )
+  else if (page !== undefined && holderOf(page) !== undefined)
+    report(['ui', 'listen'], `${page} is for ${holderOf(page)}; take another port`)
+  if (ui.neighbourPort === undefined) return
+  const holder = ui.neighbourPort === page ? 'the page' : holderOf(ui.neighbourPort)
+  if (holder !== undefined)
+    report(['ui', 'neighbourPort'], `${ui.neighbourPort} is for ${holder}; take another`)
+}
+
+function checkAlerts({ alerts = {}, ui }: Checked, report: Report): void {
+  const { channels = {} } = alerts
+  if (ui?.enabled === false && Object.keys(channels).length > 0)
+    report(
+      ['ui', 'enabled'],
+      'the console sends the alerts, so alerts.channels would get none; leave one of them out',
+    )
+  for (const [name, channel] of Object.entries(channels)) {
+    const path = ['alerts', 'channels', name]
+    // An environment may override a part of a channel, so the schema requires no key.
+    if (!('kind' in channel))
+      report(path, 'kind is missing: webhook, slack, pagerduty, email, alertmanager or heartbeat')
+    // The value is not shown, because it may be the secret itself.
+    if (!SECRET_NAME.test(channel.secret ?? '') || /^[\da-z]{32}$/i.test(channel.secret)) {
+      report(
+        [...path, 'secret'],
+        `must be a name, because the URL or key does not belong in this file. Write secret: ${name}, and run: npm run provision -- alert-secret ${name}`,
+      )
+    }
+  }
+}
+
+function checkMonitoring({ monitoring, broker }: Checked, report: Report): void {
+  if (monitoring === undefined) return
+  checkRanges(['monitoring', 'from'], monitoring.from, report)
+  if (/\/\/(127\.|localhost|\[::1\])/.test(String(broker.settings['metrics.listener']))) {
+    report(
+      ['broker', 'settings', 'metrics.listener'],
+      "Prometheus cannot reach loopback. Leave this key out: with monitoring, each broker serves its metrics on its node's address",
+    )
+  }
+}
+
+function checkRanges(path: ValuePath, ranges: readonly string[], report: Report): void {
+  for (const [index, range] of ranges.entries()) {
+    const problem =
+      cidrProblem(range) ??
+      (isAnywhere(range) ? `${range} is the whole internet; name your own range` : undefined)
+    if (problem !== undefined) report([...path, index], problem)
+  }
+}
+
+/** The ports of a node's first broker, each with its use. */
+function brokerPorts({ listeners, broker }: PortsOfFile): Map<number, string> {
+  const metrics = metricsPortOf(broker.settings)
+  return new Map([
+    [9091, 'the brokers among themselves'],
+    [9092, 'the listener that every broker has'],
+    ...Object.entries(listeners).map(([name, { port }]) => [port, `the listener ${name}`] as const),
+    ...(metrics > 0 ? [[metrics, 'metrics.listener'] as const] : []),
+  ])
+}
