@@ -1,3 +1,6 @@
+import './kit/kit.css'
+import './kit/index.ts'
+
 import { render } from 'preact'
 
 render(<main>brokerkit</main>, document.body)

@@ -1,0 +1,45 @@
+import type { ComponentChildren } from 'preact'
+
+import type { Right } from '../../api/rights.ts'
+import { Icon, type IconName } from './icons.tsx'
+import { may, permit } from './session.ts'
+
+export interface ButtonProps {
+  readonly children?: ComponentChildren
+  readonly kind?: 'plain' | 'primary' | 'danger' | 'quiet'
+  readonly icon?: IconName
+  /** The name of a button that has only an icon, or whose text needs its row to be understood. */
+  readonly label?: string
+  readonly small?: boolean
+  /** Without this right there is no button. A click first leads through "allow changes" and the Kafka login. */
+  readonly right?: Right
+  readonly onClick?: () => void
+  readonly submit?: boolean
+  readonly disabled?: boolean
+  readonly busy?: boolean
+}
+
+export function Button(props: ButtonProps) {
+  const { children, kind = 'plain', icon, label, right, onClick, busy = false } = props
+  if (right !== undefined && !may(right)) return null
+  const click = (event: Event): void => {
+    // A busy button is not disabled, because it would lose the focus.
+    if (busy) event.preventDefault()
+    else if (right === undefined) onClick?.()
+    else void permit(right).then((isPermitted) => isPermitted && onClick?.())
+  }
+  return (
+    <button
+      type={props.submit ? 'submit' : 'button'}
+      class={`button ${kind}${props.small ? ' small' : ''}${children === undefined ? ' square' : ''}`}
+      aria-label={label}
+      title={label}
+      aria-busy={busy}
+      disabled={props.disabled}
+      onClick={click}
+    >
+      {busy ? <span class="spinner" /> : icon && <Icon name={icon} />}
+      {children}
+    </button>
+  )
+}

@@ -1,0 +1,96 @@
+/** Numbers, sizes, durations and times as text. A value that is not known is a dash. */
+
+export type Known = number | null | undefined
+export type Zone = 'local' | 'utc'
+
+const UNKNOWN = '–'
+const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
+const SHORT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
+
+function orDash(format: (value: number) => string): (value: Known) => string {
+  return (value) => (value === null || value === undefined || Number.isNaN(value) ? UNKNOWN : format(value))
+}
+
+/** 1,234,567 */
+export const count = orDash((value) => WHOLE.format(value))
+/** 1.23M */
+export const short = orDash((value) => SHORT.format(Math.round(value * 100) / 100))
+/** 1.2K/s */
+export const rate = orDash((value) => `${short(Math.round(value * 10) / 10)}/s`)
+export const percent = orDash((share) => `${Math.round(share * 100)}%`)
+
+/** 1.5 GiB */
+export const bytes = orDash((value) => {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB']
+  let [size, unit] = [value, 0]
+  for (; Math.abs(size) >= 1023.5 && unit < units.length - 1; unit++) size /= 1024
+  return `${Number(size.toFixed(unit > 0 && size < 100 ? 1 : 0))} ${units[unit]}`
+})
+export const bytesRate = orDash((value) => `${bytes(value)}/s`)
+
+/** Milliseconds in the two largest units: "3 min 20 s". */
+export const duration = orDash((ms) => {
+  if (ms > 0 && ms < 999.5) return `${Math.round(ms)} ms`
+  const s = Math.max(0, Math.round(ms / 1000))
+  const parts = [
+    [Math.floor(s / 86_400), 'd'],
+    [Math.floor(s / 3600) % 24, 'h'],
+    [Math.floor(s / 60) % 60, 'min'],
+    [s % 60, 's'],
+  ] as const
+  const first = parts.findIndex(([amount]) => amount > 0)
+  if (first < 0) return '0 s'
+  const shown = parts.slice(first, first + 2).filter(([amount]) => amount > 0)
+  return shown.map(([amount, unit]) => `${count(amount)} ${unit}`).join(' ')
+})
+export const seconds = orDash((value) => duration(Math.round(value) * 1000))
+
+/** "1 topic", "1,200 topics" */
+export function plural(amount: number, one: string, many = `${one}s`): string {
+  return `${count(amount)} ${amount === 1 ? one : many}`
+}
+
+function offsetMs(ms: number, zone: Zone): number {
+  return zone === 'utc' ? 0 : -new Date(ms).getTimezoneOffset() * 60_000
+}
+
+/** "2026-12-29 14:05:09.123". A record may have a timestamp that is no date: that stays a number. */
+export function timeIn(zone: Zone, ms: number, withMs = false): string {
+  const date = new Date(ms + offsetMs(ms, zone))
+  if (Number.isNaN(date.getTime())) return String(ms)
+  return date
+    .toISOString()
+    .replace('T', ' ')
+    .slice(0, withMs ? -1 : -5)
+}
+
+/** "UTC", "UTC+5:30" */
+export function zoneName(zone: Zone, ms: number): string {
+  const minutes = offsetMs(ms, zone) / 60_000
+  if (minutes === 0) return 'UTC'
+  const rest = Math.abs(minutes) % 60
+  return `UTC${minutes < 0 ? '−' : '+'}${Math.floor(Math.abs(minutes) / 60)}${rest ? `:${rest}` : ''}`
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  s: 1000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+}
+
+/** Reads "2026-12-29 14:05", ISO times with their own zone, milliseconds since 1970, and "15m ago". Null for other text. */
+export function parseTime(typed: string, zone: Zone, nowMs: number): number | null {
+  const text = typed.trim()
+  if (text === 'now') return nowMs
+  if (/^\d{12,14}$/.test(text)) return Number(text)
+  const ago = /^-?(\d{1,6}) ?(s|m|min|h|d)( ago)?$/.exec(text)
+  if (ago) return nowMs - Number(ago[1]) * UNIT_MS[ago[2]!]!
+  const [, day, time = '00:00', ownZone] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?)?$/.exec(text) ?? []
+  // Date.parse takes the 30th of February for a day in March.
+  if (day === undefined || !timeIn('utc', Date.parse(day)).startsWith(day)) return null
+  const ms = Date.parse(`${day}T${time}${ownZone ?? (zone === 'utc' ? 'Z' : '')}`)
+  return Number.isNaN(ms) ? null : ms
+}

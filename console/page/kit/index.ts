@@ -1,0 +1,32 @@
+/** What views are built from. */
+export { href } from './address.ts'
+export { Button } from './button.tsx'
+export { Chart, type Line, MOST_LINES, SpanPicker } from './chart.tsx'
+export { asFailed, ask, downloadUrl, Failed, follow } from './client.ts'
+export { consoleTime, now } from './clock.ts'
+export { Command, CopyButton } from './command.tsx'
+export { ConfirmByName, Dialog } from './dialog.tsx'
+export { Checkbox, NumberField, type Option, Segments, SelectField, TextField, TimeField } from './fields.tsx'
+export { bytes, bytesRate, count, duration, percent, plural, rate, seconds, short } from './format.ts'
+export { type Action, type Load, useAction, useLoad } from './hooks.ts'
+export { Icon, type IconName } from './icons.tsx'
+export { Badge, Card, Facts, Meter, Page, Stat, Stats, Status, Tabs } from './layout.tsx'
+export { groups, isLive, overview, topics } from './live.ts'
+export { isNarrow } from './preferences.ts'
+export { go, param, route, setParams } from './router.ts'
+export { may, permit, session } from './session.ts'
+export {
+  Empty,
+  ErrorNotice,
+  ErrorState,
+  Loaded,
+  Loading,
+  Needs,
+  Notice,
+  type Tone,
+  TONE_ICONS,
+} from './states.tsx'
+export { type Column, Table } from './table.tsx'
+export { Text, visible } from './text.tsx'
+export { Ago, Time, time, zoneLabel } from './time.tsx'
+export { toast } from './toast.tsx'
