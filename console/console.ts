@@ -1,0 +1,159 @@
+/** One console: starts its parts in the order of parts.ts, and serves their calls. A part that cannot start does not stop the others. */
+import { mkdirSync } from 'node:fs'
+
+import { ClientProperties, clusterOptionsOf } from '../client/properties.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
+import { type Clock, systemClock } from '../common/runtime/clock.ts'
+import { Closers } from '../common/runtime/closers.ts'
+import { type Logger, silentLogger } from '../common/runtime/logger.ts'
+import { listAudit } from './api/session.ts'
+import { Calls } from './http/calls.ts'
+import { fields, type Handler, handler } from './http/handler.ts'
+import { metricsRoutes, type Offer, pageRoutes } from './http/routes.ts'
+import { serveMetrics, servePage } from './http/server.ts'
+import type { Context, Neighbours, Part, PictureSource, Served, Watch } from './parts.ts'
+import type { ConsoleSecrets, ConsoleSettings } from './settings.ts'
+import { AuditLog } from './visitors/audit-log.ts'
+import { Sessions } from './visitors/sessions.ts'
+import { isExposed } from './web-address.ts'
+
+export interface RunningConsole extends Part {
+  /** Undefined while a host's console waits for its port. */
+  readonly url: string | undefined
+  readonly picture: PictureSource
+  readonly handlers: readonly Handler[]
+}
+
+export interface Surroundings {
+  readonly clock?: Clock
+  readonly logger?: Logger
+  /** Starts a further part with calls. */
+  readonly more?: (context: Context, picture: PictureSource) => Served | Promise<Served>
+}
+
+const NO_NEIGHBOURS: Neighbours = { answering: () => [], share: () => () => new Map(), stop: async () => {} }
+
+/** Without this finding, the page would say that all is well. */
+const NO_WATCH: Watch = {
+  current: [
+    {
+      kind: 'console-blind',
+      severity: 'warning',
+      node: null,
+      problem: 'The console does not look for problems',
+      cause: "The part that watches could not start. The console's log says why.",
+      why: 'The page shows no other problem, and no other alert is sent.',
+      command: 'npm run provision -- doctor',
+    },
+  ],
+  subscribe: () => () => {},
+  stop: async () => {},
+}
+
+// oxlint-disable-next-line
+const load = (file: string): Promise<any> => import(`./${file}.ts`)
+
+/** It does not wait for a broker. Rejects with a ConfigError if the settings cannot work. */
+export async function startConsole(
+  settings: ConsoleSettings,
+  secrets: ConsoleSecrets,
+  { clock = systemClock, logger = silentLogger, more }: Surroundings = {},
+): Promise<RunningConsole> {
+  if (isExposed(settings.web))
+    throw new ConfigError(
+      `The page is to listen on ${settings.web.host}, which others can reach. That needs accounts and TLS, or no accounts and a role for anonymous visitors.`,
+    )
+  const properties = { 'client.id': 'brokerkit-console', ...settings.kafka, ...secrets.kafka }
+  const kafka = await clusterOptionsOf(new ClientProperties(properties))
+  const context: Context = { settings, secrets, kafka, clock, logger }
+  const closers = new Closers(clock, logger)
+  try {
+    return await startParts(context, closers, more)
+  } catch (error) {
+    await closers.closeAll()
+    throw error
+  }
+}
+
+async function startParts(
+  context: Context,
+  closers: Closers,
+  more: Surroundings['more'],
+): Promise<RunningConsole> {
+  const { settings, logger } = context
+  const failed: string[] = []
+  const kept = <P extends { stop(): Promise<void> | void }>(name: string, part: P): P => {
+    closers.push(name, () => part.stop())
+    return part
+  }
+  const of = (part: string): Context => ({ ...context, logger: logger.child({ part }) })
+  const tried = async <P extends Part>(name: string, start: (own: Context) => P | Promise<P>) => {
+    try {
+      return kept(name, await start(of(name)))
+    } catch (error) {
+      if (/Cannot find module|Could not locate/.test(String(error))) return undefined
+      logger.error({ part: name, error }, 'part cannot start; the others go on')
+      failed.push(name)
+      return undefined
+    }
+  }
+
+  try {
+    mkdirSync(settings.stateFolder, { recursive: true, mode: 0o700 })
+  } catch (error) {
+    logger.error({ error }, "the console's folder cannot be made; nothing will be kept across a restart")
+  }
+  const picture: PictureSource = (await tried('picture', async (own) =>
+    (await load('picture/start')).startPicture(own),
+  )) ?? {
+    current: { topics: new Map(), groups: new Map(), nodes: [], limits: [] },
+    subscribe: () => () => {},
+    refresh: async () => {},
+  }
+  const neighbours =
+    (await tried('neighbours', async (own) => (await load('alerts/neighbours')).startNeighbours(own))) ??
+    NO_NEIGHBOURS
+  const watch =
+    (await tried('watch', async (own) => (await load('watch/start')).startWatch(own, picture, neighbours))) ??
+    NO_WATCH
+  const served: Served[] = [
+    await tried('views', async (own) => (await load('views/start')).startViews(own, picture, watch)),
+    await tried('messages', async (own) => (await load('messages/start')).startMessages(own)),
+    await tried('changes', async (own) => (await load('changes/start')).startChanges(own, picture)),
+    await tried('alerts', async (own) => (await load('alerts/start')).startAlerts(own, watch, neighbours)),
+    more && (await tried('more', (own) => more(own, picture))),
+  ].filter((part) => part !== undefined)
+
+  const web = of('web')
+  const audit = kept('audit', new AuditLog(context))
+  const sessions = kept('sessions', new Sessions(web, picture, neighbours))
+  const offer: Offer = {
+    audit,
+    sessions,
+    calls: kept('calls', new Calls(web, sessions, audit)),
+    handlers: [...served.flatMap((part) => part.handlers), handler(listAudit, fields(), () => audit.list())],
+    failed,
+    metrics: () => served.map((part) => metricsOf(part, logger)).join(''),
+  }
+  const listener = settings.self?.metricsListener
+  if (listener !== undefined) kept('metrics', await serveMetrics(web, listener, metricsRoutes(web, offer)))
+  const page = kept('page', await servePage(web, pageRoutes(web, offer)))
+  return {
+    get url() {
+      return page.url
+    },
+    picture,
+    handlers: offer.handlers,
+    stop: () => closers.closeAll(),
+  }
+}
+
+function metricsOf(part: Served, logger: Logger): string {
+  try {
+    const text = part.metrics?.() ?? ''
+    return text === '' || text.endsWith('\n') ? text : `${text}\n`
+  } catch (error) {
+    logger.error({ error }, 'metrics of a part are missing')
+    return ''
+  }
+}

@@ -1,0 +1,102 @@
+/** The calls of api/session.ts. They differ from all others: they need no right, and they write the cookie. */
+import type { SchemaObject } from 'ajv'
+import type { TLSSocket } from 'node:tls'
+
+import { RIGHTS } from '../api/rights.ts'
+import { allowChanges, getSession, logIn, logOut } from '../api/session.ts'
+import type { Context } from '../parts.ts'
+import type { AuditLog } from '../visitors/audit-log.ts'
+import { sessionOf } from '../visitors/permission.ts'
+import type { Sessions, Visitor } from '../visitors/sessions.ts'
+import { cookieName, signTicket, type Ticket } from '../visitors/ticket.ts'
+import { isLoopback } from '../web-address.ts'
+import { sendFailure, sendJson } from './answers.ts'
+import { type Asking, failureOf, outcomeOf } from './calls.ts'
+import { fields, Refusal } from './handler.ts'
+import { checkInput } from './input.ts'
+
+const CHANGES_MS = 15 * 60_000
+const TEXT = { type: 'string', minLength: 1, maxLength: 1024 }
+
+type Credentials = NonNullable<typeof logIn.types>['input']
+
+interface SessionCall {
+  readonly input: SchemaObject
+  /** Returns the ticket that the session has afterwards. */
+  run(input: never, asking: Asking): Promise<Ticket | undefined> | Ticket | undefined
+}
+
+/** Returns a function that never rejects for each call, by its name. */
+export function sessionCalls(
+  context: Context,
+  sessions: Sessions,
+  audit: AuditLog,
+): ReadonlyMap<string, (asking: Asking) => Promise<void>> {
+  const calls: Record<string, SessionCall> = {
+    [logIn.name]: {
+      input: { anyOf: [fields({ user: TEXT, password: TEXT }), fields({ link: TEXT })] },
+      run(input: Credentials, { address, visitor, response }) {
+        if ('link' in input) return sessions.logInByLink(input.link)
+        if (!(response.req.socket as TLSSocket).encrypted && !isLoopback(address))
+          throw new Refusal('forbidden', 'This console has no TLS, so it takes no password from the network.')
+        return sessions.logIn(input.user, input.password, address, visitor)
+      },
+    },
+    [logOut.name]: {
+      input: fields(),
+      run: (_, { visitor }) => void (visitor && sessions.logOut(visitor.ticket)),
+    },
+    [allowChanges.name]: {
+      input: fields({ allow: { type: 'boolean' } }),
+      run({ allow }: { allow: boolean }, { visitor }) {
+        if (visitor === undefined) throw new Refusal('login', 'Log in first.')
+        if (allow && !sessionOf(context, visitor).rights.some((right) => RIGHTS[right].changes))
+          throw new Refusal('forbidden', `${visitor.ticket.who} may change nothing on this console.`)
+        return { ...visitor.ticket, changesUntilMs: allow ? context.clock.now() + CHANGES_MS : 0 }
+      },
+    },
+  }
+
+  async function answer(action: string, call: SessionCall, asking: Asking): Promise<void> {
+    const { address, from, response } = asking
+    let who = asking.visitor?.ticket.who ?? '(not logged in)'
+    let target: string | null = null
+    try {
+      const input = (await asking.input()) as { user?: string; allow?: boolean }
+      await checkInput(call.input, input)
+      target = input.allow === undefined ? (input.user ?? null) : input.allow ? 'on' : 'off'
+      const ticket = await call.run(input as never, asking)
+      who = ticket?.who ?? who
+      if (ticket ?? asking.visitor) audit.record(address, { who, from, action, target, outcome: 'done' })
+      // A command has no cookie: its token ends soon, and a cookie would last for hours.
+      if (ticket?.by !== 'command') response.setHeader('Set-Cookie', cookieOf(context, ticket, asking))
+      const visitor: Visitor | undefined = ticket ? sessions.visitorOf(ticket) : sessions.anonymous(address)
+      await sendJson(response, sessionOf(context, visitor))
+    } catch (error) {
+      const failure = failureOf(context, error, action)
+      // Anybody can cause these lines, so they all count as refusals, of which the log keeps a limited number.
+      if (failure.code === 'kafka' || outcomeOf(failure) === 'refused')
+        audit.record(address, { who, from, action, target, outcome: 'refused', message: failure.message })
+      await sendFailure(response, failure)
+    }
+  }
+
+  return new Map([
+    [getSession.name, ({ visitor, response }: Asking) => sendJson(response, sessionOf(context, visitor))],
+    ...Object.entries(calls).map(
+      ([name, call]) => [name, (asking: Asking) => answer(name, call, asking)] as const,
+    ),
+  ])
+}
+
+/** The cookie has no Path. The browser then takes the folder of the call as it sees it, which is right behind any proxy. */
+function cookieOf({ secrets, settings }: Context, ticket: Ticket | undefined, { response }: Asking): string {
+  const isSecure = settings.web.tls !== undefined || response.req.headers.origin?.startsWith('https:')
+  return [
+    `${cookieName(secrets.key)}=${ticket ? signTicket(secrets.key, ticket) : ''}`,
+    'HttpOnly',
+    'SameSite=Strict',
+    ...(isSecure ? ['Secure'] : []),
+    ...(ticket ? [] : ['Max-Age=0']),
+  ].join('; ')
+}

@@ -1,0 +1,219 @@
+/** A visitor who is logged in to Kafka: a client of their own, and what Kafka lets them describe. The password is only in this object. */
+import { listGroups } from '../../client/admin/groups.ts'
+import { Cluster, type ClusterOptions } from '../../client/cluster.ts'
+import { checked } from '../../client/errors.ts'
+import { ClientProperties, clusterOptionsOf } from '../../client/properties.ts'
+import { DescribeCluster } from '../../common/protocol/apis/describe-cluster.ts'
+import { FindCoordinator } from '../../common/protocol/apis/find-coordinator.ts'
+import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
+import type { Sight } from '../http/handler.ts'
+import type { Changing, Context } from '../parts.ts'
+import type { Picture } from '../picture/picture.ts'
+
+/** A person waits for the answer, so a call ends sooner than a client's default. */
+export const VISITOR_TIMEOUT = { callTimeoutMs: 15_000 }
+
+/** Rights of this age are asked for again in the background. At `STALE_MS`, a call waits for the answer. */
+const FRESH_MS = 10_000
+const STALE_MS = 30_000
+const LOOK_TIMEOUT_MS = 5000
+/** A new topic or group makes the console ask at once, but not more often than this. */
+const LEAST_PAUSE_MS = 1000
+
+const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256']
+/** The bits of Kafka's operations. */
+const [ALTER, DESCRIBE] = [1 << 7, 1 << 8]
+
+interface Rights {
+  readonly describesCluster: boolean
+  readonly altersCluster: boolean
+  readonly topics: ReadonlySet<string>
+  readonly groups: ReadonlySet<string>
+}
+
+interface Around extends Pick<Context, 'settings' | 'clock'> {
+  readonly picture: Changing<Picture>
+}
+
+export class KafkaLogin {
+  readonly user: string
+  readonly properties: Readonly<Record<string, string>>
+  readonly cluster: Cluster
+  /** Resolves when Kafka no longer accepts the user and the password. */
+  readonly revoked: Promise<void>
+  readonly #revoke: () => void
+  readonly #around: Around
+  readonly #options: ClusterOptions
+  #rights: Rights = { describesCluster: false, altersCluster: false, topics: new Set(), groups: new Set() }
+  /** The picture at the start of the last look. Of its topics and groups it is known whether they are hidden. */
+  #judged: Picture
+  #lookedMs = -Infinity
+  #looking: Promise<void> | undefined
+  #sight: { readonly of: Rights; readonly sight: Sight } | undefined
+
+  /** Undefined if the user or the password is wrong. Rejects with a KafkaError if the cluster does not answer. */
+  static async open(around: Around, user: string, password: string): Promise<KafkaLogin | undefined> {
+    for (const mechanism of MECHANISMS) {
+      const properties = await propertiesOf(around.settings.kafka, mechanism, user, password)
+      const options = await clusterOptionsOf(new ClientProperties(properties), {})
+      const login = new KafkaLogin(around, user, properties, options)
+      try {
+        await login.#look()
+        return login
+      } catch (error) {
+        if (!isRefusedLogin(error)) throw error
+      }
+    }
+    return undefined
+  }
+
+  private constructor(
+    around: Around,
+    user: string,
+    properties: Record<string, string>,
+    options: ClusterOptions,
+  ) {
+    this.user = user
+    this.properties = properties
+    this.cluster = new Cluster({ ...VISITOR_TIMEOUT, ...options })
+    this.#around = around
+    this.#options = options
+    this.#judged = around.picture.current
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.revoked = promise
+    this.#revoke = resolve
+  }
+
+  get altersCluster(): boolean {
+    return this.#rights.altersCluster
+  }
+
+  /** Keeps the rights recent. It never rejects. */
+  async review(): Promise<void> {
+    const ageMs = this.#ageMs()
+    if (ageMs >= STALE_MS) await this.refresh()
+    else if (ageMs >= FRESH_MS) void this.refresh()
+  }
+
+  /** While the cluster does not answer, the last rights stay, because the page is needed most then. */
+  refresh(): Promise<void> {
+    this.#looking ??= this.#look()
+      .catch((error: unknown) => {
+        if (isRefusedLogin(error)) this.#revoke()
+      })
+      .finally(() => (this.#looking = undefined))
+    return this.#looking
+  }
+
+  async sight(): Promise<Sight> {
+    await this.review()
+    const hasNew = (): boolean => !isWithin(this.#around.picture.current, this.#rights, this.#judged)
+    if (this.#ageMs() >= LEAST_PAUSE_MS && hasNew()) await this.refresh()
+    const of = this.#rights
+    const isWhole = of.describesCluster && isWithin(this.#around.picture.current, of)
+    if (this.#sight?.of !== of || this.#sight.sight.isWhole !== isWhole) {
+      const [topic, group] = [(name: string) => of.topics.has(name), (id: string) => of.groups.has(id)]
+      this.#sight = { of, sight: { isWhole, cluster: of.describesCluster, topic, group } }
+    }
+    return this.#sight.sight
+  }
+
+  #ageMs(): number {
+    return this.#around.clock.monotonicMs() - this.#lookedMs
+  }
+
+  /** Each look logs in again, because a broker may keep the open connections of a user who was removed. */
+  async #look(): Promise<void> {
+    const picture = this.#around.picture.current
+    const cluster = new Cluster({ ...this.#options, callTimeoutMs: LOOK_TIMEOUT_MS })
+    try {
+      const rights = await rightsOf(cluster, picture, this.#rights)
+      if (!isSame(rights, this.#rights)) this.#rights = rights
+    } finally {
+      cluster.close()
+      this.#judged = picture
+      this.#lookedMs = this.#around.clock.monotonicMs()
+    }
+  }
+}
+
+async function rightsOf(cluster: Cluster, picture: Picture, before: Rights): Promise<Rights> {
+  const { clusterAuthorizedOperations: operations } = await cluster.retry('The login', async () =>
+    checked(await cluster.requestAny(DescribeCluster, { includeClusterAuthorizedOperations: true })),
+  )
+  const describesCluster = (operations & DESCRIBE) !== 0
+  const { topics } = await cluster.metadata(null)
+  const groups = describesCluster ? describedGroups(cluster, picture) : listedGroups(cluster)
+  return {
+    describesCluster,
+    altersCluster: (operations & ALTER) !== 0,
+    topics: new Set(topics.flatMap(({ name }) => name ?? [])),
+    // A broker that has just died fails this question, and must not keep the visitor out.
+    groups: await groups.catch(() => before.groups),
+  }
+}
+
+async function listedGroups(cluster: Cluster): Promise<Set<string>> {
+  return new Set((await listGroups(cluster)).map(({ groupId }) => groupId))
+}
+
+/** Kafka lists all groups to a user who may describe the cluster. FindCoordinator is the cheapest request that checks each group. */
+async function describedGroups(cluster: Cluster, picture: Picture): Promise<Set<string>> {
+  if (picture.groups.size === 0) return new Set()
+  const request = { key: '', keyType: 0, coordinatorKeys: [...picture.groups.keys()] }
+  const { coordinators } = await cluster.retry('FindCoordinator', () =>
+    cluster.requestAny(FindCoordinator, request, { minVersion: 4 }),
+  )
+  const refused = errorCode('GROUP_AUTHORIZATION_FAILED')
+  return new Set(coordinators.filter((one) => one.errorCode !== refused).map(({ key }) => key))
+}
+
+type Names = Record<'topics' | 'groups', { has(name: string): boolean }>
+
+/** Whether each topic and group of the picture is in one of `lists`. */
+function isWithin(picture: Picture, ...lists: Names[]): boolean {
+  return (['topics', 'groups'] as const).every((kind) =>
+    picture[kind].keys().every((name) => lists.some((list) => list[kind].has(name))),
+  )
+}
+
+function isSame(a: Rights, b: Rights): boolean {
+  return (
+    a.describesCluster === b.describesCluster &&
+    a.altersCluster === b.altersCluster &&
+    a.topics.symmetricDifference(b.topics).size === 0 &&
+    a.groups.symmetricDifference(b.groups).size === 0
+  )
+}
+
+function isRefusedLogin(error: unknown): boolean {
+  return (
+    error instanceof KafkaError &&
+    (error.error === 'SASL_AUTHENTICATION_FAILED' || error.error === 'UNSUPPORTED_SASL_MECHANISM')
+  )
+}
+
+/**
+ * The watcher's settings without its login and its certificate. `config.providers` goes too: with it, a password such as
+ * `${file:…}` would read a file.
+ */
+async function propertiesOf(
+  watcher: Readonly<Record<string, string>>,
+  mechanism: string,
+  user: string,
+  password: string,
+): Promise<Record<string, string>> {
+  const resolved = await new ClientProperties(watcher).resolve(process.env)
+  const kept = Object.keys(watcher).filter((key) => !/^(sasl\.|ssl\.key|config\.providers)/.test(key))
+  const hasTls = /SSL$/i.test(resolved.text('security.protocol') ?? '')
+  return {
+    ...Object.fromEntries(kept.map((key) => [key, resolved.text(key)!])),
+    'security.protocol': hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT',
+    'sasl.mechanism': mechanism,
+    'sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required username=${quoted(user)} password=${quoted(password)};`,
+  }
+}
+
+function quoted(text: string): string {
+  return `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
+}

@@ -1,0 +1,51 @@
+/** Decides what a visitor may do. The server's refusals and the page's buttons both come from here. */
+import { hasRight, type Right, RIGHTS } from '../api/rights.ts'
+import type { Session } from '../api/session.ts'
+import { Refusal } from '../http/handler.ts'
+import type { Context } from '../parts.ts'
+import type { Visitor } from './sessions.ts'
+
+type Rules = Pick<Context, 'settings' | 'clock'>
+
+/** Why the visitor may not use the right now. Undefined if they may. */
+export function refusalOf(rules: Rules, visitor: Visitor, right: Right): Refusal | undefined {
+  const lack = lackOf(rules, visitor, right)
+  if (lack !== undefined) return new Refusal('forbidden', lack)
+  if (!RIGHTS[right].changes || changesUntilMs(rules, visitor) !== null) return undefined
+  return new Refusal('locked', 'This session is read-only. Choose "Allow changes" first.')
+}
+
+export function sessionOf(rules: Rules, visitor: Visitor | undefined): Session {
+  const { name, place, visitorsLogIn, web } = rules.settings
+  const rights = Object.keys(RIGHTS) as Right[]
+  return {
+    cluster: name,
+    place,
+    visitor: visitor ? { name: visitor.ticket.who, role: visitor.role } : null,
+    login: visitorsLogIn ? 'kafka' : web.accounts.length > 0 ? 'account' : 'link',
+    kafkaUser: visitor?.kafka?.user ?? null,
+    needsKafkaUser: visitorsLogIn && visitor?.kafka === undefined,
+    rights: visitor ? rights.filter((right) => lackOf(rules, visitor, right) === undefined) : [],
+    changesUntilMs: visitor ? changesUntilMs(rules, visitor) : null,
+  }
+}
+
+function changesUntilMs({ clock }: Rules, { ticket }: Visitor): number | null {
+  return clock.now() <= ticket.changesUntilMs ? ticket.changesUntilMs : null
+}
+
+/** Why the visitor lacks the right, even with changes allowed. */
+function lackOf({ settings }: Rules, { ticket, role, kafka }: Visitor, right: Right): string | undefined {
+  const { web, place } = settings
+  if (ticket.by === 'command') return undefined
+  if (RIGHTS[right].changes && !web.allowChanges)
+    return `This console is read-only.${place === 'other' ? ' To change that, start it with --allow-changes.' : ''}`
+  if (right === 'export' && !web.allowExport) return 'This console does not export messages.'
+  if (!hasRight(role, right))
+    return `This needs the role ${RIGHTS[right].role}, and ${ticket.who} has the role ${role}.`
+  // Kafka does not check these two. A user without an account needs the ACL that makes an administrator of Kafka.
+  const isByAcls = ticket.by === 'kafka' && web.accounts.length === 0
+  if (isByAcls && (right === 'alerts' || right === 'audit') && !kafka?.altersCluster)
+    return `This needs the right Alter on the cluster, which the Kafka user ${ticket.who} does not have.`
+  return undefined
+}

@@ -1,0 +1,219 @@
+/** Lets visitors in, and says who they are. Only Kafka logins and open calls are in memory: the rest of a session is its ticket. */
+import { randomBytes } from 'node:crypto'
+
+import { repeat } from '../../common/runtime/repeat.ts'
+import type { Role } from '../api/rights.ts'
+import { Refusal } from '../http/handler.ts'
+import { isPassword } from '../http/passwords.ts'
+import { readToken } from '../http/tokens.ts'
+import type { Changing, Context, Neighbours } from '../parts.ts'
+import type { Picture } from '../picture/picture.ts'
+import { isLoopback } from '../web-address.ts'
+import { KafkaLogin } from './kafka-login.ts'
+import { Quota } from './quota.ts'
+import { Spent } from './spent.ts'
+import { readTicket, stampOf, type Ticket } from './ticket.ts'
+
+const SESSION_MS = 12 * 3_600_000
+const REVIEW_MS = 5000
+/** Kafka logins in all, and of one user. A further login ends the one that was not used for longest. */
+const [MOST_LOGINS, MOST_LOGINS_OF_USER] = [200, 20]
+/** Calls and streams that are open at one time. */
+const [MOST_CALLS, MOST_CALLS_OF_SESSION] = [256, 64]
+/** Wrong passwords in a minute from one address. Behind a proxy, one address is everybody. */
+const [MOST_TRIES_FOR_NAME, MOST_TRIES] = [5, 30]
+/** Each check of a password takes a thread and 16 MiB, or a connection to a broker. */
+const MOST_CHECKS = 8
+
+export interface Visitor {
+  readonly ticket: Ticket
+  readonly role: Role
+  readonly kafka: KafkaLogin | undefined
+}
+
+/** What a request brings. */
+export interface Proof {
+  readonly cookie: string | undefined
+  readonly bearer: string | undefined
+  readonly address: string
+}
+
+export class Sessions {
+  readonly #context: Context
+  readonly #picture: Changing<Picture>
+  readonly #spent: Spent
+  readonly #triesForName: Quota
+  readonly #tries: Quota
+  /** By the id of the session. The one that was used last is the last. */
+  readonly #logins = new Map<string, { readonly login: KafkaLogin; readonly untilMs: number }>()
+  readonly #calls = new Map<AbortController, Ticket>()
+  readonly #stopReviews: () => void
+  #checks = 0
+
+  constructor(context: Context, picture: Changing<Picture>, neighbours: Pick<Neighbours, 'share'>) {
+    this.#context = context
+    this.#picture = picture
+    this.#spent = new Spent(context, neighbours)
+    this.#triesForName = new Quota(context.clock, MOST_TRIES_FOR_NAME)
+    this.#tries = new Quota(context.clock, MOST_TRIES)
+    this.#stopReviews = repeat(
+      context.clock,
+      () => REVIEW_MS,
+      () => this.#review(),
+    )
+  }
+
+  /** Undefined if the visitor must log in. */
+  async identify({ cookie, bearer, address }: Proof): Promise<Visitor | undefined> {
+    const { secrets, clock } = this.#context
+    if (bearer !== undefined) return this.#command(bearer)
+    const ticket = readTicket(secrets.key, cookie ?? '', clock.now())
+    if (ticket === undefined || this.#spent.has(ticket.id)) return this.anonymous(address)
+    await this.#logins.get(ticket.id)?.login.review()
+    return this.visitorOf(ticket) ?? this.anonymous(address)
+  }
+
+  /** The visitor who has not logged in, if the settings have a role for one. */
+  anonymous(address: string): Visitor | undefined {
+    return this.visitorOf({ ...this.#ticket('anonymous', 'anonymous'), id: `anonymous ${address}` })
+  }
+
+  /** Undefined if the ticket no longer lets anybody in. */
+  visitorOf(ticket: Ticket): Visitor | undefined {
+    const entry = this.#logins.get(ticket.id)
+    if (entry !== undefined && this.#logins.delete(ticket.id)) this.#logins.set(ticket.id, entry)
+    const role = this.#roleOf(ticket)
+    if (role === undefined || (ticket.by === 'kafka' && entry === undefined)) return undefined
+    return { ticket, role, kafka: entry?.login }
+  }
+
+  logInByLink(link: string): Ticket {
+    const token = readToken(this.#context.secrets.key, link, 'link', this.#context.clock.now())
+    if (token === undefined || this.#spent.has(link))
+      throw new Refusal(
+        'login',
+        'This link was used already, is too old, or is for another cluster. For a new link, run: npm run provision -- ui',
+      )
+    this.#spent.add('link', link, token.untilMs)
+    return this.#ticket('link', token.who)
+  }
+
+  /** A visitor who came by a link stays in that session, and gets a Kafka user. */
+  async logIn(user: string, password: string, address: string, present?: Visitor): Promise<Ticket> {
+    const name = `${address} ${user}`
+    const waitMs = Math.max(this.#tries.waitMs(address), this.#triesForName.waitMs(name))
+    if (waitMs > 0)
+      throw new Refusal('busy', `Too many wrong passwords. Try again in ${Math.ceil(waitMs / 1000)} seconds.`)
+    if (this.#checks >= MOST_CHECKS) throw new Refusal('busy', 'Too many logins at once. Try again.')
+    // A try counts before it is checked, or many tries at once would all pass the limit.
+    const counted = [this.#tries.count(address), this.#triesForName.count(name)]
+    this.#checks += 1
+    let isWrong = false
+    try {
+      const ticket = this.#context.settings.visitorsLogIn
+        ? await this.#logInToKafka(user, password, present)
+        : await this.#logInToAccount(user, password)
+      isWrong = ticket === undefined
+      if (ticket !== undefined) return ticket
+      throw new Refusal(
+        'login',
+        'The user or the password is wrong, or the user has no account on this page.',
+      )
+    } finally {
+      this.#checks -= 1
+      if (!isWrong) for (const takeBack of counted) takeBack()
+    }
+  }
+
+  logOut({ id, by, untilMs }: Ticket): void {
+    if (by === 'anonymous' || by === 'command') return
+    this.#spent.add('session', id, untilMs)
+    this.#end(id)
+  }
+
+  /** Registers a call. `call` is aborted when the session ends. The returned function says that the call is over. */
+  enter(ticket: Ticket, call: AbortController): () => void {
+    const own = [...this.#calls.values()].filter(({ id }) => id === ticket.id).length
+    // A command is let in always, so that a crowd cannot keep an administrator from silencing an alert.
+    if (own >= MOST_CALLS_OF_SESSION || (this.#calls.size >= MOST_CALLS && ticket.by !== 'command'))
+      throw new Refusal('busy', 'The console has too many open calls. Close some of its tabs, and try again.')
+    this.#calls.set(call, ticket)
+    return () => void this.#calls.delete(call)
+  }
+
+  stop(): void {
+    this.#stopReviews()
+    for (const { login } of this.#logins.values()) login.cluster.close()
+    this.#logins.clear()
+  }
+
+  #command(bearer: string): Visitor {
+    const token = readToken(this.#context.secrets.key, bearer, 'command', this.#context.clock.now())
+    if (token === undefined)
+      throw new Refusal(
+        'login',
+        'The console does not accept the token of this command: it is too old, or the console has another key.',
+      )
+    return this.visitorOf({ ...this.#ticket('command', token.who), changesUntilMs: token.untilMs })!
+  }
+
+  #ticket(by: Ticket['by'], who: string): Ticket {
+    const untilMs = this.#context.clock.now() + SESSION_MS
+    return { id: randomBytes(12).toString('base64url'), who, by, untilMs, changesUntilMs: 0 }
+  }
+
+  #roleOf({ by, who, stamp }: Ticket): Role | undefined {
+    const { web, visitorsLogIn } = this.#context.settings
+    if (by === 'link' || by === 'command') return 'administrator'
+    if (by === 'anonymous') return web.anonymous
+    const role = web.accounts.find(({ name }) => name === who)?.role
+    // Without accounts, Kafka's ACLs alone decide for the people who can reach this machine's loopback.
+    if (by === 'kafka') return web.accounts.length === 0 && isLoopback(web.host) ? 'administrator' : role
+    const hash = this.#hashOf(who)
+    return !visitorsLogIn && hash && stamp === stampOf(this.#context.secrets.key, hash) ? role : undefined
+  }
+
+  #hashOf(account: string): string | undefined {
+    const hashes = this.#context.secrets.passwordHashes ?? {}
+    return Object.hasOwn(hashes, account) ? hashes[account] : undefined
+  }
+
+  async #logInToAccount(user: string, password: string): Promise<Ticket | undefined> {
+    const hash = this.#hashOf(user)
+    if (!(await isPassword(password, hash))) return undefined
+    const ticket = { ...this.#ticket('account', user), stamp: stampOf(this.#context.secrets.key, hash!) }
+    return this.#roleOf(ticket) && ticket
+  }
+
+  async #logInToKafka(user: string, password: string, present?: Visitor): Promise<Ticket | undefined> {
+    const ticket = present?.ticket.by === 'link' ? present.ticket : this.#ticket('kafka', user)
+    // Kafka is asked also for a user without an account, so that the time does not show which accounts exist.
+    const login = await KafkaLogin.open({ ...this.#context, picture: this.#picture }, user, password)
+    if (login === undefined || this.#roleOf(ticket) === undefined) return undefined
+    if (present?.kafka !== undefined) this.#end(present.ticket.id)
+    const ofUser = [...this.#logins].filter(([, entry]) => entry.login.user === user)
+    if (ofUser.length >= MOST_LOGINS_OF_USER) this.#end(ofUser[0]![0])
+    if (this.#logins.size >= MOST_LOGINS) this.#end(this.#logins.keys().next().value!)
+    this.#logins.set(ticket.id, { login, untilMs: ticket.untilMs })
+    void login.revoked.then(() => this.#logins.get(ticket.id)?.login === login && this.#end(ticket.id))
+    return ticket
+  }
+
+  /** Forgets the session's password, and ends its open calls. */
+  #end(id: string): void {
+    for (const [call, ticket] of this.#calls)
+      if (ticket.id === id) call.abort(new Refusal('login', 'Your session has ended. Log in again.'))
+    this.#logins.get(id)?.login.cluster.close()
+    this.#logins.delete(id)
+  }
+
+  /** A stream makes no further request, so this finds the sessions that have ended while one is open. */
+  #review(): void {
+    const nowMs = this.#context.clock.now()
+    for (const [id, { untilMs }] of this.#logins) if (nowMs >= untilMs) this.#end(id)
+    for (const { id, by, untilMs } of this.#calls.values()) {
+      if (by !== 'anonymous' && (nowMs >= untilMs || this.#spent.has(id))) this.#end(id)
+      else void this.#logins.get(id)?.login.review()
+    }
+  }
+}

@@ -1,0 +1,32 @@
+/** Where the page may listen, and by which names browsers may ask for it. */
+import { isIP } from 'node:net'
+
+import type { WebSettings } from './settings.ts'
+
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || (isIP(host) !== 0 && /^(::ffff:)?127\./.test(host))
+}
+
+/** Whether the settings would open the page, or passwords, to a network without saying so. */
+export function isExposed({ host, accounts, anonymous, tls }: WebSettings): boolean {
+  if (isLoopback(host)) return false
+  return accounts.length > 0 ? tls === undefined : anonymous === undefined
+}
+
+/** The names that the operator has given the page. */
+export function namesOf({ host, names, publicUrl }: WebSettings): string[] {
+  const all = [host, ...names, ...(publicUrl === undefined ? [] : [new URL(publicUrl).hostname])]
+  return all.map((name) => name.toLowerCase())
+}
+
+/** Another site can point a name of its own at this console, but neither an IP address nor localhost. The port may be a tunnel's. */
+export function isKnownName(web: WebSettings, hostname: string): boolean {
+  const name = hostname.replace(/^\[(.*)\]$|\.$/, '$1')
+  return isIP(name) !== 0 || /(^|\.)localhost$/.test(name) || namesOf(web).includes(name)
+}
+
+/** The page's address for a browser on this machine. */
+export function urlOf({ host, path, tls }: WebSettings, port: number): string {
+  const name = host === '0.0.0.0' || host === '::' ? 'localhost' : isIP(host) === 6 ? `[${host}]` : host
+  return `${tls ? 'https' : 'http'}://${name}:${port}${path}`
+}
