@@ -1,5 +1,6 @@
 /** The options of a consumer, their defaults, and their names in Java's clients. */
 import { ConfigError } from '../../common/properties/config-error.ts'
+import { MAX_DECOMPRESSED_BYTES } from '../../common/protocol/record-cursor.ts'
 import { IN_CLUSTER } from '../cluster-options.ts'
 import { durationMs } from '../duration.ts'
 import { checkedOptions, type OptionRules, type Warn, warnByDefault } from '../option-check.ts'
@@ -41,6 +42,8 @@ export interface ConsumerSettings {
   readonly maxPartitionFetchBytes: number
   /** The bound on records that are fetched ahead, as they are on the wire. A larger batch is still read. */
   readonly maxBufferedBytes: number
+  /** A batch that decompresses to more is not read, and `poll` throws. Default: 256 MiB. */
+  readonly maxDecompressedBytes?: number
   readonly checkCrcs: boolean
   /** How often the consumer looks for new partitions, and for new topics that match its pattern. */
   readonly metadataMaxAgeMs: number
@@ -72,6 +75,7 @@ const DEFAULTS: ConsumerSettings = {
   fetchMaxBytes: 50 * MiB,
   maxPartitionFetchBytes: MiB,
   maxBufferedBytes: 64 * MiB,
+  maxDecompressedBytes: MAX_DECOMPRESSED_BYTES,
   checkCrcs: true,
   metadataMaxAgeMs: 30_000,
   allowAutoCreateTopics: false,
@@ -99,6 +103,7 @@ const RULES: OptionRules<ConsumerOptions> = {
     fetchMaxBytes: 'number',
     maxPartitionFetchBytes: 'number',
     maxBufferedBytes: 'number',
+    maxDecompressedBytes: 'number',
     checkCrcs: 'flag',
     metadataMaxAgeMs: 'number',
     allowAutoCreateTopics: 'flag',

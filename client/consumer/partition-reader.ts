@@ -79,6 +79,7 @@ export class PartitionReader implements TopicPartition {
   readonly chunks: Chunk[] = []
 
   readonly #checkCrcs: boolean
+  readonly #maxDecompressedBytes: number | undefined
   readonly #abortedProducers = new Set<number>()
   #nextBatch = 0
   #cursor: RecordCursor | undefined
@@ -88,11 +89,12 @@ export class PartitionReader implements TopicPartition {
   #timestampType: ConsumedRecord['timestampType'] = 'CreateTime'
   #batchEpoch = -1
 
-  constructor({ topic, partition }: TopicPartition, checkCrcs: boolean) {
+  constructor({ topic, partition }: TopicPartition, checkCrcs: boolean, maxDecompressedBytes?: number) {
     this.topic = topic
     this.partition = partition
     this.name = partitionName(this)
     this.#checkCrcs = checkCrcs
+    this.#maxDecompressedBytes = maxDecompressedBytes
   }
 
   /** Drops what is fetched ahead. */
@@ -172,7 +174,7 @@ export class PartitionReader implements TopicPartition {
     this.#baseTimestamp = this.#timestampType === 'CreateTime' ? batch.baseTimestamp : batch.maxTimestamp
     if (this.#checkCrcs && !batch.isIntact()) throw new KafkaError('CORRUPT_MESSAGE', 'its checksum is wrong')
     if (this.#isAborted(batch, chunk) || batch.isControl || batch.recordCount === 0) this.#passBatch()
-    else this.#cursor = recordsOf(batch)
+    else this.#cursor = recordsOf(batch, this.#maxDecompressedBytes)
     return true
   }
 

@@ -43,9 +43,9 @@ export class Readers {
   }
 
   add(partitions: readonly TopicPartition[]): void {
+    const { checkCrcs, maxDecompressedBytes } = this.#background.settings
     for (const partition of partitions) {
-      const reader =
-        this.find(partition) ?? new PartitionReader(partition, this.#background.settings.checkCrcs)
+      const reader = this.find(partition) ?? new PartitionReader(partition, checkCrcs, maxDecompressedBytes)
       this.#all.set(reader.name, reader)
     }
     this.#onChange()

@@ -17,6 +17,7 @@ export function backoffMs({ settings }: Cluster, failures: number): number {
 
 export class MetadataRefresher {
   readonly #cluster: Cluster
+  readonly #create: boolean
   readonly #onAnswer: (topic: Topic, refusal?: KafkaError) => void
   readonly #wanted = new Set<Topic>()
   #isBusy = false
@@ -24,8 +25,9 @@ export class MetadataRefresher {
   #isStopped = false
 
   /** `onAnswer` gets a `refusal` if asking again will not help. */
-  constructor(cluster: Cluster, onAnswer: (topic: Topic, refusal?: KafkaError) => void) {
+  constructor(cluster: Cluster, onAnswer: (topic: Topic, refusal?: KafkaError) => void, create = true) {
     this.#cluster = cluster
+    this.#create = create
     this.#onAnswer = onAnswer
   }
 
@@ -48,7 +50,7 @@ export class MetadataRefresher {
     this.#isBusy = true
     const topics = [...this.#wanted]
     const names = topics.map(({ name }) => name)
-    const failure = await this.#cluster.refresh(names, { create: true }).then(
+    const failure = await this.#cluster.refresh(names, { create: this.#create }).then(
       () => undefined,
       (error: unknown) =>
         error instanceof KafkaError ? error : new KafkaError('INVALID_TOPIC_EXCEPTION', String(error)),

@@ -39,6 +39,8 @@ export interface ProducerOptions {
   readonly maxInFlight?: number
   /** After this time the producer asks for a topic again, and so finds new partitions. Default: 5 minutes. */
   readonly metadataMaxAgeMs?: number
+  /** With false, the producer never asks a broker to create a missing topic, and its records fail after `maxBlockMs`. Default: true. */
+  readonly allowAutoCreateTopics?: boolean
   /** Chooses the partition of records that name none. Default: as Java's producer does (partitioner.ts). */
   readonly partitioner?: Partitioner
   /** Spreads records with keys like records without keys. */
@@ -90,6 +92,7 @@ const RULES: OptionRules<ProducerOptions> = {
     retries: 'own',
     maxInFlight: 'own',
     metadataMaxAgeMs: 'own',
+    allowAutoCreateTopics: 'flag',
     partitioner: 'function',
     ignoreKeys: 'flag',
     onFailure: 'function',

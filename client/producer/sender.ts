@@ -82,10 +82,14 @@ export class Sender {
     this.#accumulator = accumulator
     this.#session = session
     this.#afterPass = afterPass
-    this.#metadata = new MetadataRefresher(cluster, (topic, refusal) => {
-      if (refusal !== undefined) accumulator.failTopic(topic, refusal)
-      this.wake()
-    })
+    this.#metadata = new MetadataRefresher(
+      cluster,
+      (topic, refusal) => {
+        if (refusal !== undefined) accumulator.failTopic(topic, refusal)
+        this.wake()
+      },
+      settings.allowAutoCreateTopics,
+    )
   }
 
   readonly wake = (): void => {

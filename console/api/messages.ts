@@ -1,0 +1,152 @@
+/** Records: search, live tail, export and produce. The console reads and writes them as the visitor. */
+import { call, download, stream } from './call.ts'
+
+export const ENCODINGS = ['text', 'base64', 'hex'] as const
+
+/** `text` is UTF-8. */
+export interface Bytes {
+  readonly encoding: (typeof ENCODINGS)[number]
+  readonly data: string
+}
+
+/** It is `text` if the bytes are UTF-8 without control characters other than tabs and line ends, and `base64` otherwise. */
+export interface ShownBytes extends Bytes {
+  /** Of the whole, even if `data` is only its beginning. */
+  readonly size: number
+  readonly isCut: boolean
+}
+
+interface Place {
+  readonly partition: number
+  readonly offset: number
+  /** -1 if there is none. */
+  readonly timestamp: number
+}
+
+export interface ShownRecord extends Place {
+  readonly timestampType: 'CreateTime' | 'LogAppendTime'
+  readonly key: ShownBytes | null
+  readonly value: ShownBytes | null
+  /** A list has only the first headers of a record. */
+  readonly headers: readonly { readonly name: ShownBytes; readonly value: ShownBytes | null }[]
+  readonly headerCount: number
+  readonly compression: string
+  /** `undecided`: the record lies behind the beginning of an open transaction. */
+  readonly transaction: 'committed' | 'aborted' | 'undecided' | null
+}
+
+/** The records from `offset` to `lastOffset` cannot be decoded. Every search shows them, because one of them might match. */
+export interface Damage extends Place {
+  readonly lastOffset: number
+  readonly damage: string
+}
+
+export type Hit = ShownRecord | Damage
+
+/** A record must meet all conditions. */
+export interface Filter {
+  /** The whole key. */
+  readonly key?: Bytes
+  /** A part of the key, of the value or of a header. */
+  readonly text?: string
+  /** Like `text`, in the syntax of RE2. */
+  readonly expression?: string
+  readonly header?: { readonly name: string; readonly value?: string }
+}
+
+export interface Selection extends Filter {
+  readonly topic: string
+  /** Default: all. */
+  readonly partitions?: readonly number[]
+  /** Adds the records of aborted and open transactions. */
+  readonly uncommitted?: boolean
+}
+
+export interface Query extends Selection {
+  readonly fromOffset?: number
+  readonly fromMs?: number
+  /** A partition ends before its first record that is younger. */
+  readonly toMs?: number
+}
+
+/** What a search has not read yet. A partition without offsets has not answered so far. */
+export interface Rest {
+  readonly topicId: string
+  readonly ranges: readonly (readonly [partition: number, from?: number, to?: number])[]
+}
+
+export const MAX_HITS = 500
+
+export interface Search extends Query {
+  readonly order: 'newest' | 'oldest'
+  /** Default: `MAX_HITS`. */
+  readonly limit?: number
+  /** Goes on after an item of the same search. */
+  readonly rest?: Rest
+}
+
+export interface PartitionProblem {
+  readonly partition: number
+  readonly reason: string
+}
+
+/** `hits` has the new hits. The numbers count from the beginning of this call. */
+export interface SearchItem {
+  readonly hits: readonly Hit[]
+  /** Offsets, which compaction and transactions make more than records. */
+  readonly searched: number
+  readonly left: number
+  readonly bytes: number
+  readonly elapsedMs: number
+  /** The offsets that the search leaves out because they lie behind the beginning of an open transaction. */
+  readonly undecided: number
+  /** The partitions that cannot be read. They stay in `rest`. */
+  readonly problems: readonly PartitionProblem[]
+  /** Null if all is read. */
+  readonly rest: Rest | null
+  /** Only the last item says why the search has stopped. */
+  readonly stop: 'end' | 'hits' | 'time' | 'bytes' | null
+}
+
+/** An item comes at least twice a second, once the brokers have named the offsets. */
+export const searchRecords = stream<Search, SearchItem>('messages.search', 'messages')
+
+export const MAX_TAIL_RATE = 200
+
+export interface TailItem {
+  /** The newest first. */
+  readonly hits: readonly Hit[]
+  /** The offsets that the tail has passed over since the last item, because records came too fast. */
+  readonly skipped: number
+  readonly problems: readonly PartitionProblem[]
+}
+
+/** The first item has no hits. The tail has the records that are written after it. */
+export const tailRecords = stream<Selection, TailItem>('messages.tail', 'messages')
+
+export interface RecordAddress {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+/** The items are the pieces of one JSON text: a `Hit` of which nothing is cut. So the console never holds a large record. */
+export const readRecord = stream<RecordAddress, string>('messages.read', 'messages')
+
+export interface Export extends Query {
+  readonly format: 'csv' | 'jsonl'
+}
+
+/** All hits, whole, by partition and offset. If it cannot be completed, its last line says so and the download fails. */
+export const exportRecords = download<Export>('messages.export', 'export')
+
+export interface NewRecord {
+  readonly topic: string
+  /** Default: by the key, as Java's producer chooses. */
+  readonly partition?: number
+  readonly key: Bytes | null
+  readonly value: Bytes | null
+  readonly headers: readonly { readonly name: string; readonly value: Bytes | null }[]
+}
+
+export const produceRecord = call<NewRecord, Place>('messages.produce', 'produce')

@@ -1,0 +1,43 @@
+/** The schemas of the calls in api/messages.ts. */
+import { ENCODINGS, MAX_HITS } from '../api/messages.ts'
+import { fields } from '../http/handler.ts'
+
+const topic = { type: 'string', minLength: 1, maxLength: 249 }
+const whole = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER - 1 }
+const partition = { type: 'integer', minimum: 0, maximum: 2 ** 31 - 1 }
+const term = { type: 'string', maxLength: 1000 }
+const bytes = fields({ encoding: { enum: ENCODINGS }, data: { type: 'string' } })
+const bytesOrNull = { ...bytes, nullable: true }
+
+const selection = {
+  partitions: { type: 'array', items: partition, minItems: 1 },
+  uncommitted: { type: 'boolean' },
+  key: bytes,
+  text: term,
+  expression: term,
+  header: fields({ name: term }, { value: term }),
+}
+const query = { ...selection, fromOffset: whole, fromMs: whole, toMs: whole }
+const rest = fields({
+  topicId: { type: 'string' },
+  ranges: { type: 'array', items: { type: 'array', items: whole, minItems: 1, maxItems: 3 } },
+})
+
+export const INPUTS = {
+  search: fields(
+    { topic, order: { enum: ['newest', 'oldest'] } },
+    { ...query, rest, limit: { type: 'integer', minimum: 1, maximum: MAX_HITS } },
+  ),
+  tail: fields({ topic }, selection),
+  record: fields({ topic, partition, offset: whole }),
+  export: fields({ topic, format: { enum: ['csv', 'jsonl'] } }, query),
+  produce: fields(
+    {
+      topic,
+      key: bytesOrNull,
+      value: bytesOrNull,
+      headers: { type: 'array', items: fields({ name: { type: 'string' }, value: bytesOrNull }) },
+    },
+    { partition },
+  ),
+}

@@ -1,0 +1,58 @@
+/** What the console and its reader process say to each other. The console asks for each item, so a slow browser slows its job. */
+import type { Failure } from '../api/call.ts'
+import type { Export, RecordAddress, Search, SearchItem, Selection, TailItem } from '../api/messages.ts'
+
+export interface Jobs {
+  readonly search: { readonly input: Search; readonly item: SearchItem }
+  readonly tail: { readonly input: Selection; readonly item: TailItem }
+  readonly record: { readonly input: RecordAddress; readonly item: string }
+  readonly export: { readonly input: Export; readonly item: string }
+}
+
+export interface Job<Kind extends keyof Jobs = keyof Jobs> {
+  readonly kind: Kind
+  readonly input: Jobs[Kind]['input']
+  /** Java's settings of the visitor's client, with the login. */
+  readonly properties: Readonly<Record<string, string>>
+  readonly bounds: Bounds
+}
+
+export interface Bounds {
+  /** Of one search. */
+  readonly searchMs: number
+  readonly searchBytes: number
+  /** For how long a partition may fail before a job goes on without it. */
+  readonly partitionMs: number
+  /** For how long a job waits for its turn. */
+  readonly queueMs: number
+  /** For how long a job may wait for the reader process, or for the browser. */
+  readonly silenceMs: number
+  /** For how long the reader process stays without a job. */
+  readonly warmMs: number
+  readonly memoryBytes: number
+}
+
+export const MiB = 1024 * 1024
+
+export const BOUNDS: Bounds = {
+  searchMs: 30_000,
+  searchBytes: 1024 * MiB,
+  partitionMs: 5000,
+  queueMs: 5000,
+  silenceMs: 60_000,
+  warmMs: 120_000,
+  memoryBytes: 256 * MiB,
+}
+
+/** The first order with `job` also asks for the first item. */
+export type Order = { readonly id: number } & ({ readonly job: Job } | { readonly step: 'next' | 'cancel' })
+
+/** `fault` is the stack of an error that nobody expected. */
+export type Answer = { readonly id: number } & (
+  | { readonly result: IteratorResult<unknown> }
+  | { readonly failure: Failure }
+  | { readonly fault: string }
+)
+
+/** The reader process exits with this code if it is larger than `memoryBytes`. */
+export const OUT_OF_MEMORY = 71

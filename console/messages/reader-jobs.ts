@@ -1,0 +1,118 @@
+/** Runs jobs in the reader process. The first job starts that process, and it ends after a while without jobs. */
+import { Refusal, type Visit } from '../http/handler.ts'
+import type { Context } from '../parts.ts'
+import type { Bounds, Jobs, Order } from './jobs.ts'
+import { ReaderProcess } from './reader-process.ts'
+import { Slots } from './slots.ts'
+
+type Surroundings = Pick<Context, 'clock' | 'logger'>
+
+export class ReaderJobs {
+  readonly #around: Surroundings
+  readonly #bounds: Bounds
+  readonly #slots = slotsByKind()
+  #process: ReaderProcess | undefined
+  #lastId = 0
+  #running = 0
+  #cancelCooling = (): void => {}
+  #isStopped = false
+
+  constructor(around: Surroundings, bounds: Bounds) {
+    this.#around = around
+    this.#bounds = bounds
+  }
+
+  /** Of the reader process, while there is one. */
+  get pid(): number | undefined {
+    return this.#process?.isUsable ? this.#process.pid : undefined
+  }
+
+  async *run<Kind extends keyof Jobs>(
+    kind: Kind,
+    input: Jobs[Kind]['input'],
+    visit: Pick<Visit, 'signal' | 'clientProperties'>,
+  ): AsyncGenerator<Jobs[Kind]['item'], void> {
+    const { clock } = this.#around
+    const bounds = this.#bounds
+    const seconds = bounds.silenceMs / 1000
+    const job = { kind, input, bounds, properties: visit.clientProperties() }
+    const id = ++this.#lastId
+    // A signal ends the job, because a browser that takes no more items would keep this generator from reaching `finally`.
+    const over = new AbortController()
+    const leave = (): void => over.abort(visit.signal.reason)
+    visit.signal.throwIfAborted()
+    visit.signal.addEventListener('abort', leave, { signal: over.signal })
+    let cancelTimer = (): void => {}
+    const unlessSoon = (action: () => void): void => {
+      cancelTimer()
+      cancelTimer = clock.after(bounds.silenceMs, action)
+    }
+    try {
+      for (const slots of this.#slots[kind]) await slots.take(over.signal, clock, bounds.queueMs)
+      const reader = this.#use(over.signal)
+      over.signal.addEventListener('abort', () => reader.cancel(id, over.signal.reason))
+      for (let order: Order = { id, job }; ; order = { id, step: 'next' }) {
+        over.signal.throwIfAborted()
+        unlessSoon(() =>
+          reader.kill(
+            new Refusal(
+              'fault',
+              `The process that reads records was busy for ${seconds} s and was stopped. Try again, with a simpler expression if you have one.`,
+            ),
+          ),
+        )
+        const { done, value } = await reader.ask(order)
+        if (done === true) return
+        unlessSoon(() =>
+          over.abort(new Refusal('busy', `The browser has taken no records for ${seconds} s. Try again.`)),
+        )
+        yield value as Jobs[Kind]['item']
+      }
+    } finally {
+      cancelTimer()
+      over.abort()
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#cancelCooling()
+    this.#process?.kill(stopping())
+    await this.#process?.ended
+  }
+
+  #use(until: AbortSignal): ReaderProcess {
+    until.throwIfAborted()
+    if (this.#isStopped) throw stopping()
+    if (!this.#process?.isUsable)
+      this.#process = new ReaderProcess(this.#bounds.memoryBytes, this.#around.logger)
+    this.#cancelCooling()
+    this.#running += 1
+    until.addEventListener('abort', () => {
+      this.#running -= 1
+      if (this.#running === 0 && !this.#isStopped)
+        this.#cancelCooling = this.#around.clock.after(this.#bounds.warmMs, () =>
+          this.#process?.kill(stopping()),
+        )
+    })
+    return this.#process
+  }
+}
+
+/** An export counts as a search, and leaves one slot for the others. Tails have their own slots, so they keep no search waiting. */
+function slotsByKind(): Record<keyof Jobs, readonly Slots[]> {
+  const searches = new Slots(2, 'Two searches are running on this console. Try again in a moment.')
+  return {
+    search: [searches],
+    export: [
+      new Slots(1, 'Another export is running on this console. Try again when it has ended.'),
+      searches,
+    ],
+    tail: [new Slots(8, 'Eight live tails are open on this console. Stop one of them, and try again.')],
+    record: [new Slots(2, 'The console is reading two other records. Try again in a moment.')],
+  }
+}
+
+function stopping(): Refusal {
+  return new Refusal('busy', 'The console is stopping. Try again in a moment.')
+}

@@ -1,0 +1,129 @@
+/** Writes a whole hit as text, in pieces, because escapes and base64 make a large record several times larger. */
+import type { Export } from '../../api/messages.ts'
+import type { RawHit, RawRecord } from './batches.ts'
+import { characterStart, encodingOf } from './shown.ts'
+
+/** A multiple of three, so that pieces of base64 can be joined. */
+const PIECE_BYTES = 96 * 1024
+/** The range of a Date. */
+const MAX_TIME_MS = 8.64e15
+
+/** Bytes as a string of any length. */
+class Text {
+  readonly encoding: 'text' | 'base64'
+  readonly #bytes: Buffer
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes
+    this.encoding = encodingOf(bytes)
+  }
+
+  *[Symbol.iterator](): Generator<string> {
+    const isText = this.encoding === 'text'
+    for (let start = 0; start < this.#bytes.length;) {
+      const end = isText ? characterStart(this.#bytes, start + PIECE_BYTES) : start + PIECE_BYTES
+      yield this.#bytes.toString(isText ? 'utf8' : 'base64', start, end)
+      start = end
+    }
+  }
+}
+
+/** Like JSON.stringify, for plain data with Texts. */
+function* json(value: unknown): Generator<string> {
+  if (value instanceof Text) {
+    yield '"'
+    for (const piece of value) yield JSON.stringify(piece).slice(1, -1)
+    yield '"'
+  } else if (typeof value === 'object' && value !== null) {
+    const isList = Array.isArray(value)
+    let separator = ''
+    yield isList ? '[' : '{'
+    for (const [name, member] of Object.entries(value)) {
+      if (member === undefined) continue
+      yield isList ? separator : `${separator}"${name}":`
+      yield* json(member)
+      separator = ','
+    }
+    yield isList ? ']' : '}'
+  } else yield JSON.stringify(value)
+}
+
+/** The JSON of a `Hit` of which nothing is cut. */
+export function wholeHit(hit: RawHit): Iterable<string> {
+  if ('damage' in hit) return json(hit)
+  const shown = (bytes: Buffer | undefined): object | null => {
+    const data = bytes && new Text(bytes)
+    return data ? { encoding: data.encoding, data, size: bytes.length, isCut: false } : null
+  }
+  const headers = hit.headers.map(({ key, value }) => ({ name: shown(key), value: shown(value) }))
+  return json({ ...hit, key: shown(hit.key), value: shown(hit.value), headers, headerCount: headers.length })
+}
+
+const COLUMNS = [
+  'partition',
+  'offset',
+  'timestamp',
+  'key',
+  'keyEncoding',
+  'value',
+  'valueEncoding',
+  'headers',
+  'transaction',
+  'error',
+] as const
+
+type Row = Partial<Record<(typeof COLUMNS)[number], string | number | object | null | undefined>>
+
+function rowOf(hit: RawHit): Row {
+  const { partition, offset } = hit
+  const hasTime = hit.timestamp >= 0 && hit.timestamp <= MAX_TIME_MS
+  const place = { partition, offset, timestamp: hasTime ? new Date(hit.timestamp).toISOString() : null }
+  if ('damage' in hit)
+    return { ...place, error: `Offsets ${offset} to ${hit.lastOffset} are missing. ${hit.damage}` }
+  return {
+    ...place,
+    ...pairOf(hit),
+    headers: hit.headers.map(pairOf),
+    transaction: hit.transaction ?? undefined,
+  }
+}
+
+function pairOf(pair: RawRecord['headers'][number] | RawRecord): Row {
+  const [key, value] = [pair.key, pair.value].map((bytes) => (bytes ? new Text(bytes) : null))
+  return { key, keyEncoding: key?.encoding, value, valueEncoding: value?.encoding }
+}
+
+/** A spreadsheet runs a cell that begins like a formula, so such a cell gets an apostrophe. */
+function* cell(value: Row[keyof Row]): Generator<string> {
+  if (value === null || value === undefined) return
+  if (typeof value === 'number') return yield String(value)
+  let isFirst = true
+  yield '"'
+  for (const piece of typeof value === 'string' ? [value] : value instanceof Text ? value : json(value)) {
+    if (isFirst && /^(?:[\t\r\n]|\s*[=+\-@])/.test(piece)) yield "'"
+    isFirst = false
+    yield piece.replaceAll('"', '""')
+  }
+  yield '"'
+}
+
+export const LINES: Record<Export['format'], { readonly head: string; of(hit: RawHit): Iterable<string> }> = {
+  jsonl: {
+    head: '',
+    *of(hit) {
+      yield* json(rowOf(hit))
+      yield '\n'
+    },
+  },
+  csv: {
+    // Without the byte order mark, Excel does not read UTF-8.
+    head: `\uFEFF${COLUMNS.join(',')}\r\n`,
+    *of(hit) {
+      const row = rowOf(hit)
+      for (const column of COLUMNS) {
+        yield* cell(row[column])
+        yield column === COLUMNS.at(-1) ? '\r\n' : ','
+      }
+    },
+  },
+}

@@ -1,0 +1,43 @@
+/** Carries out the console's orders. Each job has its own client, which is logged in as the visitor. */
+import { Cluster } from '../../../client/cluster.ts'
+import { ClientProperties, clusterOptionsOf } from '../../../client/properties.ts'
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { Refusal } from '../../http/handler.ts'
+import type { Answer, Job, Jobs, Order } from '../jobs.ts'
+import { exportText, recordText } from './export.ts'
+import type { Session } from './fetch.ts'
+import { search } from './search.ts'
+import { tail } from './tail.ts'
+
+const WORK: {
+  [Kind in keyof Jobs]: (session: Session, input: Jobs[Kind]['input']) => AsyncIterable<Jobs[Kind]['item']>
+} = { search, tail, record: recordText, export: exportText }
+
+const running = new Map<number, { readonly items: AsyncGenerator; readonly over: AbortController }>()
+
+export async function serve(order: Order): Promise<Answer | undefined> {
+  const { id } = order
+  if ('job' in order) {
+    const over = new AbortController()
+    running.set(id, { items: itemsOf(order.job, over.signal), over })
+  } else if (order.step === 'cancel') {
+    running.get(id)?.over.abort()
+    running.delete(id)
+    return undefined
+  }
+  try {
+    return { id, result: await running.get(id)!.items.next() }
+  } catch (error) {
+    if (error instanceof Refusal) return { id, failure: { code: error.code, message: error.message } }
+    if (error instanceof KafkaError) return { id, failure: { code: 'kafka', message: error.text } }
+    return { id, fault: (error as Error).stack ?? String(error) }
+  }
+}
+
+async function* itemsOf<Kind extends keyof Jobs>(job: Job<Kind>, signal: AbortSignal): AsyncGenerator {
+  const options = await clusterOptionsOf(new ClientProperties(job.properties))
+  signal.throwIfAborted()
+  const cluster = new Cluster({ ...options, onWarning: () => {} })
+  signal.addEventListener('abort', () => cluster.close())
+  yield* WORK[job.kind]({ cluster, signal, bounds: job.bounds }, job.input)
+}

@@ -1,0 +1,54 @@
+/** Reads the batches of a topic for one job, and counts their bytes. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import type { Selection } from '../../api/messages.ts'
+import { MiB } from '../jobs.ts'
+import { type Batch, batchesOf } from './batches.ts'
+import { fetchFrom, type Session } from './fetch.ts'
+import type { Matcher } from './filter.ts'
+import type { Range } from './ranges.ts'
+
+export const MAX_FETCH_BYTES = MiB
+const MIN_FETCH_BYTES = 16 * 1024
+/** After this time, the other jobs of the process get their turn. */
+const TURN_MS = 10
+
+export class Source {
+  /** What the brokers have sent. */
+  bytes = 0
+  readonly matches: Matcher
+  readonly #session: Session
+  readonly #selection: Selection
+
+  constructor(session: Session, selection: Selection, matches: Matcher) {
+    this.#session = session
+    this.#selection = selection
+    this.matches = matches
+  }
+
+  /** The batches that have offsets of the range. The first fetch asks for `expectedBytes`, and each later one for more. */
+  async *batches({ partition, from, to }: Range, expectedBytes = MAX_FETCH_BYTES): AsyncGenerator<Batch> {
+    const { topic, uncommitted = false } = this.#selection
+    for (let position = from, wish = Math.max(expectedBytes, MIN_FETCH_BYTES); position < to; wish *= 4) {
+      const maxBytes = Math.ceil(Math.min(wish, MAX_FETCH_BYTES))
+      const wanted = { topic, partition, from: position, to, uncommitted, maxBytes }
+      const fetched = await fetchFrom(this.#session, wanted)
+      this.bytes += fetched.bytes.length
+      position = fetched.gapUntil
+      let turnEndsMs = performance.now() + TURN_MS
+      for (const batch of batchesOf(fetched, uncommitted)) {
+        if (batch.baseOffset >= to) return
+        if (batch.lastOffset < position) continue
+        position = batch.lastOffset + 1
+        yield batch
+        if (performance.now() < turnEndsMs) continue
+        await nextTurn()
+        this.#session.signal.throwIfAborted()
+        turnEndsMs = performance.now() + TURN_MS
+      }
+      if (position === wanted.from)
+        throw new KafkaError('CORRUPT_MESSAGE', `Its leader sends no complete batch for offset ${position}.`)
+    }
+  }
+}

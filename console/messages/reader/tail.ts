@@ -1,0 +1,68 @@
+/**
+ * A live tail. Twice a second it searches what is new, the newest first, and counts what it has no room or time for. So its work does
+ * not grow with the traffic of the topic.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { MAX_TAIL_RATE, type Selection, type TailItem } from '../../api/messages.ts'
+import { MiB } from '../jobs.ts'
+import type { Session } from './fetch.ts'
+import { matcherOf } from './filter.ts'
+import { madeAgain, type Plan, planOf } from './ranges.ts'
+import { Scan, sizeOf } from './scan.ts'
+
+const PAUSE_MS = 500
+const ROUND_MS = 2000
+const ROUND_BYTES = 16 * MiB
+
+export async function* tail(session: Session, selection: Selection): AsyncGenerator<TailItem> {
+  const matches = await matcherOf(selection)
+  const first = await planOf(session, selection)
+  const positions = new Map(first.ranges.map(({ partition, to }) => [partition, to]))
+  yield { hits: [], skipped: 0, problems: first.problems }
+
+  for (let shown = 0, workMs = 0; ;) {
+    // A tail works half of the time at most, which leaves the process to searches.
+    await sleep(Math.max(workMs, shown === MAX_TAIL_RATE ? 2 * PAUSE_MS : PAUSE_MS), undefined, session)
+    const plan = await planAgain(session, selection, first)
+    const ranges = plan.ranges.map(({ partition, from, to }) => {
+      // All records of a new partition are new. A partition that has not answered before begins at its end.
+      const position = positions.get(partition) ?? (partition < first.partitionCount ? to : from)
+      return { partition, from: Math.min(Math.max(position, from), to), to }
+    })
+    const sinceMs = performance.now()
+    const scan = new Scan(session, {
+      selection,
+      matches,
+      ranges,
+      order: 'newest',
+      maxHits: MAX_TAIL_RATE - (shown % MAX_TAIL_RATE),
+      maxBytes: ROUND_BYTES,
+      untilMs: sinceMs + ROUND_MS,
+    })
+    const hits = []
+    while (scan.stop === null) hits.push(...(await scan.advance(ROUND_MS)))
+    for (const { partition, to } of ranges) positions.set(partition, to)
+    shown = hits.length
+    workMs = performance.now() - sinceMs
+    yield { hits, skipped: sizeOf(scan.rest), problems: [...plan.problems, ...scan.problems] }
+  }
+}
+
+/** A tail outlasts a restart of all brokers. */
+async function planAgain(session: Session, selection: Selection, first: Plan): Promise<Plan> {
+  try {
+    const plan = await planOf(session, selection)
+    if (plan.topicId !== first.topicId) throw madeAgain(selection.topic)
+    return plan
+  } catch (error) {
+    if (!(error instanceof KafkaError && error.retriable)) throw error
+    const partitions = [...first.ranges, ...first.problems]
+    return {
+      ...first,
+      ranges: [],
+      problems: partitions.map(({ partition }) => ({ partition, reason: error.text })),
+    }
+  }
+}
