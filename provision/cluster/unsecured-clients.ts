@@ -7,6 +7,7 @@ import {
 import { LOG_FOLDER, USER } from '../commands/host-layout.ts'
 import { asUser, script } from '../commands/shell.ts'
 import type { Node } from '../hosts/node.ts'
+import { CONSOLE_USER } from '../cluster-file/console.ts'
 import { inLine } from '../operator/printable.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { formatTable } from '../operator/table.ts'
@@ -38,7 +39,9 @@ done`,
  * if a list cannot be read.
  */
 export async function unsecuredClientsOn(nodes: readonly Node[]): Promise<UnsecuredClient[]> {
-  return mergeClients((await Promise.all(nodes.map(readLists))).flat())
+  const clients = (await Promise.all(nodes.map(readLists))).flat()
+  // `secure` gives the consoles their login after the brokers have restarted.
+  return mergeClients(clients.filter(({ clientId }) => !clientId.startsWith(CONSOLE_USER)))
 }
 
 async function readLists(node: Node): Promise<UnsecuredClient[]> {

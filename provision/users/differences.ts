@@ -13,6 +13,7 @@ import type { TopicSettings, UserSettings, UsersFile } from '../cluster-file/sec
 import { quote } from '../commands/shell.ts'
 import { inLine } from '../operator/printable.ts'
 import type { Found } from '../plan/difference.ts'
+import { CONSOLE_USER } from '../cluster-file/console.ts'
 import { aclsByUser, entryOf, rulesText, wantedAcls } from './rights.ts'
 
 export interface Change {
@@ -45,14 +46,20 @@ export function rightsDifferences(
   user: UserSettings,
   acls: readonly Acl[] = [],
 ): UsersDifference[] {
-  const wanted = wantedAcls(name, user)
+  return aclDifferences(name, wantedAcls(name, user), acls, user.admin === true)
+}
+
+export function aclDifferences(
+  name: string,
+  wanted: readonly Acl[],
+  acls: readonly Acl[] = [],
+  isAdmin = false,
+): UsersDifference[] {
   const present = acls.filter(({ permission }) => permission === 'allow')
   const [grant, revoke] = [missingIn(present, wanted), missingIn(wanted, present)]
   if (grant.length + revoke.length === 0) return []
   const deeds = [
-    ...(grant.length === 0
-      ? []
-      : [`granted ${name}: ${user.admin === true ? 'everything' : rulesText(grant)}`]),
+    ...(grant.length === 0 ? [] : [`granted ${name}: ${isAdmin ? 'everything' : rulesText(grant)}`]),
     ...(revoke.length === 0 ? [] : [`revoked from ${name}: ${rulesText(revoke)}`]),
   ]
   return [
@@ -151,9 +158,7 @@ function userRemarks(file: UsersFile, image: MetadataImage | undefined): string[
     ...(present?.keys() ?? []),
     ...(image?.credentials.keys() ?? []),
   ])
-  // `security` decides the rights of clients without a login.
-  names.delete('ANONYMOUS')
-  return [...names].flatMap((name) => {
+  return [...names].filter(isOperators).flatMap((name) => {
     const { allow = [], deny = [] } = Object.groupBy(present?.get(name) ?? [], ({ permission }) => permission)
     if (name === '*')
       return [`all users have rules that are not in ${fileName}: ${rulesText([...allow, ...deny])}`]
@@ -180,6 +185,11 @@ function userRemarks(file: UsersFile, image: MetadataImage | undefined): string[
   })
 }
 
+/** The kit itself decides the rights of the console, and of clients without a login. */
+function isOperators(user: string): boolean {
+  return user !== 'ANONYMOUS' && user !== CONSOLE_USER
+}
+
 export function lacksPassword(name: string): string {
   return `user ${name} has no password yet: npm run provision -- reset-password ${name}`
 }
@@ -193,8 +203,8 @@ export function usesPassword({ login = 'password' }: UserSettings): boolean {
  * file has no key `users` and the cluster has no users, it is a new administrator.
  */
 export function firstUserOf({ users }: UsersFile, image: MetadataImage | undefined): string | undefined {
-  if (image !== undefined && image.credentials.size > 0) return undefined
+  if (image !== undefined && image.credentials.keys().some(isOperators)) return undefined
   if (users !== undefined) return Object.keys(users).find((name) => usesPassword(users[name]!))
-  const hasOthers = image !== undefined && [...aclsByUser(image).keys()].some((name) => name !== 'ANONYMOUS')
+  const hasOthers = image !== undefined && [...aclsByUser(image).keys()].some(isOperators)
   return hasOthers ? undefined : 'admin'
 }

@@ -146,7 +146,7 @@ async function admit(
   }
 }
 
-async function passwordChange(user: string, password: string): Promise<Change> {
+export async function passwordChange(user: string, password: string): Promise<Change> {
   const passwords = (Object.keys(SCRAM_MECHANISMS) as ScramMechanism[]).map(async (name) => {
     const salt = randomBytes(24)
     const salted = await saltPassword(name, password, salt, MIN_ITERATIONS)
