@@ -284,6 +284,7 @@ async function serve(
   // meantime.
   const { BrokerServer } = await import('./server.ts')
   const server = new BrokerServer({
+    metricsFolder: process.env['BROKERKIT_METRICS_FOLDER'] || undefined,
     config,
     store,
     clock: systemClock,

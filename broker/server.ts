@@ -108,6 +108,8 @@ export interface BrokerServerOptions {
   readonly random: () => number
   /** Called when the broker can no longer serve. The caller must then stop it. */
   readonly onFailure: (error: Error) => void
+  /** A folder in which the broker also serves its metrics on the unix socket metrics-ID.sock, for the console of its host. */
+  readonly metricsFolder?: string | undefined
   /** What a simulation uses instead of the machine. Default: the machine itself. */
   readonly surroundings?: Surroundings
 }
@@ -526,12 +528,23 @@ export class BrokerServer {
     this.metrics.watch('kafka_storage_topics_without_key', () => parts.encryption.watch.topicsWithoutKey)
     this.metrics.watch('kafka_network_failed_handshakes_total', () => this.#tls?.failedHandshakes() ?? [])
     this.metrics.watch('kafka_network_certificate_expiry_seconds', () => this.#tls?.secondsToExpiry() ?? [])
-    if (metricsAddress === undefined) return
-    this.#closers.push('process metrics', watchProcess(this.metrics))
-    const listener = new MetricsListener(metricsAddress, this.metrics, this.#logger)
-    await listener.open()
-    this.#closers.push('metrics listener', () => listener.close())
-    this.#logger.info({ url: listener.url }, 'serving metrics')
+    const { metricsFolder } = this.#options
+    const socket = metricsFolder && `${metricsFolder}/metrics-${parts.brokerId}.sock`
+    const addresses = [metricsAddress, socket].filter((address) => address !== undefined)
+    if (addresses.length > 0) this.#closers.push('process metrics', watchProcess(this.metrics))
+    for (const address of addresses) {
+      const listener = new MetricsListener(address, this.metrics, this.#logger)
+      try {
+        await listener.open()
+      } catch (error) {
+        // Nobody watches a start on a provisioned host. There, clients must not lose a broker because of its metrics.
+        if (socket === undefined) throw error
+        this.#logger.error({ err: error }, 'the broker goes on without this metrics listener')
+        continue
+      }
+      this.#closers.push('metrics listener', () => listener.close())
+      this.#logger.info({ url: listener.url }, 'serving metrics')
+    }
   }
 
   #watchChanges({ metadata, brokerId, config }: BrokerParts): ClusterChanges {

@@ -1,4 +1,5 @@
 /** Serves the metrics over HTTP at `metrics.listener`: GET /metrics, in Prometheus' text format, and nothing else. */
+import { rmSync } from 'node:fs'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { MetricsAddress } from '../config/metrics-address.ts'
@@ -12,13 +13,16 @@ const REQUEST_TIMEOUT_MS = 5_000
 /** Prometheus needs one connection, people with curl a few more. */
 const MAX_CONNECTIONS = 20
 
+/** A port, or the path of a unix socket. */
+type Address = MetricsAddress | string
+
 export class MetricsListener {
-  readonly #address: MetricsAddress
+  readonly #address: Address
   readonly #metrics: Metrics
   readonly #logger: Logger
   readonly #server: Server
 
-  constructor(address: MetricsAddress, metrics: Metrics, logger: Logger) {
+  constructor(address: Address, metrics: Metrics, logger: Logger) {
     this.#address = address
     this.#metrics = metrics
     this.#logger = logger
@@ -29,6 +33,7 @@ export class MetricsListener {
 
   /** "http://host:port/metrics", with the port that the listener is bound to. */
   get url(): string {
+    if (typeof this.#address === 'string') return `unix:${this.#address}`
     const { port } = this.#server.address() as AddressInfo
     const { host } = this.#address
     return `http://${host.includes(':') ? `[${host}]` : host}:${port}${PATH}`
@@ -36,16 +41,23 @@ export class MetricsListener {
 
   /** Binds exactly the configured address. Rejects with ListenError. */
   async open(): Promise<void> {
-    const { host, port } = this.#address
+    const address = this.#address
+    const isSocket = typeof address === 'string'
+    const name = isSocket ? address : `${address.host}:${address.port}`
+    // A broker that was killed leaves its socket.
+    if (isSocket) rmSync(address, { force: true })
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', (error: NodeJS.ErrnoException) => {
         reject(
-          new ListenError(`metrics.listener: cannot listen on ${host}:${port}: ${whyNotListening(error)}`, {
+          new ListenError(`metrics.listener: cannot listen on ${name}: ${whyNotListening(error)}`, {
             cause: error,
           }),
         )
       })
-      this.#server.listen({ host, port }, resolve)
+      this.#server.listen(
+        isSocket ? { path: address, readableAll: true, writableAll: true } : address,
+        resolve,
+      )
     })
     this.#server.removeAllListeners('error')
     this.#server.on('error', (error) => this.#logger.error({ err: error }, 'serving the metrics failed'))
