@@ -62,13 +62,34 @@ export function readSettingsFile(
   const { tls } = web
   const files = tls && { tls: { certificateFile: beside(tls.certificateFile), keyFile: beside(tls.keyFile) } }
   return {
-    settings: {
+    settings: withManaged({
       ...settings,
       stateFolder: path.resolve(path.dirname(file), settings.stateFolder),
       web: { ...web, ...files, path: pathOf(web.path)! },
-    },
+    }),
     secrets: settings.secretsFile === undefined ? { key: newKey() } : secretsIn(beside(settings.secretsFile)),
   }
+}
+
+function withManaged(settings: ConsoleSettings): ConsoleSettings {
+  const { managedFile } = settings
+  if (managedFile === undefined) return settings
+  const listOf = (key: string): PropertyDescriptor => ({
+    enumerable: true,
+    get(): unknown {
+      try {
+        const list = (jsonIn(managedFile) as Record<string, unknown>)[key]
+        return Array.isArray(list) ? list : []
+      } catch {
+        // The first run of provisioning writes the file at its end.
+        return []
+      }
+    },
+  })
+  return Object.defineProperties(settings, {
+    managedUsers: listOf('managedUsers'),
+    managedTopics: listOf('managedTopics'),
+  })
 }
 
 function check(file: string, { name, kafka, stateFolder, visitorsLogIn, web }: ConsoleSettings): void {

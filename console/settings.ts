@@ -21,6 +21,10 @@ export interface ConsoleSettings {
   readonly self?: OwnNode
   /** The users whose rights cluster.yaml decides. Provisioning would undo a change from the page. */
   readonly managedUsers: readonly string[]
+  /** The topics that cluster.yaml lists, each with the names of the settings that it gives. Provisioning would restore both. */
+  readonly managedTopics?: readonly { readonly name: string; readonly settings: readonly string[] }[]
+  /** A JSON file with `managedUsers` and `managedTopics`. They are read at each use, so a new user or topic needs no restart. */
+  readonly managedFile?: string
   readonly alerts: AlertSettings
   /** The console's own folder: history, outbox, silences, audit log, and `ADDRESS_FILE`. */
   readonly stateFolder: string
