@@ -93,8 +93,6 @@ export class Calls {
       const result = await run(input as never, this.#visitOf(visitor, ended.signal, line.add))
       if (call.kind === 'call') {
         line.write()
-        // The visitor may have made a topic or changed a right, and opens its page next.
-        if (RIGHTS[call.right].changes) await visitor.kafka?.refresh()
         await sendJson(response, result)
       } else if (call.kind === 'stream') {
         const items = await begun(result as AsyncIterable<unknown>, ended.signal)

@@ -6,6 +6,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import { Hono } from 'hono'
 import { parse as parseCookies } from 'hono/utils/cookie'
 
+import { RIGHTS } from '../api/rights.ts'
 import type { Context } from '../parts.ts'
 import type { AuditLog } from '../visitors/audit-log.ts'
 import type { Sessions } from '../visitors/sessions.ts'
@@ -18,7 +19,7 @@ import { PAGE_FILES, pageFile } from './page-files.ts'
 import { sessionCalls } from './session-calls.ts'
 
 /** A change may bring a record, or a plan for all partitions. */
-const MOST_BYTES = { session: 16 * 2 ** 10, view: 2 ** 20, other: 16 * 2 ** 20 }
+const MOST_BYTES = { session: 16 * 2 ** 10, view: 2 * 2 ** 20, change: 16 * 2 ** 20 }
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 export interface Offer {
@@ -84,7 +85,7 @@ export function pageRoutes(context: Context, offer: Offer): RequestListener {
     if (incoming.method !== method)
       throw new Refusal('invalid', `The call ${name} needs the method ${method}.`)
     const most =
-      MOST_BYTES[handler === undefined ? 'session' : handler.call.right === 'view' ? 'view' : 'other']
+      MOST_BYTES[handler === undefined ? 'session' : RIGHTS[handler.call.right].changes ? 'change' : 'view']
     const input = async (): Promise<unknown> =>
       method === 'GET' ? parseJson(c.req.query('input') ?? '') : readJson(incoming, most)
     const asking = { ...(await askingOf(incoming, outgoing)), input }

@@ -17,8 +17,6 @@ export const VISITOR_TIMEOUT = { callTimeoutMs: 15_000 }
 const FRESH_MS = 10_000
 const STALE_MS = 30_000
 const LOOK_TIMEOUT_MS = 5000
-/** A new topic or group makes the console ask at once, but not more often than this. */
-const LEAST_PAUSE_MS = 1000
 
 const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256']
 /** The bits of Kafka's operations. */
@@ -90,13 +88,13 @@ export class KafkaLogin {
 
   /** Keeps the rights recent. It never rejects. */
   async review(): Promise<void> {
-    const ageMs = this.#ageMs()
-    if (ageMs >= STALE_MS) await this.refresh()
-    else if (ageMs >= FRESH_MS) void this.refresh()
+    const ageMs = this.#around.clock.monotonicMs() - this.#lookedMs
+    if (ageMs >= STALE_MS) await this.#refresh()
+    else if (ageMs >= FRESH_MS) void this.#refresh()
   }
 
   /** While the cluster does not answer, the last rights stay, because the page is needed most then. */
-  refresh(): Promise<void> {
+  #refresh(): Promise<void> {
     this.#looking ??= this.#look()
       .catch((error: unknown) => {
         if (isRefusedLogin(error)) this.#revoke()
@@ -108,7 +106,9 @@ export class KafkaLogin {
   async sight(): Promise<Sight> {
     await this.review()
     const hasNew = (): boolean => !isWithin(this.#around.picture.current, this.#rights, this.#judged)
-    if (this.#ageMs() >= LEAST_PAUSE_MS && hasNew()) await this.refresh()
+    // The visitor may have just made the topic. A look that is under way may be older than the topic.
+    if (hasNew()) await this.#looking
+    if (hasNew()) await this.#refresh()
     const of = this.#rights
     const isWhole = of.describesCluster && isWithin(this.#around.picture.current, of)
     if (this.#sight?.of !== of || this.#sight.sight.isWhole !== isWhole) {
@@ -116,10 +116,6 @@ export class KafkaLogin {
       this.#sight = { of, sight: { isWhole, cluster: of.describesCluster, topic, group } }
     }
     return this.#sight.sight
-  }
-
-  #ageMs(): number {
-    return this.#around.clock.monotonicMs() - this.#lookedMs
   }
 
   /** Each look logs in again, because a broker may keep the open connections of a user who was removed. */
