@@ -1,10 +1,12 @@
 /** Finds backups that fail or are old, and timers that do not run. Ages are by each host's own clock. */
+import { newestBackupText, oldBackupProblems } from '../../diagnosis/backup-problems.ts'
+import { ageText } from '../../diagnosis/words.ts'
 import { BACKUP_FOLDER, BROKER_UNIT, USER } from '../commands/host-layout.ts'
 import { BACKUP_ACCESS } from '../commands/backups.ts'
 import { inLine } from '../operator/printable.ts'
 import { BACKUP_SERVICE, BACKUP_TIMER } from '../steps/backups.ts'
 import { isSeen, type ClusterFacts, type SeenNode } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 
 export interface BackupStatus {
   /** The age of the newest backup on any host. Null if no host has one. */
@@ -17,8 +19,6 @@ export interface BackupStatus {
   }[]
 }
 
-/** Two hourly backups in a row are missing. */
-const OLD_MS = 3 * 3_600_000
 const MAX_REASON_CHARS = 200
 /** The quorum has its own findings. Once it is back, the next backup works. */
 const OF_QUORUM = /\bthe (?:metadata )?quorum\b/
@@ -48,16 +48,14 @@ export function backupProblems(node: SeenNode): Problem[] {
   const { backups, timers } = node.host
   if (backups === undefined) return []
   const ageMs = ageOf(node)
-  const newest = ageMs === undefined ? 'it has no backup' : `its newest backup is ${ageText(ageMs)} old`
   const reason = backups.lastLine === '' ? backups.service.result : inLine(backups.lastLine, MAX_REASON_CHARS)
-  const failure = `the last backup on node ${node.id} failed: ${reason}; ${newest}`
+  const failure = `the last backup on node ${node.id} failed: ${reason}; ${newestBackupText(ageMs)}`
   if (hasFailed(node) && !hasPassed(node))
     return [{ kind: 'backup-failed', node, text: failure, ...cureOf(node, reason) }]
-  // The time counts from the start of the timer, so neither a new host nor one that was off is warned.
   const { active, activeSinceMs = 0, seenMs = 0 } = timers?.[BACKUP_TIMER] ?? {}
-  if (active !== 'active' || Math.min(ageMs ?? Infinity, seenMs - activeSinceMs) < OLD_MS) return []
-  const text = hasFailed(node) ? failure : `node ${node.id} has missed its hourly backups: ${newest}`
-  return [{ kind: 'backup-old', node, text }]
+  if (active !== 'active') return []
+  const problems = oldBackupProblems(node, { ageMs, dueForMs: seenMs - activeSinceMs })
+  return hasFailed(node) ? problems.map((problem) => ({ ...problem, text: failure })) : problems
 }
 
 /** An earlier release has fewer timers. `plan` shows a timer that is not installed. */
@@ -96,10 +94,4 @@ function cureOf({ ssh, host }: SeenNode, reason: string): Partial<Problem> {
     cause: `the user ${USER} cannot write to ${BACKUP_FOLDER}.`,
     command: `${ssh} -- '${repair}; sudo systemctl start ${BACKUP_SERVICE}'`,
   }
-}
-
-function ageText(ms: number): string {
-  const minutes = Math.floor(ms / 60_000)
-  if (minutes < 120) return `${minutes} min`
-  return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} hours` : `${Math.floor(minutes / (24 * 60))} days`
 }

@@ -6,7 +6,7 @@ import { parseLine, type ParsedLine } from '../commands/log-line.ts'
 import { inLine } from '../operator/printable.ts'
 import { BROKERS } from '../plan/security.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
-import type { Problem, ProblemKind } from './known-problems.ts'
+import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'
 
 const RECENT_MS = 15 * 60_000
 const MAX_NAME_CHARS = 80

@@ -6,7 +6,7 @@ import { usedPercent } from '../commands/vitals.ts'
 import type { Node } from '../hosts/node.ts'
 import { DISKS_PAGE, diskState } from '../steps/leaving-disks.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 
 export interface DiskFacts extends DiskState {
   readonly folder: string

@@ -1,27 +1,23 @@
 /**
  * Decides from the facts what is wrong, as a pure function. Each area has a function, and the larger ones have their own file.
- * known-problems.ts has the explanation of each kind of problem. A problem that only follows from another one is left out, so
+ * diagnosis/ has the checks that the console shares, and the explanation of each kind of problem. A problem that only follows from another one is left out, so
  * that the first finding is the one to fix first. Equal problems of a node are one finding.
  */
 import { runText } from '../applied/record.ts'
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
-import { clockFinding } from '../steps/preflight.ts'
 import { backupProblems, timerProblems } from './backup-problems.ts'
 import { clientProblems } from './client-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { extraBrokerProblems } from './extra-broker-problems.ts'
 import { isSeen, lastRunOf, namesOf, type ClusterFacts, type NodeFacts, type SeenNode } from './facts.ts'
 import { fileProblems } from './file-problems.ts'
-import { SEVERITIES, type Finding } from '../../diagnosis/finding.ts'
+import type { Finding } from '../../diagnosis/finding.ts'
+import { findingsOf } from '../../diagnosis/findings.ts'
+import { clockProblems } from '../../diagnosis/clock-problems.ts'
+import { controllerProblems } from '../../diagnosis/quorum-problems.ts'
 import { keyProblems } from './key-problems.ts'
-import {
-  KNOWN_PROBLEMS,
-  PROBLEM_KINDS,
-  type KnownProblem,
-  type Problem,
-  type ProblemKind,
-} from './known-problems.ts'
+import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'
 import { nodeOf, serviceName } from './node-brokers.ts'
 import { partitionProblems } from './partition-problems.ts'
 import { clientPortProblems, quorumPortProblems } from './port-problems.ts'
@@ -69,7 +65,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...clientPortProblems(facts),
     ...clientProblems(facts),
     ...keyProblems(facts),
-    ...clockProblems(facts),
+    ...clockProblems(new Map(facts.nodes.filter(isSeen).map(({ id, host }) => [`node ${id}`, host.clock]))),
     ...releaseProblems(facts),
     ...quorumPortProblems(facts),
     ...quorumProblems(facts),
@@ -81,39 +77,15 @@ export function diagnose(facts: ClusterFacts): Finding[] {
   ]
   const broken = problems.some(({ kind }) => kind === 'release-broken')
   const hasExpired = hasExpiredBetweenNodes(facts)
-  return problems
+  const causes = problems
     .filter(({ kind }) => !(hasExpired && AFTER_EXPIRY.has(kind)))
     .filter((problem) => !problems.some((other) => explains(other, problem)))
     .filter(({ kind }) => !(kind === 'releases-mixed' && broken))
-    .filter((problem, index, all) => index === all.findIndex((other) => isSame(problem, other)))
-    .map((problem) => explained(problem, facts))
-    .toSorted((a, b) => rank(a) - rank(b))
+  return findingsOf(causes, { kind: 'hosts', nodes: facts.nodes })
 }
 
 function explains(cause: Problem, effect: Problem): boolean {
   return cause.node?.id === effect.node?.id && EFFECTS[cause.kind]?.includes(effect.kind) === true
-}
-
-function isSame(a: Problem, b: Problem): boolean {
-  return a.kind === b.kind && a.node?.id === b.node?.id && a.about === b.about
-}
-
-function rank({ severity, kind }: Finding): number {
-  return SEVERITIES.indexOf(severity) * PROBLEM_KINDS.length + PROBLEM_KINDS.indexOf(kind as ProblemKind)
-}
-
-function explained({ kind, node, text, ...special }: Problem, { nodes }: ClusterFacts): Finding {
-  const { severity, cause, why, command }: KnownProblem = KNOWN_PROBLEMS[kind]
-  const place = node ?? nodes[0]!
-  return {
-    kind,
-    severity: special.severity ?? severity,
-    node: node?.id ?? null,
-    problem: text,
-    cause: special.cause ?? cause,
-    why: special.why ?? why,
-    command: special.command ?? command(`${place.ssh} --`, place, text),
-  }
 }
 
 function unreachable({ nodes, view }: ClusterFacts): Problem[] {
@@ -185,12 +157,6 @@ function releaseMissing(node: SeenNode, facts: ClusterFacts): Problem {
   return { kind: 'release-missing', node, text, command }
 }
 
-function clockProblems({ nodes }: ClusterFacts): Problem[] {
-  const clocks = new Map(nodes.filter(isSeen).map(({ id, host }) => [`node ${id}`, host.clock]))
-  const found = clockFinding(clocks)
-  return found === undefined ? [] : [{ kind: 'clock-apart', text: found.text }]
-}
-
 function releaseProblems({ nodes }: ClusterFacts): Problem[] {
   const releases = Map.groupBy(nodes.filter(isSeen), ({ host }) => host.vitals.release)
   releases.delete(undefined)
@@ -221,15 +187,10 @@ function brokerProblems(facts: ClusterFacts): Problem[] {
     const text = `${serviceName(node)} ${what}${said === undefined ? '' : `: ${said}`}`
     return [{ kind: 'broker-not-registered', node, text }]
   })
-  const leaderless: Problem[] =
-    image.brokers.size > 0 &&
-    (image.controller === undefined || !image.brokers.has(image.controller.brokerId))
-      ? [{ kind: 'no-controller', text: 'no broker is the controller' }]
-      : []
   return [
     ...absent,
     ...extraBrokerProblems(facts),
-    ...leaderless,
+    ...controllerProblems(image.controller?.brokerId ?? null, [...image.brokers.keys()]),
     ...throttleProblems(image, facts),
     ...partitionProblems(image, facts),
   ]

@@ -9,7 +9,7 @@ import { inLine } from '../operator/printable.ts'
 import { saidNow } from '../steps/last-words.ts'
 import { portNames } from './extra-ports.ts'
 import { isSeen, namesOf, type ClusterFacts, type SeenNode } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 import { kindOf } from './log-patterns.ts'
 import { brokersOn, type BrokerStatus } from './node-brokers.ts'
 

@@ -14,10 +14,12 @@ import type { ClockOffset } from '../steps/preflight.ts'
 import type { UnitStates } from '../steps/units.ts'
 import type { LogLine } from '../commands/log-line.ts'
 import type { DiskFacts } from './data-disks.ts'
-import type { Forecast } from './disk-forecast.ts'
+import type { Forecast } from '../../diagnosis/disk-forecast.ts'
 import type { BlockedPort } from './extra-ports.ts'
 import type { TriedPort } from './gather-ports.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
+
+export { namesOf } from '../../diagnosis/words.ts'
 
 export interface ClusterFacts {
   readonly cluster: string
@@ -133,9 +135,4 @@ export function lastRunOf({ cluster, nodes }: ClusterFacts): AppliedRun | undefi
     nodes.flatMap(({ host }) => host?.record ?? []),
     cluster,
   ).runs.at(-1)
-}
-
-export function namesOf(nodes: readonly Pick<NodeFacts, 'id'>[]): string {
-  const ids = nodes.map(({ id }) => String(id))
-  return ids.length === 1 ? `node ${ids[0]}` : `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
 }

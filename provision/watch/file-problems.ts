@@ -2,7 +2,7 @@
 import { BROKER_UNIT } from '../commands/host-layout.ts'
 import { quote } from '../commands/shell.ts'
 import type { SeenNode } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 
 export function fileProblems(node: SeenNode): Problem[] {
   const { id, ssh, host } = node

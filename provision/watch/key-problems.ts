@@ -1,7 +1,7 @@
 /** Finds nodes that cannot use the master key of a topic of which they have a replica. */
 import { cureOf, keyLacks, lackText } from '../cluster/topic-keys.ts'
 import type { ClusterFacts } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 
 export function keyProblems({ nodes, view }: ClusterFacts): Problem[] {
   if (view?.image === undefined) return []

@@ -3,7 +3,7 @@
  * counts.
  */
 import { BROKER_UNIT, QUORUM_UNIT, type Unit } from '../commands/host-layout.ts'
-import type { ProblemKind } from './known-problems.ts'
+import type { ProblemKind } from '../../diagnosis/known-problems.ts'
 
 export interface LogPattern {
   readonly kind: ProblemKind

@@ -12,7 +12,7 @@ import { hostAndPort } from '../operator/host-and-port.ts'
 import { isSeen, namesOf, type ClusterFacts, type NodeFacts } from './facts.ts'
 import type { ClientPort, TriedPort } from './gather-ports.ts'
 import { portNames } from './extra-ports.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 import { nodeOf } from './node-brokers.ts'
 import { quorumState } from './quorum-state.ts'
 

@@ -2,14 +2,13 @@
  * Finds problems of the quorum: its metadata, its majority, and each member. A member with unusable data gets it again from the
  * others, as long as these are a majority. Without a majority, the metadata is rebuilt from the brokers' logs.
  */
+import { alarmProblems, quotaProblems, unwellMember, WITHOUT_MAJORITY } from '../../diagnosis/quorum-problems.ts'
 import { quorumAlarm, type MemberView } from '../cluster/cluster-view.ts'
 import { QUORUM_UNIT } from '../commands/host-layout.ts'
 import type { ClusterFacts, NodeFacts, SeenNode } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 import { quorumState, type QuorumState } from './quorum-state.ts'
 import { hasEnded } from './service-problems.ts'
-
-const QUOTA_PERCENT = 80
 
 export function quorumProblems(facts: ClusterFacts): Problem[] {
   const { nodes, view } = facts
@@ -31,13 +30,10 @@ export function quorumProblems(facts: ClusterFacts): Problem[] {
   const versions = new Set(view.members.flatMap(({ status }) => status?.version ?? []))
   return [
     ...(state === 'well' ? [] : [majorityProblem(nodes, state)]),
-    ...(alarm === 'NOSPACE'
-      ? [{ kind: 'quorum-full', text: 'the quorum is full (alarm NOSPACE)' } as const]
-      : []),
-    ...(alarm === 'CORRUPT' ? [{ kind: 'quorum-corrupt', text: corruptText(view.members) } as const] : []),
+    ...alarmProblems(alarm, differingNode(view.members)),
     ...view.members.flatMap((member) => {
       const node = nodes.find(({ id }) => id === member.node)
-      return node === undefined ? [] : [...memberProblem(node, member, state), ...quotaProblem(node, member)]
+      return node === undefined ? [] : [...memberProblem(node, member, state), ...quotaProblems(node, member.status)]
     }),
     ...(versions.size > 1
       ? [
@@ -52,7 +48,7 @@ export function quorumProblems(facts: ClusterFacts): Problem[] {
 
 function majorityProblem(nodes: readonly NodeFacts[], state: QuorumState): Problem {
   const kind = 'quorum-without-majority'
-  if (state !== 'lost') return { kind, text: 'the quorum does not answer, or has no leader' }
+  if (state !== 'lost') return WITHOUT_MAJORITY
   const lost = nodes.filter(({ host }) => host?.memberLoss !== undefined).map(({ id }) => id)
   return {
     kind,
@@ -74,29 +70,12 @@ function memberProblem(node: NodeFacts, { healthy, detail }: MemberView, state: 
   }
   // Without a majority, no running member can be healthy.
   if (state === 'silent' || hasEnded(node as SeenNode, QUORUM_UNIT)) return []
-  return [
-    {
-      kind: 'quorum-member-unwell',
-      node,
-      text: `${name} is not healthy${detail === '' ? '' : `: ${detail}`}`,
-    },
-  ]
-}
-
-function quotaProblem(node: NodeFacts, { status }: MemberView): Problem[] {
-  if (status === undefined || status.quotaBytes === 0) return []
-  const percent = Math.round((status.dbBytes / status.quotaBytes) * 100)
-  if (percent < QUOTA_PERCENT) return []
-  const text = `the quorum's database on node ${node.id} takes ${percent} % of its quota`
-  return [{ kind: 'quorum-nearly-full', node, text }]
+  return [unwellMember(node, detail)]
 }
 
 /** The alarm has the id of the member that differs. The id is 0 if no majority agrees. */
-function corruptText(members: readonly MemberView[]): string {
+function differingNode(members: readonly MemberView[]): number | undefined {
   const errors = members.flatMap(({ status }) => status?.errors ?? []).join(' ')
   const id = /memberID:(\d+) alarm:CORRUPT/.exec(errors)?.[1]
-  const node = members.find(({ status }) => status?.memberId === id)?.node
-  const who =
-    node === undefined ? 'members disagree' : `the member on node ${node} has other data than the rest`
-  return `the quorum refuses changes: ${who} (alarm CORRUPT)`
+  return members.find(({ status }) => status?.memberId === id)?.node
 }

@@ -1,5 +1,6 @@
 /** Finds the security mode that is in effect, and problems with it, with certificates, and with the port for brokers. */
-import { renewalOf, WARNED_DAYS } from '../certificates/expiry.ts'
+import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
+import { renewalOf } from '../certificates/expiry.ts'
 import { BROKER_UNIT, BROKERS_PORT, CERTIFICATE_FILES } from '../commands/host-layout.ts'
 import { parseLine, type ParsedLine } from '../commands/log-line.ts'
 import { isRunning } from '../commands/units.ts'
@@ -15,11 +16,10 @@ import {
   type HostFacts,
   type SeenNode,
 } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 import { brokersOn, serviceName } from './node-brokers.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 
-const DAY_MS = 86_400_000
 /** A broker that started within this time may have opened its port after the other nodes tried it. */
 const JUST_STARTED_MS = 10_000
 const REFUSED_FILES = 'the new keystore or truststore cannot be used'
@@ -142,16 +142,10 @@ function standingWords(host: HostFacts): ParsedLine[] {
 
 function expiryProblems(node: SeenNode, { nowMs }: ClusterFacts): Problem[] {
   return certificatesOn(node.host).flatMap((certificate): Problem[] => {
-    const { use, path, expiresMs, isAuthority } = certificate
-    const days = Math.floor((expiresMs - nowMs) / DAY_MS)
-    if (days >= WARNED_DAYS) return []
-    const what = `the certificate of ${use} on node ${node.id} (${path})`
-    const hasExpired = expiresMs <= nowMs
-    const command = renewal(certificate, node, hasExpired)
-    const common = { node, command, about: command }
-    if (hasExpired) return [{ ...common, kind: 'certificate-expired', text: `${what} has expired` }]
-    const kind = isAuthority === true ? 'authority-expires' : 'certificate-expires'
-    return [{ ...common, kind, text: `${what} expires in ${days} days` }]
+    const { use, path, expiresMs } = certificate
+    const name = `the certificate of ${use} on node ${node.id} (${path})`
+    const command = renewal(certificate, node, expiresMs <= nowMs)
+    return certificateProblems(node, { ...certificate, name, command }, nowMs)
   })
 }
 

@@ -6,7 +6,7 @@ import { quote } from '../commands/shell.ts'
 import { isRebalanceThrottle } from '../membership/throttle.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { isSeen, type ClusterFacts } from './facts.ts'
-import type { Problem } from './known-problems.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
 
 const SIDES = ['leader', 'follower'] as const
 const SHOWN = 3

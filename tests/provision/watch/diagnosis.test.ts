@@ -2,7 +2,7 @@ import { decodeBroker, encodeBroker, encodeConfigs, encodeTopic } from '../../..
 import type { ClusterFacts, HostFacts, SecurityFacts } from '../../../provision/watch/facts.ts'
 import { isHealthy, type Finding } from '../../../diagnosis/finding.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
-import { PROBLEM_KINDS, type ProblemKind } from '../../../provision/watch/known-problems.ts'
+import { PROBLEM_KINDS, type ProblemKind } from '../../../diagnosis/known-problems.ts'
 import { LOG_PATTERNS } from '../../../provision/watch/log-patterns.ts'
 import { parseLastWords, parseLine } from '../../../provision/commands/log-line.ts'
 import {

@@ -1,4 +1,4 @@
-import { forecast, type TopicGrowth } from '../../../provision/watch/disk-forecast.ts'
+import { forecast, type TopicGrowth } from '../../diagnosis/disk-forecast.ts'
 
 const DAY_MS = 86_400_000
 const GB = 1e9

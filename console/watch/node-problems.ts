@@ -1,0 +1,167 @@
+/** Puts together what Kafka's protocol and the consoles say of the nodes, and finds the problems of nodes, quorum and controller. */
+import { oldBackupProblems } from '../../diagnosis/backup-problems.ts'
+import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
+import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
+import { nodeProblems } from '../../diagnosis/node-problems.ts'
+import type { Place } from '../../diagnosis/places.ts'
+import { alarmProblems, controllerProblems, unwellMember, WITHOUT_MAJORITY } from '../../diagnosis/quorum-problems.ts'
+import { counted, inLine, namesOf } from '../../diagnosis/words.ts'
+import type { NodePicture, Picture } from '../picture/picture.ts'
+import type { NodeReport } from './own-node.ts'
+
+export interface WatchedNode extends NamedNode, NodePicture {
+  /** Undefined unless its console answers. */
+  readonly report: NodeReport | undefined
+  /** How long its console has not answered. Undefined if it has none, or if this console has only just begun to ask. */
+  readonly quietMs: number | undefined
+}
+
+export interface Scene {
+  readonly place: Place
+  readonly picture: Picture
+  readonly nodes: readonly WatchedNode[]
+  /** The node of this console. */
+  readonly self: number | undefined
+  readonly nowMs: number
+}
+
+/** A console answers each second. After this time, its last report no longer shows that its machine runs. */
+const QUIET_MS = 2_500
+/** Nodes that fall silent within this time have one cause. */
+const TOGETHER_MS = 5_000
+const QUORUM_SILENT_MS = 5_000
+const MANY_RESTARTS = 3
+const MAX_REASON_CHARS = 200
+
+export function clusterProblems(scene: Scene): Problem[] {
+  const { place, picture, nodes } = scene
+  const hasMajority = place.kind !== 'hosts' || hasQuorumMajority(scene)
+  const listed = nodes.flatMap(({ brokers }) => brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])))
+  return [
+    ...cutOffProblems(scene),
+    ...unansweredProblems(scene),
+    ...nodes.flatMap((node) => [
+      ...brokerProblems(node, scene, hasMajority),
+      ...memberProblems(node, scene, hasMajority),
+      ...reportedProblems(node, scene),
+    ]),
+    ...(hasMajority ? [] : [WITHOUT_MAJORITY]),
+    ...(nodes.some(({ report }) => report?.brokers?.isQuorumFull) ? alarmProblems('NOSPACE') : []),
+    ...(isCurrent(picture) ? controllerProblems(picture.controller, listed) : []),
+  ]
+}
+
+export function isCurrent({ seenMs, unreachable }: Picture): boolean {
+  return seenMs !== null && unreachable === null
+}
+
+function brokerProblems(node: WatchedNode, { place, picture }: Scene, hasMajority: boolean): Problem[] {
+  const { quietMs } = node
+  const machine = quietMs === undefined ? undefined : isQuiet(node) ? 'silent' : 'answers'
+  const service = isQuiet(node) ? undefined : node.report?.units?.broker
+  if (isCurrent(picture)) return nodeProblems({ node, brokers: node.brokers, machine, service }, place, !hasMajority)
+  // The console may only have a wrong password. So it takes the node's own word, or the silence of its console.
+  const isDown = service === undefined ? machine === 'silent' : service.state !== 'running'
+  if (picture.unreachable === null || !isDown) return []
+  const silence = node.brokers[0]?.silence ?? picture.unreachable
+  return nodeProblems({ node, brokers: [{ id: node.id, isListed: false, silence }], machine, service }, place)
+}
+
+function unansweredProblems({ picture: { unreachable }, nodes }: Scene): Problem[] {
+  if (unreachable === null) return []
+  const problem = { kind: 'no-broker-answers', text: `no broker answers: ${inLine(unreachable, MAX_REASON_CHARS)}` } as const
+  const areWell = nodes.length > 0 && nodes.every(({ report }) => (report?.brokers?.quorumSilentMs ?? Infinity) < QUORUM_SILENT_MS)
+  if (!areWell) return [problem]
+  return [
+    {
+      ...problem,
+      severity: 'warning',
+      cause: "all brokers run. They refuse the console's login or its TLS settings, or a firewall blocks their ports for clients.",
+      why: 'clients may work, but nothing new is known about partitions and groups.',
+      command: 'npm run provision -- doctor; to give the console a new login: npm run provision -- apply',
+    },
+  ]
+}
+
+/** One node cannot tell whether it is cut off or all others are lost. But the others are seldom lost in the same second. */
+function cutOffProblems({ nodes, picture, self }: Scene): Problem[] {
+  const node = nodes.find(({ id }) => id === self)
+  const others = nodes.filter((other) => other !== node && other.quietMs !== undefined)
+  if (node === undefined || others.length < 2 || !others.every((other) => isLost(other, picture))) return []
+  const times = others.map(({ quietMs }) => quietMs!)
+  if (Math.max(...times) - Math.min(...times) > TOGETHER_MS) return []
+  return [
+    {
+      kind: 'node-cut-off',
+      node,
+      text: `node ${node.id} reaches no other node: it is cut off, or ${namesOf(others)} are lost`,
+      cause: 'most likely a network fault or a firewall at this node. Then the other nodes go on without it, and say so.',
+      command: 'npm run provision -- doctor',
+    },
+  ]
+}
+
+function hasQuorumMajority({ nodes, picture }: Scene): boolean {
+  const silences = nodes.flatMap(({ report }) => report?.brokers?.quorumSilentMs ?? [])
+  if (silences.length > 0 && silences.every((silentMs) => silentMs > QUORUM_SILENT_MS)) return false
+  // A cluster of more nodes may have a member on only some of them.
+  const voters = picture.quorum?.voters.map(({ id }) => id) ?? nodes.map(({ id }) => id)
+  const down = nodes.filter((node) => voters.includes(node.id) && (isMemberDown(node) || isLost(node, picture)))
+  return down.length === 0 || down.length < voters.length / 2
+}
+
+function memberProblems(node: WatchedNode, { place, picture }: Scene, hasMajority: boolean): Problem[] {
+  if (place.kind !== 'hosts') return []
+  if (isMemberDown(node)) {
+    const what = node.report!.units!.quorum.state === 'stopped' ? 'is stopped' : 'has ended'
+    return [{ kind: 'quorum-down', node, text: `the quorum's member on node ${node.id} ${what}` }]
+  }
+  const isAway = isCurrent(picture) && picture.quorum?.voters.some(({ id, isAway }) => id === node.id && isAway) === true
+  return isAway && hasMajority ? [unwellMember(node, 'it does not answer')] : []
+}
+
+/** What only the node's own console knows. */
+function reportedProblems(node: WatchedNode, { picture, nowMs }: Scene): Problem[] {
+  const { id, report, quietMs, brokers } = node
+  if (report === undefined) {
+    const serves = isCurrent(picture) && brokers.some(({ isListed, silence }) => isListed && silence === null)
+    if (quietMs === undefined || !serves) return []
+    const cause = 'console.service was stopped or has exited, or a firewall blocks the port between the consoles.'
+    const text = `the console on node ${id} does not answer, but its brokers serve`
+    return [{ kind: 'console-down', node, severity: 'warning', text, cause, command: 'npm run provision -- doctor' }]
+  }
+  const restarted = Object.entries(report.units ?? {}).flatMap(([name, { restarts }]): Problem[] => {
+    if (restarts === 0) return []
+    const text = `systemd has restarted ${name}.service on node ${id} ${restarts === 1 ? 'once' : `${restarts} times`} in the last hour`
+    const severity = restarts < MANY_RESTARTS ? 'notice' : 'warning'
+    return [{ kind: 'unit-restarted', node, about: `${name}.service`, severity, text }]
+  })
+  const keyless = report.brokers?.topicsWithoutKey ?? 0
+  const withoutKey: Problem = {
+    kind: 'topic-key-missing',
+    node,
+    text: `node ${id} cannot use the master key of ${counted(keyless, 'topic')}`,
+    command: 'to see which key: npm run provision -- doctor; then: npm run provision -- master-key NAME',
+  }
+  return [
+    ...restarted,
+    ...(keyless === 0 ? [] : [withoutKey]),
+    ...(report.certificates ?? []).flatMap((certificate) => certificateProblems(node, certificate, nowMs)),
+    ...(report.backup === undefined ? [] : oldBackupProblems(node, report.backup)),
+  ]
+}
+
+function isQuiet({ quietMs = 0 }: WatchedNode): boolean {
+  return quietMs > QUIET_MS
+}
+
+/** Whether neither its console nor a broker answers. A machine that refuses a connection still runs. */
+function isLost(node: WatchedNode, { unreachable }: Picture): boolean {
+  const silences = node.brokers.map(({ silence }) => silence ?? unreachable)
+  return isQuiet(node) && silences.every((silence) => silence !== null && !/refused/i.test(silence))
+}
+
+function isMemberDown({ report }: WatchedNode): boolean {
+  const state = report?.units?.quorum.state
+  return state !== undefined && state !== 'running' && state !== 'starting'
+}

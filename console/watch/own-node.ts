@@ -1,0 +1,165 @@
+/** Looks at the node that this console runs on, as far as a user without rights can. The consoles share the result. */
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { BackupAge } from '../../diagnosis/backup-problems.ts'
+import type { CertificateDate } from '../../diagnosis/certificate-problems.ts'
+import type { ServiceSigns } from '../../diagnosis/node-problems.ts'
+import type { OwnNode } from '../settings.ts'
+import { samplesOf, type HostSources } from './host-sources.ts'
+
+/** Consoles of different releases read this, so a field may be added, but not changed. What is missing is not known. */
+export interface NodeReport {
+  /** By the node's clock, when it answered. */
+  readonly nowMs: number
+  readonly units?: Readonly<Record<'broker' | 'quorum', UnitReport>> | undefined
+  /** Of the brokers that answer. */
+  readonly brokers?: BrokersReport | undefined
+  /** As the brokers last showed them, because a broker with an expired certificate may not start. */
+  readonly certificates?: readonly CertificateDate[] | undefined
+  /** How long ago one of the brokers made an unclean election. */
+  readonly uncleanAgoMs?: number | undefined
+  readonly backup?: BackupAge | undefined
+}
+
+export interface UnitReport extends ServiceSigns {
+  /** How often systemd has restarted it in the last hour. */
+  readonly restarts: number
+}
+
+export interface BrokersReport {
+  /** Of the broker that started last. */
+  readonly uptimeMs: number
+  /** Of the broker that has last heard from the quorum. */
+  readonly quorumSilentMs: number
+  readonly isQuorumFull: boolean
+  readonly isShortOfSpace: boolean
+  readonly topicsWithoutKey: number
+}
+
+const UNITS = ['broker.service', 'quorum.service', 'quorum-backup.timer'] as const
+const HOUR_MS = 3_600_000
+/** For this long after a restart, a service that is starting counts as one that has crashed. */
+const RESTARTING_MS = 60_000
+
+type Properties = ReadonlyMap<string, string>
+
+export class OwnNodeWatch {
+  readonly #self: OwnNode
+  readonly #sources: HostSources
+  readonly #clock: Clock
+  readonly #broker = new UnitHistory()
+  readonly #quorum = new UnitHistory()
+  readonly #uncleanCounts = new Map<string, number>()
+  #uncleanMs: number | undefined
+  #known: Omit<NodeReport, 'nowMs' | 'uncleanAgoMs'> = {}
+
+  constructor(self: OwnNode, sources: HostSources, clock: Clock) {
+    this.#self = self
+    this.#sources = sources
+    this.#clock = clock
+  }
+
+  report(): NodeReport {
+    const uncleanAgoMs = this.#uncleanMs === undefined ? undefined : this.#clock.monotonicMs() - this.#uncleanMs
+    return { ...this.#known, nowMs: this.#clock.now(), uncleanAgoMs }
+  }
+
+  /** Rejects if systemd cannot be asked. The backups are known even then. */
+  async lookAtUnits(): Promise<void> {
+    const backups = await this.#sources.backupMetrics().catch(() => undefined)
+    try {
+      const [broker, quorum, timer] = await this.#sources.units(UNITS)
+      const nowMs = this.#clock.monotonicMs()
+      const units = { broker: this.#broker.take(broker!, nowMs), quorum: this.#quorum.take(quorum!, nowMs) }
+      this.#known = { ...this.#known, units, backup: this.#backupOf(backups, timer) }
+    } catch (error) {
+      this.#known = { ...this.#known, units: undefined, backup: this.#backupOf(backups, undefined) }
+      throw error
+    }
+  }
+
+  async lookAtBrokers(): Promise<void> {
+    const answers = await Promise.all(
+      this.#self.brokerMetricsUrls.map((url) => this.#sources.brokerMetrics(url).then((text) => [{ url, text }], () => [])),
+    )
+    const texts = answers.flat().map(({ text }) => text)
+    for (const { url, text } of answers.flat()) this.#countUnclean(url, text)
+    if (texts.length === 0) {
+      this.#known = { ...this.#known, brokers: undefined }
+      return
+    }
+    const values = (name: string): number[] => texts.map((text) => samplesOf(text, name)[0]?.value ?? 0)
+    const brokers = {
+      uptimeMs: Math.min(...values('kafka_runtime_uptime_seconds')) * 1_000,
+      quorumSilentMs: Math.min(...values('kafka_metadata_quorum_silent_seconds')) * 1_000,
+      isQuorumFull: values('kafka_metadata_quorum_full').some((value) => value > 0),
+      isShortOfSpace: values('kafka_storage_short_directories').some((value) => value > 0),
+      topicsWithoutKey: Math.max(...values('kafka_storage_topics_without_key')),
+    }
+    this.#known = { ...this.#known, brokers, certificates: this.#certificatesIn(texts[0]!) }
+  }
+
+  #countUnclean(url: string, text: string): void {
+    const count = samplesOf(text, 'kafka_controller_unclean_leader_elections_total')[0]?.value ?? 0
+    const upMs = (samplesOf(text, 'kafka_runtime_uptime_seconds')[0]?.value ?? Infinity) * 1_000
+    // Elections from before the first look have an unknown age, unless the broker has just started.
+    const before = this.#uncleanCounts.get(url) ?? (upMs < RESTARTING_MS ? 0 : count)
+    if (count > 0 && count !== before) this.#uncleanMs = this.#clock.monotonicMs()
+    this.#uncleanCounts.set(url, count)
+  }
+
+  #certificatesIn(text: string): CertificateDate[] {
+    const on = `on node ${this.#self.id}`
+    const dateIn = (seconds: number): number => this.#clock.now() + seconds * 1_000
+    const ofQuorum = samplesOf(text, 'kafka_metadata_quorum_certificate_left_seconds').map(({ label, value }) =>
+      label === 'trusted'
+        ? { name: `the certificate of the cluster's authority ${on}`, expiresMs: dateIn(value), isAuthority: true, command: 'npm run provision -- rotate-certs --new-ca' }
+        : { name: `the broker's certificate ${on}`, expiresMs: dateIn(value), command: 'npm run provision -- rotate-certs' },
+    )
+    const ofListeners = samplesOf(text, 'kafka_network_certificate_expiry_seconds').map(({ label, value }) => ({
+      name: `a certificate of listener ${label} ${on}`,
+      expiresMs: dateIn(value),
+      command: 'to see its file, and what renews it: npm run provision -- doctor',
+    }))
+    // Most listeners show the broker's own certificate.
+    const isOther = (one: CertificateDate): boolean => ofQuorum.every(({ expiresMs }) => Math.abs(expiresMs - one.expiresMs) > 60_000)
+    return [...ofQuorum, ...ofListeners.filter(isOther)]
+  }
+
+  /** A timer that was stopped makes no backups either. Then the machine's uptime says how long they have been due. */
+  #backupOf(metrics: string | undefined, timer: Properties | undefined): BackupAge | undefined {
+    const newestMs = (samplesOf(metrics ?? '', 'brokerkit_backup_newest_timestamp_seconds')[0]?.value ?? NaN) * 1_000
+    if (Number.isNaN(newestMs)) return undefined
+    const isActive = timer?.get('ActiveState') === 'active'
+    const sinceMs = isActive ? Number(timer.get('ActiveEnterTimestampMonotonic') ?? 0) / 1_000 : 0
+    const ageMs = newestMs === 0 ? undefined : Math.max(0, this.#clock.now() - newestMs)
+    return { ageMs, dueForMs: this.#sources.monotonicMs() - sinceMs }
+  }
+}
+
+/** systemd counts restarts without their times, and forgets why a process has ended once it starts the next one. */
+class UnitHistory {
+  #count: number | undefined
+  #restartsMs: number[] = []
+  #result: string | undefined
+
+  take(properties: Properties, nowMs: number): UnitReport {
+    const count = Number(properties.get('NRestarts') ?? 0)
+    const added = Array.from({ length: Math.max(0, count - (this.#count ?? count)) }, () => nowMs)
+    this.#count = count
+    this.#restartsMs = [...this.#restartsMs, ...added].filter((atMs) => nowMs - atMs < HOUR_MS)
+    const result = properties.get('Result') ?? 'success'
+    const hasCrashed = nowMs - (this.#restartsMs.at(-1) ?? -Infinity) < RESTARTING_MS
+    if (result !== 'success') this.#result = result
+    else if (!hasCrashed) this.#result = undefined
+    return { state: stateOf(properties, hasCrashed), result: this.#result, restarts: this.#restartsMs.length }
+  }
+}
+
+function stateOf(properties: Properties, hasCrashed: boolean): UnitReport['state'] {
+  const active = properties.get('ActiveState')
+  if (active === 'active' || active === 'reloading') return 'running'
+  if (active === 'failed') return 'failed'
+  if (active === 'activating')
+    return hasCrashed || properties.get('SubState')?.startsWith('auto-restart') ? 'restarting' : 'starting'
+  return (properties.get('Result') ?? 'success') === 'success' ? 'stopped' : 'restarting'
+}

@@ -1,0 +1,148 @@
+/** Finds the problems of partitions. Changes of leaders show only from one picture to the next, so it remembers them for a while. */
+import { nodeOfBroker } from '../../common/broker-ids.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
+import { listed, replicaProblems, type PartitionFacts } from '../../diagnosis/partition-problems.ts'
+import { counted, namesOf } from '../../diagnosis/words.ts'
+import type { PartitionPicture, Picture, TopicPicture } from '../picture/picture.ts'
+import { isCurrent, type Scene } from './node-problems.ts'
+
+const CHANGED_MS = 60_000
+const UNCLEAN_MS = 10 * 60_000
+/** A node that is back may take this long to catch up before that is a warning. */
+const CATCH_UP_MS = 5 * 60_000
+/** The picture may show only this much later that a node had lost its leaderships while it was away. */
+const SETTLE_MS = 10_000
+const UNCLEAN = { kind: 'unclean-election', severity: 'critical', cause: 'unclean.leader.election.enable, or kafka-leader-election, let a replica become leader that was not in sync.' } as const
+
+interface Election {
+  readonly topic: string
+  readonly index: number
+  readonly leader: number
+}
+
+export class PartitionWatch {
+  #topics: Picture['topics'] = new Map()
+  #brokers = ''
+  #standing: Problem[] = []
+  /** The nodes that have a replica that is not in sync. */
+  #behind: readonly number[] = []
+  /** By node: when one of its brokers was last away. */
+  readonly #awayMs = new Map<number, number>()
+  /** By node: the leaderships that it has lost. */
+  readonly #lost = new Map<number, { count: number; atMs: number }>()
+  /** For each partition that cannot take records: the replicas that have all acknowledged ones, and so may lead. */
+  #eligible = new Map<string, readonly number[]>()
+  #unclean: { readonly elections: readonly Election[]; readonly atMs: number } | undefined
+
+  /** `atMs` is monotonic. */
+  problems(scene: Scene, atMs: number): Problem[] {
+    const { picture, nodes } = scene
+    const ids = nodes.map(({ id }) => id)
+    const serving = nodes.flatMap(({ brokers }) => brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])))
+    for (const { id, brokers } of nodes)
+      if (isCurrent(picture) && brokers.some(({ isListed }) => !isListed)) this.#awayMs.set(id, atMs)
+    if (picture.topics !== this.#topics || serving.join() !== this.#brokers) {
+      this.#compare(picture.topics, ids, atMs)
+      const odd = oddPartitions(picture.topics, ids)
+      this.#standing = replicaProblems(odd, { nodes: ids, brokers: new Set(serving) })
+      const behind = new Set(odd.flatMap(({ replicas, inSync }) => replicas.filter((id) => !inSync.includes(id))))
+      this.#behind = [...behind].map((id) => nodeOfBroker(id, ids))
+      this.#topics = picture.topics
+      this.#brokers = serving.join()
+    }
+    return [
+      ...this.#standing.map((problem) => this.#whileCatchingUp(problem, scene, atMs)),
+      ...this.#changedProblems(scene, atMs),
+      ...this.#uncleanProblems(scene, atMs),
+    ]
+  }
+
+  #compare(topics: Picture['topics'], nodes: readonly number[], atMs: number): void {
+    const eligible = new Map<string, readonly number[]>()
+    const unclean: Election[] = []
+    for (const { name, partitions, minInsyncReplicas } of topics.values()) {
+      const former = this.#topics.get(name)?.partitions
+      for (const [index, now] of partitions.entries()) {
+        const before = former?.[index]
+        const isStuck = now.leader === null || now.inSync.length < (minInsyncReplicas ?? 1)
+        if (!isStuck && before?.leader === now.leader) continue
+        const key = `${name}-${index}`
+        const mayLead = this.#eligible.get(key) ?? before?.inSync ?? now.replicas
+        if (isStuck) eligible.set(key, [...new Set([...mayLead, ...now.inSync])])
+        // A lower epoch belongs to a new topic of the same name.
+        if (before === undefined || now.leader === null || now.leaderEpoch < before.leaderEpoch) continue
+        // While a partition has a leader, a replica can catch up and be elected between two pictures.
+        if (before.leader === null && !mayLead.includes(now.leader)) unclean.push({ topic: name, index, leader: now.leader })
+        if (isUnplanned(before, now)) this.#countLoss(nodeOfBroker(before.leader!, nodes), atMs)
+      }
+    }
+    this.#eligible = eligible
+    if (unclean.length > 0) this.#unclean = { elections: unclean, atMs }
+  }
+
+  #countLoss(node: number, atMs: number): void {
+    this.#lost.set(node, { count: (this.#lost.get(node)?.count ?? 0) + 1, atMs })
+  }
+
+  /** If the node was away, the finding ends with that of the node. Otherwise it would become an alert of its own afterwards. */
+  #changedProblems({ nodes }: Scene, atMs: number): Problem[] {
+    return [...this.#lost].flatMap(([id, lost]): Problem[] => {
+      const node = nodes.find((one) => one.id === id)
+      const awayMs = this.#awayMs.get(id) ?? -Infinity
+      const isOver = awayMs > lost.atMs - SETTLE_MS ? awayMs !== atMs : atMs - lost.atMs >= CHANGED_MS
+      if (node === undefined || isOver) {
+        this.#lost.delete(id)
+        return []
+      }
+      return [{ kind: 'leaders-changed', node, text: `node ${id} has lost the leadership of ${counted(lost.count, 'partition')}` }]
+    })
+  }
+
+  #uncleanProblems({ nodes }: Scene, atMs: number): Problem[] {
+    if (this.#unclean !== undefined && atMs - this.#unclean.atMs < UNCLEAN_MS) {
+      const what = 'with a new leader that was not in sync'
+      return [{ ...UNCLEAN, ...listed(this.#unclean.elections, what, ({ leader }) => `broker ${leader}`) }]
+    }
+    const node = nodes.find(({ report }) => (report?.uncleanAgoMs ?? Infinity) < UNCLEAN_MS)
+    return node === undefined ? [] : [{ ...UNCLEAN, text: `the controller on node ${node.id} has elected leaders that were not in sync` }]
+  }
+
+  #whileCatchingUp(problem: Problem, { nodes }: Scene, atMs: number): Problem {
+    if (problem.kind !== 'partitions-under-replicated') return problem
+    const behind = nodes.filter(({ id }) => this.#behind.includes(id))
+    const areBack = behind.every(({ id, brokers, report }) => {
+      const backMs = Math.min(atMs - (this.#awayMs.get(id) ?? -Infinity), report?.brokers?.uptimeMs ?? Infinity)
+      return brokers.every(({ isListed }) => isListed) && backMs < CATCH_UP_MS
+    })
+    if (behind.length === 0 || !areBack) return problem
+    return { ...problem, severity: 'notice', cause: `the replicas on ${namesOf(behind)} are catching up after a restart.` }
+  }
+}
+
+/** A move of replicas, and the return to the preferred leader, are planned. */
+function isUnplanned(before: PartitionPicture, { leader, replicas, move }: PartitionPicture): boolean {
+  if (before.leader === null || before.leader === leader || before.move !== null || move !== null) return false
+  return leader !== replicas[0] && replicas.includes(before.leader)
+}
+
+/** Leaves out the partitions that are plainly well, which most are. A replica that is still being copied is not behind. */
+function oddPartitions(topics: ReadonlyMap<string, TopicPicture>, nodes: readonly number[]): PartitionFacts[] {
+  const odd: PartitionFacts[] = []
+  const isTwice = (id: number, _index: number, all: readonly number[]): boolean =>
+    !nodes.includes(id) && all.some((other) => other !== id && nodeOfBroker(other, nodes) === nodeOfBroker(id, nodes))
+  for (const { name, partitions, minInsyncReplicas } of topics.values()) {
+    for (const [index, { leader, replicas, inSync, move }] of partitions.entries()) {
+      if (leader !== null && inSync.length === replicas.length && !replicas.some(isTwice)) continue
+      odd.push({
+        topic: name,
+        index,
+        hasLeader: leader !== null,
+        replicas: move === null ? replicas : replicas.filter((id) => inSync.includes(id) || !move.adding.includes(id)),
+        inSync,
+        minInsync: minInsyncReplicas ?? 1,
+        isMoving: move !== null,
+      })
+    }
+  }
+  return odd
+}

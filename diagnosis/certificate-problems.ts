@@ -1,0 +1,27 @@
+/** Finds certificates that have expired, or soon will. */
+import type { NamedNode, Problem } from './known-problems.ts'
+
+export interface CertificateDate {
+  /** "the certificate of listener CLIENTS on node 2". */
+  readonly name: string
+  readonly expiresMs: number
+  readonly isAuthority?: boolean
+  /** What renews it, if not the usual command. Certificates of a node that one command renews are one finding. */
+  readonly command?: string
+}
+
+export const WARNED_DAYS = 30
+const DAY_MS = 86_400_000
+
+export function certificateProblems(
+  node: NamedNode,
+  { name, expiresMs, isAuthority, command }: CertificateDate,
+  nowMs: number,
+): Problem[] {
+  const days = Math.floor((expiresMs - nowMs) / DAY_MS)
+  if (days >= WARNED_DAYS) return []
+  const common = { node, ...(command !== undefined && { command, about: command }) }
+  if (expiresMs <= nowMs) return [{ ...common, kind: 'certificate-expired', text: `${name} has expired` }]
+  const kind = isAuthority === true ? 'authority-expires' : 'certificate-expires'
+  return [{ ...common, kind, text: `${name} expires in ${days} days` }]
+}

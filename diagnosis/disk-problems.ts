@@ -1,0 +1,98 @@
+/**
+ * Finds log disks that are full or soon will be. Says how much is free, what takes the space, and whether the broker still accepts
+ * records.
+ */
+import type { Config } from '../broker/config/config.ts'
+import { LEAD_ABOVE, reserveBytes } from '../broker/storage/directories/disk-reserve.ts'
+import type { Forecast } from './disk-forecast.ts'
+import type { NamedNode, Problem } from './known-problems.ts'
+import { sshTo, type Place } from './places.ts'
+
+export interface LogDisk {
+  /** Names the disk if the node has several. */
+  readonly folder?: string | undefined
+  readonly usedBytes: number
+  readonly freeBytes: number
+  /** Bytes that must stay free. 0 for a broker without a reserve. */
+  readonly reserveBytes: number
+  /** What the partitions' logs take. */
+  readonly logBytes: number | undefined
+  readonly forecast: Forecast | undefined
+  /** Whether a broker says that it is short of space. It goes on saying so until clearly more than the reserve is free. */
+  readonly isShort: boolean
+  /** Whether the node leads no partition. */
+  readonly leadsNone: boolean
+}
+
+const NO_SPACE_BYTES = 16 * 2 ** 20
+const FULL_PERCENT = 85
+const FORECAST_WARNING_DAYS = 14
+const FORECAST_CRITICAL_DAYS = 2
+
+export function spaceProblems(node: NamedNode, disk: LogDisk, place: Place): Problem[] {
+  const { usedBytes, freeBytes } = disk
+  if (disk.isShort || freeBytes < Math.max(disk.reserveBytes, NO_SPACE_BYTES)) return [shortProblem(node, disk, place)]
+  const name = place.kind === 'local' ? `the disk of ${place.folder}` : logDiskName(node, disk.folder)
+  const percent = Math.round((usedBytes / (usedBytes + freeBytes)) * 100)
+  return [...fillingProblems(node, name, disk), ...usedProblems(node, name, percent)]
+}
+
+/** `settings` are a broker's `disk.reserve.*`. `minBytes` is null if it is the default. Apache Kafka has no such settings. */
+export function reserveOf(settings: { readonly percent: number; readonly minBytes: number | null } | null, totalBytes: number): number {
+  if (settings === null) return 0
+  const { percent, minBytes } = settings
+  const get = (key: string): number => (key === 'disk.reserve.percent' ? percent : (minBytes ?? 2 ** 30))
+  return reserveBytes({ get: get as Config['get'], isSet: () => minBytes !== null }, totalBytes)
+}
+
+export function logDiskName({ id }: NamedNode, folder: string | undefined): string {
+  return `the log disk ${folder === undefined ? '' : `${folder} `}on node ${id}`
+}
+
+export function usedProblems(node: NamedNode, name: string, percent: number): Problem[] {
+  return percent < FULL_PERCENT ? [] : [{ kind: 'disk-nearly-full', node, text: `${name} is ${percent} % full` }]
+}
+
+/** Other nodes take over the leadership of this node's partitions where they can. */
+function shortProblem(node: NamedNode, disk: LogDisk, place: Place): Problem {
+  const { folder, usedBytes, freeBytes, logBytes, leadsNone } = disk
+  const isFull = freeBytes < NO_SPACE_BYTES
+  const leading = leadsNone
+    ? `; other brokers lead its partitions until ${gib(disk.reserveBytes * LEAD_ABOVE)} GiB are free`
+    : '; it refuses records for partitions that only it can lead'
+  const taken = logBytes === undefined ? '' : `; logs take ${gib(logBytes)} of ${gib(usedBytes + freeBytes)} GiB`
+  const free = `node ${node.id} has ${gib(freeBytes)} GiB free${folder === undefined ? '' : ` in ${folder}`}`
+  const kind = isFull ? 'disk-full' : 'disk-below-reserve'
+  if (place.kind === 'local') return { kind, node, text: `the disk of ${place.folder} has ${gib(freeBytes)} GiB free${taken}` }
+  if (place.kind === 'other') return { kind, node, text: `${free}${taken}` }
+  const areOthers = logBytes !== undefined && logBytes < usedBytes / 2
+  return {
+    kind,
+    node,
+    text: `${free}${leading}${taken}`,
+    cause: areOthers
+      ? 'other files, not records, fill the disk.'
+      : 'records arrive faster than retention deletes them. The last free space is reserved for the cluster itself.',
+    command: areOthers
+      ? `${sshTo(node)} 'sudo du -xh --max-depth=2 / /home/kafka/logs | sort -h | tail'`
+      : `${folder === undefined ? '' : 'to use the other disks: npm run provision -- rebalance. Or '}delete topics or records (kafka-delete-records), shorten retention.ms (kafka-configs), or enlarge the volume`,
+    ...(leadsNone &&
+      !isFull && {
+        severity: 'warning',
+        why: 'the broker still follows its partitions until the disk is full. Then they have one replica fewer.',
+      }),
+  }
+}
+
+function fillingProblems(node: NamedNode, name: string, { forecast, ...disk }: LogDisk): Problem[] {
+  const days = forecast?.daysUntilReserve ?? Infinity
+  if (days >= FORECAST_WARNING_DAYS) return []
+  const severity = days < FORECAST_CRITICAL_DAYS ? 'critical' : 'warning'
+  const end = disk.reserveBytes === 0 ? 'be full' : 'reach its reserve'
+  const text = `${name} will ${end} in ${days} days: its data grows by ${gib(forecast!.growsBytesPerDay)} GiB a day`
+  return [{ kind: 'disk-fills', node, severity, text }]
+}
+
+function gib(bytes: number): string {
+  return (bytes / 2 ** 30).toFixed(1)
+}

@@ -1,0 +1,30 @@
+/** Turns problems into findings: each gets its cause and the command for its place. */
+import { SEVERITIES, type Finding } from './finding.ts'
+import { PROBLEM_KINDS, type Problem, type ProblemKind } from './known-problems.ts'
+import { adviceFor, type Place } from './places.ts'
+
+/** Returns the most severe finding first. Of problems with the same kind, node and `about`, the first one counts. */
+export function findingsOf(problems: readonly Problem[], place: Place): Finding[] {
+  const alike = Map.groupBy(problems, ({ kind, node, about }) => JSON.stringify([kind, node?.id, about]))
+  return [...alike.values()].map(([first]) => explained(first!, place)).toSorted((a, b) => rank(a) - rank(b))
+}
+
+function explained(problem: Problem, place: Place): Finding {
+  const { kind, node, text, about, names } = problem
+  const usual = adviceFor(problem, place)
+  return {
+    kind,
+    severity: problem.severity ?? usual.severity,
+    node: node?.id ?? null,
+    problem: text,
+    cause: problem.cause ?? usual.cause,
+    why: problem.why ?? usual.why,
+    command: problem.command ?? usual.command,
+    ...(about !== undefined && { about }),
+    ...(names !== undefined && { names }),
+  }
+}
+
+function rank({ severity, kind }: Finding): number {
+  return SEVERITIES.indexOf(severity) * PROBLEM_KINDS.length + PROBLEM_KINDS.indexOf(kind as ProblemKind)
+}

@@ -1,0 +1,29 @@
+/** The small phrases of findings. */
+
+/** "node 1", or "nodes 1, 2 and 3". */
+export function namesOf(nodes: readonly { readonly id: number }[]): string {
+  const ids = nodes.map(({ id }) => String(id))
+  return ids.length === 1 ? `node ${ids[0]}` : `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
+}
+
+/** "1 partition", or "3 partitions". */
+export function counted(count: number, thing: string): string {
+  return `${count} ${thing}${count === 1 ? '' : 's'}`
+}
+
+export function ageText(ms: number): string {
+  const minutes = Math.floor(ms / 60_000)
+  if (minutes < 120) return `${minutes} min`
+  return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} hours` : `${Math.floor(minutes / (24 * 60))} days`
+}
+
+/** For text that a client has chosen. It stays on one line, and changes neither colours nor the direction of writing. */
+export function inLine(text: string, maxChars = Infinity): string {
+  const shown = text.length > maxChars ? `${text.slice(0, maxChars - 1)}…` : text
+  return shown.replaceAll('\t', ' ').replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?')
+}
+
+/** One word of a command line that a person copies into a shell. */
+export function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
+}
