@@ -20,7 +20,9 @@ export interface ConsoleFacts {
 const MAX_SHOWN_CHARS = 200
 
 /** `consoles` has the nodes that can be reached and have a console. */
-export function consoleProblems(consoles: readonly (ConsoleFacts & { readonly node: NamedNode })[]): Problem[] {
+export function consoleProblems(
+  consoles: readonly (ConsoleFacts & { readonly node: NamedNode })[],
+): Problem[] {
   const running = consoles.filter(({ down }) => down === undefined).map(({ node }) => node)
   return consoles.flatMap(({ node, down, health }): Problem[] => {
     const name = `the console on node ${node.id}`
@@ -46,7 +48,10 @@ export function parseHealth(text: string): ConsoleHealth | undefined {
     const { silentNodes, channels } = JSON.parse(text) as ConsoleHealth
     return {
       silentNodes: silentNodes.map(Number),
-      channels: channels.map(({ name, error }) => ({ name: String(name), error: typeof error === 'string' ? error : null })),
+      channels: channels.map(({ name, error }) => ({
+        name: String(name),
+        error: typeof error === 'string' ? error : null,
+      })),
     }
   } catch {
     return undefined

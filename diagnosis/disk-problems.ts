@@ -31,14 +31,18 @@ const FORECAST_CRITICAL_DAYS = 2
 
 export function spaceProblems(node: NamedNode, disk: LogDisk, place: Place): Problem[] {
   const { usedBytes, freeBytes } = disk
-  if (disk.isShort || freeBytes < Math.max(disk.reserveBytes, NO_SPACE_BYTES)) return [shortProblem(node, disk, place)]
+  if (disk.isShort || freeBytes < Math.max(disk.reserveBytes, NO_SPACE_BYTES))
+    return [shortProblem(node, disk, place)]
   const name = place.kind === 'local' ? `the disk of ${place.folder}` : logDiskName(node, disk.folder)
   const percent = Math.round((usedBytes / (usedBytes + freeBytes)) * 100)
   return [...fillingProblems(node, name, disk), ...usedProblems(node, name, percent)]
 }
 
 /** `settings` are a broker's `disk.reserve.*`. `minBytes` is null if it is the default. Apache Kafka has no such settings. */
-export function reserveOf(settings: { readonly percent: number; readonly minBytes: number | null } | null, totalBytes: number): number {
+export function reserveOf(
+  settings: { readonly percent: number; readonly minBytes: number | null } | null,
+  totalBytes: number,
+): number {
   if (settings === null) return 0
   const { percent, minBytes } = settings
   const get = (key: string): number => (key === 'disk.reserve.percent' ? percent : (minBytes ?? 2 ** 30))
@@ -50,7 +54,9 @@ export function logDiskName({ id }: NamedNode, folder: string | undefined): stri
 }
 
 export function usedProblems(node: NamedNode, name: string, percent: number): Problem[] {
-  return percent < FULL_PERCENT ? [] : [{ kind: 'disk-nearly-full', node, text: `${name} is ${percent} % full` }]
+  return percent < FULL_PERCENT
+    ? []
+    : [{ kind: 'disk-nearly-full', node, text: `${name} is ${percent} % full` }]
 }
 
 /** Other nodes take over the leadership of this node's partitions where they can. */
@@ -60,10 +66,12 @@ function shortProblem(node: NamedNode, disk: LogDisk, place: Place): Problem {
   const leading = leadsNone
     ? `; other brokers lead its partitions until ${gib(disk.reserveBytes * LEAD_ABOVE)} GiB are free`
     : '; it refuses records for partitions that only it can lead'
-  const taken = logBytes === undefined ? '' : `; logs take ${gib(logBytes)} of ${gib(usedBytes + freeBytes)} GiB`
+  const taken =
+    logBytes === undefined ? '' : `; logs take ${gib(logBytes)} of ${gib(usedBytes + freeBytes)} GiB`
   const free = `node ${node.id} has ${gib(freeBytes)} GiB free${folder === undefined ? '' : ` in ${folder}`}`
   const kind = isFull ? 'disk-full' : 'disk-below-reserve'
-  if (place.kind === 'local') return { kind, node, text: `the disk of ${place.folder} has ${gib(freeBytes)} GiB free${taken}` }
+  if (place.kind === 'local')
+    return { kind, node, text: `the disk of ${place.folder} has ${gib(freeBytes)} GiB free${taken}` }
   if (place.kind === 'other') return { kind, node, text: `${free}${taken}` }
   const areOthers = logBytes !== undefined && logBytes < usedBytes / 2
   return {

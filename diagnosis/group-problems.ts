@@ -47,7 +47,8 @@ export function groupProblems(group: GroupFacts, limits: GroupLimits): Problem[]
   // A group keeps the offsets of topics that its members no longer read.
   const hasAssignment = group.offsets.some(({ member }) => member !== null)
   const behind = group.offsets.filter(
-    ({ committed, lag, member }) => committed !== null && (lag ?? 0) > MARKER_LAG && (member !== null || !hasAssignment),
+    ({ committed, lag, member }) =>
+      committed !== null && (lag ?? 0) > MARKER_LAG && (member !== null || !hasAssignment),
   )
   if (behind.length === 0) return []
   return [...stillProblems(group, behind, limits), ...lateProblems(group, behind, limits)]
@@ -71,7 +72,10 @@ function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits:
     return [{ ...common, cause, command, ...(idleMs >= MISSED_MS && { severity: 'notice' }) }]
   }
   const member = group.members.find(({ id }) => id === first.member)
-  const who = member === undefined ? 'its consumers' : `the consumer ${inLine(`${member.clientId} on ${member.host.replace(/^\//, '')}`, MAX_NAME_CHARS)}`
+  const who =
+    member === undefined
+      ? 'its consumers'
+      : `the consumer ${inLine(`${member.clientId} on ${member.host.replace(/^\//, '')}`, MAX_NAME_CHARS)}`
   return [{ ...common, command: `${toolFor(group, '--describe', limits)}; then read the log of ${who}` }]
 }
 

@@ -353,7 +353,8 @@ export const KNOWN_PROBLEMS = {
       const named = /cannot listen on \S+:(\d+)/.exec(problem)?.[1]
       const usual = [
         ...[9091, 9092].flatMap((port) =>
- Array.from({ length: host?.processes ?? 1 }, (_, index) => port + index * BROKER_STEP)),
+          Array.from({ length: host?.processes ?? 1 }, (_, index) => port + index * BROKER_STEP),
+        ),
         2379,
         2380,
       ]
@@ -582,13 +583,15 @@ export const KNOWN_PROBLEMS = {
     severity: 'notice',
     cause: 'console.service was stopped or has exited.',
     why: 'clients are not affected. This node serves no page, and no alert tells of its services, certificates and backups.',
-    command: (on, { id }) => `${PROVISION} start --node ${id}; if it ends again: ${on} sudo journalctl -u console -n 20`,
+    command: (on, { id }) =>
+      `${PROVISION} start --node ${id}; if it ends again: ${on} sudo journalctl -u console -n 20`,
   },
   'console-cut-off': {
     severity: 'notice',
     cause: 'a firewall between the nodes.',
     why: 'clients are not affected. The consoles cannot agree on which of them sends an alert, so it may come twice.',
-    command: () => 'open TCP port 9405, or ui.neighbourPort of cluster.yaml, between the nodes, and to nobody else. On AWS: npm run deploy',
+    command: () =>
+      'open TCP port 9405, or ui.neighbourPort of cluster.yaml, between the nodes, and to nobody else. On AWS: npm run deploy',
   },
   'channel-broken': {
     severity: 'notice',

@@ -56,7 +56,10 @@ export function nodeProblems(signs: NodeSigns, place: Place, isListStale = false
   })
 }
 
-function reasonOf({ node, brokers, machine, service }: NodeSigns, place: Place): Pick<Problem, 'text' | 'cause' | 'command'> {
+function reasonOf(
+  { node, brokers, machine, service }: NodeSigns,
+  place: Place,
+): Pick<Problem, 'text' | 'cause' | 'command'> {
   const like = (kind: ProblemKind): Pick<Problem, 'cause' | 'command'> => {
     const { cause, command } = adviceFor({ kind, node, text: '' }, place)
     return { cause, command }
@@ -72,7 +75,10 @@ function reasonOf({ node, brokers, machine, service }: NodeSigns, place: Place):
   if (state === 'stopped') return { text: 'its broker is stopped', ...like('broker-down') }
   if (state === 'starting') return { text: 'its broker is starting', ...like('broker-not-registered') }
   if (state === 'running')
-    return { text: 'its machine answers, but its broker does not serve', ...(place.kind === 'local' && like('broker-not-registered')) }
+    return {
+      text: 'its machine answers, but its broker does not serve',
+      ...(place.kind === 'local' && like('broker-not-registered')),
+    }
   const ending = ENDINGS.get(result)
   const text = `its broker ${ending?.text ?? 'has ended'}`
   if (place.kind !== 'hosts') return { text }
@@ -80,6 +86,14 @@ function reasonOf({ node, brokers, machine, service }: NodeSigns, place: Place):
   const start = `npm run provision -- start --node ${node.id}`
   const why = `${sshTo(node)} 'sudo journalctl -u broker -n 20; sudo tail -n 20 /home/kafka/kafka/kafka.log'`
   return state === 'failed'
-    ? { text, cause: 'its process has ended, and systemd does not start it again.', command: `npm run provision -- doctor; once the cause is removed: ${start}` }
-    : { text, cause: 'its process has ended, but the machine runs. systemd starts it again.', command: `${why}; if it does not come back: ${start}` }
+    ? {
+        text,
+        cause: 'its process has ended, and systemd does not start it again.',
+        command: `npm run provision -- doctor; once the cause is removed: ${start}`,
+      }
+    : {
+        text,
+        cause: 'its process has ended, but the machine runs. systemd starts it again.',
+        command: `${why}; if it does not come back: ${start}`,
+      }
 }

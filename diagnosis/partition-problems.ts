@@ -46,7 +46,11 @@ export function replicaProblems(all: readonly PartitionFacts[], members: Members
   const behind = all.filter((partition) => partition.hasLeader && isUnderReplicated(partition))
   const kinds = [
     ['partitions-offline', all.filter(({ hasLeader }) => !hasLeader), 'without a leader'],
-    ['partitions-under-min-isr', behind.filter((one) => isUnderMinIsr(one, nodes)), 'below min.insync.replicas'],
+    [
+      'partitions-under-min-isr',
+      behind.filter((one) => isUnderMinIsr(one, nodes)),
+      'below min.insync.replicas',
+    ],
     ['partitions-under-replicated', behind, 'with a replica out of sync'],
   ] as const
   const unhealthy = kinds.flatMap(([kind, those, what]): Problem[] => {
@@ -78,7 +82,9 @@ function togetherProblem(all: readonly PartitionFacts[], nodes: readonly number[
       .filter(([, ids]) => ids.length > 1)
       .map(([node, ids]) => `brokers ${ids.join(' and ')} of node ${node}`)
       .join('; ')
-  const those = all.filter(({ isMoving, replicas }) => !isMoving && nodesOf(replicas, nodes).length < replicas.length)
+  const those = all.filter(
+    ({ isMoving, replicas }) => !isMoving && nodesOf(replicas, nodes).length < replicas.length,
+  )
   if (those.length === 0) return []
   return [{ kind: 'replicas-on-one-node', ...listed(those, 'with two replicas on one node', together) }]
 }
@@ -87,7 +93,10 @@ function togetherProblem(all: readonly PartitionFacts[], nodes: readonly number[
  * If brokers are missing, the partitions recover when those are back. Each missing broker or node has its own finding before
  * this one.
  */
-function awaited(those: readonly PartitionFacts[], { nodes, brokers }: Members): Pick<Problem, 'cause' | 'command'> {
+function awaited(
+  those: readonly PartitionFacts[],
+  { nodes, brokers }: Members,
+): Pick<Problem, 'cause' | 'command'> {
   const missing = [
     ...new Set(those.flatMap(({ replicas }) => replicas.filter((id) => !brokers.has(id)))),
   ].toSorted((a, b) => a - b)
@@ -113,13 +122,18 @@ function isUnderReplicated({ inSync, replicas }: PartitionFacts): boolean {
 }
 
 /** Like the broker, this counts nodes. */
-function isUnderMinIsr({ hasLeader, replicas, inSync, minInsync }: PartitionFacts, nodes: readonly number[]): boolean {
+function isUnderMinIsr(
+  { hasLeader, replicas, inSync, minInsync }: PartitionFacts,
+  nodes: readonly number[],
+): boolean {
   const count = nodesOf(inSync, nodes).length
   return hasLeader && count < minInsync && count < nodesOf(replicas, nodes).length
 }
 
 function nodesOf(brokers: readonly number[], nodes: readonly number[]): number[] {
-  return brokers.map((id) => nodeOfBroker(id, nodes)).filter((node, index, all) => all.indexOf(node) === index)
+  return brokers
+    .map((id) => nodeOfBroker(id, nodes))
+    .filter((node, index, all) => all.indexOf(node) === index)
 }
 
 /** "replicas 1, 2, 3; in sync 1". Where ids are not those of nodes, it also names the nodes to look at. */

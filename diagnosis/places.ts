@@ -1,6 +1,12 @@
 /** Fits the advice of known-problems.ts to where a cluster runs: on hosts, on this machine, or elsewhere with another Kafka. */
 import type { Finding } from './finding.ts'
-import { KNOWN_PROBLEMS, type KnownProblem, type NamedNode, type Problem, type ProblemKind } from './known-problems.ts'
+import {
+  KNOWN_PROBLEMS,
+  type KnownProblem,
+  type NamedNode,
+  type Problem,
+  type ProblemKind,
+} from './known-problems.ts'
 import { shellWord } from './words.ts'
 
 export type Place =
@@ -18,7 +24,8 @@ export function adviceFor({ kind, node, text }: Problem, place: Place): Advice {
   const named = node ?? (place.kind === 'hosts' ? place.nodes[0] : undefined) ?? { id: 1, address: 'HOST' }
   const onHosts = { ...usual, command: command(sshTo(named), named, text) }
   if (place.kind === 'hosts') return onHosts
-  const differences = place.kind === 'local' ? onThisMachine(place.folder, node) : withOtherKafka(place.bootstrap, named)
+  const differences =
+    place.kind === 'local' ? onThisMachine(place.folder, node) : withOtherKafka(place.bootstrap, named)
   return { ...onHosts, ...differences[kind] }
 }
 
@@ -51,7 +58,10 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
       why: 'clients cannot read or write.',
       command: `${verbHere(folder, 'start')}; if they run already: ${log}`,
     },
-    'node-gone': { cause: 'its process was stopped, was killed or has crashed.', command: verbHere(folder, 'start') },
+    'node-gone': {
+      cause: 'its process was stopped, was killed or has crashed.',
+      command: verbHere(folder, 'start'),
+    },
     'broker-down': { command: verbHere(folder, 'start') },
     'broker-not-registered': { cause: 'it is starting or recovering its logs, or it hangs.', command: log },
     'broker-silent': { cause: 'it hangs, or this machine is overloaded.', command: log },
@@ -64,7 +74,10 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     'partitions-under-min-isr': { command: wait },
     'partitions-under-replicated': { command: wait },
     'replicas-on-one-node': { severity: 'notice' },
-    'leaders-changed': { cause: 'its broker was away for a moment, or this machine was asleep or overloaded.', command: log },
+    'leaders-changed': {
+      cause: 'its broker was away for a moment, or this machine was asleep or overloaded.',
+      command: log,
+    },
     'disk-full': full,
     'disk-below-reserve': full,
     'disk-fills': { why: 'when only the reserve is left, records are refused.', command: freeSpace },
@@ -76,7 +89,8 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
 }
 
 function withOtherKafka(bootstrap: string, { id, address }: NamedNode): Differences {
-  const tool = (name: string, rest: string): string => `${name} --bootstrap-server ${shellWord(bootstrap)} ${rest}`.trim()
+  const tool = (name: string, rest: string): string =>
+    `${name} --bootstrap-server ${shellWord(bootstrap)} ${rest}`.trim()
   const log = `read server.log of broker ${id} on ${address}`
   const logDirs = tool('kafka-log-dirs', `--describe --broker-list ${id}`)
   const freeSpace = `${logDirs}; then enlarge the volume, or ${LESS_DATA}`
@@ -84,21 +98,26 @@ function withOtherKafka(bootstrap: string, { id, address }: NamedNode): Differen
   const renew = `replace the certificate in the keystore of broker ${id} (ssl.keystore.location)`
   return {
     'no-broker-answers': {
-      cause: 'all brokers are down, the network is cut, or the address, TLS settings or login of the console are wrong.',
+      cause:
+        'all brokers are down, the network is cut, or the address, TLS settings or login of the console are wrong.',
       command: tool('kafka-broker-api-versions', ''),
     },
     'node-gone': {
       cause: 'its process has ended, its machine is off, or it cannot reach the controller.',
       command: `start broker ${id} on ${address}; if it runs, read its server.log`,
     },
-    'broker-silent': { command: `check advertised.listeners of broker ${id}: ${tool('kafka-broker-api-versions', '')}` },
+    'broker-silent': {
+      command: `check advertised.listeners of broker ${id}: ${tool('kafka-broker-api-versions', '')}`,
+    },
     'no-controller': {
       cause: 'the controllers or ZooKeeper are down, or the brokers cannot reach them.',
       command: 'read controller.log on the controllers',
     },
     'partitions-offline': { command: tool('kafka-topics', '--describe --unavailable-partitions') },
     'partitions-under-min-isr': { command: tool('kafka-topics', '--describe --under-min-isr-partitions') },
-    'partitions-under-replicated': { command: tool('kafka-topics', '--describe --under-replicated-partitions') },
+    'partitions-under-replicated': {
+      command: tool('kafka-topics', '--describe --under-replicated-partitions'),
+    },
     'extra-broker-missing': { cause: 'it has ended or is starting.', command: log },
     'replicas-on-one-node': { command: 'move one of them to another node with kafka-reassign-partitions' },
     'leaders-changed': { cause: 'its broker was away for a moment, or was restarted.', command: log },

@@ -18,7 +18,9 @@ export function alarmProblems(alarm: string | undefined, differing?: number): Pr
   if (alarm === 'NOSPACE') return [{ kind: 'quorum-full', text: 'the quorum is full (alarm NOSPACE)' }]
   if (alarm !== 'CORRUPT') return []
   const who =
-    differing === undefined ? 'members disagree' : `the member on node ${differing} has other data than the rest`
+    differing === undefined
+      ? 'members disagree'
+      : `the member on node ${differing} has other data than the rest`
   return [{ kind: 'quorum-corrupt', text: `the quorum refuses changes: ${who} (alarm CORRUPT)` }]
 }
 

@@ -4,7 +4,11 @@ import { isReadable } from './group-watch.ts'
 import { isCurrent, type Scene } from './node-problems.ts'
 import type { NodeReports } from './node-reports.ts'
 
-export function canSee({ kind, node: id, about }: Finding, { picture, nodes, self }: Scene, reports: NodeReports): boolean {
+export function canSee(
+  { kind, node: id, about }: Finding,
+  { picture, nodes, self }: Scene,
+  reports: NodeReports,
+): boolean {
   const node = nodes.find((one) => one.id === id)
   const hasPicture = isCurrent(picture) && picture.isComplete
   if (id !== null && node === undefined) return hasPicture
@@ -35,7 +39,10 @@ export function canSee({ kind, node: id, about }: Finding, { picture, nodes, sel
     case 'authority-expires':
       return self === undefined ? serves && !reports.isStarting : report?.certificates !== undefined
     case 'clock-apart':
-      return reports.clocks().size >= nodes.filter(({ quietMs }) => quietMs !== undefined).length && !reports.isStarting
+      return (
+        reports.clocks().size >= nodes.filter(({ quietMs }) => quietMs !== undefined).length &&
+        !reports.isStarting
+      )
     case 'group-still':
     case 'group-late': {
       const group = picture.groups.get(about ?? '')

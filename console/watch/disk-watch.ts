@@ -3,7 +3,7 @@ import { forecast, type Forecast, type TopicGrowth } from '../../diagnosis/disk-
 import { reserveOf, spaceProblems } from '../../diagnosis/disk-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { inLine } from '../../diagnosis/words.ts'
-import type { DiskPicture, Picture } from '../picture/picture.ts'
+import type { DiskPicture, Picture, TopicPicture } from '../picture/picture.ts'
 import { isCurrent, type Scene, type WatchedNode } from './node-problems.ts'
 
 const DAY_MS = 86_400_000
@@ -30,8 +30,11 @@ export class DiskWatch {
       for (const node of nodes) this.#forecast(node, scene, atMs)
     }
     const failed = nodes.flatMap(failedDisks)
-    if (place.kind !== 'local') return [...failed, ...nodes.flatMap((node) => this.#spaceProblems(node, scene))]
-    const shared = nodes.filter(({ brokers }) => brokers[0]?.isListed).find((node) => measured(node).length > 0)
+    if (place.kind !== 'local')
+      return [...failed, ...nodes.flatMap((node) => this.#spaceProblems(node, scene))]
+    const shared = nodes
+      .filter(({ brokers }) => brokers[0]?.isListed)
+      .find((node) => measured(node).length > 0)
     const problems = shared === undefined ? [] : this.#spaceProblems(shared, scene)
     return [...failed, ...problems.map(({ node: _node, about: _about, ...problem }) => problem)]
   }
@@ -39,7 +42,7 @@ export class DiskWatch {
   #spaceProblems(node: WatchedNode, { picture, place }: Scene): Problem[] {
     const disks = measured(node).toSorted((a, b) => a.freeBytes / a.totalBytes - b.freeBytes / b.totalBytes)
     return disks.flatMap(({ path, totalBytes, freeBytes, logBytes }, index) => {
-      const reserveBytes = reserveOf(node.reserve, totalBytes)
+      const reserveBytes = reserveOf(node.reserve ?? null, totalBytes)
       // The brokers' word and the forecast are for all disks together, so only the fullest one reports them.
       const isShort = index === 0 && node.report?.brokers?.isShortOfSpace === true
       const disk = {
@@ -67,33 +70,58 @@ export class DiskWatch {
     const sizes = sizesOn(new Set(sharing.flatMap(({ brokers }) => brokers.map(({ id }) => id))), picture)
     const disks = measured(node)
     if (sizes === undefined || disks.length === 0) return
-    const samples = (this.#samples.get(node.id) ?? []).filter((sample) => atMs - sample.atMs <= DAY_MS + SAMPLE_EVERY_MS)
+    const samples = (this.#samples.get(node.id) ?? []).filter(
+      (sample) => atMs - sample.atMs <= DAY_MS + SAMPLE_EVERY_MS,
+    )
     if (atMs - (samples.at(-1)?.atMs ?? -Infinity) >= SAMPLE_EVERY_MS) samples.push({ atMs, sizes })
     this.#samples.set(node.id, samples)
     const [first] = samples
     // A few minutes are too short to predict a day.
     const days = Math.max(atMs - first!.atMs, HOUR_MS) / DAY_MS
     const growth = [...sizes].flatMap(([name, { bytes, partitions }]): TopicGrowth[] => {
-      const topic = picture.topics.get(name)!
+      const topic: TopicPicture & { retentionMs?: number | null; retentionBytes?: number | null } =
+        picture.topics.get(name)!
       const before = first!.sizes.get(name) ?? { bytes: 0, partitions }
       const perDay = (bytes - before.bytes) / days
       // Replicas that were moved here are no growth.
-      if (perDay <= 0 || before.partitions !== partitions || topic.cleanup?.includes('delete') === false) return []
-      const limit = (value: number | null, factor: number): number => (value === null || value < 0 ? Infinity : value * factor)
+      if (perDay <= 0 || before.partitions !== partitions || topic.cleanup?.includes('delete') === false)
+        return []
+      const limit = (value: number | null | undefined, factor: number): number =>
+        (value ?? -1) < 0 ? Infinity : value! * factor
       // The ages of the records are not known. But a topic stops growing at the size that its retention allows.
-      const most = Math.min(limit(topic.retentionMs, perDay / DAY_MS), limit(topic.retentionBytes, partitions))
+      const most = Math.min(
+        limit(topic.retentionMs, perDay / DAY_MS),
+        limit(topic.retentionBytes, partitions),
+      )
       if (most <= bytes) return []
       const retentionBytes = most === Infinity ? -1 : most
-      return [{ partitions: 1, ageDays: 1, bytesByDay: [[0, perDay], [1, bytes - perDay]], deletes: true, retentionMs: -1, retentionBytes }]
+      return [
+        {
+          partitions: 1,
+          ageDays: 1,
+          bytesByDay: [
+            [0, perDay],
+            [1, bytes - perDay],
+          ],
+          deletes: true,
+          retentionMs: -1,
+          retentionBytes,
+        },
+      ]
     })
     const sum = (of: (disk: Measured) => number): number => disks.reduce((total, disk) => total + of(disk), 0)
-    const room = { freeBytes: sum(({ freeBytes }) => freeBytes), reserveBytes: sum(({ totalBytes }) => reserveOf(node.reserve, totalBytes)) }
+    const room = {
+      freeBytes: sum(({ freeBytes }) => freeBytes),
+      reserveBytes: sum(({ totalBytes }) => reserveOf(node.reserve ?? null, totalBytes)),
+    }
     this.#forecasts.set(node.id, forecast(growth, room))
   }
 }
 
 function measured({ disks }: WatchedNode): Measured[] {
-  return disks.filter((disk): disk is Measured => disk.error === null && (disk.totalBytes ?? 0) > 0 && disk.freeBytes !== null)
+  return disks.filter(
+    (disk): disk is Measured => disk.error === null && (disk.totalBytes ?? 0) > 0 && disk.freeBytes !== null,
+  )
 }
 
 function failedDisks(node: WatchedNode): Problem[] {
@@ -105,7 +133,9 @@ function failedDisks(node: WatchedNode): Problem[] {
 }
 
 function leadsNone({ brokers }: WatchedNode, { topics }: Picture): boolean {
-  return topics.values().every(({ partitions }) => partitions.every(({ leader }) => brokers.every(({ id }) => id !== leader)))
+  return topics
+    .values()
+    .every(({ partitions }) => partitions.every(({ leader }) => brokers.every(({ id }) => id !== leader)))
 }
 
 /** Undefined unless the size of each replica is known, and each is in sync. A replica that catches up grows faster than its topic. */

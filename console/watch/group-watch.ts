@@ -35,7 +35,8 @@ export class GroupWatch {
     // An old picture would make every group stand still.
     if (!isComplete || unreachable !== null) return this.#problems
     if (groups === this.#groups && atMs - this.#lookedMs < AGAIN_MS) return this.#problems
-    const login = kafka.tls === undefined && kafka.login === undefined ? '' : ' --command-config client.properties'
+    const login =
+      kafka.tls === undefined && kafka.login === undefined ? '' : ' --command-config client.properties'
     const limits = {
       nowMs: clock.now(),
       behindMs: behindMs(settings.alerts),
@@ -44,7 +45,8 @@ export class GroupWatch {
     const remembered = new Map<string, Remembered>()
     for (const group of groups.values()) {
       const before = this.#remembered.get(group.id)
-      const isActive = group.members.length > 0 || (this.#groups !== undefined && hasCommitted(before?.group, group))
+      const isActive =
+        group.members.length > 0 || (this.#groups !== undefined && hasCommitted(before?.group, group))
       const activeMs = isActive ? atMs : (before?.activeMs ?? -Infinity)
       if (before !== undefined && !isReadable(group)) {
         remembered.set(group.id, before)
@@ -75,7 +77,10 @@ export class GroupWatch {
       text: `${rest.length} more groups stand still or are late`,
       command: 'see the groups on the page, sorted by lag',
     }
-    return [...ordered.slice(0, MAX_GROUPS).flatMap(({ problems }) => problems), ...(rest.length === 0 ? [] : [more])]
+    return [
+      ...ordered.slice(0, MAX_GROUPS).flatMap(({ problems }) => problems),
+      ...(rest.length === 0 ? [] : [more]),
+    ]
   }
 }
 
@@ -87,6 +92,7 @@ export function isReadable({ error, offsets }: GroupPicture): boolean {
 function hasCommitted(before: GroupPicture | undefined, now: GroupPicture): boolean {
   if (before === undefined) return true
   if (before === now || !isReadable(before) || !isReadable(now)) return false
-  const sumOf = ({ offsets }: GroupPicture): number => offsets.reduce((sum, { committed }) => sum + (committed ?? 0), 0)
+  const sumOf = ({ offsets }: GroupPicture): number =>
+    offsets.reduce((sum, { committed }) => sum + (committed ?? 0), 0)
   return sumOf(now) > sumOf(before)
 }

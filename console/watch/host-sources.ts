@@ -25,10 +25,17 @@ const METRICS_TIMEOUT_MS = 2_000
 export const thisHost: HostSources = {
   async units(names) {
     const options = { timeout: SYSTEMD_TIMEOUT_MS }
-    const { stdout } = await promisify(execFile)('systemctl', ['show', `--property=${PROPERTIES}`, ...names], options)
+    const { stdout } = await promisify(execFile)(
+      'systemctl',
+      ['show', `--property=${PROPERTIES}`, ...names],
+      options,
+    )
     const blocks = stdout.trim().split('\n\n')
-    if (blocks.length !== names.length) throw new Error(`systemctl showed ${blocks.length} of ${names.length} units`)
-    return blocks.map((block) => new Map([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key, value]) => [key!, value!])))
+    if (blocks.length !== names.length)
+      throw new Error(`systemctl showed ${blocks.length} of ${names.length} units`)
+    return blocks.map(
+      (block) => new Map([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key, value]) => [key!, value!])),
+    )
   },
   async brokerMetrics(url) {
     const options = { agent: false, signal: AbortSignal.timeout(METRICS_TIMEOUT_MS) }

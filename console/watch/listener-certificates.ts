@@ -5,9 +5,20 @@ import { connect, type ConnectionOptions } from 'node:tls'
 const TIMEOUT_MS = 5_000
 
 /** Undefined if there is no handshake. Nothing is sent, so the certificate need not be trusted: it may have expired. */
-export function certificateEnd(host: string, port: number, tls: ConnectionOptions, signal: AbortSignal): Promise<number | undefined> {
+export function certificateEnd(
+  host: string,
+  port: number,
+  tls: ConnectionOptions,
+  signal: AbortSignal,
+): Promise<number | undefined> {
   return new Promise((resolve) => {
-    const socket = connect({ ...(isIP(host) === 0 && { servername: host }), ...tls, host, port, rejectUnauthorized: false })
+    const socket = connect({
+      ...(isIP(host) === 0 && { servername: host }),
+      ...tls,
+      host,
+      port,
+      rejectUnauthorized: false,
+    })
     const giveUp = (): void => void socket.destroy()
     signal.addEventListener('abort', giveUp)
     socket.setTimeout(TIMEOUT_MS, giveUp).on('error', giveUp)

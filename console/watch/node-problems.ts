@@ -4,7 +4,12 @@ import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
 import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
 import { nodeProblems } from '../../diagnosis/node-problems.ts'
 import type { Place } from '../../diagnosis/places.ts'
-import { alarmProblems, controllerProblems, unwellMember, WITHOUT_MAJORITY } from '../../diagnosis/quorum-problems.ts'
+import {
+  alarmProblems,
+  controllerProblems,
+  unwellMember,
+  WITHOUT_MAJORITY,
+} from '../../diagnosis/quorum-problems.ts'
 import { counted, inLine, namesOf } from '../../diagnosis/words.ts'
 import type { NodePicture, Picture } from '../picture/picture.ts'
 import type { NodeReport } from './own-node.ts'
@@ -14,6 +19,7 @@ export interface WatchedNode extends NamedNode, NodePicture {
   readonly report: NodeReport | undefined
   /** How long its console has not answered. Undefined if it has none, or if this console has only just begun to ask. */
   readonly quietMs: number | undefined
+  readonly reserve?: { readonly percent: number; readonly minBytes: number | null } | null
 }
 
 export interface Scene {
@@ -59,7 +65,8 @@ function brokerProblems(node: WatchedNode, { place, picture }: Scene, hasMajorit
   const { quietMs } = node
   const machine = quietMs === undefined ? undefined : isQuiet(node) ? 'silent' : 'answers'
   const service = isQuiet(node) ? undefined : node.report?.units?.broker
-  if (isCurrent(picture)) return nodeProblems({ node, brokers: node.brokers, machine, service }, place, !hasMajority)
+  if (isCurrent(picture))
+    return nodeProblems({ node, brokers: node.brokers, machine, service }, place, !hasMajority)
   // The console may only have a wrong password. So it takes the node's own word, or the silence of its console.
   const isDown = service === undefined ? machine === 'silent' : service.state !== 'running'
   if (picture.unreachable === null || !isDown) return []
@@ -69,14 +76,20 @@ function brokerProblems(node: WatchedNode, { place, picture }: Scene, hasMajorit
 
 function unansweredProblems({ picture: { unreachable }, nodes }: Scene): Problem[] {
   if (unreachable === null) return []
-  const problem = { kind: 'no-broker-answers', text: `no broker answers: ${inLine(unreachable, MAX_REASON_CHARS)}` } as const
-  const areWell = nodes.length > 0 && nodes.every(({ report }) => (report?.brokers?.quorumSilentMs ?? Infinity) < QUORUM_SILENT_MS)
+  const problem = {
+    kind: 'no-broker-answers',
+    text: `no broker answers: ${inLine(unreachable, MAX_REASON_CHARS)}`,
+  } as const
+  const areWell =
+    nodes.length > 0 &&
+    nodes.every(({ report }) => (report?.brokers?.quorumSilentMs ?? Infinity) < QUORUM_SILENT_MS)
   if (!areWell) return [problem]
   return [
     {
       ...problem,
       severity: 'warning',
-      cause: "all brokers run. They refuse the console's login or its TLS settings, or a firewall blocks their ports for clients.",
+      cause:
+        "all brokers run. They refuse the console's login or its TLS settings, or a firewall blocks their ports for clients.",
       why: 'clients may work, but nothing new is known about partitions and groups.',
       command: 'npm run provision -- doctor; to give the console a new login: npm run provision -- apply',
     },
@@ -95,7 +108,8 @@ function cutOffProblems({ nodes, picture, self }: Scene): Problem[] {
       kind: 'node-cut-off',
       node,
       text: `node ${node.id} reaches no other node: it is cut off, or ${namesOf(others)} are lost`,
-      cause: 'most likely a network fault or a firewall at this node. Then the other nodes go on without it, and say so.',
+      cause:
+        'most likely a network fault or a firewall at this node. Then the other nodes go on without it, and say so.',
       command: 'npm run provision -- doctor',
     },
   ]
@@ -104,9 +118,13 @@ function cutOffProblems({ nodes, picture, self }: Scene): Problem[] {
 function hasQuorumMajority({ nodes, picture }: Scene): boolean {
   const silences = nodes.flatMap(({ report }) => report?.brokers?.quorumSilentMs ?? [])
   if (silences.length > 0 && silences.every((silentMs) => silentMs > QUORUM_SILENT_MS)) return false
-  // A cluster of more nodes may have a member on only some of them.
+  const away = isCurrent(picture) ? (picture.quorum?.voters.filter(({ isAway }) => isAway) ?? []) : []
   const voters = picture.quorum?.voters.map(({ id }) => id) ?? nodes.map(({ id }) => id)
-  const down = nodes.filter((node) => voters.includes(node.id) && (isMemberDown(node) || isLost(node, picture)))
+  const down = nodes.filter(
+    (node) =>
+      voters.includes(node.id) &&
+      (isMemberDown(node) || isLost(node, picture) || away.some(({ id }) => id === node.id)),
+  )
   return down.length === 0 || down.length < voters.length / 2
 }
 
@@ -116,7 +134,8 @@ function memberProblems(node: WatchedNode, { place, picture }: Scene, hasMajorit
     const what = node.report!.units!.quorum.state === 'stopped' ? 'is stopped' : 'has ended'
     return [{ kind: 'quorum-down', node, text: `the quorum's member on node ${node.id} ${what}` }]
   }
-  const isAway = isCurrent(picture) && picture.quorum?.voters.some(({ id, isAway }) => id === node.id && isAway) === true
+  const isAway =
+    isCurrent(picture) && picture.quorum?.voters.some(({ id, isAway }) => id === node.id && isAway) === true
   return isAway && hasMajority ? [unwellMember(node, 'it does not answer')] : []
 }
 
@@ -126,9 +145,19 @@ function reportedProblems(node: WatchedNode, { picture, nowMs }: Scene): Problem
   if (report === undefined) {
     const serves = isCurrent(picture) && brokers.some(({ isListed, silence }) => isListed && silence === null)
     if (quietMs === undefined || !serves) return []
-    const cause = 'console.service was stopped or has exited, or a firewall blocks the port between the consoles.'
+    const cause =
+      'console.service was stopped or has exited, or a firewall blocks the port between the consoles.'
     const text = `the console on node ${id} does not answer, but its brokers serve`
-    return [{ kind: 'console-down', node, severity: 'warning', text, cause, command: 'npm run provision -- doctor' }]
+    return [
+      {
+        kind: 'console-down',
+        node,
+        severity: 'warning',
+        text,
+        cause,
+        command: 'npm run provision -- doctor',
+      },
+    ]
   }
   const restarted = Object.entries(report.units ?? {}).flatMap(([name, { restarts }]): Problem[] => {
     if (restarts === 0) return []

@@ -26,7 +26,11 @@ export class NodeReports {
   readonly #heard = new Map<number, Heard>()
   readonly #startedMs: number
 
-  constructor(context: Pick<Context, 'settings' | 'clock'>, neighbours: Neighbours, own: OwnNodeWatch | undefined) {
+  constructor(
+    context: Pick<Context, 'settings' | 'clock'>,
+    neighbours: Neighbours,
+    own: OwnNodeWatch | undefined,
+  ) {
     this.#context = context
     this.#neighbours = neighbours
     this.#own = own
@@ -47,12 +51,18 @@ export class NodeReports {
     return nodes.map((node) => {
       const expected = settings.nodes.find(({ id }) => id === node.id)
       const named = { ...node, ssh: expected?.ssh }
-      if (this.#own === undefined || expected === undefined) return { ...named, report: undefined, quietMs: undefined }
+      if (this.#own === undefined || expected === undefined)
+        return { ...named, report: undefined, quietMs: undefined }
       if (node.id === settings.self!.id) return { ...named, report: this.#own.report(), quietMs: 0 }
       const heard = this.#heard.get(node.id)
-      const quietMs = heard === undefined && this.isStarting ? undefined : clock.monotonicMs() - (heard?.atMs ?? this.#startedMs)
+      const quietMs =
+        heard === undefined && this.isStarting
+          ? undefined
+          : clock.monotonicMs() - (heard?.atMs ?? this.#startedMs)
       // A console answers a moment before its watch has started.
-      const report = answering.includes(node.id) ? (shared.get(node.id)?.value ?? { nowMs: clock.now() }) : undefined
+      const report = answering.includes(node.id)
+        ? (shared.get(node.id)?.value ?? { nowMs: clock.now() })
+        : undefined
       return { ...named, report, quietMs: report !== undefined && heard === undefined ? 0 : quietMs }
     })
   }
@@ -66,7 +76,8 @@ export class NodeReports {
       const { offsetsMs = [] } = this.#heard.get(id) ?? {}
       // Rounded, so that the finding does not change each second.
       const clockOffsetMs = Math.round(Math.max(...offsetsMs) / 100) * 100
-      if (offsetsMs.length === CLOCK_SAMPLES) clocks.set(`node ${id}`, { clockOffsetMs, clockErrorMs: CLOCK_ERROR_MS })
+      if (offsetsMs.length === CLOCK_SAMPLES)
+        clocks.set(`node ${id}`, { clockOffsetMs, clockErrorMs: CLOCK_ERROR_MS })
     }
     return clocks
   }

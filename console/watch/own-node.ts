@@ -59,7 +59,8 @@ export class OwnNodeWatch {
   }
 
   report(): NodeReport {
-    const uncleanAgoMs = this.#uncleanMs === undefined ? undefined : this.#clock.monotonicMs() - this.#uncleanMs
+    const uncleanAgoMs =
+      this.#uncleanMs === undefined ? undefined : this.#clock.monotonicMs() - this.#uncleanMs
     return { ...this.#known, nowMs: this.#clock.now(), uncleanAgoMs }
   }
 
@@ -79,7 +80,12 @@ export class OwnNodeWatch {
 
   async lookAtBrokers(): Promise<void> {
     const answers = await Promise.all(
-      this.#self.brokerMetricsUrls.map((url) => this.#sources.brokerMetrics(url).then((text) => [{ url, text }], () => [])),
+      this.#self.brokerMetricsUrls.map((url) =>
+        this.#sources.brokerMetrics(url).then(
+          (text) => [{ url, text }],
+          () => [],
+        ),
+      ),
     )
     const texts = answers.flat().map(({ text }) => text)
     for (const { url, text } of answers.flat()) this.#countUnclean(url, text)
@@ -110,24 +116,38 @@ export class OwnNodeWatch {
   #certificatesIn(text: string): CertificateDate[] {
     const on = `on node ${this.#self.id}`
     const dateIn = (seconds: number): number => this.#clock.now() + seconds * 1_000
-    const ofQuorum = samplesOf(text, 'kafka_metadata_quorum_certificate_left_seconds').map(({ label, value }) =>
-      label === 'trusted'
-        ? { name: `the certificate of the cluster's authority ${on}`, expiresMs: dateIn(value), isAuthority: true, command: 'npm run provision -- rotate-certs --new-ca' }
-        : { name: `the broker's certificate ${on}`, expiresMs: dateIn(value), command: 'npm run provision -- rotate-certs' },
+    const ofQuorum = samplesOf(text, 'kafka_metadata_quorum_certificate_left_seconds').map(
+      ({ label, value }) =>
+        label === 'trusted'
+          ? {
+              name: `the certificate of the cluster's authority ${on}`,
+              expiresMs: dateIn(value),
+              isAuthority: true,
+              command: 'npm run provision -- rotate-certs --new-ca',
+            }
+          : {
+              name: `the broker's certificate ${on}`,
+              expiresMs: dateIn(value),
+              command: 'npm run provision -- rotate-certs',
+            },
     )
-    const ofListeners = samplesOf(text, 'kafka_network_certificate_expiry_seconds').map(({ label, value }) => ({
-      name: `a certificate of listener ${label} ${on}`,
-      expiresMs: dateIn(value),
-      command: 'to see its file, and what renews it: npm run provision -- doctor',
-    }))
+    const ofListeners = samplesOf(text, 'kafka_network_certificate_expiry_seconds').map(
+      ({ label, value }) => ({
+        name: `a certificate of listener ${label} ${on}`,
+        expiresMs: dateIn(value),
+        command: 'to see its file, and what renews it: npm run provision -- doctor',
+      }),
+    )
     // Most listeners show the broker's own certificate.
-    const isOther = (one: CertificateDate): boolean => ofQuorum.every(({ expiresMs }) => Math.abs(expiresMs - one.expiresMs) > 60_000)
+    const isOther = (one: CertificateDate): boolean =>
+      ofQuorum.every(({ expiresMs }) => Math.abs(expiresMs - one.expiresMs) > 60_000)
     return [...ofQuorum, ...ofListeners.filter(isOther)]
   }
 
   /** A timer that was stopped makes no backups either. Then the machine's uptime says how long they have been due. */
   #backupOf(metrics: string | undefined, timer: Properties | undefined): BackupAge | undefined {
-    const newestMs = (samplesOf(metrics ?? '', 'brokerkit_backup_newest_timestamp_seconds')[0]?.value ?? NaN) * 1_000
+    const newestMs =
+      (samplesOf(metrics ?? '', 'brokerkit_backup_newest_timestamp_seconds')[0]?.value ?? NaN) * 1_000
     if (Number.isNaN(newestMs)) return undefined
     const isActive = timer?.get('ActiveState') === 'active'
     const sinceMs = isActive ? Number(timer.get('ActiveEnterTimestampMonotonic') ?? 0) / 1_000 : 0

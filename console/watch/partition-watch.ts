@@ -12,7 +12,12 @@ const UNCLEAN_MS = 10 * 60_000
 const CATCH_UP_MS = 5 * 60_000
 /** The picture may show only this much later that a node had lost its leaderships while it was away. */
 const SETTLE_MS = 10_000
-const UNCLEAN = { kind: 'unclean-election', severity: 'critical', cause: 'unclean.leader.election.enable, or kafka-leader-election, let a replica become leader that was not in sync.' } as const
+const UNCLEAN = {
+  kind: 'unclean-election',
+  severity: 'critical',
+  cause:
+    'unclean.leader.election.enable, or kafka-leader-election, let a replica become leader that was not in sync.',
+} as const
 
 interface Election {
   readonly topic: string
@@ -38,14 +43,18 @@ export class PartitionWatch {
   problems(scene: Scene, atMs: number): Problem[] {
     const { picture, nodes } = scene
     const ids = nodes.map(({ id }) => id)
-    const serving = nodes.flatMap(({ brokers }) => brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])))
+    const serving = nodes.flatMap(({ brokers }) =>
+      brokers.flatMap(({ id, isListed }) => (isListed ? [id] : [])),
+    )
     for (const { id, brokers } of nodes)
       if (isCurrent(picture) && brokers.some(({ isListed }) => !isListed)) this.#awayMs.set(id, atMs)
     if (picture.topics !== this.#topics || serving.join() !== this.#brokers) {
       this.#compare(picture.topics, ids, atMs)
       const odd = oddPartitions(picture.topics, ids)
       this.#standing = replicaProblems(odd, { nodes: ids, brokers: new Set(serving) })
-      const behind = new Set(odd.flatMap(({ replicas, inSync }) => replicas.filter((id) => !inSync.includes(id))))
+      const behind = new Set(
+        odd.flatMap(({ replicas, inSync }) => replicas.filter((id) => !inSync.includes(id))),
+      )
       this.#behind = [...behind].map((id) => nodeOfBroker(id, ids))
       this.#topics = picture.topics
       this.#brokers = serving.join()
@@ -72,7 +81,8 @@ export class PartitionWatch {
         // A lower epoch belongs to a new topic of the same name.
         if (before === undefined || now.leader === null || now.leaderEpoch < before.leaderEpoch) continue
         // While a partition has a leader, a replica can catch up and be elected between two pictures.
-        if (before.leader === null && !mayLead.includes(now.leader)) unclean.push({ topic: name, index, leader: now.leader })
+        if (before.leader === null && !mayLead.includes(now.leader))
+          unclean.push({ topic: name, index, leader: now.leader })
         if (isUnplanned(before, now)) this.#countLoss(nodeOfBroker(before.leader!, nodes), atMs)
       }
     }
@@ -94,7 +104,13 @@ export class PartitionWatch {
         this.#lost.delete(id)
         return []
       }
-      return [{ kind: 'leaders-changed', node, text: `node ${id} has lost the leadership of ${counted(lost.count, 'partition')}` }]
+      return [
+        {
+          kind: 'leaders-changed',
+          node,
+          text: `node ${id} has lost the leadership of ${counted(lost.count, 'partition')}`,
+        },
+      ]
     })
   }
 
@@ -104,32 +120,46 @@ export class PartitionWatch {
       return [{ ...UNCLEAN, ...listed(this.#unclean.elections, what, ({ leader }) => `broker ${leader}`) }]
     }
     const node = nodes.find(({ report }) => (report?.uncleanAgoMs ?? Infinity) < UNCLEAN_MS)
-    return node === undefined ? [] : [{ ...UNCLEAN, text: `the controller on node ${node.id} has elected leaders that were not in sync` }]
+    return node === undefined
+      ? []
+      : [{ ...UNCLEAN, text: `the controller on node ${node.id} has elected leaders that were not in sync` }]
   }
 
   #whileCatchingUp(problem: Problem, { nodes }: Scene, atMs: number): Problem {
     if (problem.kind !== 'partitions-under-replicated') return problem
     const behind = nodes.filter(({ id }) => this.#behind.includes(id))
     const areBack = behind.every(({ id, brokers, report }) => {
-      const backMs = Math.min(atMs - (this.#awayMs.get(id) ?? -Infinity), report?.brokers?.uptimeMs ?? Infinity)
+      const backMs = Math.min(
+        atMs - (this.#awayMs.get(id) ?? -Infinity),
+        report?.brokers?.uptimeMs ?? Infinity,
+      )
       return brokers.every(({ isListed }) => isListed) && backMs < CATCH_UP_MS
     })
     if (behind.length === 0 || !areBack) return problem
-    return { ...problem, severity: 'notice', cause: `the replicas on ${namesOf(behind)} are catching up after a restart.` }
+    return {
+      ...problem,
+      severity: 'notice',
+      cause: `the replicas on ${namesOf(behind)} are catching up after a restart.`,
+    }
   }
 }
 
 /** A move of replicas, and the return to the preferred leader, are planned. */
 function isUnplanned(before: PartitionPicture, { leader, replicas, move }: PartitionPicture): boolean {
-  if (before.leader === null || before.leader === leader || before.move !== null || move !== null) return false
+  if (before.leader === null || before.leader === leader || before.move !== null || move !== null)
+    return false
   return leader !== replicas[0] && replicas.includes(before.leader)
 }
 
 /** Leaves out the partitions that are plainly well, which most are. A replica that is still being copied is not behind. */
-function oddPartitions(topics: ReadonlyMap<string, TopicPicture>, nodes: readonly number[]): PartitionFacts[] {
+function oddPartitions(
+  topics: ReadonlyMap<string, TopicPicture>,
+  nodes: readonly number[],
+): PartitionFacts[] {
   const odd: PartitionFacts[] = []
   const isTwice = (id: number, _index: number, all: readonly number[]): boolean =>
-    !nodes.includes(id) && all.some((other) => other !== id && nodeOfBroker(other, nodes) === nodeOfBroker(id, nodes))
+    !nodes.includes(id) &&
+    all.some((other) => other !== id && nodeOfBroker(other, nodes) === nodeOfBroker(id, nodes))
   for (const { name, partitions, minInsyncReplicas } of topics.values()) {
     for (const [index, { leader, replicas, inSync, move }] of partitions.entries()) {
       if (leader !== null && inSync.length === replicas.length && !replicas.some(isTwice)) continue
@@ -137,7 +167,10 @@ function oddPartitions(topics: ReadonlyMap<string, TopicPicture>, nodes: readonl
         topic: name,
         index,
         hasLeader: leader !== null,
-        replicas: move === null ? replicas : replicas.filter((id) => inSync.includes(id) || !move.adding.includes(id)),
+        replicas:
+          move === null
+            ? replicas
+            : replicas.filter((id) => inSync.includes(id) || !move.adding.includes(id)),
         inSync,
         minInsync: minInsyncReplicas ?? 1,
         isMoving: move !== null,

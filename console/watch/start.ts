@@ -49,7 +49,13 @@ export function startWatch(
   function diagnose(): void {
     if (stopping.signal.aborted) return
     const [nowMs, atMs] = [clock.now(), clock.monotonicMs()]
-    scene = { place, picture: picture.current, nodes: reports.nodesOf(picture.current), self: settings.self?.id, nowMs }
+    scene = {
+      place,
+      picture: picture.current,
+      nodes: reports.nodesOf(picture.current),
+      self: settings.self?.id,
+      nowMs,
+    }
     const problems = [
       ...clusterProblems(scene),
       ...partitions.problems(scene, atMs),
@@ -57,7 +63,10 @@ export function startWatch(
       ...groups.problems(scene.picture),
       ...clockProblems(reports.clocks()),
       ...scene.nodes.flatMap((node) => {
-        const certificate = { name: `the certificate of broker ${node.id}`, expiresMs: certificates.get(node.id) ?? Infinity }
+        const certificate = {
+          name: `the certificate of broker ${node.id}`,
+          expiresMs: certificates.get(node.id) ?? Infinity,
+        }
         return certificateProblems(node, certificate, nowMs)
       }),
     ]
@@ -91,7 +100,9 @@ export function startWatch(
 
   let certificatesEveryMs = TICK_MS
   async function lookAtCertificates(tls: NonNullable<typeof kafka.tls>): Promise<void> {
-    const nodes = picture.current.nodes.filter(({ address, brokers }) => address !== '' && (brokers[0]?.port ?? 0) > 0)
+    const nodes = picture.current.nodes.filter(
+      ({ address, brokers }) => address !== '' && (brokers[0]?.port ?? 0) > 0,
+    )
     if (nodes.length > 0) certificatesEveryMs = CERTIFICATES_EVERY_MS
     for (const { id, address, brokers } of nodes) {
       if (stopping.signal.aborted) return
@@ -104,10 +115,22 @@ export function startWatch(
   const unitsEveryMs = (): number => (clock.monotonicMs() < hurriesUntilMs ? TICK_MS / 2 : UNITS_EVERY_MS)
   const looks =
     own === undefined
-      ? tls === undefined ? [] : [looking('the certificates', () => certificatesEveryMs, () => lookAtCertificates(tls))]
+      ? tls === undefined
+        ? []
+        : [
+            looking(
+              'the certificates',
+              () => certificatesEveryMs,
+              () => lookAtCertificates(tls),
+            ),
+          ]
       : [
           looking('the state of the services', unitsEveryMs, () => own.lookAtUnits()),
-          looking("the brokers' metrics", () => BROKERS_EVERY_MS, () => own.lookAtBrokers()),
+          looking(
+            "the brokers' metrics",
+            () => BROKERS_EVERY_MS,
+            () => own.lookAtBrokers(),
+          ),
         ]
 
   /** A fault in a check must not end the console, or hold up the picture. */
@@ -156,6 +179,8 @@ function placeOf({ settings: { place, nodes, stateFolder }, kafka }: Context): P
 
 /** What the picture shows of this node's services, to notice a change. */
 function signsOf({ nodes, quorum }: Picture, self: number | undefined): string {
-  const brokers = nodes.find(({ id }) => id === self)?.brokers.map(({ isListed, silence }) => isListed && silence === null)
+  const brokers = nodes
+    .find(({ id }) => id === self)
+    ?.brokers.map(({ isListed, silence }) => isListed && silence === null)
   return JSON.stringify([brokers, quorum?.voters.find(({ id }) => id === self)?.isAway])
 }

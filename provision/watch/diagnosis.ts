@@ -15,6 +15,7 @@ import { fileProblems } from './file-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import { clockProblems } from '../../diagnosis/clock-problems.ts'
+import { consoleProblems } from '../../diagnosis/console-problems.ts'
 import { controllerProblems } from '../../diagnosis/quorum-problems.ts'
 import { keyProblems } from './key-problems.ts'
 import type { Problem, ProblemKind } from '../../diagnosis/known-problems.ts'
@@ -70,6 +71,11 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...quorumPortProblems(facts),
     ...quorumProblems(facts),
     ...brokerProblems(facts),
+    ...consoleProblems(
+      facts.nodes.flatMap((node) =>
+        node.host?.console === undefined ? [] : [{ ...node.host.console, node }],
+      ),
+    ),
     ...accessProblems(facts),
     ...unfinishedAuthority(facts),
     ...unfinishedRun(facts),

@@ -22,8 +22,9 @@ export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
     ...(usable?.flatMap((disk) => oneOfSeveral(node, facts, disk)) ?? logDiskProblems(node, facts)),
     ...(usedPercent(quorum) === usedPercent(logs)
       ? []
-      : usedProblems(node, `the quorum disk on node ${node.id}`, usedPercent(quorum)).map((problem): Problem =>
-          usedPercent(quorum) >= NEARLY_FULL_PERCENT ? { ...problem, severity: 'critical' } : problem,
+      : usedProblems(node, `the quorum disk on node ${node.id}`, usedPercent(quorum)).map(
+          (problem): Problem =>
+            usedPercent(quorum) >= NEARLY_FULL_PERCENT ? { ...problem, severity: 'critical' } : problem,
         )),
   ]
 }
@@ -42,7 +43,12 @@ function oneOfSeveral(node: SeenNode, facts: ClusterFacts, disk: DiskFacts): Pro
 
 /** `folder` names the disk if the node has several. */
 function logDiskProblems(node: SeenNode, facts: ClusterFacts, folder?: string): Problem[] {
-  const { vitals: { logs }, reserveBytes, logBytes, forecast } = node.host
+  const {
+    vitals: { logs },
+    reserveBytes,
+    logBytes,
+    forecast,
+  } = node.host
   const brokers = brokersOn(node, facts)
   const isShort =
     (folder === undefined || logs.freeBytes < reserveBytes * LEAD_ABOVE) &&
@@ -53,7 +59,9 @@ function logDiskProblems(node: SeenNode, facts: ClusterFacts, folder?: string): 
   const text = `${inodes} % of the inodes of ${logDiskName(node, folder)} are used`
   return [
     ...spaceProblems(node, disk, { kind: 'hosts', nodes: facts.nodes }).map((problem) =>
-      ['disk-fills', 'disk-nearly-full'].includes(problem.kind) ? { ...problem, ...rebalancing(node, facts) } : problem,
+      ['disk-fills', 'disk-nearly-full'].includes(problem.kind)
+        ? { ...problem, ...rebalancing(node, facts) }
+        : problem,
     ),
     ...(inodes >= INODES_PERCENT ? [{ kind: 'inodes-nearly-used', node, text } as const] : []),
   ]

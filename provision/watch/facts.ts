@@ -3,6 +3,7 @@
  * them is a pure function.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import type { ConsoleFacts } from '../../diagnosis/console-problems.ts'
 import { newest, type AppliedRecord, type AppliedRun } from '../applied/record.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { FoundBackups } from '../commands/backups.ts'
@@ -96,6 +97,8 @@ export interface HostFacts {
   readonly backups?: FoundBackups & { readonly service: UnitState }
   /** By their names. */
   readonly timers?: Readonly<Record<string, UnitState>>
+  /** Undefined if the host has no console. */
+  readonly console?: ConsoleFacts | undefined
   /** The versions of the master keys. Undefined if they are not known. */
   readonly keyFiles?: KeyFiles | undefined
   /** Why the encrypted data volume is not open. Undefined if it is open, or not encrypted. */

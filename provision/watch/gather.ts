@@ -6,6 +6,7 @@ import { loadConfig, TopicConfig, type Config } from '../../broker/config/config
 import { parseProperties } from '../../common/properties/properties-file.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { reserveBytes as reserveOf } from '../../broker/storage/directories/disk-reserve.ts'
+import { HEALTH_FILE, parseHealth, type ConsoleFacts } from '../../diagnosis/console-problems.ts'
 import { recordsOn } from '../applied/record.ts'
 import { viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
 import { keyFilesOn } from '../cluster/topic-keys.ts'
@@ -30,6 +31,8 @@ import {
   CLIENT_CERTIFICATE_FILES,
   CONFIG_FOLDER,
   CONFIG_FILES,
+  CONSOLE_STATE_FOLDER,
+  CONSOLE_UNIT,
   BROKER_UNIT,
   HOME,
   LOG_FOLDER,
@@ -150,6 +153,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
   const { host } = node
   const records = recordsOn([node]).catch(() => [])
   const keyFiles = keyFilesOn(node).catch(() => undefined)
+  const console = lookAtConsole(node).catch(() => undefined)
   const [units, certificates, vitals, clock, loss, meta, file, use, security, upkeep, ...lastWords] =
     await Promise.all([
       unitStates(node),
@@ -180,6 +184,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     clock,
     memberLoss: loss,
     keyFiles: await keyFiles,
+    console: await console,
     record: (await records)[0],
     logCluster: /^cluster\.id=(\S+)/m.exec(meta.stdout)?.[1],
     use,
@@ -195,6 +200,16 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
       return { use, path, expiresMs: validToDate.getTime(), isAuthority, fingerprint }
     }),
   }
+}
+
+async function lookAtConsole(node: Node): Promise<ConsoleFacts | undefined> {
+  const [state, health] = await Promise.all([
+    unitState(node, CONSOLE_UNIT),
+    node.host.attempt(readText(`${CONSOLE_STATE_FOLDER}/${HEALTH_FILE}`)),
+  ])
+  if (state.isAbsent === true) return undefined
+  const ended = ['', 'success'].includes(state.result) ? 'is stopped' : `has ended (${state.result})`
+  return { down: isRunning(state) ? undefined : ended, health: parseHealth(health.stdout) }
 }
 
 async function alteredFiles({ host }: Node, release: string | undefined): Promise<readonly string[]> {

@@ -2,7 +2,12 @@
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
-import { countsOf, replicaProblems, type PartitionCounts, type PartitionFacts } from '../../diagnosis/partition-problems.ts'
+import {
+  countsOf,
+  replicaProblems,
+  type PartitionCounts,
+  type PartitionFacts,
+} from '../../diagnosis/partition-problems.ts'
 import { minInsync } from '../cluster/disruption.ts'
 import type { ClusterFacts } from './facts.ts'
 
@@ -13,7 +18,10 @@ type Counted = Pick<MetadataImage, 'topics' | 'brokerConfigs'>
 type Facts = Pick<ClusterFacts, 'nodes' | 'minInsyncReplicas'>
 
 export function countPartitions(image: Counted | undefined, facts: Facts): PartitionCounts {
-  return countsOf(image === undefined ? [] : partitionsOf(image, facts), facts.nodes.map(({ id }) => id))
+  return countsOf(
+    image === undefined ? [] : partitionsOf(image, facts),
+    facts.nodes.map(({ id }) => id),
+  )
 }
 
 export function partitionProblems(image: Counted & Pick<MetadataImage, 'brokers'>, facts: Facts): Problem[] {

@@ -2,7 +2,12 @@
  * Finds problems of the quorum: its metadata, its majority, and each member. A member with unusable data gets it again from the
  * others, as long as these are a majority. Without a majority, the metadata is rebuilt from the brokers' logs.
  */
-import { alarmProblems, quotaProblems, unwellMember, WITHOUT_MAJORITY } from '../../diagnosis/quorum-problems.ts'
+import {
+  alarmProblems,
+  quotaProblems,
+  unwellMember,
+  WITHOUT_MAJORITY,
+} from '../../diagnosis/quorum-problems.ts'
 import { quorumAlarm, type MemberView } from '../cluster/cluster-view.ts'
 import { QUORUM_UNIT } from '../commands/host-layout.ts'
 import type { ClusterFacts, NodeFacts, SeenNode } from './facts.ts'
@@ -33,7 +38,9 @@ export function quorumProblems(facts: ClusterFacts): Problem[] {
     ...alarmProblems(alarm, differingNode(view.members)),
     ...view.members.flatMap((member) => {
       const node = nodes.find(({ id }) => id === member.node)
-      return node === undefined ? [] : [...memberProblem(node, member, state), ...quotaProblems(node, member.status)]
+      return node === undefined
+        ? []
+        : [...memberProblem(node, member, state), ...quotaProblems(node, member.status)]
     }),
     ...(versions.size > 1
       ? [

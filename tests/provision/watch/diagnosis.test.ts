@@ -1,5 +1,6 @@
 import { decodeBroker, encodeBroker, encodeConfigs, encodeTopic } from '../../../broker/metadata/keys.ts'
 import type { ClusterFacts, HostFacts, SecurityFacts } from '../../../provision/watch/facts.ts'
+import type { ConsoleHealth } from '../../../diagnosis/console-problems.ts'
 import { isHealthy, type Finding } from '../../../diagnosis/finding.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
 import { PROBLEM_KINDS, type ProblemKind } from '../../../diagnosis/known-problems.ts'
@@ -113,6 +114,16 @@ function unreachedAt(address: string, here: 'refused' | 'unknown name'): Cluster
   }
 }
 
+/** Returns a cluster in which the console of node 2 says this, and that of node 3 is down. */
+function consoles(health: ConsoleHealth): ClusterFacts {
+  const all = [
+    { down: undefined, health: undefined },
+    { down: undefined, health },
+    { down: 'is stopped', health },
+  ]
+  return facts(undefined, { nodes: all.map((console, index) => node(index + 1, host({ console }))) })
+}
+
 const PROPERTIES = '/home/kafka/kafka/config/server.properties'
 const UNREADABLE = { access: { unreadable: [PROPERTIES], readOnly: [] } }
 const NO_BACKUP = { newestMs: undefined, isWritable: false, lastLine: 'EACCES', service: unit() }
@@ -157,6 +168,31 @@ test('a healthy cluster has no findings', () => {
 })
 
 const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[] = [
+  [
+    'console-down',
+    facts(host({ console: { down: 'is stopped', health: undefined } })),
+    { node: 2, severity: 'notice', problem: 'the console on node 2 is stopped' },
+  ],
+  [
+    'console-cut-off',
+    consoles({ silentNodes: [1, 3], channels: [] }),
+    { node: 2, severity: 'notice', problem: 'the console on node 2 gets no answer from node 1' },
+  ],
+  [
+    'channel-broken',
+    consoles({
+      silentNodes: [],
+      channels: [
+        { name: 'ops', error: 'HTTP 500' },
+        { name: 'night', error: null },
+      ],
+    }),
+    {
+      node: 2,
+      severity: 'notice',
+      problem: 'the console on node 2 cannot send to the channel ops: HTTP 500',
+    },
+  ],
   [
     'host-unreachable',
     facts('unreachable', withoutNode2),
@@ -733,7 +769,16 @@ test.each(cases)('%s is found, with its cause and remedy (%#)', (kind, found, ex
 })
 
 test('every kind of problem and every log pattern has a case', () => {
-  expect(new Set(cases.map(([kind]) => kind))).toEqual(new Set(PROBLEM_KINDS))
+  // tests/console/watch/ has the cases of the kinds that only the console reports.
+  const ofConsole = [
+    'no-broker-answers',
+    'node-gone',
+    'broker-silent',
+    'leaders-changed',
+    'group-still',
+    'group-late',
+  ]
+  expect(new Set([...cases.map(([kind]) => kind), ...ofConsole])).toEqual(new Set(PROBLEM_KINDS))
   const lines = cases.flatMap(([, { nodes }]) => nodes.flatMap((node) => node.host?.lastWords ?? []))
   for (const { pattern } of LOG_PATTERNS) expect(lines.some(({ text }) => pattern.test(text))).toBe(true)
 })
