@@ -46,6 +46,7 @@ const NO_WATCH: Watch = {
       command: 'npm run provision -- doctor',
     },
   ],
+  canSee: () => false,
   subscribe: () => () => {},
   stop: async () => {},
 }

@@ -44,7 +44,10 @@ export interface Neighbours extends Part {
 }
 
 /** watch/: `startWatch(context, picture, neighbours)`. The findings of `diagnosis/`, the most severe first. */
-export interface Watch extends Part, Changing<readonly Finding[]> {}
+export interface Watch extends Part, Changing<readonly Finding[]> {
+  /** False while the facts behind such a finding are missing, so that its absence says nothing. */
+  canSee?(finding: Finding): boolean
+}
 
 /**
  * A part with calls for the page: `startViews(context, picture, watch)`, `startMessages(context)`, `startChanges(context, picture)`,

@@ -1,0 +1,44 @@
+/** The console as a process. No broker runs. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+
+import { getSession } from '../../console/api/session.ts'
+import { ADDRESS_FILE } from '../../console/settings.ts'
+import { consoleProcess } from '../support/console-process.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+
+const newPath = tempFolder()
+
+test('it serves without a broker, says where, logs JSON, and ends with 0 at SIGTERM', async () => {
+  const folder = newPath('console')
+  mkdirSync(folder)
+  const kafka = { 'bootstrap.servers': `127.0.0.1:${await freePorts(1)}` }
+  const file = path.join(folder, 'console.json')
+  writeFileSync(file, JSON.stringify({ name: 'shop', kafka, stateFolder: 'state', web: { port: 0 } }))
+  const { child, client } = consoleProcess(['--settings', file])
+  const addressFile = path.join(folder, 'state', ADDRESS_FILE)
+  try {
+    const web = await client()
+    expect(JSON.parse(readFileSync(addressFile, 'utf8'))).toEqual({ url: web.url, pid: child.pid })
+    expect(await web.call(getSession, {})).toMatchObject({ cluster: 'shop', visitor: null })
+  } finally {
+    child.kill('SIGTERM')
+  }
+  const { exitCode, stdout } = await child
+  expect([exitCode, existsSync(addressFile)]).toEqual([0, false])
+  const lines = stdout.split('\n').map((line) => JSON.parse(line) as { level: string; msg: string })
+  expect(lines.filter(({ level }) => level === 'error')).toEqual([])
+  expect(lines.at(-1)!.msg).toBe('console stopped')
+})
+
+test.each([
+  [['--help'], 0, 'KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS'],
+  [['--prot', '1'], 2, "Unknown option '--prot'"],
+  [['--settings', 'a.json', '--port', '1'], 2, 'Leave out --port'],
+  [['--bootstrap-server', '127.0.0.1', '--port', '0'], 1, 'The console cannot start.'],
+])('%j ends with %i and no stack', async (args, code, text) => {
+  const { exitCode, stdout, stderr } = await consoleProcess(args).child
+  expect([exitCode, stdout + stderr]).toEqual([code, expect.stringContaining(text)])
+  expect(stderr).not.toMatch(/^\s+at /m)
+})

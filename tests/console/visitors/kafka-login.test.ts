@@ -1,0 +1,239 @@
+/** On a secure cluster, a visitor is a Kafka user, and sees and does only what that user may. */
+import { createAcls, deleteAcls, filterOf } from '../../../client/admin/acls.ts'
+import { alterGroupOffsets } from '../../../client/admin/groups.ts'
+import { createTopics } from '../../../client/admin/topic-changes.ts'
+import { alterPasswords, salted } from '../../../client/admin/users.ts'
+import { Cluster } from '../../../client/cluster.ts'
+import { allChecked } from '../../../client/errors.ts'
+import { aborted } from '../../../common/runtime/aborted.ts'
+import { systemClock } from '../../../common/runtime/clock.ts'
+import { call, type NoInput, stream } from '../../../console/api/call.ts'
+import { getSession, listAudit, logIn } from '../../../console/api/session.ts'
+import { fields, handler, type Sight } from '../../../console/http/handler.ts'
+import { InProcessCluster } from '../../support/in-process-cluster.ts'
+import { ADMIN, saslSettings } from '../../support/logins.ts'
+import { acl } from '../../support/security-tree.ts'
+import { tempFolder } from '../../support/temp-folder.ts'
+import {
+  type ConsoleClient,
+  startTestConsole,
+  type TestConsole,
+  type TestConsoleOptions,
+} from '../../support/test-console.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+
+const PASSWORD = 'a "b" \\n ${env:HOME}; ü\n'
+const [TOPICS, GROUPS] = [
+  ['orders', 'salaries', 'orders-new'],
+  ['billing', 'payroll'],
+]
+
+const look = call<NoInput, { isWhole: boolean; cluster: boolean; sees: string[] }>('test.look', 'view')
+const properties = call<NoInput, Record<string, string>>('test.properties', 'messages')
+const create = call<{ name: string }, null>('test.create', 'topics')
+const ticks = stream<NoInput, number>('test.ticks', 'view')
+const sights = new Set<Sight>()
+const handlers = [
+  handler(look, fields(), async (_, visit) => {
+    const sight = await visit.sight()
+    sights.add(sight)
+    const sees = [...TOPICS.filter((name) => sight.topic(name)), ...GROUPS.filter((id) => sight.group(id))]
+    return { isWhole: sight.isWhole, cluster: sight.cluster, sees }
+  }),
+  handler(properties, fields(), (_, visit) => ({ ...visit.clientProperties() })),
+  handler(create, fields({ name: { type: 'string' } }), async ({ name }, visit) => {
+    allChecked(await createTopics(visit.cluster(), [{ name }]))
+    return null
+  }),
+  handler(ticks, fields(), async function* (_, visit) {
+    yield 1
+    await aborted(visit.signal)
+  }),
+]
+
+const brokers = new InProcessCluster(tempFolder()('brokers'), {
+  ...saslSettings(),
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'offsets.topic.num.partitions': '1',
+  'offsets.topic.replication.factor': '1',
+  'connection.failed.authentication.delay.ms': '0',
+})
+let skippedMs = 0
+/** Its timers run a hundred times as fast if they are those of the sessions' review. */
+const clock = {
+  ...systemClock,
+  monotonicMs: () => performance.now() + skippedMs,
+  after: (ms: number, action: () => void) => systemClock.after(ms === 5000 ? 50 : ms, action),
+}
+let admin: Cluster
+let web: TestConsole
+
+async function start(settings: TestConsoleOptions['settings'] = {}): Promise<TestConsole> {
+  const more = () => ({ handlers, stop: async () => {} })
+  const started = await startTestConsole({
+    bootstrap: brokers.address(1),
+    secure: ADMIN,
+    clock,
+    more,
+    settings,
+  })
+  await waitUntil(() => started.running.picture.current.groups.size === 2, 'the picture has the groups')
+  return started
+}
+
+async function addUser(
+  name: string,
+  rights: readonly string[],
+  mechanism: 'SCRAM-SHA-256' | 'SCRAM-SHA-512' = 'SCRAM-SHA-512',
+) {
+  await alterPasswords(admin, name, [{ set: await salted(mechanism, PASSWORD) }])
+  await createAcls(
+    admin,
+    rights.map((right) => acl(`allow ${name} ${right}`)),
+  )
+}
+
+async function visitorNamed(name: string, of = web): Promise<ConsoleClient> {
+  const visitor = of.visitor()
+  await visitor.logIn(name, PASSWORD)
+  return visitor
+}
+
+beforeAll(async () => {
+  await brokers.start(1)
+  admin = new Cluster({ bootstrap: brokers.address(1), login: ADMIN })
+  allChecked(await createTopics(admin, [{ name: 'orders' }, { name: 'salaries' }]))
+  for (const id of GROUPS)
+    allChecked(await alterGroupOffsets(admin, id, [{ topic: 'orders', partition: 0, offset: 0 }]))
+  await addUser('ann', ['all Topic:orders*', 'read Group:billing'])
+  await addUser('ops', ['describe Cluster:kafka-cluster', 'describe Group:payroll'], 'SCRAM-SHA-256')
+  await addUser('boss', ['all Cluster:kafka-cluster', 'describe Topic:*', 'describe Group:*'])
+  web = await start({
+    kafka: {
+      'config.providers': 'env',
+      'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+      'ssl.keystore.location': 'watcher.pem',
+      'ssl.key.password': 'of the watcher',
+    },
+  })
+})
+afterAll(async () => {
+  admin.close()
+  await web.stop()
+  await brokers.stop()
+})
+
+test.each([
+  ['ann', { isWhole: false, cluster: false, sees: ['orders', 'billing'] }],
+  ['ops', { isWhole: false, cluster: true, sees: ['payroll'] }],
+  ['boss', { isWhole: true, cluster: true, sees: ['orders', 'salaries', 'billing', 'payroll'] }],
+])('%s sees what the ACLs let that user describe', async (name, sight) => {
+  const visitor = await visitorNamed(name)
+  expect(await visitor.call(look, {})).toEqual(sight)
+  expect((await visitor.fetch('metrics')).ok).toBe(sight.isWhole)
+})
+
+test('a wrong password and an unknown user get the same answer', async () => {
+  for (const user of ['ann', 'nobody'])
+    await expect(web.visitor().logIn(user, 'wrong')).rejects.toThrow(/^The user or the password is wrong/)
+})
+
+test("a visitor's client has nothing of the watcher's login, and the cookie has no password", async () => {
+  const ann = await visitorNamed('ann')
+  expect(await ann.call(properties, {})).toEqual({
+    'bootstrap.servers': brokers.address(1),
+    'security.protocol': 'SASL_PLAINTEXT',
+    'sasl.mechanism': 'SCRAM-SHA-512',
+    'sasl.jaas.config': expect.stringContaining('username="ann"'),
+  })
+  const ticket = Buffer.from(ann.headers['cookie']!.split(/[=.]/)[1]!, 'base64url').toString()
+  expect(Object.keys(JSON.parse(ticket) as object)).toEqual(['id', 'who', 'by', 'untilMs', 'changesUntilMs'])
+})
+
+test('Kafka decides a change, and a new topic is in sight at once', async () => {
+  const ann = await visitorNamed('ann')
+  await ann.allowChanges()
+  await expect(ann.call(create, { name: 'other' })).rejects.toMatchObject({ code: 'forbidden' })
+  await ann.call(create, { name: 'orders-new' })
+  await web.running.picture.refresh()
+  expect((await ann.call(look, {})).sees).toContain('orders-new')
+})
+
+test('without accounts, silences and the audit log need Alter on the cluster', async () => {
+  const [ops, boss] = [await visitorNamed('ops'), await visitorNamed('boss')]
+  expect((await ops.call(getSession, {})).rights).not.toContain('alerts')
+  await expect(ops.call(listAudit, {})).rejects.toThrow('Alter on the cluster')
+  expect((await boss.call(listAudit, {}))[0]).toMatchObject({ who: 'ops', outcome: 'refused' })
+})
+
+test('the sight is one object until a right is removed', async () => {
+  await addUser('temp', ['describe Topic:salaries'])
+  const temp = await visitorNamed('temp')
+  sights.clear()
+  for (const ms of [0, 30_000]) {
+    skippedMs += ms
+    expect((await temp.call(look, {})).sees).toEqual(['salaries'])
+  }
+  expect(sights.size).toBe(1)
+  await deleteAcls(admin, [filterOf({ principal: 'User:temp' })])
+  skippedMs += 30_000
+  expect((await temp.call(look, {})).sees).toEqual([])
+})
+
+test('a removed user loses the session, even with nothing but a stream open', async () => {
+  await addUser('leaver', [])
+  const leaver = await visitorNamed('leaver')
+  const items = leaver.stream(ticks, {})
+  await items.next()
+  await alterPasswords(admin, 'leaver', [{ remove: 'SCRAM-SHA-512' }])
+  skippedMs += 10_000
+  await expect(items.next()).rejects.toMatchObject({ code: 'login' })
+  await expect(leaver.call(look, {})).rejects.toMatchObject({ code: 'login' })
+})
+
+test('with accounts, only they get in, with their roles; a link sees all, and needs a Kafka user for more', async () => {
+  const own = await start({ web: { accounts: [{ name: 'boss', role: 'viewer' }] } })
+  try {
+    await expect(visitorNamed('ann', own)).rejects.toMatchObject({ code: 'login' })
+    const boss = await visitorNamed('boss', own)
+    expect((await boss.call(getSession, {})).rights).toEqual(['view'])
+
+    expect(await own.call(logIn, { link: own.token('link') })).toMatchObject({
+      kafkaUser: null,
+      needsKafkaUser: true,
+    })
+    expect((await own.call(look, {})).isWhole).toBe(true)
+    await own.allowChanges()
+    await expect(own.call(create, { name: 'other' })).rejects.toThrow('Log in as a Kafka user')
+    expect(await own.logIn('ann', PASSWORD)).toMatchObject({
+      visitor: { name: 'root@desk' },
+      kafkaUser: 'ann',
+      needsKafkaUser: false,
+    })
+    await expect(own.call(create, { name: 'other' })).rejects.toMatchObject({ code: 'forbidden' })
+    expect((await own.call(listAudit, {}))[0]!.who).toBe('root@desk as ann')
+
+    await own.restart()
+    expect(await own.call(getSession, {})).toMatchObject({
+      visitor: { name: 'root@desk' },
+      needsKafkaUser: true,
+    })
+    expect((await boss.call(getSession, {})).visitor).toBeNull()
+  } finally {
+    await own.stop()
+  }
+})
+
+test('while the cluster is down, a session keeps its sight, and a login says why it fails', async () => {
+  const ann = await visitorNamed('ann')
+  await brokers.stop()
+  skippedMs += 30_000
+  const [seen] = await Promise.all([
+    ann.call(look, {}),
+    expect(visitorNamed('ann')).rejects.toMatchObject({
+      code: 'kafka',
+      message: expect.stringContaining(brokers.address(1)),
+    }),
+  ])
+  expect(seen.sees).toContain('orders')
+})
