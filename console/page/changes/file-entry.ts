@@ -1,0 +1,35 @@
+/** Turns the ACLs of a user into the user's entry in cluster.yaml. It is the reverse of provision/users/rights.ts. */
+import type { Rule } from '../../api/access.ts'
+
+const LISTS = new Map([
+  ['write Topic', 'write'],
+  ['read Topic', 'read'],
+  ['read Group', 'groups'],
+  ['write TransactionalId', 'transactions'],
+])
+
+/** Null if the file cannot say what these rules allow. The file has no say in rules that deny. */
+export function fileEntryOf(user: string, rules: readonly Rule[]): string | null {
+  const allowed = rules.filter(({ permission }) => permission === 'allow')
+  const entry = (fields: string): string => `users:\n  ${scalar(user)}: {${fields && ` ${fields} `}}`
+  const whole = allowed.filter(
+    ({ operation, resourceName }) => operation === 'all' && ['*', 'kafka-cluster'].includes(resourceName),
+  )
+  if (new Set(whole.map(({ resourceType }) => resourceType)).size === 6) return entry('admin: true')
+  const lists = new Map([...LISTS.values()].map((list) => [list, new Set<string>()]))
+  for (const { operation, resourceType, resourceName, patternType, host } of allowed) {
+    const list = lists.get(LISTS.get(`${operation} ${resourceType}`) ?? '')
+    if (list === undefined || host !== '*' || (patternType === 'literal' && /.\*$/s.test(resourceName)))
+      return null
+    list.add(scalar(patternType === 'prefixed' ? `${resourceName}*` : resourceName))
+  }
+  // Without `groups`, a reader would get the group that has the user's name.
+  const fields = [...lists].filter(
+    ([list, { size }]) => size > 0 || (list === 'groups' && lists.get('read')!.size > 0),
+  )
+  return entry(fields.map(([list, names]) => `${list}: [${[...names].join(', ')}]`).join(', '))
+}
+
+function scalar(text: string): string {
+  return /^[a-z][\w.-]*$/i.test(text) && !/^(true|false|null)$/i.test(text) ? text : JSON.stringify(text)
+}

@@ -1,0 +1,265 @@
+/** The moves that are under way, with their progress and their throttle. */
+import { useState } from 'preact/hooks'
+
+import {
+  cancelMoves,
+  electPreferred,
+  getMoves,
+  type MovesState,
+  type RunningMove,
+  setThrottle,
+} from '../../api/moves.ts'
+import {
+  Ago,
+  ask,
+  Button,
+  bytes,
+  bytesRate,
+  Card,
+  type Column,
+  count,
+  Dialog,
+  Empty,
+  ErrorNotice,
+  Loaded,
+  may,
+  Meter,
+  Notice,
+  Page,
+  percent,
+  plural,
+  Stat,
+  Stats,
+  Table,
+  Text,
+  toast,
+  useAction,
+  useLoad,
+} from '../kit/index.ts'
+import { keyOf, MIB, MOVE_COLUMNS, MoveNodeDialog, MoveTopicDialog, ThrottleField } from './move-dialog.tsx'
+import { type Closing, Opener } from './preview.tsx'
+
+interface Shown {
+  readonly state: MovesState
+  readonly reload: () => void
+}
+
+export function MovesView() {
+  const load = useLoad(getMoves, {}, 2000)
+  const actions = (
+    <>
+      <Opener right="moves" icon="nodes" dialog={(onClose) => <MoveNodeDialog onClose={onClose} />}>
+        Empty a node
+      </Opener>
+      <Opener right="moves" icon="topics" dialog={(onClose) => <MoveTopicDialog onClose={onClose} />}>
+        Move a topic
+      </Opener>
+    </>
+  )
+  return (
+    <Page title="Moves" actions={actions}>
+      <Loaded load={load}>
+        {(state) => (
+          <>
+            {state.moves.length > 0 ? (
+              <Running state={state} reload={load.reload} />
+            ) : (
+              <Idle state={state} reload={load.reload} />
+            )}
+            <Leaders state={state} reload={load.reload} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Running({ state: { moves, started, throttle }, reload }: Shown) {
+  const [cancelled, setCancelled] = useState<readonly RunningMove[]>()
+  const sum = (of: (move: RunningMove) => number | null): number =>
+    moves.reduce((total, move) => total + (of(move) ?? 0), 0)
+  const left = sum((move) => move.bytes) - sum((move) => move.copiedBytes)
+  const total = Math.max(
+    sum((move) => move.bytes),
+    started?.bytes ?? 0,
+  )
+  const share = total === 0 ? 0 : 1 - left / total
+  const columns: Column<RunningMove>[] = [
+    ...MOVE_COLUMNS,
+    {
+      title: 'Progress',
+      optional: true,
+      width: 180,
+      cell: (move) => (
+        <Meter label={`Progress of ${keyOf(move)}`} share={(move.copiedBytes ?? 0) / (move.bytes ?? 1)} />
+      ),
+    },
+  ]
+  if (may('moves'))
+    columns.push({
+      title: '',
+      width: 56,
+      cell: (move) => (
+        <Button
+          right="moves"
+          small
+          kind="quiet"
+          icon="close"
+          label={`Cancel the move of ${keyOf(move)}`}
+          onClick={() => setCancelled([move])}
+        />
+      ),
+    })
+  const actions = (
+    <>
+      <Opener right="moves" small dialog={(onClose) => <ThrottleDialog onClose={onClose} reload={reload} />}>
+        Change the throttle
+      </Opener>
+      <Button right="moves" small icon="stop" onClick={() => setCancelled(moves)}>
+        Cancel all
+      </Button>
+    </>
+  )
+  return (
+    <>
+      <Stats>
+        <Stat
+          label="Partitions moving"
+          note={started && `of ${count(Math.max(started.partitions, moves.length))}`}
+        >
+          {count(moves.length)}
+        </Stat>
+        <Stat label="Copied" note={`${bytes(total - left)} of ${bytes(total)}`}>
+          {percent(share)}
+        </Stat>
+        <Stat
+          label="Throttle"
+          note={
+            throttle &&
+            `for each broker; ${throttle.isWatched ? 'removed at the end' : 'not set by this console'}`
+          }
+        >
+          {throttle ? bytesRate(throttle.bytesPerSecond) : '–'}
+        </Stat>
+        {started && (
+          <Stat label="Started" note={<Text value={`by ${started.by}`} />}>
+            <Ago ms={started.atMs} />
+          </Stat>
+        )}
+      </Stats>
+      <Card title="Moving now" actions={actions}>
+        <Meter label="Progress of all moves" share={share} />
+        <Table label="moves" rows={moves} columns={columns} rowKey={keyOf} maxRows={12} />
+      </Card>
+      {cancelled && (
+        <CancelDialog moves={cancelled} reload={reload} onClose={() => setCancelled(undefined)} />
+      )}
+    </>
+  )
+}
+
+function Idle({ state: { started, throttle }, reload }: Shown) {
+  const remove = useAction(async () => {
+    await ask(setThrottle, { bytesPerSecond: null })
+    toast('Removed the throttle.')
+    reload()
+  })
+  return (
+    <>
+      {throttle && !throttle.isWatched && (
+        <Notice tone="warning">
+          <div class="row">
+            <span class="grow">
+              Replication is still throttled to {bytesRate(throttle.bytesPerSecond)}, although nothing moves.
+              A replica that falls behind may then catch up slowly.
+            </span>
+            <Button right="moves" small busy={remove.isBusy} onClick={remove.run}>
+              Remove the throttle
+            </Button>
+          </div>
+        </Notice>
+      )}
+      <ErrorNotice error={remove.error} />
+      <Card>
+        <Empty icon="moves" title="No replica is moving">
+          {started ? (
+            <>
+              The last move had {plural(started.partitions, 'partition')}, and began <Ago ms={started.atMs} />
+              . {started.cancelled > 0 && `It was cancelled for ${count(started.cancelled)} of them.`}
+            </>
+          ) : (
+            'A move copies replicas to other nodes while clients go on. Moves that other tools start appear here too.'
+          )}
+        </Empty>
+      </Card>
+    </>
+  )
+}
+
+function Leaders({ state: { notPreferred }, reload }: Shown) {
+  const elect = useAction(async () => {
+    const { elected, failed } = await ask(electPreferred, {})
+    if (failed > 0) toast(`The election failed in ${plural(failed, 'partition')}. Try again.`, 'warning')
+    else toast(`Elected ${plural(elected, 'leader')}.`)
+    reload()
+  })
+  const button = (
+    <Button right="moves" small disabled={notPreferred === 0} busy={elect.isBusy} onClick={elect.run}>
+      Elect preferred leaders
+    </Button>
+  )
+  return (
+    <Card title="Leaders" actions={button}>
+      <p class="muted">
+        {notPreferred === 0
+          ? 'Each preferred leader that is in sync leads its partition.'
+          : `In ${plural(notPreferred, 'partition')} another broker leads, although the preferred leader is in sync. An election evens out the load, and copies nothing.`}
+      </p>
+      <ErrorNotice error={elect.error} />
+    </Card>
+  )
+}
+
+function CancelDialog({
+  moves,
+  reload,
+  onClose,
+}: Closing & Pick<Shown, 'reload'> & { moves: readonly RunningMove[] }) {
+  const run = async (): Promise<void> => {
+    await ask(cancelMoves, { partitions: moves.map(({ topic, partition }) => ({ topic, partition })) })
+    onClose()
+    toast('Cancelled the move.')
+    reload()
+  }
+  return (
+    <Dialog
+      title={`Cancel the move of ${moves.length === 1 ? keyOf(moves[0]!) : plural(moves.length, 'partition')}`}
+      onClose={onClose}
+      submit={{ label: 'Stop moving', run, danger: true }}
+    >
+      <p>
+        A partition that still moves keeps its old replicas, and the brokers delete the unfinished copies. A
+        partition that has arrived stays there.
+      </p>
+      <p class="muted">If npm run provision has started the move, stop that command first.</p>
+    </Dialog>
+  )
+}
+
+function ThrottleDialog({ reload, onClose }: Closing & Pick<Shown, 'reload'>) {
+  const [mib, setMib] = useState<number | null>(null)
+  const run = async (): Promise<void> => {
+    await ask(setThrottle, { bytesPerSecond: mib && mib * MIB })
+    onClose()
+    reload()
+  }
+  return (
+    <Dialog
+      title="Change the throttle"
+      onClose={onClose}
+      submit={{ label: mib === null ? 'Remove the throttle' : 'Set the throttle', run }}
+    >
+      <ThrottleField value={mib} onChange={setMib} />
+    </Dialog>
+  )
+}

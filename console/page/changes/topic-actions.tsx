@@ -1,0 +1,304 @@
+/** Creates, alters and deletes a topic. */
+import { useState } from 'preact/hooks'
+
+import {
+  alterTopic,
+  createTopic,
+  deleteTopic,
+  previewAlter,
+  previewCreate,
+  previewDelete,
+} from '../../api/changes.ts'
+import { getTopicSettings } from '../../api/settings.ts'
+import {
+  Ago,
+  ask,
+  Button,
+  bytes,
+  ConfirmByName,
+  count,
+  Dialog,
+  Facts,
+  go,
+  href,
+  NumberField,
+  overview,
+  plural,
+  rate,
+  Stat,
+  Stats,
+  Text,
+  TextField,
+  toast,
+  topics,
+  useLoad,
+} from '../kit/index.ts'
+import { MoveTopicDialog } from './move-dialog.tsx'
+import { type Closing, Diff, Opener, Preview, usePreview } from './preview.tsx'
+import { meaningOf } from './value.tsx'
+
+const USUAL = [
+  'retention.ms',
+  'retention.bytes',
+  'cleanup.policy',
+  'min.insync.replicas',
+  'max.message.bytes',
+  'compression.type',
+  'segment.ms',
+]
+
+export function CreateTopicButton() {
+  return (
+    <Opener
+      right="topics"
+      kind="primary"
+      icon="plus"
+      dialog={(onClose) => <CreateDialog onClose={onClose} />}
+    >
+      Create topic
+    </Opener>
+  )
+}
+
+export function TopicActions({ topic }: { topic: string }) {
+  const isInternal = topics.value.find(({ name }) => name === topic)?.isInternal
+  return (
+    <>
+      <Opener
+        right="topics"
+        icon="edit"
+        dialog={(onClose) => <AlterDialog topic={topic} onClose={onClose} />}
+      >
+        Edit
+      </Opener>
+      <Opener
+        right="moves"
+        icon="moves"
+        dialog={(onClose) => <MoveTopicDialog topic={topic} onClose={onClose} />}
+      >
+        Move replicas
+      </Opener>
+      {!isInternal && (
+        <Opener
+          right="topics"
+          icon="trash"
+          dialog={(onClose) => <DeleteDialog topic={topic} onClose={onClose} />}
+        >
+          Delete
+        </Opener>
+      )}
+    </>
+  )
+}
+
+export interface Line {
+  readonly name: string
+  /** Null goes back to the default. */
+  readonly value: string | null
+}
+
+interface LinesProps {
+  readonly lines: readonly Line[]
+  readonly onChange: (lines: readonly Line[]) => void
+  readonly names: readonly string[]
+  /** The value of a new line. */
+  readonly blank: '' | null
+}
+
+function SettingLines({ lines, onChange, names, blank }: LinesProps) {
+  return (
+    <>
+      {lines.map(({ name, value }, index) => (
+        <div class="row fields setting-line">
+          <TextField
+            label="Setting"
+            mono
+            suggestions={names}
+            value={name}
+            onChange={(text) => onChange(lines.with(index, { name: text.trim(), value }))}
+          />
+          <TextField
+            label="Value"
+            mono
+            autofocus={name !== ''}
+            value={value ?? ''}
+            placeholder={value === null ? 'the default' : ''}
+            hint={meaningOf(name, value ?? '')}
+            onChange={(text) => onChange(lines.with(index, { name, value: text || blank }))}
+          />
+          <Button
+            kind="quiet"
+            icon="close"
+            label="Leave this setting out"
+            onClick={() => onChange(lines.toSpliced(index, 1))}
+          />
+        </div>
+      ))}
+      <div>
+        <Button small icon="plus" onClick={() => onChange([...lines, { name: '', value: blank }])}>
+          Add a setting
+        </Button>
+      </div>
+    </>
+  )
+}
+
+function CreateDialog({ onClose }: Closing) {
+  const [name, setName] = useState('')
+  const [partitions, setPartitions] = useState<number | null>(null)
+  const [replicas, setReplicas] = useState<number | null>(null)
+  const [lines, setLines] = useState<readonly Line[]>([])
+  const settings = lines.flatMap((line) =>
+    line.name && line.value ? [{ name: line.name, value: line.value }] : [],
+  )
+  const wish = {
+    name: name.trim(),
+    settings,
+    ...(partitions && { partitions }),
+    ...(replicas && { replicas }),
+  }
+  const preview = usePreview(previewCreate, wish.name === '' ? null : wish)
+  const run = async (): Promise<void> => {
+    await ask(createTopic, preview.data!.topic)
+    onClose()
+    toast(`Created topic ${wish.name}.`)
+    go(href(['topics', wish.name]))
+  }
+  const nodes = plural(overview.value?.nodes.length ?? 0, 'node')
+  return (
+    <Dialog
+      title="Create a topic"
+      onClose={onClose}
+      submit={{ label: 'Create topic', run, disabled: !preview.data }}
+    >
+      <TextField label="Name" mono value={name} onChange={setName} />
+      <div class="row fields">
+        <NumberField
+          label="Partitions"
+          min={1}
+          placeholder="the default"
+          hint="You can add more, but never remove one."
+          value={partitions}
+          onChange={setPartitions}
+        />
+        <NumberField
+          label="Replicas"
+          min={1}
+          placeholder="the default"
+          hint={`Each needs a node. The cluster has ${nodes}.`}
+          value={replicas}
+          onChange={setReplicas}
+        />
+      </div>
+      <SettingLines lines={lines} onChange={setLines} names={USUAL} blank="" />
+      <Preview of={preview} lacks="Type a name to see the preview.">
+        {({ differences }) => <Diff differences={differences} />}
+      </Preview>
+    </Dialog>
+  )
+}
+
+/** `first` is the setting to begin with, and `about` its explanation. */
+export function AlterDialog(
+  props: Closing & { topic: string; first?: Line; about?: string | null; onDone?: () => void },
+) {
+  const { topic, first, onClose } = props
+  const present = topics.value.find(({ name }) => name === topic)?.partitions ?? 1
+  const names = useLoad(getTopicSettings, { names: [topic] }).data?.rows.map(({ name }) => name)
+  const [partitions, setPartitions] = useState<number | null>(null)
+  const [lines, setLines] = useState<readonly Line[]>([first ?? { name: '', value: null }])
+  const settings = lines.filter((line) => line.name !== '' && line !== first)
+  const change = { name: topic, settings, ...(partitions && { partitions }) }
+  const preview = usePreview(
+    previewAlter,
+    settings.length > 0 || (partitions ?? present) !== present ? change : null,
+  )
+  const run = async (): Promise<void> => {
+    await preview.confirm(ask(alterTopic, { ...change, basis: preview.data!.basis }))
+    onClose()
+    props.onDone?.()
+    toast(`Changed topic ${topic}.`)
+  }
+  const danger = preview.shown?.remarks.some(({ level }) => level === 'danger') ?? false
+  return (
+    <Dialog
+      title={`Edit ${topic}`}
+      onClose={onClose}
+      submit={{ label: 'Apply changes', run, danger, disabled: !preview.data }}
+    >
+      {props.about && (
+        <p class="muted">
+          <Text value={props.about} max={1500} />
+        </p>
+      )}
+      {!first && (
+        <NumberField
+          label="Partitions"
+          min={1}
+          placeholder={String(present)}
+          hint="You can add more, but never remove one."
+          value={partitions}
+          onChange={setPartitions}
+        />
+      )}
+      <SettingLines lines={lines} onChange={setLines} names={names ?? USUAL} blank={null} />
+      <Preview
+        of={preview}
+        lacks="Change a value to see the preview. An empty value goes back to the default."
+      >
+        {({ differences }) => <Diff differences={differences} />}
+      </Preview>
+    </Dialog>
+  )
+}
+
+function DeleteDialog({ topic, onClose }: Closing & { topic: string }) {
+  const preview = usePreview(previewDelete, { name: topic })
+  const run = async (): Promise<void> => {
+    if (!preview.data) return preview.reload()
+    await preview.confirm(ask(deleteTopic, { name: topic, basis: preview.data.basis }))
+    onClose()
+    toast(`Deleted topic ${topic}.`)
+    go(href(['topics']))
+  }
+  return (
+    <ConfirmByName title={`Delete ${topic}`} name={topic} label="Delete topic" run={run} onClose={onClose}>
+      <p>The brokers delete all records of the topic. This cannot be undone.</p>
+      <Preview of={preview}>
+        {({ readers, lastRecordMs, recordsRate, ...size }) => (
+          <>
+            <Stats>
+              <Stat label="Records">{count(size.records)}</Stat>
+              <Stat label="Size">{bytes(size.bytes)}</Stat>
+              <Stat label="Partitions">{count(size.partitions)}</Stat>
+            </Stats>
+            <Facts
+              facts={[
+                ['Last record', lastRecordMs === null ? 'none seen' : <Ago ms={lastRecordMs} />],
+                ['Written now', rate(recordsRate)],
+                [
+                  'Groups',
+                  readers.length === 0 ? (
+                    'none'
+                  ) : (
+                    <>
+                      {readers.slice(0, 10).map(({ id, members, lag }) => (
+                        <div>
+                          <Text value={id} max={80} />{' '}
+                          <span class="muted">
+                            {members > 0 ? plural(members, 'active member') : 'idle'}, lag {count(lag)}
+                          </span>
+                        </div>
+                      ))}
+                      {readers.length > 10 && `and ${count(readers.length - 10)} more`}
+                    </>
+                  ),
+                ],
+              ]}
+            />
+          </>
+        )}
+      </Preview>
+    </ConfirmByName>
+  )
+}
