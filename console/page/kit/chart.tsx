@@ -1,5 +1,5 @@
 /** Charts of the console's history. */
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import Plot from 'uplot'
 
 import { getHistory, type History, type Series } from '../../api/cluster.ts'
@@ -20,17 +20,36 @@ const SPANS = new Map([
   ['7d', 7 * 24 * HOUR_MS],
 ])
 const FIRST_SPAN = '15m'
+const LEAST_SPAN_MS = 150_000
 const HEIGHT_PX = 150
 /** The stylesheet has as many colours. */
 export const MOST_LINES = 6
 
 const POWERS_OF_TWO = Array.from({ length: 60 }, (_, power) => 2 ** power)
-const CLOCK_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200]
+const DURATION_STEPS = [
+  1,
+  2,
+  5,
+  10,
+  15,
+  30,
+  60,
+  120,
+  300,
+  600,
+  900,
+  1800,
+  3600,
+  7200,
+  21_600,
+  43_200,
+  ...POWERS_OF_TWO.map((days) => days * 86_400),
+]
 const UNITS: Record<Series['what'], { format: (value: Known) => string; steps?: number[] }> = {
   recordsRate: { format: rate },
   bytesRate: { format: bytesRate, steps: POWERS_OF_TWO },
   lag: { format: short },
-  lagSeconds: { format: seconds, steps: [...CLOCK_STEPS, ...POWERS_OF_TWO.map((days) => days * 86_400)] },
+  lagSeconds: { format: seconds, steps: DURATION_STEPS },
   bytes: { format: bytes, steps: POWERS_OF_TWO },
   usedBytes: { format: bytes, steps: POWERS_OF_TWO },
   freeBytes: { format: bytes, steps: POWERS_OF_TWO },
@@ -59,7 +78,8 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
   const lines = all.slice(0, MOST_LINES)
   const spanMs = SPANS.get(param('span')) ?? SPANS.get(FIRST_SPAN)!
   const input = lines.length > 0 ? { series: lines.map(({ series }) => series), spanMs } : null
-  const { data, error } = useLoad(getHistory, input, spanMs > HOUR_MS ? 60_000 : 5000)
+  const { data: whole, error } = useLoad(getHistory, input, spanMs > HOUR_MS ? 60_000 : 5000)
+  const data = useMemo(() => (whole && param('span') === '' ? sinceFirstSample(whole) : whole), [whole])
   const [pointed, setPointed] = useState<number | null>(null)
   const what = lines[0]?.series.what ?? 'lag'
   const box = usePlot(data, what, lines.length, setPointed)
@@ -98,6 +118,14 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
       )}
     </figure>
   )
+}
+
+/** A console that has just started would show a sliver at the right edge. */
+function sinceFirstSample({ fromMs, stepMs, values }: History): History {
+  const latest = Math.max(0, (values[0]?.length ?? 0) - Math.ceil(LEAST_SPAN_MS / stepMs))
+  const firsts = values.map((line) => line.findIndex((value) => value !== null)).filter((first) => first >= 0)
+  const skipped = Math.min(latest, ...firsts)
+  return { fromMs: fromMs + skipped * stepMs, stepMs, values: values.map((line) => line.slice(skipped)) }
 }
 
 function usePlot(
@@ -150,7 +178,8 @@ function optionsOf(
       {
         ...axis,
         size: 24,
-        space: 70,
+        space: 60,
+        incrs: DURATION_STEPS.filter((step) => step >= 60),
         grid: { show: false },
         values: (_plot, ticks, _axis, _space, step) =>
           ticks.map((at) => time(at * 1000).slice(...(step >= 86_400 ? [5, 10] : [11, 16]))),

@@ -1,0 +1,100 @@
+/** The frame around each view. */
+import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
+
+import {
+  asFailed,
+  Empty,
+  ErrorState,
+  href,
+  Icon,
+  Loading,
+  may,
+  overview,
+  Page,
+  route,
+  session,
+} from '../kit/index.ts'
+import { Toasts } from '../kit/toast.tsx'
+import { Bar, Staleness } from './bar.tsx'
+import { entryError } from './entry.ts'
+import { Overlay } from './help.tsx'
+import { Brand, Login, PermitDialog } from './login.tsx'
+import { type Section, SECTIONS } from './sections.tsx'
+
+export function App() {
+  if (session.value === null) {
+    return (
+      <main class="entry">{entryError.value ? <ErrorState error={entryError.value} /> : <Loading />}</main>
+    )
+  }
+  return session.value.visitor === null ? <Login /> : <Frame />
+}
+
+function Frame() {
+  const { path } = route.value
+  const [isMenuOpen, setMenuOpen] = useState(false)
+  const main = useRef<HTMLElement>(null)
+  const focusTitle = (): void => main.current?.querySelector('h1')?.focus({ preventScroll: true })
+  // The tabs of a view have longer paths, and keep the focus.
+  const place = href(path.slice(0, 2))
+  useEffect(() => {
+    scrollTo(0, 0)
+    setMenuOpen(false)
+    if (!main.current?.contains(document.activeElement)) focusTitle()
+  }, [place])
+  return (
+    <div class={isMenuOpen ? 'frame menu-open' : 'frame'}>
+      <button type="button" class="button skip" onClick={focusTitle}>
+        Skip to the content
+      </button>
+      <nav class="side" aria-label="Views" onClick={() => setMenuOpen(false)}>
+        <Brand />
+        {SECTIONS.filter(({ right = 'view' }) => may(right)).map((section) => (
+          <SectionLink key={section.path} section={section} />
+        ))}
+      </nav>
+      <Bar isMenuOpen={isMenuOpen} onMenu={() => setMenuOpen(!isMenuOpen)} />
+      <main ref={main}>
+        <Staleness />
+        <View key={place} />
+      </main>
+      <Overlay />
+      <PermitDialog />
+      <Toasts />
+    </div>
+  )
+}
+
+function SectionLink({ section }: { section: Section }) {
+  const problems =
+    section.path === 'problems'
+      ? (overview.value?.findings ?? []).filter(({ severity }) => severity !== 'notice')
+      : []
+  return (
+    <>
+      {section.heading && <span class="side-heading">{section.heading}</span>}
+      <a
+        href={href([section.path])}
+        aria-current={section.path === (route.value.path[0] ?? '') ? 'page' : undefined}
+      >
+        <Icon name={section.icon} />
+        {section.title}
+        {problems[0] && <span class={`badge ${problems[0].severity}`}>{problems.length}</span>}
+      </a>
+    </>
+  )
+}
+
+/** A fault in one view leaves the rest of the page usable. */
+function View() {
+  const [fault, retry] = useErrorBoundary((error) => reportError(error)) as [unknown, () => void]
+  const [first = '', name] = route.value.path
+  const section = SECTIONS.find(({ path }) => path === first)
+  if (fault) return <ErrorState error={asFailed(fault)} retry={retry} />
+  if (section) return section.view(name)
+  return (
+    <Page title="Not found">
+      <Empty title="The console has no view at this address" action={<a href="#/">Go to the overview</a>} />
+    </Page>
+  )
+}

@@ -1,0 +1,37 @@
+/** The keys that work in every view. */
+import { signal } from '@preact/signals'
+
+import { go, href, may, session } from '../kit/index.ts'
+import { shortcuts } from '../kit/preferences.ts'
+import { SECTIONS } from './sections.tsx'
+
+export const overlay = signal<'help' | 'search' | null>(null)
+
+const SECOND_KEY_MS = 1500
+
+export function listenToKeys(): void {
+  let goUntilMs = 0
+  addEventListener('keydown', (event) => {
+    if (!session.value?.visitor || document.querySelector('dialog[open]')) return
+    const isCommand = event.ctrlKey || event.metaKey
+    const isTyping = (event.target as Element).matches('input:not([type=checkbox]), textarea, select')
+    const isSecondKey = event.timeStamp < goUntilMs
+    const section = SECTIONS.find(({ key, right = 'view' }) => key === event.key && may(right))
+    goUntilMs = 0
+    if (isCommand && event.key === 'k') overlay.value = 'search'
+    else if (isCommand || event.altKey || isTyping || shortcuts.value === 'off') return
+    else if (isSecondKey && section) go(href([section.path]))
+    else if (event.key === 'g') goUntilMs = event.timeStamp + SECOND_KEY_MS
+    else if (event.key === '?') overlay.value = 'help'
+    else if (event.key === '/') focusFilter()
+    else return
+    event.preventDefault()
+  })
+}
+
+function focusFilter(): void {
+  const filter = document.querySelector<HTMLInputElement>('main input[type=search]')
+  if (filter === null) overlay.value = 'search'
+  filter?.focus()
+  filter?.select()
+}

@@ -1,0 +1,65 @@
+/** The views of the page. The menu, the keys and the help all follow this table. */
+import type { JSX } from 'preact'
+
+import type { Right } from '../../api/rights.ts'
+import type { IconName } from '../kit/index.ts'
+import { AlertsView } from '../views/alerts.tsx'
+import { AuditView } from '../views/audit.tsx'
+import { GroupView } from '../views/group.tsx'
+import { GroupsView } from '../views/groups.tsx'
+import { NodeView } from '../views/node.tsx'
+import { NodesView } from '../views/nodes.tsx'
+import { OverviewView } from '../views/overview.tsx'
+import { ProblemsView } from '../views/problems.tsx'
+import { TopicView } from '../views/topic.tsx'
+import { TopicsView } from '../views/topics.tsx'
+
+export interface Section {
+  /** The first part of the address. */
+  readonly path: string
+  readonly title: string
+  readonly icon: IconName
+  /** `g` and this key lead here. */
+  readonly key: string
+  /** Begins a group in the menu. */
+  readonly heading?: string
+  readonly right?: Right
+  /** `name` is the second part of the address. */
+  view(name: string | undefined): JSX.Element
+}
+
+export const SECTIONS: readonly Section[] = [
+  { path: '', title: 'Overview', icon: 'overview', key: 'o', view: () => <OverviewView /> },
+  {
+    path: 'nodes',
+    title: 'Nodes',
+    icon: 'nodes',
+    key: 'n',
+    view: (id) => (id ? <NodeView id={id} /> : <NodesView />),
+  },
+  {
+    path: 'topics',
+    title: 'Topics',
+    icon: 'topics',
+    key: 't',
+    view: (name) => (name ? <TopicView name={name} /> : <TopicsView />),
+  },
+  // Kafka allows a group with an empty id.
+  {
+    path: 'groups',
+    title: 'Groups',
+    icon: 'groups',
+    key: 'g',
+    view: (id) => (id === undefined ? <GroupsView /> : <GroupView id={id} />),
+  },
+  {
+    path: 'problems',
+    title: 'Problems',
+    icon: 'warning',
+    key: 'p',
+    heading: 'Watch',
+    view: () => <ProblemsView />,
+  },
+  { path: 'alerts', title: 'Alerts', icon: 'bell', key: 'a', view: () => <AlertsView /> },
+  { path: 'audit', title: 'Audit log', icon: 'audit', key: 'l', right: 'audit', view: () => <AuditView /> },
+]

@@ -1,0 +1,94 @@
+/** Problems with their causes and cures, as `doctor` explains them. */
+import type { ComponentChildren } from 'preact'
+
+import type { Finding, Severity } from '../../../diagnosis/finding.ts'
+import { Badge, Command, Facts, href, Icon, Text, type Tone, TONE_ICONS } from '../kit/index.ts'
+
+export const SEVERITY_TONES = {
+  critical: 'critical',
+  warning: 'warning',
+  notice: 'info',
+} as const satisfies Record<Severity, Tone>
+
+const MOST_LINKS = 8
+
+export function keyOf({ kind, node, about }: Finding): string {
+  return JSON.stringify([kind, node, about])
+}
+
+/** A finding has instructions where no command mends it. */
+export function Cure({ command }: { command: string }) {
+  return /^(npm|npx|ssh|sudo|systemctl|journalctl|docker|brokerkit|kafka-|bin\/)/.test(command) ? (
+    <Command text={command} />
+  ) : (
+    <Text value={command} lines />
+  )
+}
+
+interface FindingProps {
+  readonly finding: Finding
+  /** At the right of the title. */
+  readonly aside?: ComponentChildren
+  readonly effects?: readonly Finding[]
+}
+
+export function FindingCard({ finding, aside, effects = [] }: FindingProps) {
+  const { severity, node, names: { topics = [], groups = [] } = {} } = finding
+  const tone = SEVERITY_TONES[severity]
+  const links = [
+    ...(node === null ? [] : [[`Node ${node}`, href(['nodes', node])] as const]),
+    ...topics.slice(0, MOST_LINKS).map((name) => [name, href(['topics', name])] as const),
+    ...groups.slice(0, MOST_LINKS).map((id) => [id, href(['groups', id])] as const),
+  ]
+  const facts: [string, ComponentChildren][] = [
+    ['Cause', finding.cause && <Text value={finding.cause} lines />],
+    ['Why it matters', finding.why && <Text value={finding.why} lines />],
+    [
+      'Effects',
+      effects.length > 0 &&
+        effects.map(({ problem }) => (
+          <p>
+            <Text value={problem} />
+          </p>
+        )),
+    ],
+    ['What to do', finding.command && <Cure command={finding.command} />],
+    [
+      'Look at',
+      links.length > 0 && (
+        <span class="row">
+          {links.map(([text, address]) => (
+            <a class="chip" href={address}>
+              <Text value={text} max={60} />
+            </a>
+          ))}
+        </span>
+      ),
+    ],
+  ]
+  return (
+    <article class={`card finding ${tone}`}>
+      <div class="card-head">
+        <h2>
+          <Icon name={TONE_ICONS[tone]} />
+          <Text value={finding.problem} max={600} />
+        </h2>
+        <div class="row">
+          <Badge tone={tone}>{severity}</Badge>
+          {aside}
+        </div>
+      </div>
+      <Facts facts={facts.filter(([, value]) => value)} />
+    </article>
+  )
+}
+
+export function Findings({ findings }: { findings: readonly Finding[] }) {
+  return (
+    <>
+      {findings.map((finding) => (
+        <FindingCard key={keyOf(finding)} finding={finding} />
+      ))}
+    </>
+  )
+}

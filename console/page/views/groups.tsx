@@ -1,0 +1,40 @@
+import { useMemo } from 'preact/hooks'
+
+import { Checkbox, Empty, groups, Page, param, setParams, Table } from '../kit/index.ts'
+import { GROUP_COLUMNS, groupHref, whenRead } from './common.tsx'
+
+export function GroupsView() {
+  const onlyLagging = param('lagging') !== ''
+  const rows = useMemo(
+    () => groups.value.filter(({ lag }) => !onlyLagging || lag),
+    [groups.value, onlyLagging],
+  )
+  const empty = onlyLagging ? (
+    <Empty icon="ok" title="No group has lag" />
+  ) : (
+    <Empty icon="groups" title="No groups yet">
+      A group appears here as soon as a consumer joins it or commits an offset, if you may describe it.
+    </Empty>
+  )
+  return (
+    <Page title="Groups">
+      <Table
+        label="groups"
+        rows={rows}
+        columns={Object.values(GROUP_COLUMNS)}
+        rowKey={({ id }) => id}
+        href={groupHref}
+        filter={({ id }) => id}
+        address=""
+        empty={whenRead(empty)}
+        tools={
+          <Checkbox
+            label="Only with lag"
+            value={onlyLagging}
+            onChange={(isOn) => setParams({ lagging: isOn ? 'yes' : '' })}
+          />
+        }
+      />
+    </Page>
+  )
+}

@@ -1,0 +1,168 @@
+import { getTopic, type PartitionRow, type TopicDetail } from '../../api/cluster.ts'
+import {
+  Badge,
+  bytes,
+  Chart,
+  count,
+  Empty,
+  href,
+  Loaded,
+  may,
+  MOST_LINES,
+  Page,
+  rate,
+  route,
+  SpanPicker,
+  Stat,
+  Stats,
+  Table,
+  Tabs,
+  useLoad,
+} from '../kit/index.ts'
+import {
+  DETAIL_MS,
+  figures,
+  GROUP_COLUMNS,
+  groupHref,
+  HEALTH,
+  healthColumn,
+  largest,
+  OPTIONAL,
+  partitionState,
+  REPLICAS_COLUMN,
+} from './common.tsx'
+
+export function TopicView({ name }: { name: string }) {
+  const load = useLoad(getTopic, { name }, DETAIL_MS)
+  const topic = load.data?.topic
+  return (
+    <Page
+      title={name}
+      parent={{ title: 'Topics', href: '#/topics' }}
+      badges={
+        topic && (
+          <>
+            <Badge tone={HEALTH[topic.health][0]}>{HEALTH[topic.health][1]}</Badge>
+            {topic.isInternal && <Badge>internal</Badge>}
+            {topic.cleanup?.includes('compact') && <Badge>compacted</Badge>}
+          </>
+        )
+      }
+    >
+      <Loaded load={load}>{(detail) => <Topic detail={detail} />}</Loaded>
+    </Page>
+  )
+}
+
+function Topic({ detail }: { detail: TopicDetail }) {
+  const { topic, minInsyncReplicas } = detail
+  const tabs = [
+    {
+      path: 'partitions',
+      title: 'Partitions',
+      count: topic.partitions,
+      view: <Partitions detail={detail} />,
+    },
+    ...(may('messages') ? [{ path: 'messages', title: 'Messages', view: null }] : []),
+    {
+      path: 'consumers',
+      title: 'Consumers',
+      count: detail.groups.length,
+      view: <Consumers detail={detail} />,
+    },
+  ]
+  const current = tabs.find(({ path }) => path === route.value.path[2]) ?? tabs[0]!
+  return (
+    <>
+      <Stats>
+        <Stat label="Records">{count(topic.records)}</Stat>
+        <Stat label="Size">{bytes(topic.bytes)}</Stat>
+        <Stat label="Records in">{rate(topic.recordsRate)}</Stat>
+        <Stat label="Largest lag">{count(topic.lag)}</Stat>
+        <Stat label="Replicas">{topic.replicationFactor}</Stat>
+        <Stat label="Minimum in sync">{count(minInsyncReplicas)}</Stat>
+      </Stats>
+      <div class="tabs-row">
+        <Tabs
+          label="Parts of the topic"
+          tabs={tabs.map((tab) => ({
+            ...tab,
+            href: href(['topics', topic.name, tab.path]),
+            isCurrent: tab === current,
+          }))}
+        />
+        {'count' in current && <SpanPicker />}
+      </div>
+      {current.view}
+    </>
+  )
+}
+
+function Partitions({ detail }: { detail: TopicDetail }) {
+  const { name } = detail.topic
+  return (
+    <>
+      <div class="columns">
+        <Chart
+          title="Records in"
+          lines={[{ label: name, series: { of: 'topic', name, what: 'recordsRate' } }]}
+        />
+        <Chart title="Size" lines={[{ label: name, series: { of: 'topic', name, what: 'bytes' } }]} />
+      </div>
+      <Table<PartitionRow>
+        label="partitions"
+        rows={detail.partitions}
+        rowKey={({ partition }) => partition}
+        address=""
+        columns={[
+          {
+            title: 'Partition',
+            width: 88,
+            sort: ({ partition }) => partition,
+            cell: ({ partition }) => <strong>{partition}</strong>,
+          },
+          { ...healthColumn((row) => partitionState(row, detail.minInsyncReplicas)), optional: true },
+          REPLICAS_COLUMN,
+          figures('Start offset', ({ start }) => start, count, { optional: true, width: 136 }),
+          figures('End offset', ({ end }) => end, count, { optional: true, width: 136 }),
+          figures('Records in', ({ recordsRate }) => recordsRate, rate, OPTIONAL),
+          figures('Size', (row) => row.bytes, bytes, { width: 92 }),
+        ]}
+      />
+    </>
+  )
+}
+
+function Consumers({ detail: { topic, groups } }: { detail: TopicDetail }) {
+  if (groups.length === 0) {
+    return (
+      <div class="card">
+        <Empty icon="groups" title="No group reads this topic">
+          A group appears here when a member gets one of the partitions, or commits an offset.
+        </Empty>
+      </div>
+    )
+  }
+  const charted = new Set(largest(groups, ({ lag }) => lag, MOST_LINES))
+  const lines = (what: 'lag' | 'lagSeconds') =>
+    groups
+      .filter((group) => charted.has(group))
+      .map(({ id }) => ({ label: id, series: { of: 'group', id, topic: topic.name, what } as const }))
+  const { id, state, members, lag, behind } = GROUP_COLUMNS
+  return (
+    <>
+      <div class="columns">
+        <Chart title="Lag in records" lines={lines('lag')} />
+        <Chart title="Time behind" lines={lines('lagSeconds')} />
+      </div>
+      <Table
+        label="groups"
+        rows={groups}
+        rowKey={(group) => group.id}
+        href={groupHref}
+        address=""
+        columns={[id, state, members, lag, behind]}
+      />
+    </>
+  )
+}

@@ -1,0 +1,99 @@
+import { useMemo } from 'preact/hooks'
+
+import type { TopicRow } from '../../api/cluster.ts'
+import {
+  Badge,
+  bytes,
+  Checkbox,
+  type Column,
+  count,
+  Empty,
+  Page,
+  param,
+  rate,
+  setParams,
+  Table,
+  Text,
+  topics,
+} from '../kit/index.ts'
+import { figures, healthColumn, names, OPTIONAL, topicHref, whenRead } from './common.tsx'
+
+const COLUMNS: readonly Column<TopicRow>[] = [
+  names('Topic', ({ name }) => name, {
+    cell: ({ name, isInternal, cleanup }) => (
+      <>
+        <Text value={name} />{' '}
+        {isInternal ? <Badge>internal</Badge> : cleanup?.includes('compact') && <Badge>compacted</Badge>}
+      </>
+    ),
+  }),
+  healthColumn(({ health }) => health),
+  figures('Partitions', ({ partitions }) => partitions, count, { optional: true, width: 92 }),
+  figures('Replicas', ({ replicationFactor }) => replicationFactor, count, {
+    optional: true,
+    width: 84,
+    hint: 'The replication factor',
+  }),
+  figures('Records', ({ records }) => records, count, {
+    optional: true,
+    width: 124,
+    hint: 'The end offsets less the start offsets',
+  }),
+  figures('Size', (topic) => topic.bytes, bytes, {
+    optional: true,
+    width: 96,
+    hint: 'Of one replica of each partition',
+  }),
+  figures('Records in', ({ recordsRate }) => recordsRate, rate, OPTIONAL),
+  figures('Groups', ({ groups }) => groups, count, { optional: true, width: 80 }),
+  figures('Lag', ({ lag }) => lag, count, {
+    optional: true,
+    hint: 'The largest lag of a group in this topic',
+  }),
+]
+
+export function TopicsView() {
+  const [withInternal, onlyUnhealthy] = [param('internal') !== '', param('unhealthy') !== '']
+  const rows = useMemo(
+    () =>
+      topics.value.filter(({ isInternal, health }) =>
+        onlyUnhealthy ? health !== 'ok' : withInternal || !isInternal,
+      ),
+    [topics.value, withInternal, onlyUnhealthy],
+  )
+  const empty = onlyUnhealthy ? (
+    <Empty icon="ok" title="All topics are healthy" />
+  ) : (
+    <Empty icon="topics" title="No topics yet">
+      A topic appears here as soon as it is created, if you may describe it.
+    </Empty>
+  )
+  return (
+    <Page title="Topics">
+      <Table
+        label="topics"
+        rows={rows}
+        columns={COLUMNS}
+        rowKey={({ name }) => name}
+        href={topicHref}
+        filter={({ name }) => name}
+        address=""
+        empty={whenRead(empty)}
+        tools={
+          <>
+            <Checkbox
+              label="Show internal"
+              value={withInternal}
+              onChange={(isOn) => setParams({ internal: isOn ? 'yes' : '' })}
+            />
+            <Checkbox
+              label="Only unhealthy"
+              value={onlyUnhealthy}
+              onChange={(isOn) => setParams({ unhealthy: isOn ? 'yes' : '' })}
+            />
+          </>
+        }
+      />
+    </Page>
+  )
+}
