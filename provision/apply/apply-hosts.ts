@@ -50,7 +50,7 @@ export interface ProvisionHostsResult {
   readonly risks: readonly Risk[]
   readonly started: readonly UnitOnNode[]
   readonly restarted: readonly UnitOnNode[]
-  /** Users and topics that differ from cluster.yaml, and are left to the operator. */
+  /** Users, topics and secrets that differ from cluster.yaml, and are left to the operator. */
   readonly remarks: readonly string[]
   /** Only from the run that has created a secure cluster. */
   readonly firstUser?: Credentials
@@ -127,6 +127,7 @@ export async function provisionHosts(
         risks,
         ...sorted(deeds),
         ...users,
+        remarks: [...users.remarks, ...(look.consoleRemarks ?? [])],
       }
     }),
   )

@@ -19,6 +19,7 @@ import { UNIT_FOLDER } from '../commands/units.ts'
 import * as users from '../commands/users.ts'
 import { describeDifference, type Difference, type Pending } from '../plan/difference.ts'
 import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
+import { CONSOLE_FILES, CONSOLE_UNIT } from '../commands/host-layout.ts'
 import { FOOTPRINT } from './footprint.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
@@ -108,12 +109,16 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
   const files: readonly string[] = FOOTPRINT.files
   const folders: readonly string[] = FOOTPRINT.folders
   const states = await Promise.all(STOPPED.map((unit) => unitState(node, unit)))
-  const running = STOPPED.filter((_unit, index) => !['inactive', 'failed'].includes(states[index]!.active))
   const look = removal.lookForPaths(
-    [...files, ...folders, KERNEL_BEFORE, LEFT_KEYS_FOLDER],
+    [...files, ...folders, KERNEL_BEFORE, LEFT_KEYS_FOLDER, CONSOLE_FILES.settings],
     [KEYS_FOLDER, ...ALL_DATA],
   )
   const found = new Set(removal.parsePaths((await host.run(look)).stdout))
+  // Another program may have a unit of that name.
+  const isOurs = (unit: string): boolean => unit !== CONSOLE_UNIT || found.has(CONSOLE_FILES.settings)
+  const running = STOPPED.filter(
+    (unit, index) => isOurs(unit) && !['inactive', 'failed'].includes(states[index]!.active),
+  )
   const pending = found.has(KEYS_FOLDER) ? [leavingKeys(node)] : []
   const goes = (
     kind: Pending['kind'],
@@ -131,7 +136,7 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
     })
   for (const file of UNIT_FILES.filter((file) => found.has(file))) {
     const unit = path.basename(file)
-    goes('unit', unit, removal.removeUnit(unit, file))
+    if (isOurs(unit)) goes('unit', unit, removal.removeUnit(unit, file))
   }
   const kernel: readonly string[] = [...KERNEL_FILES, KERNEL_BEFORE]
   if (kernel.some((path) => found.has(path)))

@@ -14,6 +14,10 @@ import { sudoersFile } from '../commands/users.ts'
 import {
   BACKUP_FOLDER,
   BROKER_UNIT,
+  CONSOLE_FOLDER,
+  CONSOLE_STATE_FOLDER,
+  CONSOLE_STATE_LINK,
+  CONSOLE_UNIT,
   HOME,
   LOG_FOLDER,
   QUORUM_FOLDER,
@@ -32,6 +36,7 @@ import { PROFILE_FILE, ROTATION_FILE, ROTATION_SERVICE, ROTATION_TIMER } from '.
 export const FOOTPRINT = {
   /** In the order in which they are stopped. */
   units: [
+    CONSOLE_UNIT,
     AWS_LOGIN_TIMER,
     BACKUP_TIMER,
     DEFRAGMENTATION_TIMER,
@@ -51,6 +56,7 @@ export const FOOTPRINT = {
     `${UNIT_FOLDER}/${ROTATION_SERVICE}`,
     `${UNIT_FOLDER}/${ROTATION_TIMER}`,
     ...AWS_LOGIN_FILES,
+    `${UNIT_FOLDER}/${CONSOLE_UNIT}`,
     `${UNIT_FOLDER}/${GUARD_UNIT}`,
     FAILED_UNIT_FILE,
     ROTATION_FILE,
@@ -63,7 +69,16 @@ export const FOOTPRINT = {
    * Removed with all their content: releases, settings, output and the old kernel values. Brokers of earlier releases
    * keep compiled code in /var/cache.
    */
-  folders: [HOME, '/var/cache/brokerkit', STATE_FOLDER, AWS_LOGIN_FOLDER, DROP_IN_FOLDER],
+  folders: [
+    HOME,
+    '/var/cache/brokerkit',
+    STATE_FOLDER,
+    AWS_LOGIN_FOLDER,
+    DROP_IN_FOLDER,
+    CONSOLE_STATE_FOLDER,
+    CONSOLE_STATE_LINK,
+    CONSOLE_FOLDER,
+  ],
   /** The audit log. It is kept when everything else is removed. */
   audit: AUDIT_FOLDER,
   /** Records, the quorum's data and backups. They cannot be restored. */

@@ -11,6 +11,7 @@ import { BROKER_UNIT, CONFIG_FILES, QUORUM_FOLDER } from '../commands/host-layou
 import { lookAtAnonymous } from '../steps/anonymous.ts'
 import { lookAtBackups } from '../steps/backups.ts'
 import { lookAtCertificates } from '../steps/certificates.ts'
+import { lookAtConsoles, readConsole, type ConsolesLook } from '../steps/console.ts'
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
@@ -53,6 +54,7 @@ export const STEPS = [
   'anonymous',
   'runtime',
   'users',
+  'console',
 ] as const
 export type StepName = (typeof STEPS)[number]
 
@@ -70,6 +72,10 @@ export interface ClusterLook {
   readonly remarks: readonly string[]
   /** Its changes and remarks are among those above. Only a new cluster has a first user. */
   readonly users?: UsersLook
+  /** The remarks about the consoles, which are among those above. */
+  readonly consoleRemarks?: readonly string[]
+  /** The changes of the consoles that weaken security, in words. */
+  readonly weakened?: readonly string[]
   /** Why some quorum members, and all brokers, must not start. Undefined if all may start. */
   readonly withheld?: string
   /** Undefined if no host has a release. Then nothing has been provisioned yet. */
@@ -82,8 +88,10 @@ export async function lookAtCluster(
   file: ClusterFile,
   options: LookOptions,
 ): Promise<ClusterLook> {
-  const [view, ...looks] = await Promise.all([
-    firstView(hosts),
+  const viewed = firstView(hosts)
+  const [view, consoles, ...looks] = await Promise.all([
+    viewed,
+    consolesOn(hosts, viewed),
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
   for (const { release } of hosts) if (release.lacksTopicKeys) refuseEncryptedTopics(release.id, view?.image)
@@ -112,19 +120,59 @@ export async function lookAtCluster(
   }))
   const users = lookAtUsers(hosts, file, view?.image)
   const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
+  const ofConsoles = consoles.changes.map(({ node, pending }): PlannedChange => {
+    return { host: hosts.find(({ inventory }) => inventory.id === node)!, step: 'console', pending }
+  })
   return {
-    changes: [...looks.flatMap(({ changes }) => changes), ...members, ...anonymous, ...settings, ...rights],
+    changes: [
+      ...looks.flatMap(({ changes }) => changes),
+      ...members,
+      ...anonymous,
+      ...settings,
+      ...rights,
+      ...ofConsoles,
+    ],
     services,
     remarks: [
       ...looks.flatMap(({ remarks }) => remarks),
       ...(runtime?.remarks ?? []),
       ...users.remarks,
       ...unnamedKeys,
+      ...consoles.remarks,
+      ...unenforcedRanges(file),
     ],
+    weakened: consoles.weakened,
+    consoleRemarks: consoles.remarks,
     users: looks.some(({ hasServed }) => hasServed) ? { ...users, firstUser: undefined } : users,
     ...(withheld !== undefined && { withheld }),
     view,
   }
+}
+
+async function consolesOn(
+  hosts: readonly ReleasedHost[],
+  viewed: Promise<ClusterView | undefined>,
+): Promise<ConsolesLook> {
+  const wanted = hosts[0]!.consoles
+  if (wanted === undefined) return { changes: [], remarks: [], weakened: [] }
+  const found = await Promise.all(
+    hosts.map(async (host) => {
+      const { release, authority } = host
+      const releaseId = release.lacksConsole ? undefined : release.id
+      return { ...host, releaseId, trust: authority.trust, found: await readConsole(host) }
+    }),
+  )
+  return lookAtConsoles(found, wanted, (await viewed)?.image, systemClock.now())
+}
+
+/** Only the stack on AWS has a firewall. */
+function unenforcedRanges({ aws, ui, monitoring }: ClusterFile): string[] {
+  const given = Object.entries({ ui, monitoring }).filter(
+    ([, part]) => aws === undefined && part?.from !== undefined,
+  )
+  return given.map(
+    ([key]) => `${key}.from shuts nobody out on your own machines. Put its ranges into your firewall`,
+  )
 }
 
 /** Finds only services that do not run. `nodes` are all hosts that can be asked for the state of the cluster. */

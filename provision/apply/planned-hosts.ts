@@ -12,6 +12,7 @@ import { lacksProcesses } from '../steps/kept-processes.ts'
 import { planNode, processesOf, type ClusterSettings } from '../plan/plan.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { wantedConsoles } from './consoles.ts'
 import { releaseMeant } from './release-meant.ts'
 import type { Architecture } from '../commands/facts.ts'
 import { DEFAULT_ETCD } from '../release/sources.ts'
@@ -67,6 +68,7 @@ export async function plannedHosts(
   const { progress } = options
   const security = await wantedSecurity(nodes, file, verb === 'secure')
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
+  const consoles = await wantedConsoles(target, security !== undefined)
   const masterKeys = await wantedMasterKeys(nodes, file, (line) => progress.line(line))
   const { architectures, processes, isChosen, automatic } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
@@ -88,6 +90,7 @@ export async function plannedHosts(
         ...forListeners,
         ...automatic,
         masterKeys,
+        consoles,
         release,
         authority,
         plan: plans[index]!,

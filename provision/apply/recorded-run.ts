@@ -6,6 +6,7 @@ import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
 import { Checkout } from '../applied/checkout.ts'
+import { putManaged } from '../applied/managed.ts'
 import { guard, liftGuard } from '../applied/old-kits.ts'
 import {
   newest,
@@ -238,10 +239,12 @@ export class RecordedRun {
     const record = isNews ? withRun(this.record, run, this.#made) : this.record
     if (isNews) await checkout.remember([run], 'file', 'release')
     const setGuard = isDone && (await this.#isBackWithOldKits(releases)) ? liftGuard : guard
+    const setsUsers = this.#applies === ALL || ['add-user', 'remove-user'].includes(this.#verb)
+    const managed = isDone && setsUsers ? ((await fileOnDisk(this.#file)) ?? this.#file) : undefined
     const written = await Promise.allSettled(
       this.#nodes.map(async (node) => {
         if (!isDeepStrictEqual(record, copies.get(node))) await putRecord(node, record)
-        await setGuard(node)
+        await Promise.all([setGuard(node), managed && putManaged(node, managed)])
       }),
     )
     for (const one of written) if (one.status === 'rejected') throw one.reason
@@ -299,6 +302,11 @@ async function releasesOn(nodes: readonly Node[]): Promise<string[]> {
   return [...new Set(used.flatMap(({ current }) => current ?? []))].toSorted()
 }
 
-function valuesOnDisk({ path: file, environment }: ClusterFile): Promise<Values | undefined> {
-  return readClusterFile(file, environment).then(valuesOf, () => undefined)
+function fileOnDisk({ path: file, environment }: ClusterFile): Promise<ClusterFile | undefined> {
+  return readClusterFile(file, environment).catch(() => undefined)
+}
+
+async function valuesOnDisk(file: ClusterFile): Promise<Values | undefined> {
+  const found = await fileOnDisk(file)
+  return found && valuesOf(found)
 }

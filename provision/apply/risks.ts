@@ -77,6 +77,7 @@ export function risksOf(
   const risks: Risk[] = [
     ...hosts.flatMap((host) => risksOfSettings(host, look, file)),
     ...risksOfAccess(look, file),
+    ...(look.weakened ?? []).map((text) => ({ kind: 'weakens-security' as const, text })),
     ...(back ? [{ kind: 'older-release' as const, text: `${back.current} → ${back.planned}` }] : []),
   ]
   return [...new Map(risks.map(({ kind, text }) => [text, { kind, text: inLine(text) }])).values()]

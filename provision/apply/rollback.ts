@@ -17,6 +17,7 @@ import { firstView, type ClusterLook, type PlannedChange, type StepName } from '
 import { HOME } from '../commands/host-layout.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
+import { refreshConsoles } from './consoles.ts'
 import { whileRecorded } from './recorded-run.ts'
 import { whileNamed } from './release-meant.ts'
 import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollback-target.ts'
@@ -40,9 +41,10 @@ export interface RollbackResult {
 export function rollbackHosts(target: HostsTarget, options: ChangingOptions): Promise<RollbackResult> {
   const back = async (nodes: readonly Node[], away: Away): Promise<RollbackResult> => {
     const missing = away.size === 0 ? undefined : needsHosts(away, options)
-    const done = await whileRecorded(nodes, target, options, 'rollback', (_run, roll) =>
-      rollBack(nodes, roll, target.inventory.nodes, missing, target.clusterFile),
-    )
+    const done = await whileRecorded(nodes, target, options, 'rollback', async (_run, roll) => {
+      const result = await rollBack(nodes, roll, target.inventory.nodes, missing, target.clusterFile)
+      return { ...result, changes: [...result.changes, ...(await refreshConsoles(nodes, target, roll))] }
+    })
     tellLeft([...away.keys()], options.progress)
     return done
   }

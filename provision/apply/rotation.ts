@@ -45,6 +45,8 @@ export interface RotationOptions extends Pick<RollOptions, 'progress' | 'clock' 
   readonly newAuthority: boolean
   /** The operator confirms that all clients trust the new authority. */
   readonly clientsReady?: boolean
+  /** Called when the hosts trust both authorities, and before they use the new one. */
+  readonly afterTrust?: () => Promise<unknown>
   /** Called with what was done on a node, in words: "issued …/quorum.pem". */
   readonly tell: (node: number, what: string) => void
 }
@@ -105,6 +107,7 @@ export async function rotateCertificates(
   )
   if (authority.hasPredecessors && isShownToClients && options.clientsReady !== true)
     return 'waits for clients'
+  if (authority.hasPredecessors) await options.afterTrust?.()
   const left = authority.hasPredecessors ? both : both.filter((host) => !useless.includes(host))
   await round('uses new certificates', left, roles, options, issue)
   await alone.save()

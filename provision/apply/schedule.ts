@@ -70,6 +70,8 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     // A setting of running brokers can only be changed once they run.
     ...stageOf('runtime'),
     ...stageOf('users'),
+    // By now the hosts use their new release, and brokers can make the consoles' user.
+    ...stageOf('console'),
   ]
 }
 

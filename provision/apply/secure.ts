@@ -31,6 +31,7 @@ import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import { lookAtServiceSettings } from '../steps/settings.ts'
 import { startedSettings, unitState } from '../steps/units.ts'
 import { carryOut, inOrder, lookAtAll, type Done } from './apply.ts'
+import { refreshConsoles } from './consoles.ts'
 import { whileWritten } from './file-edit.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { plannedHosts } from './planned-hosts.ts'
@@ -61,6 +62,8 @@ export function secureHosts(target: HostsTarget, options: ChangingOptions, wish?
         )
       if (wish !== undefined || present === 'required') {
         run.applies(below('security'))
+        // An earlier run may have ended before the consoles got their login.
+        await refreshConsoles(nodes, target, roll)
         return switchMode(nodes, target.clusterFile, wish ?? { mode: 'required' }, roll)
       }
       await run.refuseStaleFile((key) => key !== 'security')

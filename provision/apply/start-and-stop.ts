@@ -4,6 +4,7 @@
  */
 import { systemClock } from '../../common/runtime/clock.ts'
 import { carryOut, type Done } from './apply.ts'
+import { switchConsoles } from './consoles.ts'
 import { audited } from '../hosts/audit.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import { isRunning } from '../commands/units.ts'
@@ -36,7 +37,9 @@ export function startHosts(
     whileLocked(nodes, 'start', async (assertLocked) => {
       const those = nodes.filter(({ inventory }) => meant.has(inventory.id))
       const hosts = await presentHosts(those, only)
-      return startThese(hosts, nodes, rollOptions(options, assertLocked))
+      const roll = rollOptions(options, assertLocked)
+      // If a broker does not start, its console must report that.
+      return startThese(hosts, nodes, roll).finally(() => switchConsoles(hosts, 'start', roll))
     })
   return withHosts(target, options, start, (id) => id !== only)
 }
@@ -73,9 +76,11 @@ export function stopHosts(
   const { nodes: all } = target.inventory
   nodesMeant(target, only)
   const stop = (nodes: readonly Node[]): Promise<readonly UnitOnNode[]> =>
-    whileLocked(nodes, 'stop', (assertLocked) => {
+    whileLocked(nodes, 'stop', async (assertLocked) => {
       const roll = rollOptions(options, assertLocked)
-      return only === undefined ? stopThese(nodes, roll) : stopOne(nodes, only, all, roll)
+      if (only !== undefined) return stopOne(nodes, only, all, roll)
+      await switchConsoles(nodes, 'stop', roll)
+      return stopThese(nodes, roll)
     })
   return withHosts(target, options, stop, (id) => only !== undefined && id !== only)
 }

@@ -14,7 +14,8 @@ import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { ClusterLook, PlannedChange } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
-import { CONFIG_FILES } from '../commands/host-layout.ts'
+import { refreshConsoles } from './consoles.ts'
+import { CONFIG_FILES, CONSOLE_FILES } from '../commands/host-layout.ts'
 import { settingsWithoutTrust } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { propertiesOf } from '../plan/plan.ts'
@@ -46,7 +47,9 @@ export function upgradeHosts(target: HostsTarget, options: ChangingOptions): Pro
         await backUpBefore(nodes, options.progress)
       run.applies(below('broker', 'quorum', 'listeners', 'oauth', 'security'))
       const edits = look.changes.some(isSetting) ? await editsOf(nodes, target) : []
-      return upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
+      const upgraded = await upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
+      const ofConsoles = await refreshConsoles(nodes, target, roll, { installs: true })
+      return { ...upgraded, changes: [...upgraded.changes, ...ofConsoles] }
     }),
   )
 }
@@ -89,7 +92,10 @@ export async function upgradeTo(
   refuseEdits(look.changes, keeping)
   const isDue = (change: PlannedChange): boolean =>
     isOfRelease(change) || (keeping !== undefined && isSetting(change))
-  const [due, others] = [look.changes.filter(isDue), look.changes.filter((one) => !isDue(one))]
+  const [due, others] = [
+    look.changes.filter(isDue),
+    look.changes.filter((one) => !isDue(one) && !followsRelease(one)),
+  ]
   const done: Done = { changes: [], deeds: [] }
   const releases = [...new Set(hosts.map(({ release }) => release.id))]
   const roll = (): Promise<unknown> => carryOut(hosts, { ...look, changes: due }, options, 'upgrade', done)
@@ -105,6 +111,11 @@ export async function upgradeTo(
 
 function isOfRelease({ step }: PlannedChange): boolean {
   return step === 'release' || step === 'units'
+}
+
+/** The consoles get their release afterwards. Only edits of what cluster.yaml wishes of them are left. */
+function followsRelease({ step, pending: { name, before } }: PlannedChange): boolean {
+  return step === 'console' && (name !== CONSOLE_FILES.wishes || before === null)
 }
 
 /** True for settings that services read when they start. */

@@ -9,14 +9,13 @@ import { authorityPlace, issueUserCertificate } from '../certificates/cluster-au
 import { readHostCertificates } from '../certificates/host-certificates.ts'
 import { parseClusterFile } from '../cluster-file/cluster-file.ts'
 import { bootstrapByListener, bootstrapOf } from '../cluster-file/inventory.ts'
-import type { TlsFiles } from '../cluster-file/security.ts'
 import { audited } from '../hosts/audit.ts'
 import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import type { Progress } from '../operator/progress.ts'
-import { ProvisionError } from '../operator/provision-error.ts'
 import type { Difference } from '../plan/difference.ts'
 import { CLIENTS } from '../plan/security.ts'
+import { ownTrust } from '../steps/client-certificates.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import type { PlannedHost } from '../steps/services.ts'
 import { imageOn, send } from '../steps/users.ts'
@@ -163,11 +162,4 @@ function usersOnHosts(
 async function trustOf(nodes: readonly Node[]): Promise<string> {
   const found = await Promise.all(nodes.map(readHostCertificates))
   return [...new Set(found.flatMap(({ trust }) => certificatesIn(trust?.text ?? '')))].join('')
-}
-
-async function ownTrust({ authority }: TlsFiles): Promise<string | undefined> {
-  if (authority === undefined) return undefined
-  const trust = certificatesIn(await readFile(authority).then(decodeText, () => '')).join('')
-  if (trust !== '') return trust
-  throw new ProvisionError(`tls.authority: ${authority} cannot be read, or has no certificate in PEM format`)
 }

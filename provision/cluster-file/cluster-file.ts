@@ -197,14 +197,26 @@ const ANY_ISSUER = { issuer: 'any', audience: 'any', jwksUrl: 'https://login.exa
 
 /** Reads the users.yaml of the cluster on this machine. Throws ClusterFileError. */
 export function parseUsersFile(text: string, file: string): UsersFile {
+  return { ...partOf(text, file, ['users', 'topics', 'oauth']), path: file }
+}
+
+/** Reads the alerts.yaml of the cluster on this machine, which has only the key `alerts`. Throws ClusterFileError. */
+export function parseAlertsFile(text: string, file: string): AlertSettings {
+  return { channels: {}, rules: {}, ...partOf(text, file, ['alerts']).alerts }
+}
+
+function partOf(text: string, file: string, keys: readonly string[]): Checked {
   const source = parseYaml(text, file)
   const own = Object(source.value) as object
-  const unknown = Object.keys(own).find((key) => !['users', 'topics', 'oauth'].includes(key))
+  const unknown = Object.keys(own).find((key) => !keys.includes(key))
   if (unknown !== undefined) {
-    const message = 'this file can have only the keys users, topics and oauth'
-    throw new ClusterFileError([{ place: source.placeOfKey([unknown]), message }])
+    const names =
+      keys.length === 1 ? `key ${keys[0]}` : `keys ${keys.slice(0, -1).join(', ')} and ${keys.at(-1)}`
+    throw new ClusterFileError([
+      { place: source.placeOfKey([unknown]), message: `this file can have only the ${names}` },
+    ])
   }
-  return { ...checkedOf({ ...source, value: { ...THREE_NODES, ...own } }), path: file }
+  return checkedOf({ ...source, value: { ...THREE_NODES, ...own } })
 }
 
 /** Returns why a user cannot have this name or these rights. Undefined if the user can. */

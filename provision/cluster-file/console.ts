@@ -1,5 +1,6 @@
 /** The parts of cluster.yaml for the console: `ui`, `alerts` and `monitoring`. Checks them and chooses their ports, as pure functions. */
 import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
+import { checkAlertSettings } from '../../console/alerts/check.ts'
 import type { Role } from '../../console/api/rights.ts'
 import { partsOf } from '../operator/host-and-port.ts'
 import { cidrProblem, isAnywhere } from './cidr.ts'
@@ -43,8 +44,6 @@ export interface ConsolePorts {
 /** The Kafka user with which the consoles watch a secure cluster. It is also their client id. */
 export const CONSOLE_USER = 'brokerkit-console'
 export const OWN_ADDRESS = 'node'
-/** The name of a channel's secret. */
-export const SECRET_NAME = /^[A-Za-z0-9][\w-]{0,63}$/
 
 type PortsOfFile = Pick<Checked, 'listeners' | 'ui'> & {
   readonly broker: Pick<Checked['broker'], 'settings'>
@@ -75,13 +74,13 @@ export function addedMetricsPort(file: PortsOfFile & Pick<Checked, 'monitoring'>
 }
 
 /** The host of `ui.listen`. */
-export function pageHostOf(ui: UiSettings = {}): string {
+export function pageHostOf(ui: Pick<UiSettings, 'listen'> = {}): string {
   const { host } = partsOf(ui.listen ?? 'localhost')
   return host === 'localhost' ? '127.0.0.1' : host
 }
 
 /** Whether other machines can reach the page. It then has TLS. */
-export function isBeyondLoopback(ui: UiSettings = {}): boolean {
+export function isBeyondLoopback(ui: Pick<UiSettings, 'listen'> = {}): boolean {
   return !['127.0.0.1', '::1'].includes(pageHostOf(ui))
 }
 
@@ -111,7 +110,10 @@ function checkPage({ ui = {}, users = {} }: Checked, report: Report): void {
     )
   checkRanges(['ui', 'from'], from, report)
   const parsed = URL.parse(url ?? '')
-  if (url !== undefined && (!/^https?:$/.test(parsed?.protocol ?? '') || /[@?#]/.test(url)))
+  if (
+    url !== undefined &&
+    (!/^https?:$/.test(parsed?.protocol ?? '') || /[@?#]/.test(url) || /[^\w./~-]/.test(parsed!.pathname))
+  )
     report(['ui', 'url'], 'must be an address like https://kafka.example.com/, without a login, ? or #')
   for (const key of tls === undefined ? [] : (['certificate', 'key'] as const)) {
     if (!(key in tls!)) report(['ui', 'tls'], `${key} is missing: the path of a PEM file`)
@@ -157,18 +159,14 @@ function checkAlerts({ alerts = {}, ui }: Checked, report: Report): void {
       ['ui', 'enabled'],
       'the console sends the alerts, so alerts.channels would get none; leave one of them out',
     )
-  for (const [name, channel] of Object.entries(channels)) {
-    const path = ['alerts', 'channels', name]
-    // An environment may override a part of a channel, so the schema requires no key.
-    if (!('kind' in channel))
-      report(path, 'kind is missing: webhook, slack, pagerduty, email, alertmanager or heartbeat')
-    // The value is not shown, because it may be the secret itself.
-    if (!SECRET_NAME.test(channel.secret ?? '') || /^[\da-z]{32}$/i.test(channel.secret)) {
-      report(
-        [...path, 'secret'],
-        `must be a name, because the URL or key does not belong in this file. Write secret: ${name}, and run: npm run provision -- alert-secret ${name}`,
-      )
-    }
+  for (const { path, message } of checkAlertSettings(alerts))
+    report(['alerts', ...path], message.slice(`alerts.${path.join('.')} `.length))
+  // The value is not shown, because it is the secret itself.
+  for (const [name] of Object.entries(channels).filter(([, { secret }]) => /^[\da-f]{32}$/i.test(secret))) {
+    report(
+      ['alerts', 'channels', name, 'secret'],
+      `looks like the key itself, which does not belong in this file. Write secret: ${name}, and run: npm run provision -- alert-secret ${name}`,
+    )
   }
 }
 

@@ -39,6 +39,7 @@ export const STARTED_WITH: readonly string[] = [
 ]
 /** For files that the services may read, but not write. */
 export const READABLE = { owner: `root:${USER}`, mode: '0640' } as const
+export const ROOT_ONLY = { owner: 'root:root', mode: '0600' } as const
 export const CERTIFICATES_FOLDER = `${CONFIG_FOLDER}/certificates`
 /**
  * PEM files: the trusted authorities, and the certificates with private keys of the quorum member and of the broker.
@@ -63,8 +64,14 @@ export const CONSOLE_FILES = {
   secrets: `${CONSOLE_FOLDER}/secrets.json`,
   certificate: `${CONSOLE_FOLDER}/page.pem`,
 } as const
-/** systemd keeps the folder of a dynamic user here. The console sees it as /var/lib/brokerkit-console. */
+export const CONSOLE_STATE_LINK = '/var/lib/brokerkit-console'
+/** systemd keeps the folder of a dynamic user here, and links to it. */
 export const CONSOLE_STATE_FOLDER = '/var/lib/private/brokerkit-console'
+export const CONSOLE_OUTPUT = `${HOME}/console.log`
+export const ALL_OUTPUT_FILES = { ...OUTPUT_FILES, [CONSOLE_UNIT]: CONSOLE_OUTPUT } as const
+export type LoggingUnit = keyof typeof ALL_OUTPUT_FILES
+/** Tells the console the users and topics of cluster.yaml. */
+export const MANAGED_FILE = '/var/lib/brokerkit/managed.json'
 /** A release with this file has a console. */
 export const CONSOLE_PROGRAM = 'console/main.ts'
 /** Tells the consoles which nodes a run restarts or stops. */

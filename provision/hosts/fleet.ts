@@ -11,7 +11,7 @@ import { parseClusterFile, type ClusterFile } from '../cluster-file/cluster-file
 import { addedMetricsPort } from '../cluster-file/console.ts'
 import { brokerSettingsOf } from '../cluster-file/security.ts'
 import { GatheringHost } from '../ssh/gathering-host.ts'
-import { connect, LoginRefused, type StreamingHost } from '../ssh/host.ts'
+import { connect, LoginRefused, type ForwardingHost } from '../ssh/host.ts'
 import { endingAtOnce } from '../operator/interruption.ts'
 import { DEFAULT_USER, type Inventory, type InventoryNode } from '../cluster-file/inventory.ts'
 import { knownKeys, type KnownKeys } from '../ssh/known-hosts.ts'
@@ -20,6 +20,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { sshConfigOf } from '../ssh/ssh-config.ts'
 import { takeLock, type HostLock } from './lock.ts'
 import type { Node } from './node.ts'
+import { whileAnnounced } from './planned-work.ts'
 
 export interface HostsTarget {
   readonly inventory: Inventory
@@ -113,7 +114,7 @@ export async function whileLocked<T>(
   }
   try {
     await takeLocks(nodes, owner, locks)
-    return await endingAtOnce(() => work(assertLocked))
+    return await endingAtOnce(() => whileAnnounced(nodes, verb, () => work(assertLocked)))
   } finally {
     await Promise.all(locks.map((lock) => lock.release()))
   }
@@ -141,7 +142,10 @@ async function connectTo(inventory: InventoryNode, file: ClusterFile): Promise<N
 }
 
 /** Connects to one host. Rejects with an error that says what the operator can do. */
-export async function connectForStreams(inventory: InventoryNode, file: ClusterFile): Promise<StreamingHost> {
+export async function connectForStreams(
+  inventory: InventoryNode,
+  file: ClusterFile,
+): Promise<ForwardingHost> {
   const { id, name, sshHost, sshPort, sshUser } = inventory
   const config = sshConfigOf(sshHost, { user: sshUser, port: sshPort })
   const { hostName: host, port, knownAs, proxy, agentSocket, identityFiles: otherFiles } = config

@@ -5,6 +5,7 @@
  *   SHA256SUMS       of every other file, for `sha256sum --check`; RELEASE is not in it
  *   bin/             node, etcd, and the scripts of Kafka's tools with and without .sh; packaging/ has what they start
  *   broker/ cli/ client/ common/ provision/   our sources, and package.json, which makes them ES modules
+ *   console/ diagnosis/ lib/console/          the console, and its page as browsers get it
  *   tools/           the paths by which kits start two programs of provision/on-host/
  *   systemd/         the units that it is started with, before they are rendered
  *   node_modules/    the packages that those import, from package-lock.json; for another architecture from the registry
@@ -36,6 +37,8 @@ export interface Release {
   readonly etcdVersion?: string | undefined
   /** Set for an earlier release that does not know `encryption.key`. */
   readonly lacksTopicKeys?: true
+  /** Set for an earlier release without the page and the alerts. */
+  readonly lacksConsole?: true
 }
 
 export interface BuiltRelease extends Release {
@@ -60,7 +63,9 @@ export interface ReleaseOptions {
 }
 
 /** Their programs load modules by computed names, so a release has all their sources. */
-const WHOLE_FOLDERS = ['broker', 'cli']
+const WHOLE_FOLDERS = ['broker', 'cli', 'console']
+/** Browsers get these files, which are built from the sources in that folder. */
+const PAGE = { sources: 'console/page/', built: ['lib/console/page.js', 'lib/console/page.css'] }
 /** Kits of all releases start these programs of provision/on-host/ as tools/NAME. */
 const IN_TOOLS = ['probe.ts', 'broker-admin.ts']
 const ENTRY_POINTS = [
@@ -178,7 +183,7 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
     },
     ...(await toolScripts(root)),
     ...IN_TOOLS.map((name) => text(`tools/${name}`, `import "../provision/on-host/${name}"\n`)),
-    ...[...UNITS, ...LAUNCHERS, ...sources].map((file): ArchiveEntry => ({
+    ...[...UNITS, ...LAUNCHERS, ...PAGE.built, ...sources].map((file): ArchiveEntry => ({
       path: file,
       mode: 0o644,
       content: { file: path.join(root, file) },
@@ -232,7 +237,8 @@ async function sourcesOf(root: string): Promise<string[]> {
   const queue = [...ENTRY_POINTS]
   for (const folder of WHOLE_FOLDERS) {
     const files = await filesBelow(path.join(root, folder))
-    queue.push(...files.filter((file) => file.endsWith('.ts')).map((file) => `${folder}/${file}`))
+    const paths = files.map((file) => `${folder}/${file}`)
+    queue.push(...paths.filter((file) => file.endsWith('.ts') && !file.startsWith(PAGE.sources)))
   }
   for (let file = queue.pop(); file !== undefined; file = queue.pop()) {
     if (found.has(file)) continue

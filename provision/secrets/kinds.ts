@@ -14,12 +14,22 @@ const KINDS = {
   'retired-master-key': /^master-keys\/\w[\w-]*\.retired$/,
   'recovery-key': /^recovery-keys\/[\w%-]+\.key$/,
   'host-key': /^host-keys\/\w[\w-]*(?:\.pub)?$/,
+  'alert-secret': /^alert-secrets\/\w[\w.-]*\.secret$/,
+  'ui-password': /^ui-passwords\/\w(?:[\w.-]|%40)*\.secret$/,
   'set-aside': /^set-aside\/[\w%-][\w%.-]*\.[\da-f]{16}$/,
 } as const
 
 export type Kind = keyof typeof KINDS
 
-export const FOLDERS = ['certificates', 'master-keys', 'recovery-keys', 'host-keys', SET_ASIDE] as const
+export const FOLDERS = [
+  'certificates',
+  'master-keys',
+  'recovery-keys',
+  'host-keys',
+  'alert-secrets',
+  'ui-passwords',
+  SET_ASIDE,
+] as const
 
 /** Undefined for any other name. So a name that has a kind cannot lead out of the folder. */
 export function kindOf(name: string): Kind | undefined {

@@ -91,6 +91,9 @@ function rotationOf(folder: string, secret: string): string | undefined {
   if (kind === 'users-authority') return 'npm run provision -- rotate-certs --new-users-ca'
   if (kind === 'master-key')
     return `npm run provision -- master-key ${name} --rotate; a minute later: npm run provision -- master-key ${name} --retire`
+  if (kind === 'alert-secret')
+    return `make a new URL or key at the service; then: npm run provision -- alert-secret ${name}`
+  if (kind === 'ui-password') return `npm run provision -- ui-password ${decodeURIComponent(name)}`
   if (kind === 'recovery-key') return 'see "Replace a recovery key" in docs/security/encryption-at-rest.md'
   if (kind !== 'host-key' || ext === '.pub') return undefined
   return `ssh-keygen -t ed25519 -N '' -f ${path.join(folder, secret)}; then see "Replace a host key" in docs/security/secrets.md`

@@ -7,7 +7,7 @@
  */
 import { createReadStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
-import { Readable, Transform } from 'node:stream'
+import { Readable, Transform, type Duplex } from 'node:stream'
 import ssh2 from 'ssh2'
 import type { Client, ClientChannel, ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2'
 import { NO_SPACE, commandLine, type Command } from '../commands/shell.ts'
@@ -68,6 +68,12 @@ export interface StreamingHost extends Host {
   stream(command: Command): Promise<HostStream>
 }
 
+/** A host through which this machine can connect to a port. */
+export interface ForwardingHost extends StreamingHost {
+  /** Connects from the host to this address. Rejects with HostError. */
+  forward(address: string, port: number): Promise<Duplex>
+}
+
 export interface HostStream {
   /** stdout as text. Unread output waits on the host. The stream ends or fails with the command or the connection. */
   readonly output: Readable
@@ -114,6 +120,9 @@ const KEEPALIVE_MS = 5_000
 const KEEPALIVE_FAILURES = 4
 const RUN_TIMEOUT_MS = 60_000
 const RELEASE_TIMEOUT_MS = 5_000
+/** The reason with which an SSH server refuses a channel that its settings forbid (RFC 4254). */
+const PROHIBITED = 1
+const NO_FORWARDING = 'its sshd forbids tunnels. Set AllowTcpForwarding local in /etc/ssh/sshd_config'
 /** The largest output of our commands is the metadata of a million partitions, which is far smaller. */
 const MAX_OUTPUT_CHARS = 256 * 1024 * 1024
 
@@ -122,7 +131,7 @@ export async function connect(
   address: Address,
   credentials: Credentials,
   known: KnownKeys,
-): Promise<StreamingHost> {
+): Promise<ForwardingHost> {
   const logins = await loginsFor(address.name, address.user, credentials)
   const client = new ssh2.Client()
   const proxy = address.proxy === undefined ? undefined : openProxy(address.proxy)
@@ -169,10 +178,12 @@ export async function connect(
     client.once('close', () => clearTimeout(silence))
     client.connect(config)
   })
+  // Otherwise each small request through a tunnel waits for the acknowledgement of the one before.
+  client.setNoDelay(true)
   return new SshHost(address, client)
 }
 
-class SshHost implements StreamingHost {
+class SshHost implements ForwardingHost {
   readonly name: string
   readonly #user: string
   readonly #client: Client
@@ -231,6 +242,27 @@ class SshHost implements StreamingHost {
         return { output: channel, close: () => void channel.end() }
       }),
     )
+  }
+
+  forward(address: string, port: number): Promise<Duplex> {
+    const { promise, resolve, reject } = Promise.withResolvers<Duplex>()
+    const fail = (why: string): void =>
+      reject(new HostError(`${this.name}: cannot connect to ${address}:${port} there: ${why}`))
+    let isLate = false
+    const timer = setTimeout(() => {
+      isLate = true
+      fail('the host did not answer in time')
+    }, REACH_TIMEOUT_MS)
+    try {
+      this.#client.forwardOut('127.0.0.1', 0, address, port, (error, channel) => {
+        if (error) fail((error as { reason?: unknown }).reason === PROHIBITED ? NO_FORWARDING : error.message)
+        else if (isLate) channel.destroy()
+        else resolve(channel)
+      })
+    } catch {
+      fail('the connection was lost')
+    }
+    return promise.finally(() => clearTimeout(timer))
   }
 
   close(): void {

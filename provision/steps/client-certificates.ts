@@ -33,34 +33,45 @@ export const IF_ONLY_THIS_NODE =
   'If only this node has missed a change of the authority: npm run provision -- rotate-certs --repair'
 
 /** Returns the private key and the chain that cluster.yaml names, as one PEM text. Throws ProvisionError. */
-export async function readOwnCertificate(tls: NonNullable<ClusterFile['tls']>): Promise<string> {
+export async function readOwnCertificate(
+  tls: NonNullable<ClusterFile['tls']>,
+  place = 'tls',
+): Promise<string> {
   const read = (file: string): Promise<string> =>
     readFile(file).then(decodeText, (error: Error) => {
-      throw new ProvisionError(`cluster.yaml: tls: ${file} cannot be read: ${error.message}`)
+      throw new ProvisionError(`cluster.yaml: ${place}: ${file} cannot be read: ${error.message}`)
     })
   const [chain, keyText] = [await read(tls.certificate), await read(tls.key)]
   const certificate = firstCertificate(chain)
   if (certificate === undefined)
-    throw new ProvisionError(`cluster.yaml: tls: ${tls.certificate} has no certificate in PEM format`)
+    throw new ProvisionError(`cluster.yaml: ${place}: ${tls.certificate} has no certificate in PEM format`)
   let key
   try {
     key = createPrivateKey(keyText)
   } catch {
     throw new ProvisionError(
-      `cluster.yaml: tls: ${tls.key} must have a private key in PEM format, without a passphrase`,
+      `cluster.yaml: ${place}: ${tls.key} must have a private key in PEM format, without a passphrase`,
     )
   }
   if (!certificate.checkPrivateKey(key))
     throw new ProvisionError(
-      `cluster.yaml: tls: ${tls.key} is not the key of the first certificate in ${tls.certificate}`,
+      `cluster.yaml: ${place}: ${tls.key} is not the key of the first certificate in ${tls.certificate}`,
     )
   if (tls.authority !== undefined && !leadsTo(await read(tls.authority), chain)) {
     throw new ProvisionError(
-      `cluster.yaml: tls: ${tls.authority} has issued no certificate in ${tls.certificate}, so clients would refuse it. Append the ` +
+      `cluster.yaml: ${place}: ${tls.authority} has issued no certificate in ${tls.certificate}, so clients would refuse it. Append the ` +
         'intermediate certificates to that file, or name another authority',
     )
   }
   return [key.export({ type: 'pkcs8', format: 'pem' }), ...certificatesIn(chain)].join('')
+}
+
+/** The authorities of the operator's own certificate, as PEM. Undefined if clients trust them already. Throws ProvisionError. */
+export async function ownTrust({ authority }: NonNullable<ClusterFile['tls']>): Promise<string | undefined> {
+  if (authority === undefined) return undefined
+  const trust = certificatesIn(await readFile(authority).then(decodeText, () => '')).join('')
+  if (trust !== '') return trust
+  throw new ProvisionError(`tls.authority: ${authority} cannot be read, or has no certificate in PEM format`)
 }
 
 /** Both are PEM. A self-signed certificate is its own authority. */

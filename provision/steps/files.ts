@@ -24,8 +24,31 @@ export async function lookAtFile(
   const { path, text } = wanted
   const found = await look(host, path)
   if (found !== undefined && found.kind !== 'file') throw inTheWay(host, path, found.kind)
+  const isRead = found !== undefined && found.sha256 !== sha256Of(text)
+  const before = isRead ? (await host.run(files.readFile(path))).stdout : text
+  return fileDifferences(host, wanted, found && { ...found, text: before }, put)
+}
+
+export interface ReadFile extends files.Found {
+  readonly text: string
+}
+
+/** Reads a small file in one trip. The text of a link or a folder is empty. */
+export async function readIfThere(host: Host, path: string): Promise<ReadFile | undefined> {
+  const [found, { stdout }] = await Promise.all([look(host, path), host.attempt(files.readFile(path))])
+  return found && { ...found, text: stdout }
+}
+
+/** Like lookAtFile(), for a file that was read already. */
+export function fileDifferences(
+  host: Host,
+  wanted: WantedFile,
+  found: ReadFile | undefined,
+  put: Command = files.putFile(wanted.path, wanted),
+): Pending[] {
+  const { path, text } = wanted
   if (found?.sha256 === sha256Of(text)) return accessOf(host, 'file', path, found, wanted)
-  const before = found === undefined ? undefined : (await host.run(files.readFile(path))).stdout
+  const before = found?.text
   return [
     {
       kind: 'file',

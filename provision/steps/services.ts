@@ -35,8 +35,10 @@ import { tellNowAndThen, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { keysThatWantARestart, quorumKeysThatWantARestart } from '../plan/settings-in-effect.ts'
 import type { Release } from '../release/release.ts'
+import type { WantedConsoles } from './console.ts'
 import { memberLoss } from './member-data.ts'
 import type { Node } from '../hosts/node.ts'
+import { announceWork } from '../hosts/planned-work.ts'
 import { UNITS, startedSettings, startedText, unitState, type UnitStates } from './units.ts'
 
 /** A host with its plan. */
@@ -55,6 +57,8 @@ export interface ReleasedHost extends PlannedHost {
   /** How many brokers a new cluster would run on each host. Only if cluster.yaml says `auto`. */
   readonly automaticProcesses?: number
   readonly masterKeys?: readonly KeptKey[]
+  /** The same for all hosts. Without it, a run leaves the consoles alone. */
+  readonly consoles?: WantedConsoles
 }
 
 const START_TIMEOUT_MS = 90_000
@@ -222,6 +226,7 @@ export async function hasMemberData(node: Node): Promise<boolean> {
  */
 export async function stopWhereRunning(node: Node, unit: string): Promise<boolean> {
   const { active } = await unitState(node, unit)
+  await announceWork(node)
   await node.host.run(commands.stopUnit(unit), { timeoutMs: RESTART_TIMEOUT_MS })
   return active !== 'inactive' && active !== 'failed'
 }
@@ -232,8 +237,9 @@ export async function stopWhereRunning(node: Node, unit: string): Promise<boolea
  */
 const FAILED_STARTS = 2
 
-export async function restart({ host }: Node, unit: Unit): Promise<void> {
-  await host.run(commands.restartUnit(unit), { timeoutMs: RESTART_TIMEOUT_MS })
+export async function restart(node: Node, unit: Unit): Promise<void> {
+  await announceWork(node)
+  await node.host.run(commands.restartUnit(unit), { timeoutMs: RESTART_TIMEOUT_MS })
 }
 
 /** Waits until every member of the quorum is healthy. */

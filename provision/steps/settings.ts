@@ -10,6 +10,7 @@ import {
   BROKER_UNIT,
   CONFIG_FILES,
   CONFIG_FOLDER,
+  CONSOLE_OUTPUT,
   LOG_ACCESS,
   OUTPUT_FILES,
   QUORUM_FOLDER,
@@ -136,7 +137,7 @@ async function configFile(host: Host, unit: Unit, text: string): Look {
 /** Uses copytruncate, because systemd keeps the output files open. */
 function rotation(): string {
   return `# Written by brokerkit.
-${OUTPUT_FILES[BROKER_UNIT]} ${OUTPUT_FILES[QUORUM_UNIT]} {
+${OUTPUT_FILES[BROKER_UNIT]} ${OUTPUT_FILES[QUORUM_UNIT]} ${CONSOLE_OUTPUT} {
     su root root
     size 100M
     rotate 5

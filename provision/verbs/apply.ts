@@ -2,6 +2,7 @@
 import path from 'node:path'
 
 import { extraPortsLines } from '../cluster-file/processes.ts'
+import { CONSOLE_UNIT } from '../commands/host-layout.ts'
 import { DOCKER_HOST } from '../local/listen-for-others.ts'
 import { DEFAULT_FOLDER, provisionLocal, type ProvisionLocalResult } from '../local/provision-local.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
@@ -55,6 +56,9 @@ function provisioned(result: ProvisionHostsResult): Outcome {
       ...Object.entries(result.bootstrapByListener).map(([name, all]) => `  ${all.join(',')}  (${name})`),
       ...[...extraPortsLines(result.extraPorts), ...addedLines(result)].map((line) => `\n${line}`),
       `\nThe settings for a client: npm run provision -- connect${usersText(result)}`,
+      ...(result.changes.some(({ what }) => what === `started ${CONSOLE_UNIT}`)
+        ? ['\nTo open the page of the cluster: npm run provision -- ui']
+        : []),
     ].join('\n'),
     json: { ok: true, ...result, changed },
   }

@@ -35,7 +35,8 @@ export const stop = verb<StopOptions>({
     const back =
       node === undefined
         ? 'The data is kept on the hosts.'
-        : `Other brokers lead what node ${node} led. The node starts again at its next boot, or with: npm run provision -- start --node ${node}`
+        : `Other brokers lead what node ${node} led. The node starts again at its next boot, or with: npm run provision -- start --node ${node}\n` +
+          `Alerts about it wait for 10 minutes. For longer work: npm run provision -- silence --node ${node} --for 2h --reason TEXT`
     return {
       exitCode: EXIT_CODES.done,
       text: stopped.length === 0 ? '0 changed: nothing was running' : back,

@@ -128,7 +128,7 @@ test('the security group admits only the named ranges and the nodes', async () =
     // Whether the rule refers to its own security group.
     itself: rule['referenced_security_group_id'] === rule['security_group_id'],
   }))
-  expect(rules).toHaveLength(9)
+  expect(rules).toHaveLength(10)
   expect(rules).toEqual(
     expect.arrayContaining([
       { ports: '22-22', from: '203.0.113.0/24', itself: false },
@@ -137,6 +137,7 @@ test('the security group admits only the named ranges and the nodes', async () =
       { ports: '9091-9091', from: 'group', itself: true },
       { ports: '9092-9093', from: 'group', itself: true },
       { ports: '2379-2380', from: 'group', itself: true },
+      { ports: '9405-9405', from: 'group', itself: true },
       { ports: '10092-10092', from: '10.20.0.0/16', itself: false },
       { ports: '10094-10094', from: '10.20.0.0/16', itself: false },
       { ports: '10091-10092', from: 'group', itself: true },
@@ -154,7 +155,7 @@ test("with broker.processes: auto, the instance type's vCPUs decide which furthe
 })
 
 test.each([
-  ['one broker', '', 'broker: { processes: 1 }', 9093],
+  ['one broker', '', 'broker: { processes: 1 }', 9405],
   ['memory for two', '', 'broker: { memoryMiB: 2048 }', 10092],
   [
     'ranges for two',
@@ -166,6 +167,24 @@ test.each([
   const rules = (await synthesize(clusterFile(aws, rest))).resources('aws_vpc_security_group_ingress_rule')
   expect(Math.max(...rules.map((rule) => rule['to_port'] as number))).toBe(highest)
   expect(rules.length).toBeLessThanOrEqual(60)
+})
+
+test('browsers and Prometheus reach their ports only from their own ranges', async () => {
+  const rest = `broker: { processes: 2 }
+ui: { listen: 'node:8443', from: [10.1.0.0/16], anonymous: viewer }
+monitoring: { from: [10.2.0.0/24] }`
+  const rules = (await synthesize(clusterFile('', rest))).resources('aws_vpc_security_group_ingress_rule')
+  const portsFrom = (range: string): unknown[] =>
+    rules.filter((rule) => rule['cidr_ipv4'] === range).map((rule) => rule['from_port'])
+  expect(portsFrom('10.1.0.0/16')).toEqual([8443])
+  expect(new Set(portsFrom('10.2.0.0/24'))).toEqual(new Set([9404, 9406, 10404]))
+})
+
+test('a security group that is full gets no rule for the consoles', async () => {
+  const aws = `clientsFrom: [${Array.from({ length: 56 }, (_, i) => `10.${i}.0.0/16`).join(', ')}]`
+  expect((await synthesize(clusterFile(aws))).resources('aws_vpc_security_group_ingress_rule')).toHaveLength(
+    60,
+  )
 })
 
 test('nodes get their zones and addresses by their ids', async () => {

@@ -7,6 +7,7 @@
  * members know. A broker is registered while broker.service runs.
  */
 import { createHash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 
 import {
   brokerConfigKey,
@@ -45,7 +46,12 @@ import {
 import type { ClusterSettings } from '../../provision/plan/plan.ts'
 import type { Answer } from '../../provision/on-host/plan-program.ts'
 import { encodedBroker } from './fake-brokers.ts'
-import { aclKey, encodeAcls } from '../../broker/metadata/security-keys.ts'
+import { aclKey, encodeAcls, encodeCredential, userKey } from '../../broker/metadata/security-keys.ts'
+import type { Acl } from '../../common/protocol/acl-codes.ts'
+import { credentialFrom } from '../../common/security/scram.ts'
+import { restartConsole } from '../../provision/commands/console.ts'
+import { removeUnit } from '../../provision/commands/removal.ts'
+import type { AdminRequest, SaltedPassword } from '../../provision/on-host/users.ts'
 import { ANONYMOUS_ACLS } from '../../provision/plan/security.ts'
 
 interface Entry {
@@ -87,12 +93,46 @@ export class Fate {
   /** The dynamic settings of all brokers. */
   readonly overrides = new Map<string, string>()
   anonymousHasRights = false
+  /** The rights and passwords that runs have given to users. */
+  acls: readonly Acl[] = []
+  readonly passwords = new Map<string, readonly SaltedPassword[]>()
 
   /** Does what provision/on-host/broker-admin.ts asks of the brokers. */
   askBrokers([verb, , key]: readonly string[], input: string): void {
     if (verb === 'elect-preferred') this.leaders.clear()
     if (verb === 'set') this.overrides.set(key!, input)
     if (verb === 'unset') this.overrides.delete(key!)
+    if (verb !== 'users') return
+    const request = JSON.parse(input) as AdminRequest
+    if (request.to === 'set password') this.passwords.set(request.user, request.passwords)
+    if (request.to === 'remove password') this.passwords.delete(request.user)
+    if (request.to !== 'change rights') return
+    const named = [...request.grant, ...request.revoke]
+    this.acls = [
+      ...this.acls.filter((acl) => !named.some((other) => isDeepStrictEqual(acl, other))),
+      ...request.grant,
+    ]
+  }
+
+  /** The keys of the tree that have rights and passwords. */
+  securityKeys(): [string, string][] {
+    const acls = Map.groupBy([...(this.anonymousHasRights ? ANONYMOUS_ACLS : []), ...this.acls], aclKey)
+    const credentialOf = ({ mechanism, iterations, salt, salted }: SaltedPassword): [string, string] => {
+      const name = mechanism === 1 ? 'SCRAM-SHA-256' : 'SCRAM-SHA-512'
+      return [
+        name,
+        encodeCredential(
+          credentialFrom(name, Buffer.from(salted, 'base64'), Buffer.from(salt, 'base64'), iterations),
+        ),
+      ]
+    }
+    return [
+      ...[...acls].map(([key, those]): [string, string] => [key, encodeAcls(those)]),
+      ...[...this.passwords].map(([user, all]): [string, string] => [
+        userKey(user),
+        encodeConfigs(new Map(all.map(credentialOf))),
+      ]),
+    ]
   }
 
   /** Does what on-host/quorum-members.ts asks of the members. */
@@ -145,6 +185,8 @@ export class MachineInMemory implements Host {
   breaks = false
   /** The broker ends as soon as it starts with settings that contain this text. */
   breaksWith: string | undefined
+  /** The console cannot start. */
+  consoleBreaks = false
   /** What the machine's services have logged. */
   lastWords = ''
   /** How often a unit was started or restarted. */
@@ -293,6 +335,8 @@ export class MachineInMemory implements Host {
       [units.startTimer(''), () => this.#startTimer(command.argv.at(-1)!)],
       [units.restartUnit(''), () => this.#start(unit)],
       [units.stopUnit(''), () => this.processes.delete(command.argv.at(-1)!)],
+      [restartConsole(), () => this.#startConsole(first)],
+      [removeUnit('', ''), () => void (this.enabled.delete(first), this.entries.delete(second))],
       [appendAudit(), () => this.#append(`${first}/audit.log`, input)],
       [
         tool(HOME, USER, 'broker-admin', []),
@@ -381,6 +425,19 @@ export class MachineInMemory implements Host {
       const text = this.entries.get(`${units.UNIT_FOLDER}/${unit}`)?.text
       if (text !== undefined) this.loaded.set(unit, text)
     }
+  }
+
+  #startConsole(unit: string): void {
+    const { text } = this.entries.get(`${units.UNIT_FOLDER}/${unit}`)!
+    this.enabled.add(unit)
+    this.loaded.set(unit, text)
+    this.processes.delete(unit)
+    if (this.consoleBreaks) throw new HostError(`${this.name}: ${unit} failed`)
+    this.processes.set(unit, {
+      digest: /BROKERKIT_DIGEST=(\S+)/.exec(text)![1]!,
+      startedWith: [],
+      settings: '',
+    })
   }
 
   #startTimer(timer: string): void {
@@ -491,10 +548,7 @@ export class MachineInMemory implements Host {
       [brokerConfigKey(''), encodeConfigs(this.#fate.overrides)],
       ['/controller', encodeController(this.#fate.controller, 0)],
       ...this.#topics(brokers),
-      ...(this.#fate.anonymousHasRights ? ANONYMOUS_ACLS : []).map((acl): [string, string] => [
-        aclKey(acl),
-        encodeAcls([acl]),
-      ]),
+      ...this.#fate.securityKeys(),
     ]
     const entries = values.map(([key, value], i) => ({
       key,

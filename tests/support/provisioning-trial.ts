@@ -20,6 +20,8 @@ import { ProvisionError } from '../../provision/operator/provision-error.ts'
 import type { BuiltRelease } from '../../provision/release/release.ts'
 import type { RollOptions } from '../../provision/apply/roll.ts'
 import { rollBack, type RollbackResult } from '../../provision/apply/rollback.ts'
+import { wishesOf } from '../../provision/plan/console.ts'
+import type { WantedConsoles } from '../../provision/steps/console.ts'
 import type { ReleasedHost } from '../../provision/steps/services.ts'
 import { fulfil, requestOf, type SetResult } from '../../provision/apply/set.ts'
 import { upgradeTo, type Keeping, type UpgradeResult } from '../../provision/apply/upgrade.ts'
@@ -56,6 +58,12 @@ function inventoryAt(places: readonly Place[]): Inventory {
   return { cluster: 'demo', nodes }
 }
 
+/** The consoles that a cluster.yaml with these further keys wants. */
+export function consolesWith(keys: object = {}, places: readonly Place[] = NODES): WantedConsoles {
+  const file = parseClusterFile(JSON.stringify({ name: 'demo', nodes: places, ...keys }), CLUSTER_FILE.path)
+  return { ...inventoryAt(places), wishes: wishesOf(file), secrets: new Map() }
+}
+
 export interface Wanted extends Pick<ClusterSettings, 'security' | 'processes'> {
   readonly retentionHours?: string
   readonly releaseId?: string
@@ -64,6 +72,8 @@ export interface Wanted extends Pick<ClusterSettings, 'security' | 'processes'> 
   readonly settings?: Readonly<Record<string, string>>
   /** The ids of the nodes in cluster.yaml. Default: 1, 2, 3. */
   readonly nodes?: readonly number[]
+  /** Default: the run leaves the consoles alone. */
+  readonly consoles?: WantedConsoles
 }
 
 const noHost: Pick<Host, 'hold' | 'close'> = {
@@ -132,6 +142,7 @@ export class ProvisioningTrial {
     nodes: ids,
     security,
     processes = 1,
+    consoles,
   }: Wanted = {}): ReleasedHost[] {
     const release = {
       id: releaseId,
@@ -157,6 +168,7 @@ export class ProvisioningTrial {
       inventory: inventory.nodes[index]!,
       release,
       authority: this.authority,
+      ...(consoles && { consoles }),
       plan: planNode(node, settings, release, TEMPLATES),
     }))
   }

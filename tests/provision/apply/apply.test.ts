@@ -15,7 +15,12 @@ import { TMPFILES_FILE, UDEV_FILE } from '../../../provision/steps/kernel.ts'
 import { AWS_LOGIN_FILES } from '../../../provision/steps/key-services.ts'
 import { ROTATION_TIMER } from '../../../provision/steps/settings.ts'
 import { same, type MachineInMemory } from '../../support/machine-in-memory.ts'
-import { ProvisioningTrial, provisioned, type Wanted } from '../../support/provisioning-trial.ts'
+import {
+  ProvisioningTrial,
+  consolesWith,
+  provisioned,
+  type Wanted,
+} from '../../support/provisioning-trial.ts'
 import { deathsAmong } from '../../support/deaths.ts'
 
 test('apply sets up three fresh hosts completely, and a second run changes nothing', async () => {
@@ -42,7 +47,7 @@ test('the footprint names every path that apply writes, so that destroy finds it
     // A run installs it with its record (recorded-run.test.ts).
     '/etc/systemd/system/kit-guard.service',
   ]
-  const { entries } = (await provisioned()).machine(1)
+  const { entries } = (await provisioned({ consoles: consolesWith() })).machine(1)
   expect([...entries.keys()].filter((name) => !isNamed(name))).toEqual([])
   expect([...entries.keys()]).toEqual(
     expect.arrayContaining(files.filter((file) => !unneeded.includes(file))),
@@ -50,9 +55,10 @@ test('the footprint names every path that apply writes, so that destroy finds it
 })
 
 test('apply without changes needs two trips to each host, and one for the cluster', async () => {
-  const trial = await provisioned()
+  const wanted = { consoles: consolesWith() }
+  const trial = await provisioned(wanted)
   const trips = trial.countTrips()
-  expect(await trial.apply()).toMatchObject({ changes: [], deeds: [] })
+  expect(await trial.apply(wanted)).toMatchObject({ changes: [], deeds: [] })
   expect(trips).toEqual(
     new Map([
       [1, 3],

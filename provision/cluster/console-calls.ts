@@ -1,0 +1,149 @@
+/** Finds the console of a node, and makes the calls of its page from this machine. */
+import { once } from 'node:events'
+import http from 'node:http'
+import net from 'node:net'
+import type { Duplex } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import tls from 'node:tls'
+
+import type { Call, Failure } from '../../console/api/call.ts'
+import { signToken, type Token } from '../../console/http/tokens.ts'
+import { ADDRESS_FILE } from '../../console/settings.ts'
+import { lookForConsole } from '../commands/console.ts'
+import { readFile } from '../commands/files.ts'
+import { CONSOLE_FILES } from '../commands/host-layout.ts'
+import { operator } from '../hosts/audit.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { KEY, parseSecrets } from '../secrets/console-secrets.ts'
+import type { ForwardingHost } from '../ssh/host.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+
+/** A console that runs. */
+export interface ReachedConsole {
+  /** For messages: "node 1 (demo-1)". */
+  readonly name: string
+  /** Where its page is, on its own machine. */
+  readonly url: URL
+  /** Opens a connection to that address. */
+  connect(): Promise<Duplex>
+  token(use: Token['use'], forMs: number): string
+}
+
+/** A console that has just started needs this long until it listens. */
+const START_MS = 15_000
+const POLL_MS = 250
+/** A test of the channels takes up to 25 s. */
+const CALL_TIMEOUT_MS = 40_000
+const LOOPBACK_OF: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' }
+
+/** Throws ProvisionError if the host's console does not run. */
+export async function consoleOn(host: ForwardingHost, clock: Clock): Promise<ReachedConsole> {
+  const deadline = clock.monotonicMs() + START_MS
+  for (;;) {
+    const [look, settings, secrets] = await Promise.all([
+      host.run(lookForConsole(ADDRESS_FILE)),
+      host.attempt(readFile(CONSOLE_FILES.settings)),
+      host.attempt(readFile(CONSOLE_FILES.secrets)),
+    ])
+    const [timeMs, pid, ...address] = look.stdout.split('\n')
+    const aheadMs = Number(timeMs) - clock.now()
+    const [key, url] = [parseSecrets(secrets.stdout).get(KEY)?.text, urlIn(address.join('\n'), Number(pid))]
+    if (settings.exitCode !== 0 || key === undefined) {
+      throw new ProvisionError(
+        `${host.name} has no console. Unless cluster.yaml turns it off (ui.enabled), this installs it: npm run provision -- ` +
+          'apply. If cluster.yaml names an earlier release: npm run provision -- upgrade',
+      )
+    }
+    if (url !== undefined) {
+      const connect = (): Promise<Duplex> => host.forward(hostOf(url), portOf(url))
+      return { name: host.name, url, connect, token: signer(key, () => clock.now() + aheadMs) }
+    }
+    if (pid === '0' || clock.monotonicMs() > deadline) {
+      const what =
+        pid === '0'
+          ? 'does not run. To start it: npm run provision -- start'
+          : 'does not listen. Its port (ui.listen) may be taken'
+      throw new ProvisionError(
+        `${host.name}: the console ${what}. To see why: npm run provision -- logs --unit console --no-follow`,
+      )
+    }
+    await clock.sleep(POLL_MS)
+  }
+}
+
+/** The console of the cluster on this machine. */
+export function consoleHere(
+  found: { readonly url: string; readonly key: string },
+  clock: Clock,
+): ReachedConsole {
+  const url = new URL(found.url)
+  const connect = async (): Promise<Duplex> => {
+    const socket = net.connect(portOf(url), hostOf(url))
+    await once(socket, 'connect')
+    return socket
+  }
+  return { name: 'this machine', url, connect, token: signer(found.key, () => clock.now()) }
+}
+
+/** Throws ProvisionError, with the console's own words if it refuses. */
+export async function callConsole<In, Out>(
+  reached: ReachedConsole,
+  call: Call<In, Out>,
+  input: In,
+): Promise<Out> {
+  const { name, url } = reached
+  let socket: Duplex | undefined
+  try {
+    socket = await reached.connect()
+    // The connection never leaves the console's machine, except inside of SSH. So the page's certificate has nothing to prove.
+    const stream = url.protocol === 'https:' ? tls.connect({ socket, rejectUnauthorized: false }) : socket
+    const request = http.request({
+      createConnection: () => stream,
+      method: 'POST',
+      path: `${url.pathname}api/${call.name}`,
+      headers: {
+        host: 'localhost',
+        'content-type': 'application/json',
+        authorization: `Bearer ${reached.token('command', CALL_TIMEOUT_MS)}`,
+      },
+      signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
+    })
+    const [response] = (await once(request.end(JSON.stringify(input)), 'response')) as [http.IncomingMessage]
+    // A later error ends the response, too.
+    request.on('error', () => {})
+    const answer: unknown = JSON.parse(await text(response))
+    if (response.statusCode === 200) return answer as Out
+    throw new ProvisionError((answer as Failure).message)
+  } catch (error) {
+    if (error instanceof ProvisionError) throw error
+    throw new ProvisionError(`${name}: the console did not answer: ${(error as Error).message}`, {
+      cause: error,
+    })
+  } finally {
+    socket?.destroy()
+  }
+}
+
+/** `nowMs` is the time on the console's machine. */
+function signer(key: string, nowMs: () => number): ReachedConsole['token'] {
+  return (use, forMs) => signToken(key, { use, who: operator(), untilMs: nowMs() + forMs })
+}
+
+/** Undefined unless the running process has written the file. Another program may have the port of an earlier one. */
+function urlIn(json: string, runningPid: number): URL | undefined {
+  try {
+    const { url, pid } = JSON.parse(json) as { url: string; pid: number }
+    return pid === runningPid ? new URL(url) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function hostOf({ hostname }: URL): string {
+  const host = hostname.replaceAll(/[[\]]/g, '')
+  return LOOPBACK_OF[host] ?? host
+}
+
+function portOf({ port }: URL): number {
+  return Number(port)
+}

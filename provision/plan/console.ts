@@ -1,0 +1,161 @@
+/** Computes the settings of a node's console, from what cluster.yaml wishes and from the settings of the node's broker. The functions are pure. */
+import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
+import type { AlertSettings } from '../../console/alerts/settings.ts'
+import { ROLES } from '../../console/api/rights.ts'
+import type { ConsoleSettings, ExpectedNode, WebSettings } from '../../console/settings.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import {
+  CONSOLE_USER,
+  OWN_ADDRESS,
+  consolePorts,
+  isBeyondLoopback,
+  pageHostOf,
+  type UiSettings,
+} from '../cluster-file/console.ts'
+import type { InventoryNode } from '../cluster-file/inventory.ts'
+import { portsOfBrokers } from '../cluster-file/processes.ts'
+import { CONSOLE_STATE_LINK, MANAGED_FILE, PLANNED_FILE } from '../commands/host-layout.ts'
+import { hostAndPort } from '../operator/host-and-port.ts'
+import { plannedMode, processesOf, type NodePlan } from './plan.ts'
+
+/**
+ * What cluster.yaml says of the console. The hosts keep a copy. So a verb that only changes addresses or certificates can update the
+ * consoles, and apply no edit of the file.
+ */
+export interface ConsoleWishes {
+  /** `tls` is true for the operator's own certificate. */
+  readonly ui: Omit<UiSettings, 'from' | 'tls'> & { readonly tls?: true }
+  readonly alerts: Partial<AlertSettings>
+  readonly ports: { readonly page: number; readonly neighbours: number; readonly metrics?: number }
+  /** The authorities of the operator's own certificate for clients, as PEM. Null stands for those of the system. */
+  readonly trust?: string | null
+}
+
+export interface ConsoleFacts {
+  readonly cluster: string
+  /** It may have nodes that have not joined the cluster yet. */
+  readonly nodes: readonly InventoryNode[]
+  readonly plan: NodePlan
+  /** The cluster's authorities, as PEM. */
+  readonly trust: string
+  /** The nodes in the console's present settings. */
+  readonly known: readonly ExpectedNode[]
+}
+
+/** The names under which the unit passes root's files to the console. */
+export const CREDENTIALS = { secrets: 'secrets.json', certificate: 'page.pem' } as const
+
+const CLIENT_PORT = 9092
+
+export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishes {
+  const { from: _, tls, ...ui } = file.ui ?? {}
+  const { page, neighbours, consoleMetrics } = consolePorts(file)
+  return {
+    ui: { ...ui, ...(tls && { tls: true }) },
+    alerts: file.alerts ?? {},
+    ports: { page, neighbours, ...(file.monitoring && { metrics: consoleMetrics }) },
+    ...(trust !== undefined && { trust }),
+  }
+}
+
+export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): ConsoleSettings {
+  const { plan, known } = facts
+  const { id, address } = plan.node
+  const members = plan.settings.get('quorum.connect')?.split(',') ?? []
+  const nodes = facts.nodes.filter((node) => members.includes(hostAndPort(node.address, 2379)))
+  const ports = portsOfBrokers(CLIENT_PORT, processesOf(plan.settings))
+  const brokersOf = (node: number): ExpectedNode['brokers'] =>
+    ports.map((port, index) => ({ id: node + index * BROKER_STEP, port }))
+  const isSecure = plannedMode(plan) !== 'none'
+  const trust = wishes.trust === undefined ? facts.trust : wishes.trust
+  const { neighbours, metrics } = wishes.ports
+  return {
+    name: facts.cluster,
+    place: 'hosts',
+    kafka: {
+      'bootstrap.servers': nodes
+        .map((node) => hostAndPort(node.hostName ?? node.address, CLIENT_PORT))
+        .join(','),
+      'client.id': CONSOLE_USER,
+      ...(isSecure && { 'security.protocol': 'SASL_SSL' }),
+      ...(isSecure &&
+        trust !== null && { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': trust }),
+    },
+    visitorsLogIn: isSecure,
+    web: webSettingsOf(wishes, plan),
+    nodes: nodes.map((node) => ({
+      id: node.id,
+      address: node.address,
+      // Each operator logs in differently, and that must not count as drift.
+      ssh: known.find((one) => one.id === node.id && one.address === node.address)?.ssh ?? sshTo(node),
+      brokers: brokersOf(node.id),
+    })),
+    self: {
+      id,
+      neighbourPort: neighbours,
+      brokerMetricsUrls: brokersOf(id).map(
+        (broker) => `unix:/run/brokerkit-broker/metrics-${broker.id}.sock`,
+      ),
+      ...(metrics !== undefined && { metricsListener: { host: address, port: metrics } }),
+      plannedFile: PLANNED_FILE,
+    },
+    managedUsers: [CONSOLE_USER],
+    managedFile: MANAGED_FILE,
+    alerts: { channels: {}, rules: {}, ...wishes.alerts },
+    stateFolder: CONSOLE_STATE_LINK,
+    secretsFile: CREDENTIALS.secrets,
+  }
+}
+
+function webSettingsOf({ ui, ports }: ConsoleWishes, { node }: NodePlan): WebSettings {
+  const host = pageHostOf(ui)
+  const url = ui.url === undefined ? undefined : new URL(ui.url)
+  const names = [url?.hostname, node.hostName, ...(ui.names ?? [])].filter((name) => name !== undefined)
+  const { certificate } = CREDENTIALS
+  return {
+    host: host === OWN_ADDRESS ? node.address : host,
+    port: ports.page,
+    ...(ui.listen === undefined && { orAnyPort: true }),
+    path: (ui.path ?? url?.pathname ?? '/').replace(/\/?$/, '/'),
+    ...(isBeyondLoopback(ui) && { tls: { certificateFile: certificate, keyFile: certificate } }),
+    names: [...new Set(names.map((name) => name.toLowerCase()))],
+    accounts: Object.entries(ui.accounts ?? {}).map(([name, role]) => ({ name, role })),
+    ...(ui.anonymous !== undefined && { anonymous: ui.anonymous }),
+    allowChanges: ui.changes ?? true,
+    allowExport: ui.export ?? true,
+    ...(url !== undefined && { publicUrl: url.href.replace(/\/?$/, '/') }),
+  }
+}
+
+function sshTo({ sshUser, sshHost, sshPort }: InventoryNode): string {
+  return `ssh ${sshPort === 22 ? '' : `-p ${sshPort} `}${sshUser}@${sshHost}`
+}
+
+/** Describes each change that lets more people see or do something. `before` is undefined for hosts without a console. */
+export function weakenedBy(before: ConsoleWishes | undefined, after: ConsoleWishes): string[] {
+  const [was, is] = [before?.ui ?? {}, after.ui]
+  const rank = (role: unknown): number => ROLES.findIndex((known) => known === role)
+  const isWider =
+    isBeyondLoopback(is) &&
+    pageHostOf(is) !== pageHostOf(was) &&
+    (!isBeyondLoopback(was) || pageHostOf(was) === OWN_ADDRESS)
+  const ofPage = [
+    isWider && `other machines can reach the page, at ${is.listen}`,
+    rank(is.anonymous) > rank(was.anonymous) &&
+      `visitors of the page get the role ${is.anonymous} without a login`,
+    ...Object.entries(is.accounts ?? {}).map(
+      ([name, role]) =>
+        role === 'administrator' &&
+        was.accounts?.[name] !== role &&
+        `${name} becomes an administrator of the page`,
+    ),
+    was.changes === false && is.changes !== false && 'visitors can change the cluster from the page',
+    was.export === false && is.export !== false && 'visitors can download messages from the page',
+  ]
+  const opensMetrics = before?.ports.metrics === undefined && after.ports.metrics !== undefined
+  return [
+    ...(is.enabled === false ? [] : ofPage),
+    opensMetrics &&
+      'other machines can read the metrics without a login, with the names of topics and groups',
+  ].filter((text) => text !== false)
+}

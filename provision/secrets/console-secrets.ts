@@ -1,0 +1,95 @@
+/**
+ * The secrets of the consoles: their shared key, the secrets of channels, and the hashes of accounts' passwords.
+ *
+ * The hosts decide, so a checkout that lacks a secret, or has an older one, changes nothing. Each secret has the time at which it was
+ * set, because a host may have been away then. The cluster's folder has a copy for hosts that are new.
+ */
+import { createHmac, randomBytes } from 'node:crypto'
+
+import { putIntoFolder, readFolder } from './folder.ts'
+
+/** By name: `KEY`, or the name of a secret in the cluster's folder. */
+export type KeptSecrets = ReadonlyMap<string, { readonly text: string; readonly setMs: number }>
+
+export const KEY = 'key'
+const PARTS = { channels: 'alert-secrets', passwordHashes: 'ui-passwords' } as const
+export type SecretPart = keyof typeof PARTS
+
+export function secretName(part: SecretPart, name: string): string {
+  return `${PARTS[part]}/${encodeURIComponent(name)}.secret`
+}
+
+export function newKey(setMs: number): KeptSecrets {
+  return new Map([[KEY, { text: randomBytes(32).toString('hex'), setMs }]])
+}
+
+/** The password of the consoles' Kafka user. It follows from the key, so the two are kept and replaced together. */
+export function passwordOf(secrets: KeptSecrets): string {
+  return createHmac('sha256', secrets.get(KEY)!.text).update('kafka password').digest('hex')
+}
+
+/** Takes the newest text of each secret, or the first among equals. */
+export function newestOf(copies: readonly KeptSecrets[]): KeptSecrets {
+  const all = copies.flatMap((copy) => [...copy]).toSorted(([, a], [, b]) => b.setMs - a.setMs)
+  return new Map(all.toReversed())
+}
+
+/** The text of the file that the console reads as its `ConsoleSecrets`. `kafka` is its login. */
+export function secretsText(
+  secrets: KeptSecrets,
+  kafka: Readonly<Record<string, string>> | undefined,
+): string {
+  const sorted = [...secrets].toSorted(([a], [b]) => (a < b ? -1 : 1))
+  const textsOf = (part: SecretPart): Record<string, string> =>
+    Object.fromEntries(
+      sorted.flatMap(([name, { text }]) => {
+        const [, folder, own] = /^(.+)\/(.+)\.secret$/.exec(name) ?? []
+        return folder === PARTS[part] ? [[decodeURIComponent(own!), text]] : []
+      }),
+    )
+  const file = {
+    key: secrets.get(KEY)!.text,
+    kafka,
+    passwordHashes: textsOf('passwordHashes'),
+    channels: textsOf('channels'),
+    setAt: Object.fromEntries(sorted.map(([name, { setMs }]) => [name, setMs])),
+  }
+  return `${JSON.stringify(file, undefined, 2)}\n`
+}
+
+/** A file that is missing or damaged has no secrets. */
+export function parseSecrets(text: string): KeptSecrets {
+  try {
+    const file = JSON.parse(text) as Partial<Record<SecretPart | 'setAt', Record<string, unknown>>> & {
+      key?: unknown
+    }
+    const named = (Object.keys(PARTS) as SecretPart[]).flatMap((part) =>
+      Object.entries(file[part] ?? {}).map(([name, value]) => [secretName(part, name), value] as const),
+    )
+    return new Map(
+      [[KEY, file.key] as const, ...named].flatMap(([name, value]) =>
+        typeof value === 'string' && value !== ''
+          ? [[name, { text: value, setMs: Number(file.setAt?.[name]) || 0 }]]
+          : [],
+      ),
+    )
+  } catch {
+    return new Map()
+  }
+}
+
+/** They are older than any secret on a host. Throws ProvisionError. */
+export async function secretsInFolder(folder: string, names: readonly string[]): Promise<KeptSecrets> {
+  if (names.length === 0) return new Map()
+  const found = [...(await readFolder(folder)).secrets].filter(([name]) => names.includes(name))
+  return new Map(found.map(([name, { text }]) => [name, { text: text.trim(), setMs: 0 }]))
+}
+
+export function keepInFolder(folder: string, name: string, text: string): Promise<void> {
+  return putIntoFolder(folder, name, `${text}\n`)
+}
+
+/** When the newest secret in a host's file was set. */
+export function lastSetMs(text: string): number {
+  return Math.max(0, ...[...parseSecrets(text).values()].map(({ setMs }) => setMs))
+}
