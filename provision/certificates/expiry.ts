@@ -1,9 +1,11 @@
 /** Warns about certificates that expire soon. */
+import { WARNED_DAYS } from '../../diagnosis/certificate-problems.ts'
 import { certificatesOf, dayOf, type HostCertificates } from './host-certificates.ts'
 import { CERTIFICATE_FILES, CLIENT_CERTIFICATE_FILES } from '../commands/host-layout.ts'
 
 const DAY_MS = 24 * 3_600_000
-export const WARNED_DAYS = 30
+
+export { WARNED_DAYS }
 
 /** Returns a line for each certificate of the node that expires soon, with the command that renews it. */
 export function expiryWarnings(node: number, found: HostCertificates, nowMs: number): string[] {

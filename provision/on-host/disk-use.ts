@@ -1,6 +1,6 @@
 /**
  * Runs on a node, sent through stdin like quorum-view.ts. Prints, as one line of JSON, how many bytes each topic has in the log
- * directories of all its brokers, by the age of the records. The forecast of disk use (watch/disk-forecast.ts) needs this. Argument: the
+ * directories of all its brokers, by the age of the records. The forecast of disk use (diagnosis/disk-forecast.ts) needs this. Argument: the
  * server.properties file. Imports only Node's own modules.
  *
  * A segment's bytes count as spread evenly from the first to the last timestamp in its time index. The index shows when records

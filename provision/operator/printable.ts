@@ -9,8 +9,4 @@ export function printable(text: string): string {
   )
 }
 
-/** For text that a client has chosen. It stays on one line, and changes neither colours nor the direction of writing. */
-export function inLine(text: string, maxChars = Infinity): string {
-  const shown = text.length > maxChars ? `${text.slice(0, maxChars - 1)}…` : text
-  return shown.replaceAll('\t', ' ').replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?')
-}
+export { inLine } from '../../diagnosis/words.ts'

@@ -2,6 +2,7 @@
  * Checks whether a host can run a broker. Changes nothing. A finding stops provisioning, unless its kind can be
  * accepted and cluster.yaml lists it under `accept`.
  */
+import { clockProblems, type ClockOffset } from '../../diagnosis/clock-problems.ts'
 import { metricsPortOf } from '../cluster-file/listeners.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { publicAddresses } from '../cluster-file/public-address.ts'
@@ -31,12 +32,7 @@ interface NewDisks {
   readonly newDisks?: readonly { readonly device: string; readonly sizeMiB: number }[]
 }
 
-export interface ClockOffset {
-  /** The host's clock minus the clock of this machine. */
-  readonly clockOffsetMs: number
-  /** The possible error of that: half the round trip. */
-  readonly clockErrorMs: number
-}
+export type { ClockOffset }
 
 export interface Wanted {
   readonly memoryMiB: number
@@ -67,7 +63,6 @@ export const FREE_DISK_MIB = 10 * 1024
 const FREE_FOR_RECORDS_MIB = 1024
 const GLIBC = '2.28'
 const SYSTEMD = 247
-const MAX_CLOCK_DIFFERENCE_MS = 500
 const CLOCK_PROBES = 3
 /** If the possible error is below this, the clock is not read again. */
 const CLOCK_ERROR_MS = 100
@@ -174,16 +169,8 @@ function nameFindings({ names }: Facts, wanted: readonly WantedName[]): Shortcom
 
 /** Reports hosts whose clocks differ, because timestamps, retention and logs would not agree. */
 export function clockFinding(surveyed: ReadonlyMap<string, ClockOffset>): Shortcoming | undefined {
-  const byOffset = [...surveyed].toSorted(([, a], [, b]) => a.clockOffsetMs - b.clockOffsetMs)
-  const [first, last] = [byOffset[0], byOffset.at(-1)]
-  if (first === undefined || last === undefined) return undefined
-  const differenceMs = last[1].clockOffsetMs - first[1].clockOffsetMs
-  const errorMs = last[1].clockErrorMs + first[1].clockErrorMs
-  if (differenceMs - errorMs <= MAX_CLOCK_DIFFERENCE_MS) return undefined
-  return {
-    kind: 'clock',
-    text: `the clock of ${last[0]} is ${Math.round(differenceMs)} ms ahead of the clock of ${first[0]}; is NTP running on both?`,
-  }
+  const [problem] = clockProblems(surveyed)
+  return problem && { kind: 'clock', text: problem.text }
 }
 
 export function isAccepted(finding: Shortcoming, accepted: readonly AcceptedFinding[]): boolean {
