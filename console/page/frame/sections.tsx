@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 
 import type { Right } from '../../api/rights.ts'
+import { AccessView, MovesView, SettingsView } from '../changes/index.tsx'
 import type { IconName } from '../kit/index.ts'
 import { AlertsView } from '../views/alerts.tsx'
 import { AuditView } from '../views/audit.tsx'
@@ -61,5 +62,15 @@ export const SECTIONS: readonly Section[] = [
     view: () => <ProblemsView />,
   },
   { path: 'alerts', title: 'Alerts', icon: 'bell', key: 'a', view: () => <AlertsView /> },
+  {
+    path: 'settings',
+    title: 'Settings',
+    icon: 'settings',
+    key: 's',
+    heading: 'Manage',
+    view: () => <SettingsView />,
+  },
+  { path: 'moves', title: 'Replica moves', icon: 'moves', key: 'm', view: () => <MovesView /> },
+  { path: 'access', title: 'Access', icon: 'shield', key: 'u', view: () => <AccessView /> },
   { path: 'audit', title: 'Audit log', icon: 'audit', key: 'l', right: 'audit', view: () => <AuditView /> },
 ]

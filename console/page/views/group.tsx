@@ -1,4 +1,5 @@
 import { getGroup, type GroupDetail } from '../../api/cluster.ts'
+import { GroupActions } from '../changes/index.tsx'
 import {
   Badge,
   Chart,
@@ -49,6 +50,7 @@ export function GroupView({ id }: { id: string }) {
         group && (
           <>
             <SpanPicker />
+            <GroupActions group={id} />
           </>
         )
       }

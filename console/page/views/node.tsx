@@ -1,4 +1,5 @@
 import { getBroker, type NodeRow } from '../../api/cluster.ts'
+import { NodeActions } from '../changes/index.tsx'
 import {
   Badge,
   bytes,
@@ -67,6 +68,7 @@ export function NodeView({ id }: { id: string }) {
       actions={
         <>
           <SpanPicker />
+          <NodeActions node={node.id} />
         </>
       }
     >

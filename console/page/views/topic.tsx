@@ -1,4 +1,5 @@
 import { getTopic, type PartitionRow, type TopicDetail } from '../../api/cluster.ts'
+import { TopicActions, TopicSettings } from '../changes/index.tsx'
 import {
   Badge,
   bytes,
@@ -39,6 +40,7 @@ export function TopicView({ name }: { name: string }) {
     <Page
       title={name}
       parent={{ title: 'Topics', href: '#/topics' }}
+      actions={topic && <TopicActions topic={name} />}
       badges={
         topic && (
           <>
@@ -70,6 +72,7 @@ function Topic({ detail }: { detail: TopicDetail }) {
       count: detail.groups.length,
       view: <Consumers detail={detail} />,
     },
+    { path: 'settings', title: 'Settings', view: <TopicSettings topic={topic.name} /> },
   ]
   const current = tabs.find(({ path }) => path === route.value.path[2]) ?? tabs[0]!
   return (

@@ -1,6 +1,7 @@
 import { useMemo } from 'preact/hooks'
 
 import type { TopicRow } from '../../api/cluster.ts'
+import { CreateTopicButton } from '../changes/index.tsx'
 import {
   Badge,
   bytes,
@@ -69,7 +70,7 @@ export function TopicsView() {
     </Empty>
   )
   return (
-    <Page title="Topics">
+    <Page title="Topics" actions={<CreateTopicButton />}>
       <Table
         label="topics"
         rows={rows}
