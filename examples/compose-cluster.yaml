@@ -52,6 +52,25 @@ services:
     volumes:
       - data-3:/var/lib/kafka/data
 
+  # The web page. It takes the first free port from 9080 on: docker compose -f examples/compose-cluster.yaml port ui 8080
+  ui:
+    build:
+      context: ..
+      dockerfile: container/Dockerfile
+    command: [node, /opt/kafka/console/main.ts]
+    ports:
+      # The page asks for no password, so only this machine may connect.
+      - 127.0.0.1:9080-9089:8080
+    environment:
+      KAFKA_CLUSTERS_0_NAME: compose
+      KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS: kafka-1:29092,kafka-2:29092,kafka-3:29092
+      KAFKA_CLUSTERS_0_READONLY: 'false'
+      SERVER_ADDRESS: 0.0.0.0
+      BROKERKIT_UI_ANONYMOUS: administrator
+    healthcheck:
+      test: [CMD, curl, --fail, --silent, 'http://localhost:8080/health']
+      interval: 10s
+
 volumes:
   data-1:
   data-2:

@@ -18,6 +18,7 @@ const BUNDLE = path.join(ROOT, 'dist/tools.cjs')
 const TOOL = /^((kafka|zookeeper|connect)-|trogdor)/
 const PROGRAMS = new Map([
   ['broker', 'broker/main.ts'],
+  ['console', 'console/main.ts'],
   ['completion', 'packaging/complete.ts'],
 ])
 

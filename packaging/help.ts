@@ -12,5 +12,6 @@ process.stdout.write(`
 Kafka's tools, for any Kafka cluster. Type brokerkit kafka-topics, kafka-topics or kafka-topics.sh; each has its own --help:
 ${formatTable(tools)}
 
+For a web page of any Kafka cluster, see: brokerkit console --help
 To complete commands and options with the Tab key, see: brokerkit completion --help
 `)

@@ -17,6 +17,7 @@ export function asTyped(text: string, program = process.argv[1] ?? ''): string {
   return text
     .replaceAll(/npm run provision(?: --(?!\S))?/g, command)
     .replaceAll(/npm run broker(?: --(?!\S))?/g, `${command} broker`)
+    .replaceAll(/npm run ui(?: --(?!\S))?/g, `${command} console`)
     .replaceAll(/(?<![\w/.-])bin\/(?=kafka-)/g, npx)
     .replaceAll('npm run deploy', 'npm run deploy (in a checkout of brokerkit)')
     .replaceAll(/(?<![\w/.-])(?:docs\/[\w/-]+\.md|examples\/)/g, (name) => path.join(PACKAGE, name))

@@ -166,7 +166,10 @@ await describeWith(etcd, 'with etcd', (program) => {
   test(
     'examples/compose-cluster.yaml gives one cluster, and a node that has lost its volume joins again',
     async () => {
-      const nodes = await compose(servicesOf('compose-cluster.yaml'), withEtcd)
+      const nodes = await compose(
+        [...servicesOf('compose-cluster.yaml')].filter(([name]) => name !== 'ui'),
+        withEtcd,
+      )
       const [first, , last] = nodes as [StandIn, StandIn, StandIn]
       const isWhole = async (): Promise<boolean> => {
         const { topics } = await last.ask(metadata)
