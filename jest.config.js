@@ -1,5 +1,7 @@
 // Clusters on this machine get one broker a node, however many cores the machine has.
 process.env.BROKERKIT_CORES = '2'
+// A console costs each of these clusters a second. The tests that want one set the variable to ''.
+process.env.BROKERKIT_UI = 'off'
 
 /** Tests are ES modules in TypeScript; types are stripped, never checked, here (`npm run check` does that). */
 export default {

@@ -8,6 +8,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { lastWords, runningBroker, startBroker, stopBroker } from './broker-process.ts'
 import type { StartedBroker } from './broker-process.ts'
 import { brokersOfNodes } from './broker-settings.ts'
+import { asPlanned } from './console-local.ts'
 import { STOP_TIMEOUT_MS } from './stop-local.ts'
 import { prove, waitUntilInSync } from './health.ts'
 import { brokerNames, writing } from './local-cluster.ts'
@@ -65,9 +66,11 @@ export async function restartBroker(
   const files = cluster.files(broker)
   const running = await runningBroker(files)
   if (running !== undefined) await refuseWithoutKeys(cluster, broker)
-  if (running !== undefined) await stopBroker(files, running, STOP_TIMEOUT_MS)
-  await writing(cluster, write)
-  await bringUp(cluster, [broker], { progress: silentProgress, cancel })
+  await asPlanned(cluster, broker.id, async () => {
+    if (running !== undefined) await stopBroker(files, running, STOP_TIMEOUT_MS)
+    await writing(cluster, write)
+    await bringUp(cluster, [broker], { progress: silentProgress, cancel })
+  })
 }
 
 async function waitUntilListening(

@@ -1,6 +1,6 @@
 /**
  * Starts, finds and stops one broker of the local cluster as a background process. The process outlives the command that
- * started it. `broker.pid` identifies it, and its output goes to `broker.log`.
+ * started it. `broker.pid` identifies it, and its output goes to `broker.log`. The console runs in the same way.
  */
 import { spawn } from 'node:child_process'
 import { copyFileSync, openSync, closeSync, statSync, truncateSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import type { BrokerFiles } from './local-cluster.ts'
+import type { BrokerFiles, ProcessFiles } from './local-cluster.ts'
 import { identify, isRunning } from '../../common/runtime/process-identity.ts'
 import type { ProcessIdentity } from '../../common/runtime/process-identity.ts'
 
@@ -27,13 +27,18 @@ export interface StartedBroker {
 }
 
 /** Starts the broker and records its process in broker.pid. Does not wait: the broker may end at once. */
-export async function startBroker(files: BrokerFiles): Promise<StartedBroker> {
+export function startBroker(files: BrokerFiles): Promise<StartedBroker> {
+  return startProcess(files, [BROKER_PROGRAM, files.properties])
+}
+
+/** `words` are the program and its arguments. */
+export async function startProcess(files: ProcessFiles, words: readonly string[]): Promise<StartedBroker> {
   await mkdir(files.folder, { recursive: true })
   boundOutput(files)
   const output = openSync(files.output, 'a')
   const outputStart = statSync(files.output).size
   try {
-    const child = spawn(process.execPath, [...NODE_ARGUMENTS, BROKER_PROGRAM, files.properties], {
+    const child = spawn(process.execPath, [...NODE_ARGUMENTS, ...words], {
       cwd: files.folder,
       detached: true,
       stdio: ['ignore', output, output],
@@ -53,7 +58,7 @@ export async function startBroker(files: BrokerFiles): Promise<StartedBroker> {
 }
 
 /** Kills the broker if it cannot be recorded, because no later command could find it. */
-async function record(files: BrokerFiles, identity: ProcessIdentity): Promise<void> {
+async function record(files: ProcessFiles, identity: ProcessIdentity): Promise<void> {
   try {
     await writeFile(files.pid, `${JSON.stringify(identity)}\n`)
   } catch (error) {
@@ -66,7 +71,7 @@ async function record(files: BrokerFiles, identity: ProcessIdentity): Promise<vo
  * Keeps broker.log small: moves it to broker.log.1 once it is above the limit. A running broker appends, so it goes on at
  * offset 0.
  */
-export function boundOutput(files: BrokerFiles): void {
+export function boundOutput(files: ProcessFiles): void {
   const size = statSync(files.output, { throwIfNoEntry: false })?.size ?? 0
   if (size <= MAX_OUTPUT_BYTES) return
   copyFileSync(files.output, files.olderOutput)
@@ -74,7 +79,7 @@ export function boundOutput(files: BrokerFiles): void {
 }
 
 /** Returns the broker's process if it runs. Throws ProvisionError if broker.pid is damaged. */
-export async function runningBroker(files: BrokerFiles): Promise<ProcessIdentity | undefined> {
+export async function runningBroker(files: ProcessFiles): Promise<ProcessIdentity | undefined> {
   const recorded = await readPidFile(files.pid)
   return recorded !== undefined && isRunning(recorded) ? recorded : undefined
 }
@@ -100,7 +105,7 @@ async function readPidFile(file: string): Promise<ProcessIdentity | undefined> {
 
 /** Sends SIGTERM, and SIGKILL if the process has not ended after `timeoutMs`. Returns how it ended. */
 export async function stopBroker(
-  files: BrokerFiles,
+  files: ProcessFiles,
   running: ProcessIdentity,
   timeoutMs: number,
 ): Promise<'stopped' | 'killed'> {
@@ -139,7 +144,7 @@ async function hasEnded(target: ProcessIdentity, timeoutMs: number): Promise<boo
 }
 
 /** Returns why the broker failed: its lines on stderr, else its last logged error, else its last line. */
-export async function lastWords(files: BrokerFiles, outputStart: number): Promise<string> {
+export async function lastWords(files: ProcessFiles, outputStart: number): Promise<string> {
   const lines = (await readTail(files.output, outputStart)).split('\n').filter((line) => line.trim() !== '')
   const plain = lines.filter((line) => !line.startsWith('{') && !/^\s+at /.test(line))
   if (plain.length > 0) return plain.slice(-8).join('\n')

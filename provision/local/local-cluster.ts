@@ -4,6 +4,7 @@
  *   cluster.json              the marker: what this folder is, the brokers and their ports, where they listen for others
  *   metadata.db*              the cluster's metadata, one file shared by the brokers
  *   users.yaml, certificates/ only if the cluster is secure
+ *   console/                  the settings, output and history of the console
  *   master-keys/              only if topics are encrypted
  *   broker<id>/server.properties, logs/, broker.log, broker.log.1, broker.pid
  *
@@ -23,6 +24,7 @@ import { BROKERS, CLIENTS, type SecurityFiles } from '../plan/security.ts'
 
 export const CLUSTER_NAME = 'local'
 export const BROKER_COUNT = 3
+export const DEFAULT_PORT = 9092
 
 /** The listener for containers and other machines. */
 export const FOR_OTHERS = 'OTHERS'
@@ -152,6 +154,20 @@ export class LocalCluster {
     return { trust: file('ca'), usersTrust: file('users-ca'), broker: file(`broker${id}`) }
   }
 
+  get consoleFiles(): ProcessFiles & Readonly<Record<'alerts' | 'settings' | 'secrets' | 'state', string>> {
+    const folder = path.join(this.folder, 'console')
+    return {
+      folder,
+      alerts: path.join(folder, 'alerts.yaml'),
+      settings: path.join(folder, 'settings.json'),
+      secrets: path.join(folder, 'secrets.json'),
+      state: path.join(folder, 'state'),
+      output: path.join(folder, 'console.log'),
+      olderOutput: path.join(folder, 'console.log.1'),
+      pid: path.join(folder, 'console.pid'),
+    }
+  }
+
   files(broker: LocalBroker): BrokerFiles {
     const folder = path.join(this.folder, `broker${broker.id}`)
     return {
@@ -179,10 +195,14 @@ export class LocalCluster {
   }
 }
 
-export interface BrokerFiles {
-  readonly folder: string
+export interface BrokerFiles extends ProcessFiles {
   readonly properties: string
   readonly logs: string
+}
+
+/** The files of a process that runs in the background. */
+export interface ProcessFiles {
+  readonly folder: string
   readonly output: string
   readonly olderOutput: string
   readonly pid: string

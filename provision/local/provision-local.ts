@@ -13,16 +13,24 @@ import { bringUp, restartBroker } from './bring-up.ts'
 import { boundOutput, runningBroker } from './broker-process.ts'
 import { checkSettings, ensureSettings, listensThere, settingsOf } from './broker-settings.ts'
 import type { DueFile } from './certificates-local.ts'
+import { alertsOf, ensureConsole, pageOf, wantedPage } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { checkHealth } from './health.ts'
 import { assertCanListen, placeForOthers } from './listen-for-others.ts'
-import { CLUSTER_NAME, LocalCluster, brokerNames, readLocalCluster, writing } from './local-cluster.ts'
+import {
+  CLUSTER_NAME,
+  DEFAULT_PORT,
+  LocalCluster,
+  brokerNames,
+  readLocalCluster,
+  writing,
+} from './local-cluster.ts'
 import type { LocalBroker } from './local-cluster.ts'
 import { preflight } from './preflight.ts'
 import { stopAll } from './stop-local.ts'
 import type { UsersResult } from './users-local.ts'
 
-export const DEFAULT_PORT = 9092
+export { DEFAULT_PORT }
 export const DEFAULT_FOLDER = '.brokerkit/local'
 
 export interface ProvisionLocalOptions {
@@ -47,6 +55,8 @@ export interface ProvisionLocalResult extends UsersResult {
   readonly bootstrap: readonly string[]
   /** The bootstrap servers for containers and other machines. Empty if no broker listens for them. */
   readonly bootstrapForOthers: readonly string[]
+  /** The address of the web page. Null if the console is switched off, or could not start. */
+  readonly console: string | null
   /** What this run did, in words. Empty if there was nothing to do. */
   readonly changes: readonly string[]
   readonly brokers: readonly { readonly id: number; readonly port: number; readonly pid: number }[]
@@ -81,15 +91,17 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
     const brokers = await pids(cluster)
     const users =
       cluster.security && (await (await import('./users-local.ts')).applyUsers(cluster, options.progress))
+    const page = await ensureConsole(cluster, options.progress)
     return {
       cluster: CLUSTER_NAME,
       secure: cluster.security !== undefined,
       folder: cluster.folder,
       bootstrap: cluster.bootstrap,
       bootstrapForOthers: cluster.bootstrapForOthers,
+      console: page.url,
       remarks: [],
       ...users,
-      changes: [...changes, ...(users?.changes ?? [])],
+      changes: [...changes, ...(users?.changes ?? []), ...page.changes],
       brokers,
     }
   })
@@ -133,6 +145,7 @@ export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>):
     ...(stopped.length === 0 ? [] : [`start ${brokerNames(stopped)}`]),
     ...(elsewhere.length === 0 ? [] : [`restart ${brokerNames(elsewhere)}, to listen ${placesOf(cluster)}`]),
     ...(users?.changes ?? []),
+    ...(wantedPage() === 'off' || (await pageOf(cluster)) !== undefined ? [] : ['start the console']),
   ]
   return { cluster: CLUSTER_NAME, folder: cluster.folder, changes, remarks: users?.remarks ?? [] }
 }
@@ -145,6 +158,8 @@ async function wanted({ folder, port, listen, secure }: Omit<ProvisionLocalOptio
   const existing = await readLocalCluster(folder)
   const cluster = existing ?? LocalCluster.planned(folder, port ?? DEFAULT_PORT)
   assertPort(cluster, port)
+  // A mistake in the console's settings is refused before anything changes.
+  if (wantedPage() !== 'off') await alertsOf(cluster)
   const others = listen === undefined ? cluster.others : await placeForOthers(listen, cluster.brokers)
   if (!(secure ?? cluster.security !== undefined))
     return { existing, cluster: new LocalCluster(folder, cluster.brokers, others) }

@@ -20,6 +20,7 @@ import { tellNowAndThen } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { restartBroker } from './bring-up.ts'
 import { automaticLocalProcesses, processesOfNode, writeProcesses } from './broker-settings.ts'
+import { ensureConsole, stopConsole } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { type LocalBroker, type LocalCluster, presentCluster, writing } from './local-cluster.ts'
 import { assertPortsFree } from './preflight.ts'
@@ -54,6 +55,8 @@ export async function setBrokersLocal(
     const coming = (node: LocalBroker): number[] =>
       brokerIdsOf(node.id, processes).filter((id) => !running(node).includes(id))
     await assertPortsFree(cluster.brokers.flatMap((node) => cluster.listenersOfBrokers(node, coming(node))))
+    // It expects the brokers that it was started with.
+    if (cluster.brokers.some((node) => running(node).length !== processes)) await stopConsole(cluster)
     const mustEmpty = cluster.brokers.some((node) => running(node).length > processes)
     let replicas = mustEmpty ? await spread(cluster, processes, options) : 0
     const restarted: number[] = []
@@ -66,6 +69,7 @@ export async function setBrokersLocal(
     }
     replicas += await spread(cluster, processes, options)
     await removeEmptyFolders(cluster, processes)
+    await ensureConsole(cluster, options.progress)
     return { processes, restarted, moved: { replicas } }
   })
 }

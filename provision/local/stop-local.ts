@@ -7,6 +7,7 @@ import { MASTER_KEYS_FOLDER } from '../../broker/encryption/key-file.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { runningBroker, stopBroker } from './broker-process.ts'
+import { stopConsole } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { presentCluster, readLocalCluster } from './local-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
@@ -33,7 +34,9 @@ export async function stopLocal(options: StopLocalOptions): Promise<StopLocalRes
   })
 }
 
+/** The console stops first, so that it does not alert. */
 export async function stopAll(cluster: LocalCluster, progress: Progress): Promise<number[]> {
+  await stopConsole(cluster)
   const stopped: number[] = []
   for (const broker of cluster.brokers) {
     const files = cluster.files(broker)
@@ -94,9 +97,12 @@ async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<str
   // In a cluster that was never secure, files with these names are the operator's.
   const wasSecure =
     cluster.security !== undefined || existsSync(path.join(cluster.certificatesFolder, 'users-authority.pem'))
-  const own = [...brokerFolders, ...(wasSecure ? [cluster.usersFile, cluster.certificatesFolder] : [])].map(
-    (file) => path.basename(file),
-  )
+  const hadConsole = existsSync(cluster.consoleFiles.settings)
+  const own = [
+    ...brokerFolders,
+    ...(hadConsole ? [cluster.consoleFiles.folder] : []),
+    ...(wasSecure ? [cluster.usersFile, cluster.certificatesFolder] : []),
+  ].map((file) => path.basename(file))
   const hasOwnKeys = existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER, '.gitignore'))
   if (hasOwnKeys && !keepsKeys) own.push(MASTER_KEYS_FOLDER)
   const metadata = path.basename(cluster.metadataFile)

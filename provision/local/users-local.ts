@@ -14,9 +14,10 @@ import { replaceFile } from '../apply/file-edit.ts'
 import { parseUsersFile } from '../cluster-file/cluster-file.ts'
 import type { UsersFile } from '../cluster-file/security.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
-import type { Progress } from '../operator/progress.ts'
+import { silentProgress, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { BROKERS, CLIENTS } from '../plan/security.ts'
+import { consoleLogin, consoleUserChanges } from '../users/console-user.ts'
 import { differencesFrom, firstUserOf, remarksOn } from '../users/differences.ts'
 import { addFirstUser, type Credentials } from '../users/manage.ts'
 import { changeInSteps, type UserCluster } from '../users/user-cluster.ts'
@@ -73,6 +74,16 @@ export async function applyUsers(cluster: LocalCluster, progress: Progress): Pro
     remarks: remarksOn(await readUsersFile(cluster), await users.image(), true),
     ...(firstUser && { firstUser }),
   }
+}
+
+/** Returns the console's login. */
+export async function ensureConsoleUser(
+  cluster: LocalCluster,
+  password: string,
+): Promise<Record<string, string>> {
+  const users = await usersHere(cluster, silentProgress)
+  await users.change(await consoleUserChanges(await users.image(), password))
+  return consoleLogin(password)
 }
 
 async function usersHere(cluster: LocalCluster, progress: Progress): Promise<UserCluster> {

@@ -97,7 +97,7 @@ function describeLocal(result: ProvisionLocalResult, elapsedMs: number): string 
 ${did} Clients connect to
 
   ${result.bootstrap.join(',')}
-${describeOthers(result.bootstrapForOthers)}
+${describeOthers(result.bootstrapForOthers)}${result.console === null ? '' : `\nThe web page is at\n\n  ${result.console}\n`}
 ${result.secure ? '' : firstRecord}Try it:
 ${next}
 
