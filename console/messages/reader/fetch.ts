@@ -49,6 +49,18 @@ export function fetchFrom(session: Session, wanted: Wanted): Promise<Fetched> {
   return cluster.retry('Fetch', attempt, { signal, timeoutMs: PATIENCE * bounds.partitionMs })
 }
 
+/** Throws a Refusal if the visitor may not read the topic. A job that has nothing to fetch yet would not notice that. */
+export async function checkRead(
+  session: Session,
+  topic: string,
+  { partition, to }: Pick<Wanted, 'partition' | 'to'>,
+): Promise<void> {
+  const wanted = { topic, partition, from: to, to, uncommitted: false, maxBytes: 1 }
+  await fetchOnce(session, wanted, true).catch((error: unknown) => {
+    if (!(error instanceof KafkaError)) throw error
+  })
+}
+
 /** Only a fetch of committed records names the aborted transactions, so every fetch begins as one. */
 async function fetchOnce(session: Session, wanted: Wanted, committed: boolean): Promise<Fetched> {
   const { topic, partition, from, to, maxBytes } = wanted

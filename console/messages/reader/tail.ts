@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { MAX_TAIL_RATE, type Selection, type TailItem } from '../../api/messages.ts'
 import { MiB } from '../jobs.ts'
-import type { Session } from './fetch.ts'
+import { checkRead, type Session } from './fetch.ts'
 import { matcherOf } from './filter.ts'
 import { madeAgain, type Plan, planOf } from './ranges.ts'
 import { Scan, sizeOf } from './scan.ts'
@@ -19,6 +19,7 @@ const ROUND_BYTES = 16 * MiB
 export async function* tail(session: Session, selection: Selection): AsyncGenerator<TailItem> {
   const matches = await matcherOf(selection)
   const first = await planOf(session, selection)
+  if (first.ranges[0] !== undefined) await checkRead(session, selection.topic, first.ranges[0])
   const positions = new Map(first.ranges.map(({ partition, to }) => [partition, to]))
   yield { hits: [], skipped: 0, problems: first.problems }
 

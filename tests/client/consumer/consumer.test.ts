@@ -96,6 +96,16 @@ describe('records', () => {
     expect(await takeValues(consumer, 1)).toEqual(['after'])
   })
 
+  test('of a batch that decompresses to more than maxDecompressedBytes are an error that says how to go on', async () => {
+    const topic = await scene.topic([])
+    const record = { timestamp: Date.now(), key: null, value: Buffer.alloc(5000) }
+    await scene.writeBatch(topic, encodeBatch([record], { codec: 'gzip' }))
+    await expect(take(reading(topic, { maxDecompressedBytes: 4000 }), 1)).rejects.toThrow(
+      'hold more than 4000 bytes. To skip it, seek to offset 1.',
+    )
+    expect(await take(reading(topic, { maxDecompressedBytes: 6000 }), 1)).toHaveLength(1)
+  })
+
   test('are fetched ahead only within the bound, and every partition has its turn', async () => {
     const topic = await scene.topic([], [], [])
     for (let batch = 0; batch < 30; batch += 1) await scene.wire.write(topic, batch % 3, ['x'.repeat(10_000)])

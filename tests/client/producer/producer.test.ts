@@ -33,6 +33,14 @@ function outcomesOf(
 }
 
 describe('a record', () => {
+  test('creates no topic without allowAutoCreateTopics', async () => {
+    const producer = scene.producer({ allowAutoCreateTopics: false, maxBlockMs: 100 })
+    await expect(producer.send({ topic: 'never-made', value: 'x' })).rejects.toThrow(
+      'not present in metadata',
+    )
+    expect((await listTopics(scene.admin)).map(({ name }) => name)).not.toContain('never-made')
+  })
+
   test('arrives with its key, value, headers and timestamp', async () => {
     const [topic, producer] = [await scene.topic(), scene.producer()]
     const twice = [
