@@ -148,7 +148,7 @@ async function describeClassic(coordinator: Connection, groupId: string): Promis
 }
 
 /** The group's leader wrote these bytes, and no broker has checked them. Bytes that cannot be read assign nothing. */
-function readAssignment(bytes: Buffer): TopicPartition[] {
+export function readAssignment(bytes: Buffer): TopicPartition[] {
   try {
     const reader = new ByteReader(bytes)
     const version = Math.min(reader.int16(), ConsumerProtocolAssignment.versions.max)

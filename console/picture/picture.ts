@@ -30,7 +30,10 @@ export interface NodePicture {
   readonly address: string
   readonly rack: string | null
   readonly brokers: readonly BrokerPicture[]
+  /** While the node is away, they stay as they were. */
   readonly disks: readonly DiskPicture[]
+  /** `disk.reserve.percent` and `disk.reserve.min.bytes`. `minBytes` is null if it has its default. Apache Kafka has no reserve. */
+  readonly reserve?: { readonly percent: number; readonly minBytes: number | null } | null
 }
 
 export interface BrokerPicture {
@@ -57,6 +60,9 @@ export interface TopicPicture {
   readonly isInternal: boolean
   readonly minInsyncReplicas: number | null
   readonly cleanup: string | null
+  /** -1 is no limit. */
+  readonly retentionMs?: number | null
+  readonly retentionBytes?: number | null
   /** The index of a partition is its number. */
   readonly partitions: readonly PartitionPicture[]
 }
@@ -71,6 +77,8 @@ export interface PartitionPicture {
   readonly start: number | null
   readonly end: number | null
   readonly recordsRate: number | null
+  /** By how many bytes the leader's log grows in a second, not counting what retention removes. */
+  readonly bytesRate?: number | null
   /** The size of each replica, in the order of `replicas`. */
   readonly bytes: readonly (number | null)[]
   readonly error: string | null

@@ -1,0 +1,180 @@
+/** All that the console has learned about one group, and the lag that follows from it. */
+import type { FetchedOffsets, FoundMembers } from '../../client/admin/many-groups.ts'
+import type { Partition } from './partition.ts'
+import type { GroupPicture, OffsetPicture } from './picture.ts'
+import { reasonOfCode } from './reasons.ts'
+import { sameListOr, sameOr } from './sharing.ts'
+import type { Topics } from './topics.ts'
+
+const LAG_RATE_OVER_MS = 60_000
+const SHORTEST_LAG_RATE_MS = 4000
+
+/** The group's place in one partition. */
+interface Position {
+  committed: number | null
+  member: string | null
+  error: string | null
+  picture: OffsetPicture | undefined
+}
+
+export interface Moment {
+  readonly wallMs: number
+  readonly monotonicMs: number
+  /** Gets the partitions whose trails do not reach back to the group's offset. */
+  readonly tooShort: Set<Partition>
+}
+
+export class Group {
+  readonly id: string
+  coordinator: number
+  state = 'Unknown'
+  protocol = ''
+  error: string | null = null
+  /** In how many rounds no broker has listed it. */
+  missed = 0
+  #members: GroupPicture['members'] = []
+  /** By topic. The index of a position is the number of its partition. */
+  readonly #positions = new Map<string, (Position | undefined)[]>()
+  /** Pairs of a time and a lag. */
+  #lags: number[] = []
+  #picture: GroupPicture | undefined
+
+  constructor(id: string, coordinator: number) {
+    this.id = id
+    this.coordinator = coordinator
+  }
+
+  get offsetCount(): number {
+    return this.#picture?.offsets.length ?? 0
+  }
+
+  setOffsets(fetched: FetchedOffsets['topics'], topics: Topics): void {
+    this.#each((position) => (position.committed = position.error = null))
+    for (const { name, partitions } of fetched) {
+      for (const { partitionIndex, committedOffset, errorCode } of partitions) {
+        const position = this.#position(name, partitionIndex, topics)
+        if (position === undefined) continue
+        if (errorCode !== 0) position.error = reasonOfCode(errorCode)
+        else if (committedOffset >= 0) position.committed = committedOffset
+      }
+    }
+  }
+
+  setMembers(members: FoundMembers['members'], topics: Topics): void {
+    if (members.length + this.#members.length === 0) return
+    const former = new Map(this.#members.map((member) => [member.id, member]))
+    const next = members
+      .map(({ memberId: id, instanceId, clientId, host }) =>
+        sameOr(former.get(id), { id, instanceId, clientId, host }),
+      )
+      .sort((a, b) => (a.id < b.id ? -1 : 1))
+    this.#members = sameListOr(this.#members, next)
+    this.#each((position) => (position.member = null))
+    for (const { memberId, assignment } of members) {
+      for (const { topic, partition } of assignment) {
+        const position = this.#position(topic, partition, topics)
+        if (position !== undefined) position.member = memberId
+      }
+    }
+  }
+
+  picture(topics: Topics, moment: Moment): GroupPicture {
+    const offsets: OffsetPicture[] = []
+    let lag: number | null = null
+    let lagSeconds: number | null = null
+    for (const topic of [...this.#positions.keys()].sort()) {
+      const [positions, partitions, before] = [
+        this.#positions.get(topic)!,
+        topics.partitionsOf(topic),
+        offsets.length,
+      ]
+      for (let index = 0; index < positions.length; index++) {
+        const [position, partition] = [positions[index], partitions?.[index]]
+        if (position === undefined || partition === undefined) continue
+        if (position.committed === null && position.member === null && position.error === null) continue
+        const offset = (position.picture = this.#offsetOf(position, partition, moment))
+        if (offset.lag !== null) lag = (lag ?? 0) + offset.lag
+        if (offset.lagSeconds !== null) lagSeconds = Math.max(lagSeconds ?? 0, offset.lagSeconds)
+        offsets.push(offset)
+      }
+      if (offsets.length === before) this.#positions.delete(topic)
+    }
+    // More or fewer partitions change the sum, although the group has not fallen behind.
+    if (offsets.length !== this.offsetCount) this.#lags = []
+    return (this.#picture = sameOr(this.#picture, {
+      id: this.id,
+      state: this.state,
+      protocol: this.protocol,
+      coordinator: this.coordinator,
+      members: this.#members,
+      offsets: sameListOr(this.#picture?.offsets, offsets),
+      lag,
+      lagSeconds,
+      lagRate: this.error === null && lag !== null ? this.#lagRate(moment.monotonicMs, lag) : null,
+      error: this.error,
+    }))
+  }
+
+  #offsetOf(position: Position, partition: Partition, moment: Moment): OffsetPicture {
+    const { committed, member, picture: former } = position
+    const error = position.error ?? partition.error
+    // The last commit is not known, so the lag must not grow as if the group stood still.
+    if (this.error !== null && former?.committed === committed) return former
+    // Records that retention has removed are no lag.
+    const next = committed === null ? null : Math.max(committed, partition.start ?? 0)
+    const lag = next === null || partition.end === null ? null : Math.max(0, partition.end - next)
+    let lagSeconds = lag === null ? null : 0
+    let stillSinceMs = null
+    if (next !== null && lag !== null && lag > 0) {
+      const writtenMs = partition.trail.timeOf(next) ?? moment.monotonicMs
+      lagSeconds = Math.max(0, Math.round((moment.monotonicMs - writtenMs) / 1000))
+      if (next < partition.trail.firstOffset) moment.tooShort.add(partition)
+      if (former === undefined || former.committed === committed)
+        stillSinceMs = former?.stillSinceMs ?? (error === null ? moment.wallMs : null)
+    }
+    const { topic, partition: index } = partition
+    return sameOr(former, {
+      topic,
+      partition: index,
+      committed,
+      lag,
+      lagSeconds,
+      stillSinceMs,
+      member,
+      error,
+    })
+  }
+
+  /** The slope of the best line through the samples. Commits make the lag a sawtooth, which would fool the first and the last alone. */
+  #lagRate(nowMs: number, lag: number): number | null {
+    const lags = this.#lags
+    lags.push(nowMs, lag)
+    while (lags.length > 4 && nowMs - lags[0]! > LAG_RATE_OVER_MS) lags.splice(0, 2)
+    if (nowMs - lags[0]! < SHORTEST_LAG_RATE_MS) return null
+    const count = lags.length / 2
+    let [sumX, sumY, sumXX, sumXY] = [0, 0, 0, 0]
+    for (let at = 0; at < lags.length; at += 2) {
+      const x = (lags[at]! - nowMs) / 1000
+      const y = lags[at + 1]! - lag
+      sumX += x
+      sumY += y
+      sumXX += x * x
+      sumXY += x * y
+    }
+    const slope = (count * sumXY - sumX * sumY) / (count * sumXX - sumX * sumX)
+    return Math.round(slope * 1000) / 1000 || 0
+  }
+
+  /** A group's leader may assign any number, so only partitions that exist get a position. */
+  #position(topic: string, index: number, topics: Topics): Position | undefined {
+    if (topics.partitionsOf(topic)?.[index] === undefined) return undefined
+    let positions = this.#positions.get(topic)
+    if (positions === undefined) this.#positions.set(topic, (positions = []))
+    return (positions[index] ??= { committed: null, member: null, error: null, picture: undefined })
+  }
+
+  #each(visit: (position: Position) => void): void {
+    for (const positions of this.#positions.values())
+      for (const position of positions) if (position) visit(position)
+  }
+}

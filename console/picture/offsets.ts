@@ -1,0 +1,91 @@
+/** Asks a leader where its partitions begin and end. */
+import { byTopic } from '../../client/admin/leaders.ts'
+import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
+import type { Connection } from '../../client/connection.ts'
+import { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
+import type { DecodedResponse } from '../../common/protocol/schema.ts'
+import type { Clock } from '../../common/runtime/clock.ts'
+import type { Partition } from './partition.ts'
+import { inParts, PARTITIONS_IN_PART } from './parts.ts'
+import { reasonOfCode } from './reasons.ts'
+import type { Topics } from './topics.ts'
+
+type Answer = DecodedResponse<typeof ListOffsets>['topics'][number]['partitions'][number]
+
+const ANSWER_WITHIN_MS = 10_000
+
+export async function readOffsets(
+  leader: Connection,
+  partitions: readonly Partition[],
+  topics: Topics,
+  clock: Clock,
+): Promise<void> {
+  for (const part of inParts(partitions, PARTITIONS_IN_PART)) {
+    const ends = await ask(leader, part, () => LATEST)
+    const nowMs = clock.monotonicMs()
+    visit(ends, topics, (partition, { errorCode, offset }) => {
+      if (errorCode === 0) partition.sampleEnd(nowMs, offset)
+      else partition.failure = reasonOfCode(errorCode)
+    })
+    // The start of an empty log cannot move.
+    const filled = part.filter(({ start, end }) => start === null || start !== end)
+    visit(await ask(leader, filled, () => EARLIEST), topics, (partition, { errorCode, offset }) => {
+      if (errorCode === 0) partition.start = Math.min(offset, partition.end ?? offset)
+    })
+  }
+}
+
+const [FIRST_STEP_BACK_MS, LAST_STEP_BACK_MS] = [60_000, 365 * 86_400_000]
+/** The broker may read from its disk for each of them. */
+const LOOKS_BACK_IN_ROUND = 250
+
+/**
+ * A group may be at a record that is older than the console. Each call makes the trails of such partitions reach twice as far back.
+ * It asks which offset the partition had at that time.
+ */
+export async function lookBack(
+  leader: Connection,
+  partitions: readonly Partition[],
+  topics: Topics,
+  clock: Clock,
+): Promise<void> {
+  const [nowMs, wallMs] = [clock.monotonicMs(), clock.now()]
+  const ageOf = ({ trail }: Partition): number => nowMs - (trail.firstMs ?? nowMs)
+  const stepOf = (partition: Partition): number => Math.max(FIRST_STEP_BACK_MS, 2 * ageOf(partition))
+  const asked = partitions
+    .filter((partition) => ageOf(partition) < LAST_STEP_BACK_MS)
+    .slice(0, LOOKS_BACK_IN_ROUND)
+  const answers = await ask(leader, asked, (partition) => Math.max(0, Math.round(wallMs - stepOf(partition))))
+  visit(answers, topics, (partition, { errorCode, offset, timestamp }) => {
+    if (errorCode !== 0) return
+    const stepMs = stepOf(partition)
+    if (offset >= 0) partition.trail.addEarlier(nowMs - (wallMs - timestamp), offset + 1)
+    partition.trail.addEarlier(nowMs - stepMs, offset < 0 ? Infinity : offset)
+  })
+}
+
+type Answers = DecodedResponse<typeof ListOffsets>['topics']
+
+async function ask(
+  leader: Connection,
+  partitions: readonly Partition[],
+  timestampOf: (partition: Partition) => number,
+): Promise<Answers> {
+  if (partitions.length === 0) return []
+  const topics = byTopic(partitions, (one) => ({
+    partitionIndex: one.partition,
+    timestamp: timestampOf(one),
+  }))
+  const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: ANSWER_WITHIN_MS }
+  return (await leader.request(ListOffsets, request)).topics
+}
+
+function visit(answers: Answers, topics: Topics, take: (partition: Partition, answer: Answer) => void): void {
+  for (const { name, partitions } of answers) {
+    const known = topics.partitionsOf(name) ?? []
+    for (const answer of partitions) {
+      const partition = known[answer.partitionIndex]
+      if (partition !== undefined) take(partition, answer)
+    }
+  }
+}

@@ -1,0 +1,87 @@
+/** Sums over the partitions of a topic or a group. Each is computed once, since a picture never changes. */
+import type { GroupPicture, TopicPicture } from './picture.ts'
+
+export interface TopicTotals {
+  readonly offline: number
+  readonly underMinIsr: number
+  readonly underReplicated: number
+  readonly moving: number
+  readonly replicationFactor: number
+  readonly records: number | null
+  /** Of one replica of each partition. */
+  readonly bytes: number | null
+  readonly recordsRate: number | null
+  readonly bytesRate: number | null
+}
+
+export interface Lag {
+  readonly lag: number | null
+  readonly lagSeconds: number | null
+}
+
+/** Null if no item has a value. */
+export function sumOf<T>(items: Iterable<T>, valueOf: (item: T) => number | null | undefined): number | null {
+  let sum = null
+  for (const item of items) {
+    const value = valueOf(item)
+    if (typeof value === 'number') sum = (sum ?? 0) + value
+  }
+  return sum
+}
+
+export function maxOf<T>(items: Iterable<T>, valueOf: (item: T) => number | null): number | null {
+  let max = null
+  for (const item of items) {
+    const value = valueOf(item)
+    if (value !== null && (max === null || value > max)) max = value
+  }
+  return max
+}
+
+export function remembered<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const values = new WeakMap<Key, Value>()
+  return (key) => {
+    if (!values.has(key)) values.set(key, compute(key))
+    return values.get(key)!
+  }
+}
+
+/** The leader's size, or else the largest that is known. */
+export function sizeOf({ leader, replicas, bytes }: TopicPicture['partitions'][number]): number | null {
+  return bytes[replicas.indexOf(leader ?? -1)] ?? maxOf(bytes, (size) => size)
+}
+
+export const totalsOf = remembered(({ partitions, minInsyncReplicas }: TopicPicture): TopicTotals => {
+  let [offline, underMinIsr, underReplicated, moving, replicationFactor] = [0, 0, 0, 0, 0]
+  for (const { leader, replicas, inSync, move } of partitions) {
+    // A replica that is being added is not missed yet.
+    const factor = replicas.length - (move?.adding.length ?? 0)
+    replicationFactor = Math.max(replicationFactor, factor)
+    if (move !== null) moving += 1
+    if (leader === null) offline += 1
+    else if (inSync.length < Math.min(minInsyncReplicas ?? 1, factor)) underMinIsr += 1
+    if (leader !== null && inSync.length < factor) underReplicated += 1
+  }
+  return {
+    offline,
+    underMinIsr,
+    underReplicated,
+    moving,
+    replicationFactor,
+    records: sumOf(partitions, ({ start, end }) => (start === null || end === null ? null : end - start)),
+    bytes: sumOf(partitions, sizeOf),
+    recordsRate: sumOf(partitions, ({ recordsRate }) => recordsRate),
+    bytesRate: sumOf(partitions, ({ bytesRate }) => bytesRate),
+  }
+})
+
+export const lagsByTopic = remembered(({ offsets }: GroupPicture): ReadonlyMap<string, Lag> => {
+  const lags = new Map<string, { lag: number | null; lagSeconds: number | null }>()
+  for (const { topic, lag, lagSeconds } of offsets) {
+    let sum = lags.get(topic)
+    if (sum === undefined) lags.set(topic, (sum = { lag: null, lagSeconds: null }))
+    if (lag !== null) sum.lag = (sum.lag ?? 0) + lag
+    if (lagSeconds !== null) sum.lagSeconds = Math.max(sum.lagSeconds ?? 0, lagSeconds)
+  }
+  return lags
+})

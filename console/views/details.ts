@@ -1,0 +1,91 @@
+/** One topic, group or broker. A hidden thing gets the same answer as a missing one. */
+import { shortened } from '../../common/protocol/errors.ts'
+import type { GroupDetail, PartitionRow, TopicDetail } from '../api/cluster.ts'
+import { Refusal, type Sight } from '../http/handler.ts'
+import type { PartitionPicture, Picture } from '../picture/picture.ts'
+import { lagsByTopic, sizeOf, sumOf } from '../picture/totals.ts'
+import { groupRow, rounded, type View } from './view.ts'
+
+export function topicDetail(name: string, picture: Picture, view: View, sight: Sight): TopicDetail {
+  const [topic, row] = [picture.topics.get(name), view.topics.get(name)]
+  if (topic === undefined || row === undefined) throw missing('topic', name, picture, sight)
+  return {
+    topic: row,
+    minInsyncReplicas: topic.minInsyncReplicas,
+    partitions: topic.partitions.map((partition, index) =>
+      partitionRow(partition, index, sight.cluster ? sizeOf(partition) : null),
+    ),
+    groups: [...picture.groups.values()]
+      .filter((group) => lagsByTopic(group).has(name) && sight.group(group.id))
+      .map((group) => groupRow(group, (other) => other === name)),
+  }
+}
+
+export function groupDetail(id: string, picture: Picture, sight: Sight): GroupDetail {
+  const group = picture.groups.get(id)
+  if (group === undefined || !sight.group(id)) throw missing('group', id, picture, sight)
+  const offsets = group.offsets.filter(({ topic }) => sight.topic(topic))
+  const byMember = Map.groupBy(offsets, ({ member }) => member)
+  return {
+    group: groupRow(group, (topic) => sight.topic(topic)),
+    coordinator: group.coordinator,
+    error: group.error,
+    members: group.members.map((member) => {
+      const own = byMember.get(member.id) ?? []
+      return { ...member, partitions: own.length, lag: sumOf(own, ({ lag }) => lag) }
+    }),
+    partitions: offsets.map(({ topic, partition, committed, lag, lagSeconds, member, error }) => {
+      const end = picture.topics.get(topic)?.partitions[partition]?.end ?? null
+      return { topic, partition, committed, end, lag, lagSeconds, member, error }
+    }),
+  }
+}
+
+/** The size of each row is that of this broker's replica. */
+export function brokerDetail(
+  id: number,
+  picture: Picture,
+  sight: Sight,
+): (PartitionRow & { topic: string })[] {
+  if (!picture.nodes.some(({ brokers }) => brokers.some((broker) => broker.id === id)))
+    throw missing('broker', String(id), picture, { isWhole: true })
+  return [...picture.topics.values()]
+    .filter(({ name }) => sight.topic(name))
+    .flatMap(({ name: topic, partitions }) =>
+      partitions.flatMap((partition, index) => {
+        const at = partition.replicas.indexOf(id)
+        if (at < 0) return []
+        return {
+          topic,
+          ...partitionRow(partition, index, sight.cluster ? (partition.bytes[at] ?? null) : null),
+        }
+      }),
+    )
+}
+
+function partitionRow(partition: PartitionPicture, index: number, bytes: number | null): PartitionRow {
+  const { leader, replicas, inSync, start, end, recordsRate, error } = partition
+  return {
+    partition: index,
+    leader,
+    replicas,
+    inSync,
+    start,
+    end,
+    bytes,
+    recordsRate: rounded(recordsRate),
+    error,
+  }
+}
+
+function missing(kind: string, name: string, picture: Picture, { isWhole }: Pick<Sight, 'isWhole'>): Refusal {
+  if (!picture.isComplete)
+    return new Refusal(
+      'busy',
+      `The console has not read the cluster yet. ${picture.unreachable ?? 'Try again in a moment.'}`,
+    )
+  return new Refusal(
+    'missing',
+    `The cluster has no ${kind} "${shortened(name)}"${isWhole ? '' : ' that you may describe'}.`,
+  )
+}

@@ -1,0 +1,40 @@
+/** What a visitor may read of the findings. */
+import type { Finding } from '../../diagnosis/finding.ts'
+import type { Sight } from '../http/handler.ts'
+
+const HIDDEN = 'This text names topics or groups that you may not describe.'
+/** A text has such a name as it is. It may have any other name quoted or shortened, where a search would miss it. */
+const PLAIN_NAME = /^[\w.-]{1,40}$/
+
+export function visibleFindings(findings: readonly Finding[], sight: Sight): readonly Finding[] {
+  return sight.isWhole ? findings : findings.flatMap((finding) => visibleFinding(finding, sight) ?? [])
+}
+
+export function visibleFinding(finding: Finding, sight: Sight): Finding | undefined {
+  const { kind, severity, node, about, names: { topics = [], groups = [] } = {} } = finding
+  const names = {
+    topics: topics.filter((name) => sight.topic(name)),
+    groups: groups.filter((id) => sight.group(id)),
+  }
+  const visible = [...names.groups, ...names.topics]
+  const hidden = [...topics.filter((name) => !sight.topic(name)), ...groups.filter((id) => !sight.group(id))]
+  if (!sight.cluster && (node !== null || visible.length === 0)) return undefined
+  if (hidden.length === 0) return finding
+  if (about !== undefined && hidden.includes(about)) return undefined
+  const isSafe = (text: string): boolean =>
+    hidden.every((name) => PLAIN_NAME.test(name) && !text.includes(name))
+  const orHidden = (text: string): string => (isSafe(text) ? text : HIDDEN)
+  const words = kind[0]!.toUpperCase() + kind.slice(1).replaceAll('-', ' ')
+  const where = [...(node === null ? [] : [`node ${node}`]), ...visible.slice(0, 5)].join(', ')
+  return {
+    kind,
+    severity,
+    node,
+    problem: isSafe(finding.problem) ? finding.problem : where === '' ? words : `${words}: ${where}`,
+    cause: orHidden(finding.cause),
+    why: orHidden(finding.why),
+    command: isSafe(finding.command) ? finding.command : 'Ask an administrator of the cluster.',
+    ...(about !== undefined && (visible.includes(about) || isSafe(about)) && { about }),
+    names,
+  }
+}

@@ -1,0 +1,81 @@
+/** Answers the calls of `api/cluster.ts` from memory. No call asks Kafka. */
+import type { Finding } from '../../diagnosis/finding.ts'
+import { getBroker, getGroup, getHistory, getTopic, live } from '../api/cluster.ts'
+import { startHistory } from '../history/start.ts'
+import { fields, handler, type Sight } from '../http/handler.ts'
+import type { Changing, Context, Served } from '../parts.ts'
+import type { Picture } from '../picture/picture.ts'
+import { remembered } from '../picture/totals.ts'
+import { brokerDetail, groupDetail, topicDetail } from './details.ts'
+import { lineOf } from './lines.ts'
+import { liveItems } from './live.ts'
+import { metricsOf } from './metrics.ts'
+import { type View, Viewer } from './view.ts'
+
+const WHOLE: Sight = { isWhole: true, cluster: true, topic: () => true, group: () => true }
+const MAX_LINES = 64
+const TEXT = { type: 'string' }
+const ID = { type: 'integer' }
+const SERIES = {
+  anyOf: [
+    fields({ of: { const: 'cluster' }, what: { enum: ['recordsRate', 'bytesRate', 'lag'] } }),
+    fields({ of: { const: 'node' }, id: ID, what: { enum: ['usedBytes', 'freeBytes'] } }),
+    fields({ of: { const: 'topic' }, name: TEXT, what: { enum: ['recordsRate', 'bytes'] } }),
+    fields({ of: { const: 'group' }, id: TEXT, what: { enum: ['lag', 'lagSeconds'] } }, { topic: TEXT }),
+  ],
+}
+
+export function startViews(
+  context: Context,
+  picture: Changing<Picture>,
+  watch: Changing<readonly Finding[]>,
+): Served {
+  const history = startHistory(context, picture)
+  const stopped = new AbortController()
+  const viewerOf = remembered((sight: Sight) => new Viewer(sight))
+  const viewOf = (sight: Sight): View =>
+    viewerOf(sight.isWhole ? WHOLE : sight).view(picture.current, watch.current)
+  return {
+    handlers: [
+      handler(live, fields(), (_, visit) =>
+        liveItems({
+          clock: context.clock,
+          sources: [picture, watch],
+          signal: AbortSignal.any([visit.signal, stopped.signal]),
+          view: async () => viewOf(await visit.sight()),
+        }),
+      ),
+      handler(getTopic, fields({ name: TEXT }), async ({ name }, visit) => {
+        const sight = await visit.sight()
+        return topicDetail(name, picture.current, viewOf(sight), sight)
+      }),
+      handler(getGroup, fields({ id: TEXT }), async ({ id }, visit) => {
+        const sight = await visit.sight()
+        return groupDetail(id, picture.current, sight)
+      }),
+      handler(getBroker, fields({ id: ID }), async ({ id }, visit) => {
+        const sight = await visit.sight()
+        return brokerDetail(id, picture.current, sight)
+      }),
+      handler(
+        getHistory,
+        fields({
+          series: { type: 'array', items: SERIES, maxItems: MAX_LINES },
+          spanMs: { type: 'number', minimum: 1 },
+        }),
+        async ({ series, spanMs }, visit) => {
+          const sight = await visit.sight()
+          return history.read(
+            series.map((one) => lineOf(one, picture.current, sight)),
+            spanMs,
+          )
+        },
+      ),
+    ],
+    metrics: () => metricsOf(picture.current),
+    stop() {
+      stopped.abort()
+      return history.stop()
+    },
+  }
+}

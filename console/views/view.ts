@@ -1,0 +1,194 @@
+/** The overview and the two long tables, as one sight sees them. Visitors with the same sight share this work. */
+import type { Finding } from '../../diagnosis/finding.ts'
+import type { BrokerRow, GroupRow, NodeRow, Overview, TopicRow } from '../api/cluster.ts'
+import type { Sight } from '../http/handler.ts'
+import type { GroupPicture, Picture, TopicPicture } from '../picture/picture.ts'
+import { sameMapOr, sameOr } from '../picture/sharing.ts'
+import { lagsByTopic, maxOf, sumOf, totalsOf } from '../picture/totals.ts'
+import { visibleFindings } from './findings.ts'
+
+/** A row, a table and the overview stay the same object while they do not change. */
+export interface View {
+  readonly overview: Overview
+  readonly topics: ReadonlyMap<string, TopicRow>
+  readonly groups: ReadonlyMap<string, GroupRow>
+}
+
+type Load = Pick<BrokerRow, 'leaders' | 'replicas' | 'inSync' | 'bytes'>
+
+const NO_LOAD: Load = { leaders: 0, replicas: 0, inSync: 0, bytes: null }
+const WITHOUT_CLUSTER =
+  'Disks, sizes, moves and problems of nodes are not shown, because you lack the right Describe on the cluster.'
+
+export class Viewer {
+  readonly #sight: Sight
+  #last: { picture: Picture; findings: readonly Finding[]; view: View } | undefined
+  #loads: ReadonlyMap<number, Load> = new Map()
+
+  constructor(sight: Sight) {
+    this.#sight = sight
+  }
+
+  view(picture: Picture, findings: readonly Finding[]): View {
+    const last = this.#last
+    if (last?.picture === picture && last.findings === findings) return last.view
+    const visible = [...picture.topics.values()].filter(({ name }) => this.#sight.topic(name))
+    const hasSameTopics = last?.picture.topics === picture.topics
+    if (!hasSameTopics) this.#loads = loadsOf(visible, this.#sight)
+    const { topics, groups } =
+      hasSameTopics && last.picture.groups === picture.groups ? last.view : this.#tables(picture, visible)
+    const view = { topics, groups, overview: this.#overview(picture, visible, groups, findings) }
+    this.#last = { picture, findings, view }
+    return view
+  }
+
+  #tables(picture: Picture, visible: readonly TopicPicture[]): Omit<View, 'overview'> {
+    const sight = this.#sight
+    const former = this.#last?.view ?? {
+      topics: new Map<string, TopicRow>(),
+      groups: new Map<string, GroupRow>(),
+    }
+    const groups = new Map<string, GroupRow>()
+    const lags = new Map<string, (number | null)[]>()
+    for (const group of picture.groups.values()) {
+      if (!sight.group(group.id)) continue
+      groups.set(
+        group.id,
+        sameOr(
+          former.groups.get(group.id),
+          groupRow(group, (topic) => sight.topic(topic)),
+        ),
+      )
+      for (const [topic, { lag }] of lagsByTopic(group))
+        if (lags.get(topic)?.push(lag) === undefined) lags.set(topic, [lag])
+    }
+    const topics = new Map(
+      visible.map((topic) => [
+        topic.name,
+        sameOr(former.topics.get(topic.name), topicRow(topic, lags.get(topic.name) ?? [], sight)),
+      ]),
+    )
+    return { topics: sameMapOr(former.topics, topics), groups: sameMapOr(former.groups, groups) }
+  }
+
+  #overview(
+    picture: Picture,
+    visible: readonly TopicPicture[],
+    groups: View['groups'],
+    findings: readonly Finding[],
+  ): Overview {
+    const sight = this.#sight
+    const totals = visible.map(totalsOf)
+    const own = visible.filter(({ isInternal }) => !isInternal).map(totalsOf)
+    const count = (key: 'offline' | 'underMinIsr' | 'underReplicated' | 'moving'): number =>
+      sumOf(totals, (one) => one[key]) ?? 0
+    const rate = (key: 'recordsRate' | 'bytesRate'): number | null => {
+      if (!picture.isComplete || picture.unreachable !== null) return null
+      return own.length === 0 ? 0 : rounded(sumOf(own, (one) => one[key]))
+    }
+    return {
+      clusterId: picture.clusterId,
+      seenMs: picture.seenMs,
+      unreachable: picture.unreachable,
+      isComplete: picture.isComplete,
+      controller: picture.controller,
+      partitions: sumOf(visible, ({ partitions }) => partitions.length) ?? 0,
+      offline: count('offline'),
+      underMinIsr: count('underMinIsr'),
+      underReplicated: count('underReplicated'),
+      moving: sight.cluster ? count('moving') : 0,
+      recordsRate: rate('recordsRate'),
+      bytesRate: sight.cluster ? rate('bytesRate') : null,
+      lag: sumOf(groups.values(), ({ lag }) => lag) ?? (picture.isComplete ? 0 : null),
+      nodes: picture.nodes.map(({ id, address, rack, brokers, disks }) => ({
+        id,
+        address,
+        rack,
+        quorum: sight.cluster ? roleIn(picture.quorum, id) : null,
+        brokers: brokers.map(({ id: broker, port, isListed, silence }) => ({
+          id: broker,
+          port,
+          isUp: isListed && silence === null,
+          ...(this.#loads.get(broker) ?? NO_LOAD),
+        })),
+        disks: sight.cluster
+          ? disks.map(({ path, totalBytes, freeBytes, error }) => ({ path, totalBytes, freeBytes, error }))
+          : [],
+      })),
+      findings: visibleFindings(findings, sight),
+      limits: sight.cluster ? picture.limits : [WITHOUT_CLUSTER],
+    }
+  }
+}
+
+/** The row counts only the topics that `isCounted` accepts. */
+export function groupRow(group: GroupPicture, isCounted: (topic: string) => boolean): GroupRow {
+  const all = lagsByTopic(group)
+  const lags = [...all].filter(([topic]) => isCounted(topic)).map(([, lag]) => lag)
+  return {
+    id: group.id,
+    state: group.state,
+    protocol: group.protocol,
+    members: group.members.length,
+    topics: lags.length,
+    lag: sumOf(lags, ({ lag }) => lag),
+    lagSeconds: maxOf(lags, ({ lagSeconds }) => lagSeconds),
+    lagRate: lags.length === all.size ? rounded(group.lagRate) : null,
+  }
+}
+
+/** Three digits, and whole numbers from 100 on. */
+export function rounded(rate: number | null): number | null {
+  if (rate === null) return null
+  return Math.abs(rate) >= 100 ? Math.round(rate) : Number(rate.toPrecision(3))
+}
+
+function topicRow(topic: TopicPicture, lags: readonly (number | null)[], sight: Sight): TopicRow {
+  const { offline, underMinIsr, underReplicated, replicationFactor, records, bytes, recordsRate } =
+    totalsOf(topic)
+  return {
+    name: topic.name,
+    isInternal: topic.isInternal,
+    partitions: topic.partitions.length,
+    replicationFactor,
+    health:
+      offline > 0
+        ? 'offline'
+        : underMinIsr > 0
+          ? 'under-min-isr'
+          : underReplicated > 0
+            ? 'under-replicated'
+            : 'ok',
+    records,
+    bytes: sight.cluster ? bytes : null,
+    recordsRate: rounded(recordsRate),
+    groups: lags.length,
+    lag: maxOf(lags, (lag) => lag),
+    cleanup: topic.cleanup,
+  }
+}
+
+function loadsOf(topics: readonly TopicPicture[], sight: Sight): Map<number, Load> {
+  const loads = new Map<number, { -readonly [Key in keyof Load]: Load[Key] }>()
+  for (const { partitions } of topics) {
+    for (const { leader, replicas, inSync, bytes } of partitions) {
+      for (let at = 0; at < replicas.length; at++) {
+        const id = replicas[at]!
+        const size = sight.cluster ? (bytes[at] ?? null) : null
+        let load = loads.get(id)
+        if (load === undefined) loads.set(id, (load = { ...NO_LOAD }))
+        load.replicas += 1
+        if (id === leader) load.leaders += 1
+        if (inSync.includes(id)) load.inSync += 1
+        if (size !== null) load.bytes = (load.bytes ?? 0) + size
+      }
+    }
+  }
+  return loads
+}
+
+function roleIn(quorum: Picture['quorum'], node: number): NodeRow['quorum'] {
+  const voter = quorum?.voters.find(({ id }) => id === node)
+  if (voter === undefined) return null
+  return voter.isAway ? 'away' : quorum!.leader === node ? 'leader' : 'follower'
+}
