@@ -2,7 +2,7 @@
 import { type Address, addressText } from '../../client/address.ts'
 import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
 import type { Connection } from '../../client/connection.ts'
-import { checked } from '../../client/errors.ts'
+import { checked, ClosedError } from '../../client/errors.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
@@ -29,6 +29,7 @@ export class Link {
   readonly #lanes = new Map<Lane | 'pulse', Connection>()
   #pulse: Promise<void> | undefined
   #notBeforeMs = -Infinity
+  #isClosed = false
 
   /** `onChange` is called after each answer to a pulse, and after each failure. */
   constructor(cluster: Cluster, clock: Clock, address: Address, onChange: () => void) {
@@ -51,6 +52,7 @@ export class Link {
   }
 
   close(): void {
+    this.#isClosed = true
     for (const connection of this.#lanes.values()) connection.close()
   }
 
@@ -103,6 +105,7 @@ export class Link {
   }
 
   #open(lane: Lane | 'pulse'): Connection {
+    if (this.#isClosed) throw new ClosedError()
     const connection = this.#cluster.connection(this.address, lane)
     this.#lanes.set(lane, connection)
     return connection
