@@ -1,5 +1,6 @@
 /** Lists the commands of `npm run provision`, in the order in which --help shows them. */
 import { addNode } from './add-node.ts'
+import { alertSecret, alertTest, silence } from './alerts.ts'
 import { apply } from './apply.ts'
 import { backup } from './backup.ts'
 import { bundle } from './bundle.ts'
@@ -9,6 +10,7 @@ import { history } from './history.ts'
 import { init } from './init.ts'
 import { logs } from './logs.ts'
 import { masterKey } from './master-key.ts'
+import { monitoring } from './monitoring.ts'
 import { plan } from './plan.ts'
 import { rebalance } from './rebalance.ts'
 import { recoverMeta } from './recover-meta.ts'
@@ -28,6 +30,7 @@ import { set } from './set.ts'
 import { start } from './start.ts'
 import { status } from './status.ts'
 import { stop } from './stop.ts'
+import { ui, uiPassword } from './ui.ts'
 import { upgrade } from './upgrade.ts'
 import { access, addUser, connect, removeUser, resetPassword } from './users.ts'
 import type { Verb } from './verb.ts'
@@ -53,6 +56,12 @@ export const VERBS: readonly Verb[] = [
   rebalance,
   status,
   doctor,
+  ui,
+  uiPassword,
+  alertSecret,
+  alertTest,
+  silence,
+  monitoring,
   history,
   logs,
   bundle,

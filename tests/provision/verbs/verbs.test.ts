@@ -31,7 +31,19 @@ test('the README names only verbs that exist', () => {
 })
 
 test('every verb that does more than look at hosts has --cluster-name', () => {
-  const looks = ['init', 'status', 'doctor', 'logs', 'bundle', 'secrets', 'history']
+  const looks = [
+    'init',
+    'status',
+    'doctor',
+    'logs',
+    'bundle',
+    'secrets',
+    'history',
+    'ui',
+    'alert-test',
+    'silence',
+    'monitoring',
+  ]
   const without = registered().filter(({ options }) => !options.some(({ long }) => long === '--cluster-name'))
   expect(without.map((command) => command.name()).toSorted((a, b) => a.localeCompare(b))).toEqual(
     looks.toSorted((a, b) => a.localeCompare(b)),

@@ -1,0 +1,121 @@
+/** `ui` opens the page of a cluster. `ui-password` sets the password of an account. */
+import process from 'node:process'
+
+import { Argument, InvalidArgumentError, Option } from 'commander'
+
+import type { ReachedConsole } from '../cluster/console-calls.ts'
+import { EXIT_CODES } from '../operator/outcome.ts'
+import { ProvisionError, UsageError } from '../operator/provision-error.ts'
+import { reachLocalConsole, secretOutcome } from './consoles.ts'
+import { untilTold } from './interruptible.ts'
+import { clusterNameOption, hostsOnly, nodeOption, refuseNodesHere, verb } from './verb.ts'
+
+const LINK_MINUTES = 5
+const LEAST_PASSWORD_CHARS = 8
+
+export const ui = verb<{ readonly node?: number; readonly localPort?: number }>({
+  name: 'ui',
+  summary: 'open the web page of the cluster',
+  description:
+    'Prints a link that logs you in to the page as an administrator. The link works once.\n\n' +
+    'For hosts, the command opens a tunnel through SSH and runs until you press Ctrl+C. If a node dies, the tunnel goes on through another.',
+  options: [
+    hostsOnly(nodeOption("use only this node's console")),
+    hostsOnly(
+      new Option('--local-port <port>', "the tunnel's port on this machine (default: a free one)").argParser(
+        parsePort,
+      ),
+    ),
+  ],
+  async hosts({ target, progress, json = false }, { node, localPort = 0 }) {
+    const [{ consoleFinder }, { openTunnel }] = await Promise.all([
+      import('../cluster/find-console.ts'),
+      import('../cluster/tunnel.ts'),
+    ])
+    const tell = (line: string): void => void process.stderr.write(`${line}\n`)
+    const tunnel = await progress.step('connect', () =>
+      openTunnel(consoleFinder(target, node), { port: localPort, tell }),
+    )
+    const { protocol, pathname } = tunnel.current.url
+    const url = `${protocol}//127.0.0.1:${tunnel.port}${pathname}`
+    const print = (): void => {
+      const { current } = tunnel
+      const link = linkTo(url, current)
+      const lines = [
+        `The page of ${target.inventory.cluster}, from ${current.name}:\n\n  ${link}\n`,
+        ...(protocol === 'https:'
+          ? [
+              'Your browser will warn that the certificate is not for 127.0.0.1. SSH protects this connection.',
+            ]
+          : []),
+        `The link works once, within ${LINK_MINUTES} minutes. ${process.stdin.isTTY ? 'Enter prints another. ' : ''}Ctrl+C closes the tunnel.`,
+      ]
+      process.stdout.write(
+        `${json ? JSON.stringify({ ok: true, url, link, node: current.node }) : lines.join('\n')}\n`,
+      )
+    }
+    try {
+      await untilTold(process.stdout, async (signal) => {
+        print()
+        if (process.stdin.isTTY) process.stdin.on('data', print)
+        await new Promise((resolve) => signal.addEventListener('abort', resolve))
+        if (process.stdin.isTTY) process.stdin.off('data', print).pause()
+      })
+    } finally {
+      await tunnel.close()
+    }
+    return { exitCode: EXIT_CODES.done, text: '', json: null }
+  },
+  async local(place, options) {
+    refuseNodesHere(options)
+    const reached = await reachLocalConsole(place)
+    const [url, link] = [reached.url.href, linkTo(reached.url.href, reached)]
+    return {
+      exitCode: EXIT_CODES.done,
+      text: `The page of the cluster on this machine:\n\n  ${link}\n\nThe link works once, within ${LINK_MINUTES} minutes.`,
+      json: { ok: true, url, link },
+    }
+  },
+})
+
+export const uiPassword = verb({
+  name: 'ui-password',
+  summary: 'set the password of an account of the page',
+  description:
+    'Asks for the password of an account in ui.accounts, or reads it from standard input. The hosts keep only its hash. ' +
+    'The sessions of the account end.\n\nOn a secure cluster an account is a Kafka user, and reset-password sets its password.',
+  arguments: [new Argument('<account>', 'the name in ui.accounts')],
+  options: [clusterNameOption()],
+  async hosts({ target, ...options }, _, [account = '']) {
+    const accounts = Object.keys(target.clusterFile?.ui?.accounts ?? {})
+    if (!accounts.includes(account)) {
+      throw new ProvisionError(
+        `there is no account ${account}. ${accounts.length === 0 ? '' : `The accounts are ${accounts.join(', ')}. `}` +
+          `To add it, write in cluster.yaml: ui: { accounts: { ${account}: viewer } }`,
+      )
+    }
+    const [{ setAccountPassword }, { readSecret }] = await Promise.all([
+      import('../apply/console-secret.ts'),
+      import('../operator/secret-input.ts'),
+    ])
+    const password = await readSecret(`the password of ${account}`, true)
+    if (password.length < LEAST_PASSWORD_CHARS)
+      throw new UsageError(
+        `a password needs at least ${LEAST_PASSWORD_CHARS} characters. Nothing was changed.`,
+      )
+    return secretOutcome(
+      `the password of ${account}`,
+      await setAccountPassword(target, options, account, password),
+    )
+  },
+  local: { instead: 'the page has no accounts. To open it: npm run provision -- ui' },
+})
+
+function linkTo(url: string, reached: ReachedConsole): string {
+  return `${url}#link=${reached.token('link', LINK_MINUTES * 60_000)}`
+}
+
+function parsePort(text: string): number {
+  if (/^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535) return Number(text)
+  throw new InvalidArgumentError('A port is a whole number from 1 to 65535.')
+}
