@@ -152,7 +152,7 @@ export const REPLICAS_COLUMN: Column<PartitionRow> = {
   hint: 'The leader is filled. A replica that is not in sync is struck through.',
   sort: ({ leader }) => leader,
   cell: ({ replicas, leader, inSync, error }) => (
-    <span class="replicas">
+    <span class="placement">
       {replicas.map((id) => {
         const role = id === leader ? 'leader' : inSync.includes(id) ? 'in sync' : 'behind'
         return (

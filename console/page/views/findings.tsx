@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact'
 
 import type { Finding, Severity } from '../../../diagnosis/finding.ts'
 import { Badge, Command, Facts, href, Icon, Text, type Tone, TONE_ICONS } from '../kit/index.ts'
+import { stepsOf } from './cure.ts'
 
 export const SEVERITY_TONES = {
   critical: 'critical',
@@ -16,12 +17,19 @@ export function keyOf({ kind, node, about }: Finding): string {
   return JSON.stringify([kind, node, about])
 }
 
-/** A finding has instructions where no command mends it. */
-export function Cure({ command }: { command: string }) {
-  return /^(npm|npx|ssh|sudo|systemctl|journalctl|docker|brokerkit|kafka-|bin\/)/.test(command) ? (
-    <Command text={command} />
-  ) : (
-    <Text value={command} lines />
+export function Cure({ finding }: { finding: Finding }) {
+  return (
+    <div class="cure">
+      {stepsOf(finding).map(({ text, isCommand }) =>
+        isCommand ? (
+          <Command text={text} />
+        ) : (
+          <p class="sentence">
+            <Text value={text} lines />
+          </p>
+        ),
+      )}
+    </div>
   )
 }
 
@@ -41,8 +49,22 @@ export function FindingCard({ finding, aside, effects = [] }: FindingProps) {
     ...groups.slice(0, MOST_LINKS).map((id) => [id, href(['groups', id])] as const),
   ]
   const facts: [string, ComponentChildren][] = [
-    ['Cause', finding.cause && <Text value={finding.cause} lines />],
-    ['Why it matters', finding.why && <Text value={finding.why} lines />],
+    [
+      'Cause',
+      finding.cause && (
+        <p class="sentence">
+          <Text value={finding.cause} lines />
+        </p>
+      ),
+    ],
+    [
+      'Why it matters',
+      finding.why && (
+        <p class="sentence">
+          <Text value={finding.why} lines />
+        </p>
+      ),
+    ],
     [
       'Effects',
       effects.length > 0 &&
@@ -52,7 +74,7 @@ export function FindingCard({ finding, aside, effects = [] }: FindingProps) {
           </p>
         )),
     ],
-    ['What to do', finding.command && <Cure command={finding.command} />],
+    ['What to do', finding.command && <Cure finding={finding} />],
     [
       'Look at',
       links.length > 0 && (

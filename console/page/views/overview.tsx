@@ -98,8 +98,10 @@ function Headline({ overview }: { overview: Overview }) {
         )}
         {worst && (
           <div class="stack">
-            <Text value={worst.cause} lines />
-            {worst.command && <Cure command={worst.command} />}
+            <p class="sentence">
+              <Text value={worst.cause} lines />
+            </p>
+            <Cure finding={worst} />
           </div>
         )}
       </div>

@@ -1,0 +1,20 @@
+/** The cure of a finding is a command, instructions, or both: "free some space, then: npm run provision". */
+import type { Finding } from '../../../diagnosis/finding.ts'
+
+export interface Step {
+  readonly text: string
+  readonly isCommand: boolean
+}
+
+const PROGRAM = String.raw`(?:npm|npx|ssh|sudo|systemctl|journalctl|docker|brokerkit|(?:bin/)?kafka-[\w.-]+) `
+/** It ends at a semicolon that is outside of quotes, unless another command follows. */
+const COMMAND = String.raw`(${PROGRAM}(?:'[^']*'|"[^"]*"|\\.|[^;'"\\]|;(?= ${PROGRAM}))*)(?:; |$)`
+
+export function stepsOf({ command, names }: Pick<Finding, 'command' | 'names'>): Step[] {
+  // A group's id may be any text. It must not become a command to copy.
+  const start = names?.groups?.some((id) => id.includes(':')) ? '^' : '(?<=^|: )'
+  return command
+    .split(new RegExp(start + COMMAND))
+    .map((text, index) => ({ text: text.trim(), isCommand: index % 2 === 1 }))
+    .filter(({ text }) => text !== '')
+}
