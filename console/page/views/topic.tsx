@@ -20,6 +20,7 @@ import {
   Tabs,
   useLoad,
 } from '../kit/index.ts'
+import { TopicMessages } from '../messages/index.tsx'
 import {
   DETAIL_MS,
   figures,
@@ -65,7 +66,9 @@ function Topic({ detail }: { detail: TopicDetail }) {
       count: topic.partitions,
       view: <Partitions detail={detail} />,
     },
-    ...(may('messages') ? [{ path: 'messages', title: 'Messages', view: null }] : []),
+    ...(may('messages')
+      ? [{ path: 'messages', title: 'Messages', view: <TopicMessages topic={topic.name} /> }]
+      : []),
     {
       path: 'consumers',
       title: 'Consumers',
