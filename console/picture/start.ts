@@ -108,7 +108,8 @@ class Survey implements PictureSource {
       await metadata.now()
       this.#settingsDueMs = -Infinity
       await Promise.all([quorum.now(), offsets.now(), settings.now()])
-      this.#publish()
+      // The change may have reached this broker only meanwhile.
+      await metadata.now()
     }
     await within(this.#context.clock, REFRESH_WITHIN_MS, read())
   }
