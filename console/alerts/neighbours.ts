@@ -9,6 +9,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { http } from '../../common/runtime/http.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
+import { keepOpening, listen } from '../http/listen.ts'
 import type { Context, Neighbours } from '../parts.ts'
 import type { OwnNode } from '../settings.ts'
 
@@ -16,7 +17,6 @@ const PERIOD_MS = 1_000
 /** A node that has left this many questions in a row without an answer is silent. */
 const MISSES = 3
 const ANSWER_WITHIN_MS = 3_000
-const LISTEN_AGAIN_MS = 5_000
 const MAX_QUESTION_BYTES = 4_096
 const MAX_ANSWER_BYTES = 4 * 2 ** 20
 const MAX_CONNECTIONS = 256
@@ -79,14 +79,14 @@ class Exchange implements AnnouncingNeighbours {
   readonly #encoded = new WeakMap<object, Encoded>()
   readonly #agent = new http.Agent({ keepAlive: true, maxFreeSockets: 2 })
   readonly #server: Server
-  #cancels: (() => void)[] = []
+  #stopAsking = (): void => {}
+  #stopOpening = async (): Promise<void> => {}
   #isStopped = false
-  #listenError: string | null = null
 
   constructor(context: Context, self: OwnNode) {
     this.#context = context
     this.#self = self
-    this.#logger = context.logger.child({ part: 'neighbours' })
+    this.#logger = context.logger
     this.#peers = context.settings.nodes
       .filter(({ id }) => id !== self.id)
       .map(({ id, address }) => ({
@@ -110,31 +110,22 @@ class Exchange implements AnnouncingNeighbours {
     )
     this.#server.maxConnections = MAX_CONNECTIONS
     this.#server.setTimeout(2 * ANSWER_WITHIN_MS)
-    this.#server.on('error', (error) => {
-      if (this.#listenError !== error.message)
-        this.#logger.warn(
-          { error: error.message, port: self.neighbourPort },
-          'cannot listen for the other consoles; trying again',
-        )
-      this.#listenError = error.message
-    })
+    // `listen` reports a taken port. An error of one connection must not end the process.
+    this.#server.on('error', () => {})
   }
 
   async start(): Promise<void> {
-    const { clock } = this.#context
-    await this.#listen()
-    this.#cancels = [
-      repeat(
-        clock,
-        () => PERIOD_MS,
-        () => this.#askAll(),
-      ),
-      repeat(
-        clock,
-        () => LISTEN_AGAIN_MS,
-        () => this.#listen(),
-      ),
-    ]
+    const host = this.#context.settings.nodes.find(({ id }) => id === this.#self.id)?.address
+    this.#stopOpening = await keepOpening(this.#context, 'the neighbours', async () => {
+      // Without a host, Node would listen on all addresses.
+      if (!host) throw new Error(`the settings have no address for node ${this.#self.id}`)
+      await listen(this.#server, { host, port: this.#self.neighbourPort })
+    })
+    this.#stopAsking = repeat(
+      this.#context.clock,
+      () => PERIOD_MS,
+      () => this.#askAll(),
+    )
     this.#askAll()
   }
 
@@ -158,28 +149,12 @@ class Exchange implements AnnouncingNeighbours {
 
   async stop(): Promise<void> {
     this.#isStopped = true
-    for (const cancel of this.#cancels) cancel()
+    this.#stopAsking()
+    await this.#stopOpening()
     this.#agent.destroy()
     const closed = new Promise((resolve) => this.#server.close(resolve))
     this.#server.closeAllConnections()
     await closed
-  }
-
-  async #listen(): Promise<void> {
-    const server = this.#server
-    const host = this.#context.settings.nodes.find(({ id }) => id === this.#self.id)?.address
-    // Without a host, Node would listen on all addresses.
-    if (server.listening || !host) return
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
-        server.off('error', done).off('listening', done)
-        resolve()
-      }
-      server.on('error', done).on('listening', done).listen({ host, port: this.#self.neighbourPort })
-    })
-    if (this.#isStopped) server.close()
-    else if (server.listening && this.#listenError !== null)
-      this.#logger.info({}, 'listening for the other consoles')
   }
 
   #askAll(): void {

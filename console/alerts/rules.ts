@@ -159,7 +159,7 @@ export const RULES: readonly Rule[] = [
     name: 'console-down',
     summary: 'The console of a node does not answer, but its brokers do',
     kinds: ['console-down'],
-    after: '1m',
+    after: '5m',
     planned: 'node',
     needsHosts: true,
   },
@@ -186,6 +186,9 @@ export const RULES: readonly Rule[] = [
   },
   { name: 'other', summary: 'Any other warning or critical problem', kinds: [], after: '5m', each: 'kind' },
 ]
+
+/** An alert flaps if it begins for the third time within this time. It is then over only after this time without trouble. */
+export const FLAPPING_MS = 10 * 60_000
 
 export const RULE_NAMES = RULES.map(({ name }) => name)
 

@@ -1,0 +1,127 @@
+/** The calls of api/alerts.ts. */
+import { randomBytes } from 'node:crypto'
+
+import { addSilence, endSilence, getAlerts, testChannels, type Alert, type Silence } from '../api/alerts.ts'
+import { fields, handler, Refusal, type Handler, type Sight, type Visit } from '../http/handler.ts'
+import type { Context } from '../parts.ts'
+import { visibleFinding, visibleFindings } from '../views/findings.ts'
+import type { Alerter } from './alerter.ts'
+import { ruleChoices } from './check.ts'
+import { activeSilences } from './ledger.ts'
+import { RULE_NAMES } from './rules.ts'
+import { stateOf } from './state.ts'
+import { oneLine } from './words.ts'
+
+const LONGEST_SILENCE_DAYS = 30
+const MAX_SILENCES = 100
+/** Those that were ended early count too, until their time. */
+const MAX_KEPT_SILENCES = 1_000
+const NAME = { type: 'string', maxLength: 100 }
+
+export function alertCalls(alerter: Alerter, context: Context): Handler[] {
+  const silences = (): Silence[] => activeSilences(alerter.ledger(), context.clock.now())
+  const keep = async (silence: Silence, isEnded: boolean): Promise<void> => {
+    alerter.record({ silences: [{ ...silence, isEnded }] })
+    alerter.step()
+    await alerter.secured()
+  }
+  return [
+    handler(getAlerts, fields(), async (_input, visit) => {
+      const sight = await sightOfCluster(visit)
+      const state = stateOf(alerter, context)
+      return { ...state, open: visibleAlerts(state.open, sight), past: visibleAlerts(state.past, sight) }
+    }),
+    handler(
+      addSilence,
+      fields(
+        { forMs: { type: 'number' }, reason: { type: 'string', maxLength: 500 } },
+        { rule: NAME, node: { type: 'integer', minimum: 0 } },
+      ),
+      async ({ rule = null, node = null, forMs, reason }, visit) => {
+        await sightOfCluster(visit)
+        const silence: Silence = {
+          id: `s${randomBytes(4).toString('hex')}`,
+          rule,
+          node,
+          untilMs: context.clock.now() + Math.round(forMs),
+          reason: oneLine(reason).trim(),
+          by: visit.who,
+        }
+        checkSilence(silence, forMs, context)
+        if (silences().length >= MAX_SILENCES || alerter.ledger().silences.length >= MAX_KEPT_SILENCES)
+          throw new Refusal(
+            'invalid',
+            `There are too many silences: ${silences().length} are active. End one, or wait until one runs out.`,
+          )
+        visit.audit({ target: `silence ${silence.id}`, after: silence })
+        await keep(silence, false)
+        return silence
+      },
+    ),
+    handler(endSilence, fields({ id: NAME }), async ({ id }, visit) => {
+      await sightOfCluster(visit)
+      const silence = silences().find((one) => one.id === id)
+      if (silence === undefined)
+        throw new Refusal('missing', `There is no silence ${JSON.stringify(id)}. It may have ended already.`)
+      visit.audit({ target: `silence ${id}`, before: silence })
+      await keep(silence, true)
+      return null
+    }),
+    handler(testChannels, fields({}, { channel: NAME }), async ({ channel }, visit) => {
+      await sightOfCluster(visit)
+      const chosen = alerter.couriers.filter(({ name }) => channel === undefined || name === channel)
+      if (channel !== undefined && chosen.length === 0) {
+        const names = alerter.couriers.map(({ name }) => name).join(', ') || 'none'
+        throw new Refusal(
+          'missing',
+          `There is no channel ${JSON.stringify(channel)}. The channels are: ${names}.`,
+        )
+      }
+      visit.audit({ target: channel === undefined ? 'all channels' : `channel ${channel}` })
+      return Promise.all(
+        chosen.map(async (courier) => ({ channel: courier.name, error: await courier.test(visit.who) })),
+      )
+    }),
+  ]
+}
+
+async function sightOfCluster(visit: Visit): Promise<Sight> {
+  const sight = await visit.sight()
+  if (!sight.cluster)
+    throw new Refusal(
+      'forbidden',
+      `Alerts need the right Describe on the cluster, and ${visit.who} does not have it.`,
+    )
+  return sight
+}
+
+function visibleAlerts(alerts: readonly Alert[], sight: Sight): readonly Alert[] {
+  if (sight.isWhole) return alerts
+  return alerts.flatMap((alert) => {
+    const finding = visibleFinding(alert.finding, sight)
+    return finding === undefined
+      ? []
+      : [{ ...alert, finding, effects: visibleFindings(alert.effects, sight) }]
+  })
+}
+
+function checkSilence(
+  { rule, node, reason }: Silence,
+  forMs: number,
+  { settings: { nodes } }: Context,
+): void {
+  if (rule !== null && !RULE_NAMES.includes(rule))
+    throw new Refusal('invalid', `${JSON.stringify(rule)} is no rule. ${ruleChoices(rule)}`)
+  if (node !== null && nodes.length > 0 && !nodes.some(({ id }) => id === node))
+    throw new Refusal(
+      'invalid',
+      `There is no node ${node}. The nodes are ${nodes.map(({ id }) => id).join(', ')}.`,
+    )
+  if (forMs < 1_000 || forMs > LONGEST_SILENCE_DAYS * 86_400_000)
+    throw new Refusal(
+      'invalid',
+      `A silence lasts from 1 second to ${LONGEST_SILENCE_DAYS} days, not ${forMs / 1_000} seconds. To turn a rule off, give it enabled: false.`,
+    )
+  if (reason === '')
+    throw new Refusal('invalid', 'A silence needs a reason, so that others know why alerts are quiet.')
+}

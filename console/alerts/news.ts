@@ -1,0 +1,169 @@
+/** What the speaker has to tell: which alerts begin, get worse, need a reminder, or are over. */
+import type { Finding } from '../../diagnosis/finding.ts'
+import {
+  entryOf,
+  isOpen,
+  openEpisodes,
+  OVER,
+  type AlertSeverity,
+  type Episode,
+  type Ledger,
+} from './ledger.ts'
+import { afterMs, FLAPPING_MS } from './rules.ts'
+import type { AlertSettings } from './settings.ts'
+import { bySeverity, isCritical } from './subjects.ts'
+import { nameOf, type Trouble, type Troubles } from './troubles.ts'
+import { clipped } from './words.ts'
+
+/** An alert waits this long for the effects of its trouble. */
+const GATHER_MS = 1_000
+const MINORITY_WAITS_MS = 2_000
+/** A trouble must be gone this long before its alert is over. */
+const SETTLE_MS = 3_000
+const REMIND_MS = 4 * 3_600_000
+const MAX_EFFECTS = 12
+
+export interface Moment {
+  readonly nowMs: number
+  readonly wallMs: number
+  readonly node: number
+  readonly isMinority: boolean
+  readonly settings: AlertSettings
+  readonly troubles: Troubles
+}
+
+/** Returns the episodes that are new or have changed. */
+export function newsOf(ledger: Ledger, moment: Moment): Episode[] {
+  const open = openEpisodes(ledger)
+  return [...moment.troubles.all.values()].flatMap((trouble) => {
+    const episode = open.get(trouble.key)
+    if (episode === undefined) return begins(trouble, moment) ? [begun(trouble, ledger, moment)] : []
+    if (isOver(episode, trouble, moment)) return ended(episode, trouble, ledger, moment)
+    const next = continued(episode, trouble, moment)
+    return next === episode ? [] : [next]
+  })
+}
+
+function begins({ isDue, cause, hold, isExplained, sinceMs, rule }: Trouble, moment: Moment): boolean {
+  if (!isDue || cause !== null || hold !== null || isExplained) return false
+  const waitMs =
+    Math.max(GATHER_MS, afterMs(rule, moment.settings)) + (moment.isMinority ? MINORITY_WAITS_MS : 0)
+  return moment.nowMs - sinceMs >= waitMs
+}
+
+function begun(trouble: Trouble, { episodes }: Ledger, moment: Moment): Episode {
+  const { key, rule } = trouble
+  const { wallMs, nowMs, node } = moment
+  const severity = countingFindings(trouble, moment).some(isCritical) ? 'critical' : 'warning'
+  const earlier = episodes.filter((episode) => episode.key === key)
+  const recent = earlier.filter(({ sinceMs }) => wallMs - sinceMs < FLAPPING_MS)
+  // Ids sort by time. An episode comes after the earlier ones of its key even if this node's clock is behind.
+  const order = Math.max(wallMs, ...earlier.map(({ id }) => Number.parseInt(id) + 1))
+  return {
+    id: `${String(order).padStart(15, '0')}-${node}-${key}`,
+    key,
+    rule: rule.name,
+    firstSeverity: severity,
+    isFlapping: new Set(recent.map(({ endedMs }) => endedMs)).size >= 2,
+    sinceMs: Math.round(wallMs - (nowMs - trouble.sinceMs)),
+    endedMs: null,
+    turn: 1,
+    news: 'begun',
+    ...told(trouble, severity, { criticals: [], sent: {} }, moment),
+  }
+}
+
+function continued(episode: Episode, trouble: Trouble, moment: Moment): Episode {
+  if (trouble.hold !== null) return episode
+  const critical = countingFindings(trouble, moment).filter(isCritical)
+  const next = (news: Episode['news']): Episode => ({
+    ...episode,
+    turn: episode.turn + 1,
+    news,
+    ...told(trouble, 'critical', episode, moment),
+  })
+  const isNew = (finding: Finding): boolean => !episode.criticals.includes(nameOf(finding))
+  if (trouble.isPresent && critical.some(isNew)) return next('worse')
+  const lasts = trouble.clearSinceMs === null && critical.length > 0
+  if (lasts && episode.severity === 'critical' && moment.wallMs - episode.toldMs >= REMIND_MS)
+    return next('reminder')
+  // A channel that was added since gets the alerts that are open.
+  const sent = withChannels(episode.sent, episode.severity, trouble, moment.settings)
+  return Object.keys(sent).length === Object.keys(episode.sent).length ? episode : { ...episode, sent }
+}
+
+function isOver({ isFlapping }: Episode, trouble: Trouble, { nowMs, troubles }: Moment): boolean {
+  if (trouble.clearSinceMs === null || nowMs - trouble.clearSinceMs < (isFlapping ? FLAPPING_MS : SETTLE_MS))
+    return false
+  return !troubles.effectsOf(trouble).some(({ findings }) => findings.some(isCritical))
+}
+
+/** After a split network, several episodes may have one key. A channel gets one end for all of them. */
+function ended(first: Episode, trouble: Trouble, { episodes }: Ledger, moment: Moment): Episode[] {
+  const { wallMs, nowMs } = moment
+  const same = episodes.filter((episode) => episode.key === first.key && isOpen(episode))
+  return same.map((episode, index) => {
+    const isEndedLater = (channel: string): boolean =>
+      same.slice(index + 1).some(({ sent }) => entryOf(sent, channel) !== undefined)
+    return {
+      ...episode,
+      effects: listed(effectsOf(trouble, moment)),
+      endedMs: Math.max(episode.sinceMs, Math.round(wallMs - (nowMs - trouble.clearSinceMs!))),
+      turn: OVER,
+      news: 'over',
+      toldMs: wallMs,
+      sent: Object.fromEntries(
+        Object.entries(episode.sent).map(([channel, turn]) => [channel, isEndedLater(channel) ? OVER : turn]),
+      ),
+    }
+  })
+}
+
+/** What each message but the end renews. */
+function told(
+  trouble: Trouble,
+  severity: AlertSeverity,
+  before: Pick<Episode, 'criticals' | 'sent'>,
+  moment: Moment,
+): Pick<Episode, 'severity' | 'finding' | 'effects' | 'criticals' | 'toldMs' | 'sent'> {
+  const [finding, ...others] = trouble.findings
+  const effects = [...others, ...effectsOf(trouble, moment)]
+  const named = severity === 'critical' ? [finding!, ...effects].filter(isCritical).map(nameOf) : []
+  return {
+    severity,
+    finding: clipped(finding!),
+    effects: listed(effects),
+    criticals: [...new Set([...before.criticals, ...named])],
+    toldMs: moment.wallMs,
+    sent: withChannels(before.sent, severity, trouble, moment.settings),
+  }
+}
+
+function effectsOf(trouble: Trouble, { troubles }: Moment): Finding[] {
+  return troubles.effectsOf(trouble).flatMap(({ findings }) => findings)
+}
+
+function listed(effects: readonly Finding[]): Finding[] {
+  return effects.toSorted(bySeverity).slice(0, MAX_EFFECTS).map(clipped)
+}
+
+/** The findings that decide the severity: the trouble's own, and the effects that would have had their own alert by now. */
+function countingFindings(trouble: Trouble, { troubles }: Moment): Finding[] {
+  const effects = troubles.effectsOf(trouble).filter(({ isDue, hold }) => isDue && hold === null)
+  return [trouble, ...effects].flatMap(({ findings }) => findings)
+}
+
+function withChannels(
+  sent: Episode['sent'],
+  severity: AlertSeverity,
+  { rule, findings }: Trouble,
+  { channels }: AlertSettings,
+): Episode['sent'] {
+  const wanting = Object.entries(channels)
+    .filter(
+      ([, channel]) =>
+        channel.kind !== 'heartbeat' && (channel.severity !== 'critical' || severity === 'critical'),
+    )
+    .filter(([name]) => !(rule.each === 'channel' && findings[0]!.about === name))
+  return { ...Object.fromEntries(wanting.map(([name]) => [name, 0])), ...sent }
+}

@@ -1,0 +1,70 @@
+/** Starts the alerts of a console, with real files and channels. */
+import path from 'node:path'
+
+import { repeat } from '../../common/runtime/repeat.ts'
+import { HEALTH_FILE, type ConsoleHealth } from '../../diagnosis/console-problems.ts'
+import type { Finding } from '../../diagnosis/finding.ts'
+import type { Context, Served, Watch } from '../parts.ts'
+import { Alerter, type Surroundings } from './alerter.ts'
+import { alertCalls } from './calls.ts'
+import { KINDS } from './channels/kinds.ts'
+import { KeptFile, readLedger, readWork } from './files.ts'
+import { metricsOf } from './state.ts'
+
+const LEDGER_FILE = 'alerts.json'
+/** For a cluster that is not on hosts. */
+const PLANNED_FILE = 'planned.json'
+const READ_WORK_MS = 500
+const HEALTH_MS = 2_000
+
+export async function startAlerts(
+  context: Context,
+  watch: Watch & { canSee?(finding: Finding): boolean },
+  neighbours: Surroundings['neighbours'],
+): Promise<Served> {
+  const { settings, clock, logger } = context
+  const inFolder = (name: string): string => path.join(settings.stateFolder, name)
+  const plannedFile = settings.self?.plannedFile ?? inFolder(PLANNED_FILE)
+  const ledgerFile = new KeptFile(inFolder(LEDGER_FILE), clock, logger)
+  const healthFile = new KeptFile(inFolder(HEALTH_FILE), clock, logger)
+  let work = await readWork(plannedFile, clock)
+  const alerter = new Alerter(context, {
+    findings: () => watch.current,
+    canSee: (finding) => watch.canSee?.(finding) ?? true,
+    neighbours,
+    kinds: KINDS,
+    work: () => work,
+    stored: await readLedger(inFolder(LEDGER_FILE), clock, logger),
+    store: (ledger) => ledgerFile.keep(ledger),
+  })
+  const readPlanned = async (): Promise<void> => {
+    const before = work
+    work = await readWork(plannedFile, clock)
+    if (String(work?.nodes) !== String(before?.nodes)) void neighbours.announce?.()
+  }
+  const keepHealth = (): Promise<void> => {
+    const heard = [settings.self?.id, ...neighbours.answering()]
+    return healthFile.keep({
+      silentNodes:
+        settings.self === undefined
+          ? []
+          : settings.nodes.map(({ id }) => id).filter((id) => !heard.includes(id)),
+      channels: alerter.couriers.map(({ name, error }) => ({ name, error })),
+    } satisfies ConsoleHealth)
+  }
+  const stops = [
+    watch.subscribe(() => alerter.step()),
+    repeat(clock, () => READ_WORK_MS, readPlanned),
+    repeat(clock, () => HEALTH_MS, keepHealth),
+  ]
+  return {
+    handlers: alertCalls(alerter, context),
+    metrics: () => metricsOf(alerter, context, neighbours.answering().length),
+    async stop() {
+      for (const stop of stops) stop()
+      await alerter.stop()
+      ledgerFile.close()
+      healthFile.close()
+    },
+  }
+}

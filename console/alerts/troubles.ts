@@ -1,0 +1,195 @@
+/**
+ * Follows each subject over time: since when it has findings, what it follows from, and what holds it back. Every console does this,
+ * so that any of them can become the speaker at once. All times here are monotonic.
+ */
+import { isEffectOf } from '../../diagnosis/effects.ts'
+import type { Finding } from '../../diagnosis/finding.ts'
+import type { Silence } from '../api/alerts.ts'
+import { openEpisodes, type Episode, type Ledger } from './ledger.ts'
+import { afterMs, ruleOfKind, type Rule } from './rules.ts'
+import type { AlertSettings } from './settings.ts'
+import { isCritical, isWatched, subjectsOf } from './subjects.ts'
+
+/** How long an effect may outlast its cause before it gets an alert of its own. */
+const RECOVERY_MS = 5 * 60_000
+const CRITICAL_RECOVERY_MS = 15_000
+/** The facts behind a cause and its effect are not read at the same moment. */
+const SLACK_MS = 2_000
+/** A console that has just started finds old effects within this time. */
+const FIRST_LOOK_MS = 15_000
+/** A trouble that was due is told even if it has gone by then, such as a broker that systemd restarted at once. */
+const STILL_DUE_MS = 8_000
+
+export interface Trouble {
+  readonly key: string
+  readonly rule: Rule
+  /** As last seen. The most severe comes first. */
+  findings: readonly Finding[]
+  isPresent: boolean
+  sinceMs: number
+  seenMs: number
+  /** Since when it has been visibly gone. Null while it is present, or cannot be seen. */
+  clearSinceMs: number | null
+  /** It has lasted as long as its rule says. */
+  isDue: boolean
+  /** The trouble below which it is listed. That one has no cause itself. */
+  cause: Trouble | null
+  hold: 'planned' | 'silenced' | null
+  /** An event that had a reason keeps it. */
+  isExplained: boolean
+}
+
+export interface Look {
+  readonly nowMs: number
+  readonly wallMs: number
+  readonly findings: readonly Finding[]
+  canSee(finding: Finding): boolean
+  readonly ledger: Ledger
+  readonly silences: readonly Silence[]
+  readonly plannedNodes: ReadonlySet<number>
+  /** While a console starts, a finding that comes and goes means nothing. */
+  readonly isReady: boolean
+}
+
+export class Troubles {
+  readonly #settings: AlertSettings
+  readonly #nodeCount: number
+  readonly #startedMs: number
+  readonly #troubles = new Map<string, Trouble>()
+
+  constructor(settings: AlertSettings, nodeCount: number, startedMs: number) {
+    this.#settings = settings
+    this.#nodeCount = nodeCount
+    this.#startedMs = startedMs
+  }
+
+  get all(): ReadonlyMap<string, Trouble> {
+    return this.#troubles
+  }
+
+  /** The present troubles that follow from this one. */
+  effectsOf(cause: Trouble): Trouble[] {
+    return [...this.#troubles.values()].filter((trouble) => trouble.isPresent && trouble.cause === cause)
+  }
+
+  update(look: Look): void {
+    const open = openEpisodes(look.ledger)
+    const subjects = subjectsOf(look.findings, this.#settings, (key) => open.has(key))
+    for (const [key, findings] of subjects) this.#see(key, findings, look.nowMs)
+    for (const episode of [...open.values(), ...look.ledger.episodes]) this.#adopt(episode, look)
+    for (const trouble of this.#troubles.values()) {
+      if (!subjects.has(trouble.key)) this.#miss(trouble, open.has(trouble.key), look)
+      trouble.hold = this.#holdOf(trouble, look)
+    }
+    const explained = new Set<Trouble>()
+    for (const trouble of this.#troubles.values()) this.#explain(trouble, explained, open, look)
+  }
+
+  #see(key: string, findings: readonly Finding[], nowMs: number): void {
+    const trouble = this.#troubles.get(key) ?? this.#add(key, findings[0]!, nowMs)
+    if (!trouble.isPresent && !trouble.isDue) Object.assign(trouble, { sinceMs: nowMs, isExplained: false })
+    Object.assign(trouble, { findings, isPresent: true, seenMs: nowMs, clearSinceMs: null })
+    trouble.isDue ||= nowMs - trouble.sinceMs >= afterMs(trouble.rule, this.#settings)
+  }
+
+  /** An alert that another console began, or that is older than this console, still needs its end and explains its effects. */
+  #adopt({ key, finding, endedMs }: Episode, { nowMs, wallMs }: Look): void {
+    const goneForMs = endedMs === null ? 0 : wallMs - endedMs
+    if (!this.#troubles.has(key) && goneForMs >= 0 && goneForMs < RECOVERY_MS)
+      this.#add(key, finding, nowMs - goneForMs)
+  }
+
+  #add(key: string, finding: Finding, seenMs: number): Trouble {
+    const trouble: Trouble = {
+      key,
+      rule: ruleOfKind(finding.kind),
+      findings: [finding],
+      isPresent: false,
+      sinceMs: seenMs,
+      seenMs,
+      clearSinceMs: null,
+      isDue: false,
+      cause: null,
+      hold: null,
+      isExplained: false,
+    }
+    this.#troubles.set(key, trouble)
+    return trouble
+  }
+
+  #miss(trouble: Trouble, isOpen: boolean, look: Look): void {
+    const goneForMs = look.nowMs - trouble.seenMs
+    if (!isOpen && goneForMs > RECOVERY_MS) return void this.#troubles.delete(trouble.key)
+    const isHidden =
+      isOpen && trouble.findings.some((one) => isWatched(one, this.#settings) && !look.canSee(one))
+    trouble.isPresent = false
+    trouble.clearSinceMs = isHidden ? null : (trouble.clearSinceMs ?? look.nowMs)
+    const wasHandled = isOpen || trouble.cause !== null || trouble.hold !== null
+    if (wasHandled || !look.isReady || goneForMs > STILL_DUE_MS) trouble.isDue = false
+  }
+
+  #holdOf({ rule, findings }: Trouble, { plannedNodes, silences }: Look): Trouble['hold'] {
+    const { node } = findings[0]!
+    if (rule.planned === 'node' && node !== null && plannedNodes.has(node)) return 'planned'
+    if (rule.planned === 'half' && plannedNodes.size > 0 && 2 * plannedNodes.size >= this.#nodeCount)
+      return 'planned'
+    const isSilenced = silences.some(
+      (silence) => (silence.rule ?? rule.name) === rule.name && (silence.node ?? node) === node,
+    )
+    return isSilenced ? 'silenced' : null
+  }
+
+  /** Finds the trouble's cause. A cause that nothing holds back comes first, and then the newest. */
+  #explain(trouble: Trouble, explained: Set<Trouble>, open: ReadonlyMap<string, Episode>, look: Look): void {
+    if (explained.has(trouble)) return
+    explained.add(trouble)
+    trouble.cause = null
+    // A trouble that has its own alert keeps it.
+    if (open.has(trouble.key) || !(trouble.isPresent || trouble.isDue)) return
+    const causes = [...this.#troubles.values()]
+      .filter((other) => other !== trouble && this.#follows(trouble, other, look.nowMs))
+      .map((other) => {
+        this.#explain(other, explained, open, look)
+        return other.cause ?? other
+      })
+      .filter((cause) => cause !== trouble && !isExposed(trouble, cause, open.get(cause.key)))
+      .toSorted((a, b) => Number(a.hold !== null) - Number(b.hold !== null) || b.sinceMs - a.sinceMs)
+    trouble.cause = causes[0] ?? null
+    if (trouble.cause === null && followsFromWork(trouble, look)) trouble.hold = 'planned'
+    trouble.isExplained ||=
+      trouble.rule.isEvent === true && (trouble.cause !== null || trouble.hold === 'planned')
+  }
+
+  #follows(effect: Trouble, cause: Trouble, nowMs: number): boolean {
+    const finding = effect.findings[0]!
+    if (!cause.findings.some((one) => isEffectOf(finding, one) && isWatched(one, this.#settings)))
+      return false
+    if (cause.isPresent) return true
+    if (nowMs - cause.seenMs > recoveryMs(finding)) return false
+    if (effect.rule.isEvent === true) return true
+    return effect.sinceMs <= Math.max(cause.seenMs + SLACK_MS, this.#startedMs + FIRST_LOOK_MS)
+  }
+}
+
+/** Whether a cause that is held back would hide too much. */
+function isExposed(effect: Trouble, cause: Trouble, alert: Episode | undefined): boolean {
+  const finding = effect.findings[0]!
+  if (cause.hold === 'planned') return effect.rule.planned === 'half' && effect.hold !== 'planned'
+  if (cause.hold !== 'silenced' || !isCritical(finding)) return false
+  return alert?.criticals.includes(nameOf(finding)) !== true
+}
+
+/** A broker that stops gives up its partitions first, so the effects of planned work may come before its node is gone. */
+function followsFromWork({ findings, rule, sinceMs }: Trouble, { plannedNodes, nowMs }: Look): boolean {
+  const finding = findings[0]!
+  if (rule.planned === 'half' || (isCritical(finding) && nowMs - sinceMs > CRITICAL_RECOVERY_MS)) return false
+  return [...plannedNodes].some((node) => isEffectOf(finding, { kind: 'node-gone', node }))
+}
+
+function recoveryMs(finding: Finding): number {
+  return isCritical(finding) ? CRITICAL_RECOVERY_MS : RECOVERY_MS
+}
+
+export function nameOf({ kind, node }: Finding): string {
+  return `${kind}/${node ?? 'cluster'}`
+}
