@@ -6,7 +6,7 @@ import { configurationPage } from '../docs/configuration-page.ts'
 import { metricsPage } from '../docs/metrics-page.ts'
 import { brokerProperties } from '../provision/plan/plan.ts'
 import { defaultText } from '../provision/plan/settings-in-effect.ts'
-import { KNOWN_PROBLEMS } from '../provision/watch/known-problems.ts'
+import { KNOWN_PROBLEMS } from '../diagnosis/known-problems.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
 const page = readFileSync(new URL('../docs/compatibility.md', import.meta.url), 'utf8')

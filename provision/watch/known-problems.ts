@@ -1,1 +1,0 @@
-export * from '../../diagnosis/known-problems.ts'
