@@ -53,7 +53,8 @@ export function logDiskName({ id }: NamedNode, folder: string | undefined): stri
   return `the log disk ${folder === undefined ? '' : `${folder} `}on node ${id}`
 }
 
-export function usedProblems(node: NamedNode, name: string, percent: number): Problem[] {
+/** `node` is undefined for a disk that all nodes share. */
+export function usedProblems(node: NamedNode | undefined, name: string, percent: number): Problem[] {
   return percent < FULL_PERCENT
     ? []
     : [{ kind: 'disk-nearly-full', node, text: `${name} is ${percent} % full` }]

@@ -659,7 +659,7 @@ export const PROBLEM_KINDS = Object.keys(KNOWN_PROBLEMS) as readonly ProblemKind
 export interface Problem {
   readonly kind: ProblemKind
   /** Undefined if the problem concerns the whole cluster. */
-  readonly node?: NamedNode
+  readonly node?: NamedNode | undefined
   /** Tells problems of the same kind and node apart, if each needs its own finding. */
   readonly about?: string
   readonly names?: Finding['names']

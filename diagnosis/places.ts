@@ -83,6 +83,11 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     'disk-fills': { why: 'when only the reserve is left, records are refused.', command: freeSpace },
     'disk-nearly-full': { severity: 'notice', why: 'a burst of records can fill it.', command: freeSpace },
     'disk-failing': { command: `${log}; once the disk works again: ${restart}` },
+    'quorum-corrupt': {
+      cause: 'the file is damaged, or belongs to another user.',
+      why: 'the brokers keep their metadata in it. Without it, none can start, and no leader can be elected.',
+      command: `restore the file; or, to delete all records and begin again: ${verbHere(folder, 'destroy')}`,
+    },
     'certificate-expires': { severity: 'notice', command: renew },
     'certificate-expired': { command: renew },
   }

@@ -1,14 +1,21 @@
 /** Shows the state of the local cluster. Changes nothing and needs no lock. */
+import { X509Certificate } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+
 import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
-import { cureOf, lackText, type KeyLack } from '../cluster/topic-keys.ts'
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { isHealthy, type Finding } from '../../diagnosis/finding.ts'
+import type { KeyLack } from '../cluster/topic-keys.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import type { ClusterState } from '../on-host/cluster-state.ts'
 import { formatTable } from '../operator/table.ts'
+import { diagnoseLocal, type LocalNodeFacts } from '../watch/local-diagnosis.ts'
 import { runningBroker } from './broker-process.ts'
-import { brokersOfNodes } from './broker-settings.ts'
+import { brokersOfNodes, settingsOf } from './broker-settings.ts'
 import { stateOf } from './health.ts'
-import { CLUSTER_NAME, readLocalCluster } from './local-cluster.ts'
-import { lackOfRoom } from './room-for-records.ts'
+import { CLUSTER_NAME, readLocalCluster, type LocalCluster } from './local-cluster.ts'
+import { lackOfRoom, spaceAt } from './room-for-records.ts'
 import { securityHere } from './security-local.ts'
 
 /** serving: the process runs and the cluster lists the broker. running: only the process runs. */
@@ -60,6 +67,8 @@ export interface LocalStatus {
   readonly offline: readonly string[]
   /** Why no running broker answers, or why the brokers accept no records. */
   readonly problem: string | null
+  /** All problems with their causes and commands, the most severe first. */
+  readonly findings: readonly Finding[]
 }
 
 /** Undefined if there is no cluster. Throws ProvisionError if the files in the folder are damaged. */
@@ -75,12 +84,12 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
   )
   const running = processes.filter(({ process }) => process !== undefined)
   let state: ClusterState | undefined
-  let problem: string | null = null
+  let unanswered: string | undefined
   if (running.length > 0) {
     try {
       state = await stateOf(cluster, running)
     } catch (error) {
-      problem = (error as Error).message
+      unanswered = (error as Error).message
     }
   }
   const nodeIds = cluster.brokers.map(({ id }) => id)
@@ -96,21 +105,34 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
   const nodes = brokers.map((first, index) =>
     nodeStatus(first, processes[index]!.configured, listed.get(first.id)?.map(({ id }) => id) ?? []),
   )
-  problem ??= (await lackOfRoom(cluster, running)) ?? null
+  const lack = await lackOfRoom(cluster, running)
+  let unreadable: string | undefined
   const { mode, missingKeys } = await securityHere(cluster).catch((error: Error) => {
-    problem ??= `${cluster.metadataFile} cannot be read: ${error.message}`
+    unreadable = `${cluster.metadataFile} cannot be read: ${error.message}`
     return { mode: cluster.security ? 'required' : 'none', missingKeys: [] } as const
   })
   const underReplicated = state?.underReplicated ?? []
   const offline = state?.offline ?? []
+  const findings = diagnoseLocal({
+    folder: cluster.folder,
+    nowMs: Date.now(),
+    nodes: await Promise.all(brokers.map((first, index) => nodeFacts(cluster, first, nodes[index]!))),
+    unanswered,
+    unreadable,
+    image: underReplicated.length + offline.length === 0 ? undefined : await imageOf(cluster),
+    minInsyncReplicas: Number(
+      (await settingsOf(cluster, cluster.brokers[0]!)).get('min.insync.replicas') ?? 1,
+    ),
+    space: await spaceAt(cluster.folder),
+    lackOfRoom: lack,
+    isOpened: mode === 'optional',
+    missingKeys,
+  })
   return {
     cluster: CLUSTER_NAME,
     folder: cluster.folder,
-    healthy:
-      problem === null &&
-      nodes.every((node) => node.brokers.every(isServing)) &&
-      mode !== 'optional' &&
-      underReplicated.length + offline.length + missingKeys.length === 0,
+    // The last replica may have caught up between the two looks.
+    healthy: isHealthy(findings) && underReplicated.length + offline.length === 0,
     secure: mode === 'required',
     security: mode,
     missingKeys,
@@ -121,8 +143,33 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     nodes,
     underReplicated,
     offline,
-    problem,
+    problem: unanswered ?? lack ?? unreadable ?? null,
+    findings,
   }
+}
+
+async function nodeFacts(
+  cluster: LocalCluster,
+  first: LocalBrokerStatus,
+  { brokers }: LocalNodeStatus,
+): Promise<LocalNodeFacts> {
+  const hasEnded = existsSync(cluster.files(first).pid) ? 'failed' : 'stopped'
+  const certificate =
+    cluster.security &&
+    (await readFile(cluster.certificates(first).broker)
+      .then((pem) => new X509Certificate(pem))
+      .catch(() => undefined))
+  return {
+    node: { id: first.id, address: '127.0.0.1' },
+    brokers: brokers.map((broker) => ({ id: broker.id, isListed: isServing(broker), silence: null })),
+    state: first.state === 'stopped' ? hasEnded : 'running',
+    certificateEndMs: certificate?.validToDate.getTime(),
+  }
+}
+
+async function imageOf(cluster: LocalCluster): Promise<MetadataImage | undefined> {
+  const { readMetadata } = await import('./users-local.ts')
+  return readMetadata(cluster, ({ image }) => image).catch(() => undefined)
 }
 
 function nodeStatus(
@@ -141,11 +188,6 @@ function nodeStatus(
 function isServing({ state }: LocalNodeStatus['brokers'][number]): boolean {
   return state === 'serving'
 }
-
-const OPENED =
-  'critical: clients get in without TLS and without a login, because security.optional.listeners is set. To end that, run as an ' +
-  "administrator: kafka-configs --alter --entity-type brokers --entity-default --add-config 'security.optional.listeners=[]'. " +
-  'For a value of one broker, use --entity-name ID'
 
 /** Formats the status as a table, with the problems below it. */
 export function formatLocalStatus(status: LocalStatus): string {
@@ -173,26 +215,15 @@ export function formatLocalStatus(status: LocalStatus): string {
     lines.push('', `containers and other machines connect to ${status.bootstrapForOthers.join(',')}`)
   }
   if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
-  const findings = [
-    ...(status.security === 'optional' ? [OPENED] : []),
-    ...status.missingKeys.map((lack) => `critical: ${lackText(lack)}. To fix it: ${cureOf(lack)}`),
-    ...status.nodes.flatMap(({ id, brokers }) =>
-      brokers
-        .filter(({ state }) => state === 'missing' && isServing(brokers[0]!))
-        .map(
-          (extra) =>
-            `broker ${extra.id} of node ${id} does not serve. See ${status.folder}/broker${id}/broker.log`,
-        ),
-    ),
-    ...describePartitions('without a leader', status.offline),
-    ...describePartitions('with a replica behind', status.underReplicated),
-    ...(status.problem === null ? [] : [status.problem]),
-  ]
-  return [...lines, ...(findings.length === 0 ? [] : ['', ...findings])].join('\n')
+  return [...lines, ...status.findings.flatMap(findingLines)].join('\n')
 }
 
-function describePartitions(what: string, names: readonly string[]): string[] {
-  if (names.length === 0) return []
-  const shown = names.slice(0, 5).join(', ')
-  return [`${names.length} partitions ${what}: ${shown}${names.length > 5 ? ', …' : ''}`]
+/** `doctor` also says why each problem matters. */
+function findingLines({ severity, problem, cause, command }: Finding): string[] {
+  return [
+    '',
+    severity === 'warning' ? problem : `${severity}: ${problem}`,
+    `  cause   ${cause}`,
+    `  do      ${command}`,
+  ]
 }

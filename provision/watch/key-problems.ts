@@ -1,16 +1,24 @@
 /** Finds nodes that cannot use the master key of a topic of which they have a replica. */
-import { cureOf, keyLacks, lackText } from '../cluster/topic-keys.ts'
+import { cureOf, keyLacks, lackText, type KeyLack } from '../cluster/topic-keys.ts'
 import type { ClusterFacts } from './facts.ts'
-import type { Problem } from '../../diagnosis/known-problems.ts'
+import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
 
 export function keyProblems({ nodes, view }: ClusterFacts): Problem[] {
   if (view?.image === undefined) return []
   const holders = nodes.map(({ id, host }) => ({ id, keyFiles: host?.keyFiles }))
-  return keyLacks(view.image, view.tree?.entries ?? [], holders).map((lack) => ({
+  return keyLacks(view.image, view.tree?.entries ?? [], holders).map((lack) => keyProblem(lack, nodes))
+}
+
+export function keyProblem(
+  lack: KeyLack,
+  nodes: readonly NamedNode[],
+): Problem & { readonly command: string } {
+  return {
     kind: 'topic-key-missing',
     node: nodes.find(({ id }) => id === lack.node)!,
     about: lack.master,
+    names: { topics: lack.topics },
     text: lackText(lack),
     command: cureOf(lack),
-  }))
+  }
 }

@@ -9,13 +9,16 @@ import {
   type PartitionFacts,
 } from '../../diagnosis/partition-problems.ts'
 import { minInsync } from '../cluster/disruption.ts'
-import type { ClusterFacts } from './facts.ts'
 
 export type { PartitionCounts }
 
 type Counted = Pick<MetadataImage, 'topics' | 'brokerConfigs'>
-/** `minInsyncReplicas` counts if neither the topic nor the cluster's dynamic settings have a value. */
-type Facts = Pick<ClusterFacts, 'nodes' | 'minInsyncReplicas'>
+
+interface Facts {
+  readonly nodes: readonly { readonly id: number }[]
+  /** It counts if neither the topic nor the cluster's dynamic settings have a value. */
+  readonly minInsyncReplicas: number
+}
 
 export function countPartitions(image: Counted | undefined, facts: Facts): PartitionCounts {
   return countsOf(

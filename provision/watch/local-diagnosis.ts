@@ -1,0 +1,101 @@
+/** Decides what is wrong with the cluster on this machine, as a pure function. The checks are those of hosts and of the console. */
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import type { DiskSpace } from '../../broker/storage/disk-space.ts'
+import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
+import { usedProblems } from '../../diagnosis/disk-problems.ts'
+import type { Finding } from '../../diagnosis/finding.ts'
+import { findingsOf } from '../../diagnosis/findings.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
+import { nodeProblems, type NodeSigns } from '../../diagnosis/node-problems.ts'
+import { verbHere, type Place } from '../../diagnosis/places.ts'
+import { inLine } from '../../diagnosis/words.ts'
+import type { KeyLack } from '../cluster/topic-keys.ts'
+import { keyProblem } from './key-problems.ts'
+import { partitionProblems } from './partition-problems.ts'
+
+export interface LocalFacts {
+  readonly folder: string
+  readonly nowMs: number
+  readonly nodes: readonly LocalNodeFacts[]
+  /** Why no running broker answers. */
+  readonly unanswered: string | undefined
+  /** Why the file of the metadata cannot be read. */
+  readonly unreadable: string | undefined
+  /** Undefined unless a broker says that partitions are not well. */
+  readonly image: Pick<MetadataImage, 'topics' | 'brokers' | 'brokerConfigs'> | undefined
+  readonly minInsyncReplicas: number
+  readonly space: Pick<DiskSpace, 'totalBytes' | 'usableBytes'>
+  /** Why the brokers accept no records. */
+  readonly lackOfRoom: string | undefined
+  /** Whether somebody has opened a listener of a secure cluster. */
+  readonly isOpened: boolean
+  readonly missingKeys: readonly KeyLack[]
+}
+
+export interface LocalNodeFacts extends Pick<NodeSigns, 'node' | 'brokers'> {
+  /** `failed`: its process has ended, but nobody has stopped it. */
+  readonly state: 'running' | 'stopped' | 'failed'
+  readonly certificateEndMs: number | undefined
+}
+
+const OPENED: Problem = {
+  kind: 'security-not-enforced',
+  severity: 'critical',
+  text: 'clients get in without TLS and without a login',
+  cause: 'security.optional.listeners is set.',
+  command:
+    "as an administrator: kafka-configs --alter --entity-type brokers --entity-default --add-config 'security.optional.listeners=[]'. " +
+    'For a value of one broker, use --entity-name ID',
+}
+
+export function diagnoseLocal(facts: LocalFacts): Finding[] {
+  const { folder, image, nowMs, minInsyncReplicas, unreadable } = facts
+  const place: Place = { kind: 'local', folder }
+  const nodes = facts.nodes.map(({ node }) => node)
+  return findingsOf(
+    [
+      ...brokerProblems(facts, place),
+      ...(image === undefined ? [] : partitionProblems(image, { nodes, minInsyncReplicas })),
+      ...diskProblems(facts),
+      ...facts.nodes.flatMap(({ node, certificateEndMs: expiresMs = Infinity }) =>
+        certificateProblems(node, { name: `the certificate of broker ${node.id}`, expiresMs }, nowMs),
+      ),
+      ...facts.missingKeys.map((lack) => {
+        const problem = keyProblem(lack, nodes)
+        return {
+          ...problem,
+          command: problem.command.replace(/^npm run provision -- (.*)/, (_all, verb: string) =>
+            verbHere(folder, verb),
+          ),
+        }
+      }),
+      ...(facts.isOpened ? [OPENED] : []),
+      ...(unreadable === undefined ? [] : [{ kind: 'quorum-corrupt', text: inLine(unreadable) } as const]),
+    ],
+    place,
+  )
+}
+
+function brokerProblems({ nodes, unanswered }: LocalFacts, place: Place): Problem[] {
+  if (nodes.every(({ state }) => state !== 'running')) {
+    const cause = nodes.every(({ state }) => state === 'stopped')
+      ? 'the cluster was stopped.'
+      : 'this machine was restarted, or the brokers were killed or have crashed.'
+    return [{ kind: 'no-broker-answers', text: 'no broker runs', cause }]
+  }
+  // Without an answer, nobody knows which of the running brokers serve.
+  const known = nodes.filter(({ state }) => unanswered === undefined || state !== 'running')
+  return [
+    ...(unanswered === undefined
+      ? []
+      : [{ kind: 'no-broker-answers', text: `no broker answers: ${inLine(unanswered)}` } as const]),
+    ...known.flatMap(({ node, brokers, state }) =>
+      nodeProblems({ node, brokers, service: { state } }, place),
+    ),
+  ]
+}
+
+function diskProblems({ folder, space: { totalBytes, usableBytes }, lackOfRoom }: LocalFacts): Problem[] {
+  if (lackOfRoom !== undefined) return [{ kind: 'disk-below-reserve', text: lackOfRoom }]
+  return usedProblems(undefined, `the disk of ${folder}`, Math.round((1 - usableBytes / totalBytes) * 100))
+}
