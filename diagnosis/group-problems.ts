@@ -33,7 +33,7 @@ export interface GroupLimits {
 
 const STILL_MS = 60_000
 /** A group without members may have crashed, or nobody may want it any more. It is a warning for an hour, and a notice for a day. */
-const MISSED_MS = 3_600_000
+export const MISSED_MS = 3_600_000
 const FORGOTTEN_MS = 24 * 3_600_000
 /** Kafka's tools make up these groups for one run. */
 const OF_A_TOOL = /^(?:console|perf)-consumer-\d+$/

@@ -583,8 +583,8 @@ export const KNOWN_PROBLEMS = {
     severity: 'notice',
     cause: 'console.service was stopped or has exited.',
     why: 'clients are not affected. This node serves no page, and no alert tells of its services, certificates and backups.',
-    command: (on, { id }) =>
-      `${PROVISION} start --node ${id}; if it ends again: ${on} sudo journalctl -u console -n 20`,
+    command: (_on, { id }) =>
+      `${PROVISION} start --node ${id}; if it ends again: ${LOGS} --unit console --node ${id}`,
   },
   'console-cut-off': {
     severity: 'notice',

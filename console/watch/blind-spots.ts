@@ -1,5 +1,7 @@
 /** Says whether the console has the facts behind a finding. If it has not, the absence of the finding does not end its alert. */
 import type { Finding } from '../../diagnosis/finding.ts'
+import { MISSED_MS } from '../../diagnosis/group-problems.ts'
+import { LEARNING_MS } from './disk-watch.ts'
 import { isReadable } from './group-watch.ts'
 import { isCurrent, type Scene } from './node-problems.ts'
 import type { NodeReports } from './node-reports.ts'
@@ -23,6 +25,10 @@ export function canSee(
       return report !== undefined
     case 'unit-restarted':
       return report?.units !== undefined
+    case 'extra-broker-restarted':
+      return report?.brokers !== undefined
+    case 'disk-fills':
+      return hasPicture && (node === undefined || serves) && reports.watchedMs >= LEARNING_MS
     case 'quorum-down':
     case 'quorum-member-unwell':
       return hasPicture && picture.quorum !== null
@@ -46,7 +52,10 @@ export function canSee(
     case 'group-still':
     case 'group-late': {
       const group = picture.groups.get(about ?? '')
-      return hasPicture && (group === undefined || isReadable(group))
+      if (!hasPicture || group === undefined) return hasPicture
+      // After its start, the console does not know when a group without members last ran.
+      const isUnknown = group.members.length === 0 && (group.lag ?? 0) > 0 && reports.watchedMs < MISSED_MS
+      return isReadable(group) && !isUnknown
     }
     case 'extra-broker-missing':
     case 'broker-silent':

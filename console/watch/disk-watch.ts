@@ -3,13 +3,15 @@ import { forecast, type Forecast, type TopicGrowth } from '../../diagnosis/disk-
 import { reserveOf, spaceProblems } from '../../diagnosis/disk-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { inLine } from '../../diagnosis/words.ts'
-import type { DiskPicture, Picture, TopicPicture } from '../picture/picture.ts'
+import type { DiskPicture, Picture } from '../picture/picture.ts'
 import { isCurrent, type Scene, type WatchedNode } from './node-problems.ts'
 
 const DAY_MS = 86_400_000
 const HOUR_MS = 3_600_000
 const FORECAST_EVERY_MS = 5 * 60_000
 const SAMPLE_EVERY_MS = 2 * HOUR_MS
+/** Until it has watched for this long, the forecast may be too mild. */
+export const LEARNING_MS = 6 * HOUR_MS
 const MAX_REASON_CHARS = 200
 
 /** By topic. */
@@ -76,11 +78,10 @@ export class DiskWatch {
     if (atMs - (samples.at(-1)?.atMs ?? -Infinity) >= SAMPLE_EVERY_MS) samples.push({ atMs, sizes })
     this.#samples.set(node.id, samples)
     const [first] = samples
-    // A few minutes are too short to predict a day.
-    const days = Math.max(atMs - first!.atMs, HOUR_MS) / DAY_MS
+    // A burst of records soon after the start must not count as the rate of a whole day.
+    const days = Math.max(atMs - first!.atMs, LEARNING_MS) / DAY_MS
     const growth = [...sizes].flatMap(([name, { bytes, partitions }]): TopicGrowth[] => {
-      const topic: TopicPicture & { retentionMs?: number | null; retentionBytes?: number | null } =
-        picture.topics.get(name)!
+      const topic = picture.topics.get(name)!
       const before = first!.sizes.get(name) ?? { bytes: 0, partitions }
       const perDay = (bytes - before.bytes) / days
       // Replicas that were moved here are no growth.

@@ -19,7 +19,6 @@ export interface WatchedNode extends NamedNode, NodePicture {
   readonly report: NodeReport | undefined
   /** How long its console has not answered. Undefined if it has none, or if this console has only just begun to ask. */
   readonly quietMs: number | undefined
-  readonly reserve?: { readonly percent: number; readonly minBytes: number | null } | null
 }
 
 export interface Scene {
@@ -161,10 +160,17 @@ function reportedProblems(node: WatchedNode, { picture, nowMs }: Scene): Problem
   }
   const restarted = Object.entries(report.units ?? {}).flatMap(([name, { restarts }]): Problem[] => {
     if (restarts === 0) return []
-    const text = `systemd has restarted ${name}.service on node ${id} ${restarts === 1 ? 'once' : `${restarts} times`} in the last hour`
+    const text = `systemd has restarted ${name}.service on node ${id} ${timesText(restarts)} in the last hour`
     const severity = restarts < MANY_RESTARTS ? 'notice' : 'warning'
     return [{ kind: 'unit-restarted', node, about: `${name}.service`, severity, text }]
   })
+  const { extraRestarts = 0 } = report
+  const extrasRestarted: Problem = {
+    kind: 'extra-broker-restarted',
+    node,
+    severity: extraRestarts < MANY_RESTARTS ? 'notice' : 'warning',
+    text: `node ${id} has started an extra broker again ${timesText(extraRestarts)} in the last hour`,
+  }
   const keyless = report.brokers?.topicsWithoutKey ?? 0
   const withoutKey: Problem = {
     kind: 'topic-key-missing',
@@ -174,10 +180,15 @@ function reportedProblems(node: WatchedNode, { picture, nowMs }: Scene): Problem
   }
   return [
     ...restarted,
+    ...(extraRestarts === 0 ? [] : [extrasRestarted]),
     ...(keyless === 0 ? [] : [withoutKey]),
     ...(report.certificates ?? []).flatMap((certificate) => certificateProblems(node, certificate, nowMs)),
     ...(report.backup === undefined ? [] : oldBackupProblems(node, report.backup)),
   ]
+}
+
+function timesText(count: number): string {
+  return count === 1 ? 'once' : `${count} times`
 }
 
 function isQuiet({ quietMs = 0 }: WatchedNode): boolean {

@@ -38,8 +38,13 @@ export class NodeReports {
     this.#startedMs = context.clock.monotonicMs()
   }
 
+  /** How long this console has been watching. */
+  get watchedMs(): number {
+    return this.#context.clock.monotonicMs() - this.#startedMs
+  }
+
   get isStarting(): boolean {
-    return this.#context.clock.monotonicMs() - this.#startedMs < STARTING_MS
+    return this.watchedMs < STARTING_MS
   }
 
   /** The nodes of the picture, each with what its console says. */

@@ -17,6 +17,8 @@ export interface NodeReport {
   readonly certificates?: readonly CertificateDate[] | undefined
   /** How long ago one of the brokers made an unclean election. */
   readonly uncleanAgoMs?: number | undefined
+  /** How often the first broker has started an extra broker again in the last hour. systemd does not see that. */
+  readonly extraRestarts?: number | undefined
   readonly backup?: BackupAge | undefined
 }
 
@@ -48,7 +50,9 @@ export class OwnNodeWatch {
   readonly #clock: Clock
   readonly #broker = new UnitHistory()
   readonly #quorum = new UnitHistory()
-  readonly #uncleanCounts = new Map<string, number>()
+  /** By the address of each broker's metrics. */
+  readonly #last = new Map<string, { readonly upMs: number; readonly unclean: number }>()
+  #extraRestartsMs: number[] = []
   #uncleanMs: number | undefined
   #known: Omit<NodeReport, 'nowMs' | 'uncleanAgoMs'> = {}
 
@@ -61,7 +65,12 @@ export class OwnNodeWatch {
   report(): NodeReport {
     const uncleanAgoMs =
       this.#uncleanMs === undefined ? undefined : this.#clock.monotonicMs() - this.#uncleanMs
-    return { ...this.#known, nowMs: this.#clock.now(), uncleanAgoMs }
+    return {
+      ...this.#known,
+      nowMs: this.#clock.now(),
+      uncleanAgoMs,
+      extraRestarts: this.#extraRestartsMs.length,
+    }
   }
 
   /** Rejects if systemd cannot be asked. The backups are known even then. */
@@ -88,7 +97,8 @@ export class OwnNodeWatch {
       ),
     )
     const texts = answers.flat().map(({ text }) => text)
-    for (const { url, text } of answers.flat()) this.#countUnclean(url, text)
+    for (const { url, text } of answers.flat()) this.#compare(url, text)
+    this.#extraRestartsMs = this.#extraRestartsMs.filter((atMs) => this.#clock.monotonicMs() - atMs < HOUR_MS)
     if (texts.length === 0) {
       this.#known = { ...this.#known, brokers: undefined }
       return
@@ -104,13 +114,19 @@ export class OwnNodeWatch {
     this.#known = { ...this.#known, brokers, certificates: this.#certificatesIn(texts[0]!) }
   }
 
-  #countUnclean(url: string, text: string): void {
-    const count = samplesOf(text, 'kafka_controller_unclean_leader_elections_total')[0]?.value ?? 0
+  /** Finds what a broker has done since the last look. The first broker comes first. */
+  #compare(url: string, text: string): void {
+    const nowMs = this.#clock.monotonicMs()
+    const unclean = samplesOf(text, 'kafka_controller_unclean_leader_elections_total')[0]?.value ?? 0
     const upMs = (samplesOf(text, 'kafka_runtime_uptime_seconds')[0]?.value ?? Infinity) * 1_000
+    const last = this.#last.get(url)
     // Elections from before the first look have an unknown age, unless the broker has just started.
-    const before = this.#uncleanCounts.get(url) ?? (upMs < RESTARTING_MS ? 0 : count)
-    if (count > 0 && count !== before) this.#uncleanMs = this.#clock.monotonicMs()
-    this.#uncleanCounts.set(url, count)
+    if (unclean > 0 && unclean !== (last?.unclean ?? (upMs < RESTARTING_MS ? 0 : unclean)))
+      this.#uncleanMs = nowMs
+    this.#last.set(url, { upMs, unclean })
+    const firstUpMs = this.#last.get(this.#self.brokerMetricsUrls[0]!)?.upMs ?? 0
+    if (last !== undefined && upMs < last.upMs && firstUpMs - upMs > RESTARTING_MS)
+      this.#extraRestartsMs.push(nowMs)
   }
 
   #certificatesIn(text: string): CertificateDate[] {

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
-import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
+import { repeat } from '../../common/runtime/repeat.ts'
 import { clockProblems } from '../../diagnosis/clock-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
@@ -13,7 +13,8 @@ import { canSee } from './blind-spots.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { GroupWatch } from './group-watch.ts'
 import { thisHost, type HostSources } from './host-sources.ts'
-import { certificateEnd } from './listener-certificates.ts'
+import { ListenerCertificates } from './listener-certificates.ts'
+import { whenDue, type Look } from './looking.ts'
 import { clusterProblems, type Scene } from './node-problems.ts'
 import { NodeReports } from './node-reports.ts'
 import { OwnNodeWatch } from './own-node.ts'
@@ -21,10 +22,9 @@ import { PartitionWatch } from './partition-watch.ts'
 
 const TICK_MS = 1_000
 const BROKERS_EVERY_MS = 3_000
-/** Each look at the units starts a process. So they are read each second only for a while after a sign of trouble. */
+/** Each look at the units starts a process. So they are read each second only for a while after the picture of this node has changed. */
 const UNITS_EVERY_MS = 5_000
 const HURRY_MS = 15_000
-const CERTIFICATES_EVERY_MS = 10 * 60_000
 
 export function startWatch(
   context: Context,
@@ -34,125 +34,52 @@ export function startWatch(
 ): Watch & { canSee(finding: Finding): boolean } {
   const { settings, kafka, clock, logger } = context
   const place = placeOf(context)
+  const stopping = new AbortController()
   const own = settings.self && new OwnNodeWatch(settings.self, sources, clock)
+  const certificates =
+    own === undefined && kafka.tls !== undefined
+      ? new ListenerCertificates(picture, kafka.tls, stopping.signal)
+      : undefined
   const reports = new NodeReports(context, neighbours, own)
   const [partitions, groups, disks] = [new PartitionWatch(), new GroupWatch(context), new DiskWatch()]
-  /** By node. Only without `own`. */
-  const certificates = new Map<number, number>()
   const listeners = new Set<(findings: readonly Finding[]) => void>()
-  const stopping = new AbortController()
   let current: readonly Finding[] = []
   let scene: Scene
-  let ownSigns = ''
-  let hurriesUntilMs = -Infinity
-
-  function diagnose(): void {
-    if (stopping.signal.aborted) return
-    const [nowMs, atMs] = [clock.now(), clock.monotonicMs()]
-    scene = {
-      place,
-      picture: picture.current,
-      nodes: reports.nodesOf(picture.current),
-      self: settings.self?.id,
-      nowMs,
-    }
-    const problems = [
-      ...clusterProblems(scene),
-      ...partitions.problems(scene, atMs),
-      ...disks.problems(scene, atMs),
-      ...groups.problems(scene.picture),
-      ...clockProblems(reports.clocks()),
-      ...scene.nodes.flatMap((node) => {
-        const certificate = {
-          name: `the certificate of broker ${node.id}`,
-          expiresMs: certificates.get(node.id) ?? Infinity,
-        }
-        return certificateProblems(node, certificate, nowMs)
-      }),
-    ]
-    const findings = findingsOf(problems, place)
-    if (isDeepStrictEqual(findings, current)) return
-    current = findings
-    for (const listener of listeners) listener(current)
-  }
-
-  /** Runs `look` at once, and then at each tick at which it is due. A look that hangs holds up no other. */
-  function looking(what: string, everyMs: () => number, look: () => Promise<void>): () => void {
-    let [lookedMs, isLooking, hasFailed] = [-Infinity, false, false]
-    return () => {
-      if (isLooking || clock.monotonicMs() - lookedMs < everyMs()) return
-      lookedMs = clock.monotonicMs()
-      isLooking = true
-      void look()
-        .then(
-          () => (hasFailed = false),
-          (error: unknown) => {
-            if (!hasFailed) logger.warn({ err: error }, `${what} cannot be read, so the findings say less`)
-            hasFailed = true
-          },
-        )
-        .finally(() => {
-          isLooking = false
-          update(false)
-        })
-    }
-  }
-
-  let certificatesEveryMs = TICK_MS
-  async function lookAtCertificates(tls: NonNullable<typeof kafka.tls>): Promise<void> {
-    const nodes = picture.current.nodes.filter(
-      ({ address, brokers }) => address !== '' && (brokers[0]?.port ?? 0) > 0,
-    )
-    if (nodes.length > 0) certificatesEveryMs = CERTIFICATES_EVERY_MS
-    for (const { id, address, brokers } of nodes) {
-      if (stopping.signal.aborted) return
-      const endMs = await certificateEnd(address, brokers[0]!.port, tls, stopping.signal)
-      if (endMs !== undefined) certificates.set(id, endMs)
-    }
-  }
-
-  const { tls } = kafka
-  const unitsEveryMs = (): number => (clock.monotonicMs() < hurriesUntilMs ? TICK_MS / 2 : UNITS_EVERY_MS)
-  const looks =
-    own === undefined
-      ? tls === undefined
-        ? []
-        : [
-            looking(
-              'the certificates',
-              () => certificatesEveryMs,
-              () => lookAtCertificates(tls),
-            ),
-          ]
-      : [
-          looking('the state of the services', unitsEveryMs, () => own.lookAtUnits()),
-          looking(
-            "the brokers' metrics",
-            () => BROKERS_EVERY_MS,
-            () => own.lookAtBrokers(),
-          ),
-        ]
 
   /** A fault in a check must not end the console, or hold up the picture. */
-  function update(mayLook: boolean): void {
+  function diagnose(): void {
+    if (stopping.signal.aborted) return
     try {
-      const signs = signsOf(picture.current, settings.self?.id)
-      if (signs !== ownSigns) hurriesUntilMs = clock.monotonicMs() + HURRY_MS
-      ownSigns = signs
-      if (mayLook) for (const look of looks) look()
-      diagnose()
+      const atMs = clock.monotonicMs()
+      const nodes = reports.nodesOf(picture.current)
+      scene = { place, picture: picture.current, nodes, self: settings.self?.id, nowMs: clock.now() }
+      const problems = [
+        ...clusterProblems(scene),
+        ...partitions.problems(scene, atMs),
+        ...disks.problems(scene, atMs),
+        ...groups.problems(scene.picture),
+        ...clockProblems(reports.clocks()),
+        ...(certificates?.problems(scene) ?? []),
+      ]
+      const findings = findingsOf(problems, place)
+      if (isDeepStrictEqual(findings, current)) return
+      current = findings
+      for (const listener of listeners) listener(current)
     } catch (error) {
       logger.error({ err: error }, 'the diagnosis has failed')
     }
   }
 
-  let cancel: () => void
-  const tick = (): void => {
-    cancel = clock.after(TICK_MS, tick)
-    update(true)
+  const looks = own === undefined ? (certificates ? [certificates] : []) : looksAt(own, context, picture)
+  const starts = looks.map((look) => whenDue(context, look, diagnose))
+  function update(): void {
+    for (const start of starts) start()
+    diagnose()
   }
-  const unsubscribe = picture.subscribe(() => update(true))
-  tick()
+
+  const unsubscribe = picture.subscribe(update)
+  const cancel = repeat(clock, () => TICK_MS, update)
+  update()
   return {
     get current() {
       return current
@@ -177,10 +104,19 @@ function placeOf({ settings: { place, nodes, stateFolder }, kafka }: Context): P
   return { kind: place, bootstrap: kafka.bootstrap[0] ?? '' }
 }
 
-/** What the picture shows of this node's services, to notice a change. */
-function signsOf({ nodes, quorum }: Picture, self: number | undefined): string {
-  const brokers = nodes
-    .find(({ id }) => id === self)
-    ?.brokers.map(({ isListed, silence }) => isListed && silence === null)
-  return JSON.stringify([brokers, quorum?.voters.find(({ id }) => id === self)?.isAway])
+function looksAt(own: OwnNodeWatch, { settings, clock }: Context, picture: Changing<Picture>): Look[] {
+  let signs = ''
+  let changedMs = -Infinity
+  const unitsEveryMs = (): number => {
+    const { nodes, quorum } = picture.current
+    const isOwn = ({ id }: { readonly id: number }): boolean => id === settings.self?.id
+    const serving = nodes.find(isOwn)?.brokers.map(({ isListed, silence }) => isListed && silence === null)
+    const now = JSON.stringify([serving, quorum?.voters.find(isOwn)?.isAway])
+    if (now !== signs) [signs, changedMs] = [now, clock.monotonicMs()]
+    return clock.monotonicMs() - changedMs < HURRY_MS ? TICK_MS / 2 : UNITS_EVERY_MS
+  }
+  return [
+    { what: 'the state of the services', everyMs: unitsEveryMs, look: () => own.lookAtUnits() },
+    { what: "the brokers' metrics", everyMs: () => BROKERS_EVERY_MS, look: () => own.lookAtBrokers() },
+  ]
 }

@@ -13,6 +13,7 @@ import { formatTable } from '../operator/table.ts'
 import { diagnoseLocal, type LocalNodeFacts } from '../watch/local-diagnosis.ts'
 import { runningBroker } from './broker-process.ts'
 import { brokersOfNodes, settingsOf } from './broker-settings.ts'
+import { pageOf } from './console-local.ts'
 import { stateOf } from './health.ts'
 import { CLUSTER_NAME, readLocalCluster, type LocalCluster } from './local-cluster.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
@@ -60,6 +61,8 @@ export interface LocalStatus {
   readonly bootstrap: readonly string[]
   /** The bootstrap servers for containers and other machines. Empty if no broker listens for them. */
   readonly bootstrapForOthers: readonly string[]
+  /** The address of the web page. Null if no console runs, which is no problem. */
+  readonly console: string | null
   readonly brokers: readonly LocalBrokerStatus[]
   /** In the order of `brokers`. */
   readonly nodes: readonly LocalNodeStatus[]
@@ -139,6 +142,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     clusterId: state?.clusterId ?? null,
     bootstrap: cluster.bootstrap,
     bootstrapForOthers: cluster.bootstrapForOthers,
+    console: (await pageOf(cluster).catch(() => undefined)) ?? null,
     brokers,
     nodes,
     underReplicated,
@@ -214,6 +218,7 @@ export function formatLocalStatus(status: LocalStatus): string {
   if (status.bootstrapForOthers.length > 0) {
     lines.push('', `containers and other machines connect to ${status.bootstrapForOthers.join(',')}`)
   }
+  if (status.console !== null) lines.push('', `the web page is at ${status.console}`)
   if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
   return [...lines, ...status.findings.flatMap(findingLines)].join('\n')
 }

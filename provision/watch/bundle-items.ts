@@ -5,6 +5,9 @@ import { UNIT_FOLDER } from '../commands/units.ts'
 import {
   BROKER_UNIT,
   CONFIG_FILES,
+  CONSOLE_FILES,
+  CONSOLE_OUTPUT,
+  CONSOLE_UNIT,
   HOME,
   LOG_FOLDER,
   OUTPUT_FILES,
@@ -21,7 +24,7 @@ export interface BundleItem {
 
 const MIB = 2 ** 20
 
-const UNIT_NAMES = [QUORUM_UNIT, BROKER_UNIT] as const
+const UNIT_NAMES = [QUORUM_UNIT, BROKER_UNIT, CONSOLE_UNIT] as const
 
 export const BUNDLE_ITEMS: readonly BundleItem[] = [
   item(
@@ -51,11 +54,18 @@ export const BUNDLE_ITEMS: readonly BundleItem[] = [
   item(
     'journal.log',
     "systemd's messages about the services",
-    `journalctl --unit="$1" --unit="$2" --lines=2000 --no-pager --output=short-iso`,
+    `journalctl --unit="$1" --unit="$2" --unit="$3" --lines=2000 --no-pager --output=short-iso`,
     ...UNIT_NAMES,
   ),
   item('kafka.log', "the end of the broker's log", `tail -c ${2 * MIB} "$1"`, OUTPUT_FILES[BROKER_UNIT]),
   item('quorum.log', "the end of the quorum's log", `tail -c ${MIB} "$1"`, OUTPUT_FILES[QUORUM_UNIT]),
+  item('console.log', "the end of the console's log", `tail -c ${MIB / 2} "$1"`, CONSOLE_OUTPUT),
+  item(
+    'console.json',
+    "the console's settings; its secrets are in another file",
+    `cat "$1"`,
+    CONSOLE_FILES.settings,
+  ),
   item('server.properties', "the broker's settings, secrets masked", `cat "$1"`, CONFIG_FILES[BROKER_UNIT]),
   item('quorum.json', "the quorum's settings", `cat "$1"`, CONFIG_FILES[QUORUM_UNIT]),
   item('audit.log', 'the last changes, and who made them', `tail -c ${MIB / 2} "$1"`, AUDIT_LOG),

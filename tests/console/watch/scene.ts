@@ -1,6 +1,13 @@
 /** A watch of three nodes whose picture, neighbours, host and clock the test controls. On hosts it runs on node 1. */
 import type { RuleSettings } from '../../../console/alerts/settings.ts'
-import type { GroupPicture, NodePicture, OffsetPicture, PartitionPicture, Picture, TopicPicture } from '../../../console/picture/picture.ts'
+import type {
+  GroupPicture,
+  NodePicture,
+  OffsetPicture,
+  PartitionPicture,
+  Picture,
+  TopicPicture,
+} from '../../../console/picture/picture.ts'
 import { DEFAULTS } from '../../../console/settings-file.ts'
 import type { ConsoleSettings } from '../../../console/settings.ts'
 import type { NodeReport } from '../../../console/watch/own-node.ts'
@@ -14,19 +21,57 @@ export const GIB = 2 ** 30
 export const REFUSED = 'connect ECONNREFUSED'
 export const SILENT = 'The broker does not answer.'
 export const RUNNING = { state: 'running', restarts: 0 } as const
-export const SERVING = { uptimeMs: 86_400_000, quorumSilentMs: 100, isQuorumFull: false, isShortOfSpace: false, topicsWithoutKey: 0 }
+export const SERVING = {
+  uptimeMs: 86_400_000,
+  quorumSilentMs: 100,
+  isQuorumFull: false,
+  isShortOfSpace: false,
+  topicsWithoutKey: 0,
+}
 const IDS = [1, 2, 3]
 
 export function partition(fields: Partial<PartitionPicture> = {}): PartitionPicture {
   const offsets = { start: 0, end: 0, recordsRate: 0, bytes: [0, 0, 0], error: null }
-  return { leader: 2, leaderEpoch: 0, replicas: [2, 3, 1], inSync: [2, 3, 1], move: null, ...offsets, ...fields }
+  return {
+    leader: 2,
+    leaderEpoch: 0,
+    replicas: [2, 3, 1],
+    inSync: [2, 3, 1],
+    move: null,
+    ...offsets,
+    ...fields,
+  }
 }
 
-export function group(id: string, offset: Partial<OffsetPicture> = {}, fields: Partial<GroupPicture> = {}): GroupPicture {
+export function group(
+  id: string,
+  offset: Partial<OffsetPicture> = {},
+  fields: Partial<GroupPicture> = {},
+): GroupPicture {
   const members = fields.members ?? [{ id: 'm', instanceId: null, clientId: 'billing-7', host: '/10.0.2.7' }]
-  const usual = { topic: 'orders', partition: 0, committed: 10, lag: 500, lagSeconds: 1, stillSinceMs: null, error: null }
+  const usual = {
+    topic: 'orders',
+    partition: 0,
+    committed: 10,
+    lag: 500,
+    lagSeconds: 1,
+    stillSinceMs: null,
+    error: null,
+  }
   const offsets = [{ ...usual, member: members[0]?.id ?? null, ...offset }]
-  return { id, state: 'Stable', protocol: 'classic', coordinator: 1, members, offsets, lag: 500, lagSeconds: 1, lagRate: 0, error: null, ...fields }
+  return {
+    id,
+    state: 'Stable',
+    protocol: 'classic',
+    coordinator: 1,
+    members,
+    offsets,
+    lag: 500,
+    lagSeconds: 1,
+    lagRate: 0,
+    error: null,
+    ...fields,
+  }
 }
 
 class SkippingClock extends ManualClock {
@@ -46,21 +91,40 @@ export class Scene {
   readonly log = recordingLogger()
   readonly watch: ReturnType<typeof startWatch>
   /** What the other consoles say. A node that is not here is silent. */
-  readonly reports = new Map<number, Omit<NodeReport, 'nowMs'>>([2, 3].map((id) => [id, { units: { broker: RUNNING, quorum: RUNNING }, brokers: SERVING }]))
+  readonly reports = new Map<number, Omit<NodeReport, 'nowMs'>>(
+    [2, 3].map((id) => [id, { units: { broker: RUNNING, quorum: RUNNING }, brokers: SERVING }]),
+  )
   readonly clockOffsetsMs = new Map<number, number>()
   /** What node 1 shows of itself. Undefined makes the look fail. */
-  readonly host: { broker: Record<string, string> | undefined; metrics: string | undefined; backup: string; uptimeMs: number } = {
-    broker: {}, metrics: 'kafka_runtime_uptime_seconds 86400\n', backup: '', uptimeMs: 86_400_000,
+  readonly host: {
+    broker: Record<string, string> | undefined
+    metrics: string | undefined
+    extra?: string | undefined
+    backup: string
+    uptimeMs: number
+  } = {
+    broker: {},
+    metrics: 'kafka_runtime_uptime_seconds 86400\n',
+    backup: '',
+    uptimeMs: 86_400_000,
   }
   picture: Picture = {
-    revision: 1, clusterId: 'c', seenMs: this.clock.now(), unreachable: null, isComplete: true, controller: 1,
+    revision: 1,
+    clusterId: 'c',
+    seenMs: this.clock.now(),
+    unreachable: null,
+    isComplete: true,
+    controller: 1,
     nodes: IDS.map((id) => ({
-      id, address: `10.0.1.1${id}`, rack: null,
+      id,
+      address: `10.0.1.1${id}`,
+      rack: null,
       brokers: [{ id, port: 9092, isListed: true, silence: null }],
       disks: [{ path: '/logs', totalBytes: 100 * GIB, freeBytes: 60 * GIB, logBytes: 40 * GIB, error: null }],
       reserve: { percent: 5, minBytes: null },
     })),
-    topics: new Map(), groups: new Map(),
+    topics: new Map(),
+    groups: new Map(),
     quorum: { leader: 1, voters: IDS.map((id) => ({ id, isAway: false })) },
     limits: [],
   }
@@ -68,35 +132,66 @@ export class Scene {
   #listener: ((picture: Picture) => void) | undefined
 
   /** `prepare` sets what the watch finds at its start. */
-  constructor(place: ConsoleSettings['place'] = 'hosts', rules: Record<string, RuleSettings> = {}, prepare?: (scene: Scene) => void) {
+  constructor(
+    place: ConsoleSettings['place'] = 'hosts',
+    rules: Record<string, RuleSettings> = {},
+    prepare?: (scene: Scene) => void,
+  ) {
     this.setPartitions(partition())
     prepare?.(this)
-    const nodes = IDS.map((id) => ({ id, address: `10.0.1.1${id}`, ssh: `ssh ubuntu@node${id}`, brokers: [{ id, port: 9092 }] }))
-    const self = { id: 1, neighbourPort: 0, brokerMetricsUrls: ['unix:/metrics'], plannedFile: '' }
+    const nodes = IDS.map((id) => ({
+      id,
+      address: `10.0.1.1${id}`,
+      ssh: `ssh ubuntu@node${id}`,
+      brokers: [{ id, port: 9092 }],
+    }))
+    const self = { id: 1, neighbourPort: 0, brokerMetricsUrls: ['first', 'extra'], plannedFile: '' }
     const settings: ConsoleSettings = {
-      ...DEFAULTS, name: 'shop', place, kafka: {}, stateFolder: '/work/.brokerkit/local/console/state',
-      nodes: place === 'other' ? [] : nodes, alerts: { channels: {}, rules }, ...(place === 'hosts' && { self }),
+      ...DEFAULTS,
+      name: 'shop',
+      place,
+      kafka: {},
+      stateFolder: '/work/.brokerkit/local/console/state',
+      nodes: place === 'other' ? [] : nodes,
+      alerts: { channels: {}, rules },
+      ...(place === 'hosts' && { self }),
     }
     const { clock, host } = this
     const current = (): Picture => this.picture
-    const known = <T>(value: T | undefined): Promise<T> => value === undefined ? Promise.reject(new Error('no answer')) : Promise.resolve(value)
+    const known = <T>(value: T | undefined): Promise<T> =>
+      value === undefined ? Promise.reject(new Error('no answer')) : Promise.resolve(value)
     this.watch = startWatch(
-      { settings, secrets: { key: '' }, kafka: { bootstrap: ['kafka:9092'] }, clock, logger: this.log.logger },
       {
-        get current() { return current() },
+        settings,
+        secrets: { key: '' },
+        kafka: { bootstrap: ['kafka:9092'] },
+        clock,
+        logger: this.log.logger,
+      },
+      {
+        get current() {
+          return current()
+        },
         subscribe: (listener) => {
           this.#listener = listener
           return () => (this.#listener = undefined)
         },
       },
       {
-        answering: () => [...this.#heard].flatMap(([id, { heardMs }]) => (clock.now() - heardMs <= 3_000 ? [id] : [])),
-        share: <T>() => () => this.#heard as ReadonlyMap<number, { value: T; heardMs: number }>,
+        answering: () =>
+          [...this.#heard].flatMap(([id, { heardMs }]) => (clock.now() - heardMs <= 3_000 ? [id] : [])),
+        share:
+          <T>() =>
+          () =>
+            this.#heard as ReadonlyMap<number, { value: T; heardMs: number }>,
         stop: async () => {},
       },
       {
-        units: async () => [await known(host.broker), {}, {}].map((given) => new Map(Object.entries({ ActiveState: 'active', ...given }))),
-        brokerMetrics: () => known(host.metrics),
+        units: async () =>
+          [await known(host.broker), {}, {}].map(
+            (given) => new Map(Object.entries({ ActiveState: 'active', ...given })),
+          ),
+        brokerMetrics: (url) => known(url === 'first' ? host.metrics : host.extra),
         backupMetrics: () => known(host.backup),
         monotonicMs: () => host.uptimeMs,
       },
@@ -124,7 +219,10 @@ export class Scene {
     for (let second = 0; second < seconds; second++) {
       const heardMs = this.clock.now()
       for (const [id, report] of this.reports)
-        this.#heard.set(id, { value: { ...report, nowMs: heardMs + (this.clockOffsetsMs.get(id) ?? 0) }, heardMs })
+        this.#heard.set(id, {
+          value: { ...report, nowMs: heardMs + (this.clockOffsetsMs.get(id) ?? 0) },
+          heardMs,
+        })
       this.clock.advance(1_000)
       await new Promise(setImmediate)
     }
@@ -150,11 +248,20 @@ export class Scene {
   }
 
   setDisk(id: number, freeGiB: number, error: string | null = null): void {
-    this.setNode(id, { disks: [{ path: '/logs', totalBytes: 100 * GIB, freeBytes: freeGiB * GIB, logBytes: 80 * GIB, error }] })
+    this.setNode(id, {
+      disks: [{ path: '/logs', totalBytes: 100 * GIB, freeBytes: freeGiB * GIB, logBytes: 80 * GIB, error }],
+    })
   }
 
   setPartitions(first: PartitionPicture, fields: Partial<TopicPicture> = {}): void {
-    const topic = { name: 'orders', isInternal: false, minInsyncReplicas: 2, cleanup: 'delete', partitions: [first], ...fields }
+    const topic = {
+      name: 'orders',
+      isInternal: false,
+      minInsyncReplicas: 2,
+      cleanup: 'delete',
+      partitions: [first],
+      ...fields,
+    }
     this.set({ topics: new Map([['orders', topic]]) })
   }
 

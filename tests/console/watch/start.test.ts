@@ -15,7 +15,12 @@ describe('nodes', () => {
     scene.setBroker(2, false, SILENT)
     scene.setPartitions(WITHOUT_2)
     scene.setAway(2)
-    expect(scene.found).toEqual(['node-gone 2', 'quorum-member-unwell 2', 'partitions-under-replicated', 'leaders-changed 2'])
+    expect(scene.found).toEqual([
+      'node-gone 2',
+      'quorum-member-unwell 2',
+      'partitions-under-replicated',
+      'leaders-changed 2',
+    ])
     expect(scene.causes).toEqual(['node-gone 2'])
     expect(scene.finding('node-gone')).toMatchObject({
       problem: 'node 2 is gone: its machine does not answer',
@@ -30,15 +35,22 @@ describe('nodes', () => {
     ['failed', 'exit-code', 'has ended', 'doctor'],
     ['stopped', undefined, 'is stopped', 'start --node 2'],
     ['starting', undefined, 'is starting', 'kafka.log'],
-  ] as const)('a service that is %s (%s) has its own text and command, even while the broker is listed', async (state, result, text, command) => {
-    const scene = await settled()
-    scene.tell(2, { units: { broker: { state, result, restarts: 0 }, quorum: RUNNING } })
-    scene.setBroker(2, true, REFUSED)
-    await scene.pass(1)
-    expect(scene.watch.current).toMatchObject([
-      { kind: 'node-gone', problem: `node 2 is gone: its broker ${text}`, command: expect.stringContaining(command) },
-    ])
-  })
+  ] as const)(
+    'a service that is %s (%s) has its own text and command, even while the broker is listed',
+    async (state, result, text, command) => {
+      const scene = await settled()
+      scene.tell(2, { units: { broker: { state, result, restarts: 0 }, quorum: RUNNING } })
+      scene.setBroker(2, true, REFUSED)
+      await scene.pass(1)
+      expect(scene.watch.current).toMatchObject([
+        {
+          kind: 'node-gone',
+          problem: `node 2 is gone: its broker ${text}`,
+          command: expect.stringContaining(command),
+        },
+      ])
+    },
+  )
 
   test("this node's own service is read at once when its broker falls silent", async () => {
     const scene = await settled()
@@ -68,7 +80,9 @@ describe('nodes', () => {
     const scene = await settled()
     scene.reports.delete(2)
     scene.setBroker(1, true, SILENT)
-    scene.setNode(3, { brokers: [3, 1003].map((id) => ({ id, port: 9089 + id, isListed: id === 3, silence: null })) })
+    scene.setNode(3, {
+      brokers: [3, 1003].map((id) => ({ id, port: 9089 + id, isListed: id === 3, silence: null })),
+    })
     await scene.pass(4)
     expect(scene.found).toEqual(['extra-broker-missing 3', 'broker-silent 1', 'console-down 2'])
     expect(new Set(scene.watch.current.map(({ severity }) => severity))).toEqual(new Set(['warning']))
@@ -86,23 +100,28 @@ describe('nodes', () => {
   test.each([
     [0, ['node-cut-off 1']],
     [60, ['node-gone 2', 'node-gone 3', 'quorum-without-majority']],
-  ])('both others fall silent %i s apart, and stay in the list for want of a quorum', async (seconds, causes) => {
-    const scene = await settled()
-    scene.reports.delete(2)
-    scene.setBroker(2, true, SILENT)
-    await scene.pass(seconds)
-    scene.reports.delete(3)
-    scene.setBroker(3, true, SILENT)
-    await scene.pass(3)
-    expect(scene.causes).toEqual(causes)
-    expect(scene.found).toEqual(expect.arrayContaining(['node-gone 2', 'node-gone 3']))
-  })
+  ])(
+    'both others fall silent %i s apart, and stay in the list for want of a quorum',
+    async (seconds, causes) => {
+      const scene = await settled()
+      scene.reports.delete(2)
+      scene.setBroker(2, true, SILENT)
+      await scene.pass(seconds)
+      scene.reports.delete(3)
+      scene.setBroker(3, true, SILENT)
+      await scene.pass(3)
+      expect(scene.causes).toEqual(causes)
+      expect(scene.found).toEqual(expect.arrayContaining(['node-gone 2', 'node-gone 3']))
+    },
+  )
 
   test('brokers that refuse only the console are not gone', async () => {
     const scene = await settled()
     scene.set({ unreachable: 'Authentication failed' })
     expect(scene.watch.current).toMatchObject([{ kind: 'no-broker-answers', severity: 'warning' }])
-    expect(scene.watch.canSee({ ...scene.finding('no-broker-answers'), kind: 'partitions-offline' })).toBe(false)
+    expect(scene.watch.canSee({ ...scene.finding('no-broker-answers'), kind: 'partitions-offline' })).toBe(
+      false,
+    )
   })
 
   test('restarts are a warning from the third in an hour, and older ones do not count', async () => {
@@ -112,10 +131,25 @@ describe('nodes', () => {
     expect(scene.finding('unit-restarted').severity).toBe('notice')
     scene.host.broker = { NRestarts: '10' }
     await scene.pass(5)
-    expect(scene.finding('unit-restarted')).toMatchObject({ severity: 'warning', problem: 'systemd has restarted broker.service on node 1 3 times in the last hour' })
+    expect(scene.finding('unit-restarted')).toMatchObject({
+      severity: 'warning',
+      problem: 'systemd has restarted broker.service on node 1 3 times in the last hour',
+    })
     scene.skip(HOUR_MS)
     await scene.pass(6)
     expect(scene.found).toEqual([])
+  })
+
+  test('an extra broker that starts by itself is counted, but not one that starts with its node', async () => {
+    const scene = await settled('hosts', {}, ({ host }) => (host.extra = host.metrics))
+    const upFor = (seconds: number): string => `kafka_runtime_uptime_seconds ${seconds}\n`
+    scene.host.extra = upFor(30)
+    await scene.pass(3)
+    Object.assign(scene.host, { metrics: upFor(3), extra: upFor(2) })
+    await scene.pass(3)
+    expect(scene.watch.current).toMatchObject([
+      { severity: 'notice', problem: 'node 1 has started an extra broker again once in the last hour' },
+    ])
   })
 
   test('without systemd and metrics, the console says so once and goes on', async () => {
@@ -174,7 +208,9 @@ describe('partitions', () => {
 
   test('a move and the return to the preferred leader are no problem', async () => {
     const scene = await settled()
-    scene.setPartitions(partition({ replicas: [2, 3, 1], inSync: [2, 3], move: { adding: [1], removing: [2] } }))
+    scene.setPartitions(
+      partition({ replicas: [2, 3, 1], inSync: [2, 3], move: { adding: [1], removing: [2] } }),
+    )
     expect(scene.found).toEqual([])
     scene.setPartitions(partition({ leader: 3, leaderEpoch: 1, replicas: [1, 3], inSync: [1, 3] }))
     scene.setPartitions(partition({ leader: 1, leaderEpoch: 2, replicas: [1, 3], inSync: [1, 3] }))
@@ -232,12 +268,12 @@ describe('disks', () => {
   })
 
   test.each([
-    [-1, 'critical'],
+    [-1, 'warning'],
     [24 * HOUR_MS, undefined],
   ])('a topic grows by 2 GiB an hour and has retention.ms=%i', async (retentionMs, severity) => {
     const scene = await settled('other')
-    scene.skip(55 * MINUTE_MS)
-    scene.setPartitions(partition({ bytes: [2 * GIB, 0, 0] }), { retentionMs })
+    scene.skip(6 * HOUR_MS)
+    scene.setPartitions(partition({ bytes: [12 * GIB, 0, 0] }), { retentionMs })
     scene.skip(5 * MINUTE_MS)
     expect(scene.watch.current.find(({ kind }) => kind === 'disk-fills')?.severity).toBe(severity)
   })
@@ -274,7 +310,9 @@ describe('what only a host knows', () => {
     const scene = await settled()
     scene.host.backup = `brokerkit_backup_newest_timestamp_seconds ${(scene.clock.now() - 4 * HOUR_MS) / 1_000}\n`
     await scene.pass(5)
-    expect(scene.finding('backup-old').problem).toBe('node 1 has missed its hourly backups: its newest backup is 4 hours old')
+    expect(scene.finding('backup-old').problem).toBe(
+      'node 1 has missed its hourly backups: its newest backup is 4 hours old',
+    )
     scene.host.uptimeMs = MINUTE_MS
     await scene.pass(5)
     expect(scene.found).toEqual([])
@@ -302,7 +340,8 @@ describe('groups', () => {
         kind: 'group-still',
         about: 'billing',
         names: { groups: ['billing'], topics: ['orders'] },
-        command: 'kafka-consumer-groups --bootstrap-server kafka:9092 --describe --group billing; then read the log of the consumer billing-7 on 10.0.2.7',
+        command:
+          'kafka-consumer-groups --bootstrap-server kafka:9092 --describe --group billing; then read the log of the consumer billing-7 on 10.0.2.7',
       },
     ])
   })
@@ -310,8 +349,15 @@ describe('groups', () => {
   test('markers, tools, excepted groups and groups that nobody has seen run are left out', async () => {
     const still = { stillSinceMs: 0 }
     const old = group('old', still, { members: [] })
-    const scene = await settled('other', { 'group-still': { except: ['nightly-*'] } }, (start) => start.setGroups(old))
-    scene.setGroups(old, group('marker', { ...still, lag: 1 }), group('nightly-7', still), group('console-consumer-81', still, { members: [] }))
+    const scene = await settled('other', { 'group-still': { except: ['nightly-*'] } }, (start) =>
+      start.setGroups(old),
+    )
+    scene.setGroups(
+      old,
+      group('marker', { ...still, lag: 1 }),
+      group('nightly-7', still),
+      group('console-consumer-81', still, { members: [] }),
+    )
     expect(scene.found).toEqual([])
     scene.setGroups(group('old', { ...still, committed: 11 }, { members: [] }))
     expect(scene.found).toEqual(['group-still'])
@@ -336,7 +382,13 @@ describe('groups', () => {
       scene.setGroups(group('billing', { lagSeconds: minutes * 60 }, { lagRate }))
       return scene.found
     }
-    expect([found(14, 5), found(20, -5), found(20, 5), found(19, -5), found(14, -5)]).toEqual([[], [], ['group-late'], ['group-late'], []])
+    expect([found(14, 5), found(20, -5), found(20, 5), found(19, -5), found(14, -5)]).toEqual([
+      [],
+      [],
+      ['group-late'],
+      ['group-late'],
+      [],
+    ])
   })
 
   test('the id of a group stays text in the command', async () => {
@@ -344,13 +396,20 @@ describe('groups', () => {
     scene.setGroups(...["it's $(mine)", 'two\nlines'].map((id) => group(id, { stillSinceMs: 0 })))
     const [quoted, unprintable] = scene.watch.current
     expect(quoted!.command).toContain(String.raw`--group 'it'\''s $(mine)';`)
-    expect(unprintable).toMatchObject({ about: 'two\nlines', problem: expect.stringContaining('two?lines'), command: expect.stringContaining('--group GROUP;') })
+    expect(unprintable).toMatchObject({
+      about: 'two\nlines',
+      problem: expect.stringContaining('two?lines'),
+      command: expect.stringContaining('--group GROUP;'),
+    })
   })
 
   test('a thousand groups give a hundred findings and a count', async () => {
     const scene = await settled('other')
     scene.setGroups(...Array.from({ length: 1_000 }, (_, index) => group(`g${index}`, { stillSinceMs: 0 })))
-    expect([scene.found.length, scene.watch.current.at(-1)!.problem]).toEqual([101, '900 more groups stand still or are late'])
+    expect([scene.found.length, scene.watch.current.at(-1)!.problem]).toEqual([
+      101,
+      '900 more groups stand still or are late',
+    ])
   })
 })
 
@@ -361,13 +420,22 @@ test.each([
   const scene = await settled(place)
   const all = new Map<string, string>()
   scene.watch.subscribe((findings) => {
-    for (const { kind, cause, why, command } of findings) all.set(kind, [all.get(kind), cause, why, command].join('\n'))
+    for (const { kind, cause, why, command } of findings)
+      all.set(kind, [all.get(kind), cause, why, command].join('\n'))
   })
-  for (const fields of [{ leader: 3 }, { inSync: [2, 3] }, { inSync: [2] }, { leader: null, inSync: [2] }, { leader: 1, inSync: [1] }])
+  for (const fields of [
+    { leader: 3 },
+    { inSync: [2, 3] },
+    { inSync: [2] },
+    { leader: null, inSync: [2] },
+    { leader: 1, inSync: [1] },
+  ])
     scene.setPartitions(partition(fields))
   for (const freeGiB of [10, 4, 0]) scene.setDisk(1, freeGiB)
   scene.setDisk(1, 50, 'offline')
-  scene.setNode(3, { brokers: [3, 1003].map((id) => ({ id, port: 9089 + id, isListed: id === 3, silence: SILENT })) })
+  scene.setNode(3, {
+    brokers: [3, 1003].map((id) => ({ id, port: 9089 + id, isListed: id === 3, silence: SILENT })),
+  })
   scene.setBroker(2, false, REFUSED)
   scene.set({ controller: null })
   scene.set({ unreachable: SILENT })
@@ -386,7 +454,8 @@ test('listeners hear only of changes, and a stopped watch leaves no timer', asyn
 })
 
 test('no kind of finding follows from itself', () => {
-  const effectsOf = (cause: string): string[] => PROBLEM_KINDS.filter((kind) => isEffectOf({ kind, node: 1 }, { kind: cause, node: 1 }))
+  const effectsOf = (cause: string): string[] =>
+    PROBLEM_KINDS.filter((kind) => isEffectOf({ kind, node: 1 }, { kind: cause, node: 1 }))
   const inCircle = PROBLEM_KINDS.filter((kind) => {
     const reached = new Set(effectsOf(kind))
     for (const effect of reached) for (const further of effectsOf(effect)) reached.add(further)
