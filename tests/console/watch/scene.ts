@@ -128,7 +128,7 @@ export class Scene {
     quorum: { leader: 1, voters: IDS.map((id) => ({ id, isAway: false })) },
     limits: [],
   }
-  readonly #heard = new Map<number, { value: NodeReport; heardMs: number }>()
+  readonly #heard = new Map<number, { value: unknown; heardMs: number }>()
   #listener: ((picture: Picture) => void) | undefined
 
   /** `prepare` sets what the watch finds at its start. */
