@@ -41,7 +41,7 @@ await describeInBrowser('a page with 10,000 topics', (open) => {
     const page = await open(web.url)
     await page.getByText('Busiest topics').waitFor()
     await page.keyboard.type('gt')
-    await page.getByText('10,000', { exact: true }).and(page.locator('.table-count')).waitFor()
+    await page.getByText('10,000 topics').waitFor()
     expect(await page.getByRole('row').count()).toBeLessThan(100)
 
     await page.keyboard.press('/')

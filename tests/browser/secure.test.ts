@@ -64,6 +64,8 @@ await describeInBrowser('the page of a secure cluster', (open) => {
     await page.getByRole('link', { name: 'All topics' }).click()
     await page.getByRole('link', { name: 'salaries' }).waitFor()
     await page.getByRole('button', { name: 'Create topic' }).click()
+    await logIn(page, 'wrong')
+    await page.getByRole('dialog', { name: 'Allow changes?' }).getByRole('alert').waitFor()
     await logIn(page, PASSWORD)
     await page.getByRole('dialog', { name: /Create/ }).waitFor()
     expect(await page.getByRole('banner').textContent()).toMatch(/Changes allowed · 15 min.*ann/)

@@ -35,8 +35,8 @@ function Frame() {
   const [isMenuOpen, setMenuOpen] = useState(false)
   const main = useRef<HTMLElement>(null)
   const focusTitle = (): void => main.current?.querySelector('h1')?.focus({ preventScroll: true })
-  // The tabs of a view have longer paths, and keep the focus.
-  const place = href(path.slice(0, 2))
+  // A change of tabs keeps the view and the focus.
+  const place = href(path.slice(0, SECTIONS.find((section) => section.path === path[0])?.detail ? 2 : 1))
   useEffect(() => {
     scrollTo(0, 0)
     setMenuOpen(false)
@@ -91,7 +91,7 @@ function View() {
   const [first = '', name] = route.value.path
   const section = SECTIONS.find(({ path }) => path === first)
   if (fault) return <ErrorState error={asFailed(fault)} retry={retry} />
-  if (section) return section.view(name)
+  if (section) return section.detail && name !== undefined ? section.detail(name) : <section.View />
   return (
     <Page title="Not found">
       <Empty title="The console has no view at this address" action={<a href="#/">Go to the overview</a>} />

@@ -6,7 +6,6 @@ import {
   asFailed,
   ask,
   Button,
-  consoleTime,
   isNarrow,
   Notice,
   now,
@@ -134,7 +133,7 @@ function Lock() {
   }
   const lock = (): void =>
     void ask(allowChanges, { allow: false }).then((next) => (session.value = next), complain)
-  const minutes = Math.ceil((changesUntilMs! - Math.max(now.value, consoleTime()) - 1000) / 60_000)
+  const minutes = Math.round((changesUntilMs! - now.value) / 60_000)
   const text = `${isNarrow.value ? '' : 'Changes allowed · '}${Math.max(1, minutes)} min`
   return (
     <span class="unlocked">

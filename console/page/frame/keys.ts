@@ -30,7 +30,7 @@ export function listenToKeys(): void {
 }
 
 function focusFilter(): void {
-  const filter = document.querySelector<HTMLInputElement>('main input[type=search]')
+  const filter = document.querySelector<HTMLInputElement>('main :is(input[type=search], [role=search] input)')
   if (filter === null) overlay.value = 'search'
   filter?.focus()
   filter?.select()

@@ -1,5 +1,5 @@
 /** The views of the page. The menu, the keys and the help all follow this table. */
-import type { JSX } from 'preact'
+import type { FunctionComponent, JSX } from 'preact'
 
 import type { Right } from '../../api/rights.ts'
 import { AccessView, MovesView, SettingsView } from '../changes/index.tsx'
@@ -25,52 +25,42 @@ export interface Section {
   /** Begins a group in the menu. */
   readonly heading?: string
   readonly right?: Right
-  /** `name` is the second part of the address. */
-  view(name: string | undefined): JSX.Element
+  readonly View: FunctionComponent
+  /** The view of one row. `name` is the second part of the address. */
+  readonly detail?: (name: string) => JSX.Element
 }
 
 export const SECTIONS: readonly Section[] = [
-  { path: '', title: 'Overview', icon: 'overview', key: 'o', view: () => <OverviewView /> },
+  { path: '', title: 'Overview', icon: 'overview', key: 'o', View: OverviewView },
   {
     path: 'nodes',
     title: 'Nodes',
     icon: 'nodes',
     key: 'n',
-    view: (id) => (id ? <NodeView id={id} /> : <NodesView />),
+    View: NodesView,
+    detail: (id) => <NodeView id={id} />,
   },
   {
     path: 'topics',
     title: 'Topics',
     icon: 'topics',
     key: 't',
-    view: (name) => (name ? <TopicView name={name} /> : <TopicsView />),
+    View: TopicsView,
+    detail: (name) => <TopicView name={name} />,
   },
-  // Kafka allows a group with an empty id.
+
   {
     path: 'groups',
     title: 'Groups',
     icon: 'groups',
     key: 'g',
-    view: (id) => (id === undefined ? <GroupsView /> : <GroupView id={id} />),
+    View: GroupsView,
+    detail: (id) => <GroupView id={id} />,
   },
-  {
-    path: 'problems',
-    title: 'Problems',
-    icon: 'warning',
-    key: 'p',
-    heading: 'Watch',
-    view: () => <ProblemsView />,
-  },
-  { path: 'alerts', title: 'Alerts', icon: 'bell', key: 'a', view: () => <AlertsView /> },
-  {
-    path: 'settings',
-    title: 'Settings',
-    icon: 'settings',
-    key: 's',
-    heading: 'Manage',
-    view: () => <SettingsView />,
-  },
-  { path: 'moves', title: 'Replica moves', icon: 'moves', key: 'm', view: () => <MovesView /> },
-  { path: 'access', title: 'Access', icon: 'shield', key: 'u', view: () => <AccessView /> },
-  { path: 'audit', title: 'Audit log', icon: 'audit', key: 'l', right: 'audit', view: () => <AuditView /> },
+  { path: 'problems', title: 'Problems', icon: 'warning', key: 'p', heading: 'Watch', View: ProblemsView },
+  { path: 'alerts', title: 'Alerts', icon: 'bell', key: 'a', View: AlertsView },
+  { path: 'settings', title: 'Settings', icon: 'settings', key: 's', heading: 'Manage', View: SettingsView },
+  { path: 'moves', title: 'Replica moves', icon: 'moves', key: 'm', View: MovesView },
+  { path: 'access', title: 'Access', icon: 'shield', key: 'u', View: AccessView },
+  { path: 'audit', title: 'Audit log', icon: 'audit', key: 'l', right: 'audit', View: AuditView },
 ]

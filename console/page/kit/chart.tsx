@@ -21,7 +21,7 @@ const SPANS = new Map([
 ])
 const FIRST_SPAN = '15m'
 const LEAST_SPAN_MS = 150_000
-const HEIGHT_PX = 150
+
 /** The stylesheet has as many colours. */
 export const MOST_LINES = 6
 
@@ -73,7 +73,7 @@ export interface Line {
   readonly series: Series
 }
 
-/** All lines have the unit of the first. The legend has the newest values, or the values under the pointer. */
+/** All lines have the unit of the first. A legend has the newest values, or the values under the pointer. */
 export function Chart({ title, lines: all }: { title: string; lines: readonly Line[] }) {
   const lines = all.slice(0, MOST_LINES)
   const spanMs = SPANS.get(param('span')) ?? SPANS.get(FIRST_SPAN)!
@@ -90,6 +90,7 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
       pointed === null ? values.slice(-3).findLast((value) => value !== null) : values[pointed],
     )
   }
+  const peak = data && Math.max(...(data.values[0] ?? []).map((value) => value ?? 0))
   const isBlank =
     data?.values.every((values) => values.every((value) => value === null)) ?? lines.length === 0
   return (
@@ -99,7 +100,13 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
         <span class="muted grow">
           {data && pointed !== null && time(data.fromMs + pointed * data.stepMs).slice(5)}
         </span>
-        {lines.length === 1 && <strong>{valueOf(0)}</strong>}
+        {lines.length === 1 &&
+          !isBlank &&
+          (pointed === null ? (
+            <span class="muted">peak {UNITS[what].format(peak)}</span>
+          ) : (
+            <strong>{valueOf(0)}</strong>
+          ))}
       </figcaption>
       <div class="plot" ref={box} aria-hidden="true" />
       {(isBlank || (error && !data)) && (
@@ -140,7 +147,9 @@ function usePlot(
   useLayoutEffect(() => {
     const element = box.current!
     const made = new Plot(optionsOf(element, what, lines, onPoint), undefined, element)
-    const sizes = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT_PX }))
+    const sizes = new ResizeObserver(() =>
+      made.setSize({ width: element.clientWidth, height: element.clientHeight }),
+    )
     sizes.observe(element)
     plot.current = made
     return () => {
@@ -167,7 +176,7 @@ function optionsOf(
   const axis = { stroke: style.color, font: `11px ${style.fontFamily}`, ticks: { show: false } }
   return {
     width: element.clientWidth,
-    height: HEIGHT_PX,
+    height: element.clientHeight,
     padding: [8, 14, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
@@ -186,7 +195,8 @@ function optionsOf(
       },
       {
         ...axis,
-        size: 66,
+        size: (_plot, labels: string[] | null) =>
+          14 + 6 * Math.max(3, ...(labels ?? []).map(({ length }) => length)),
         gap: 6,
         space: 28,
         grid: { stroke: style.borderTopColor, width: 1 },

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Call } from '../../api/call.ts'
 import { asFailed, ask, type Failed } from './client.ts'
 import { isLive } from './live.ts'
-import { clear, identity, lacksKafkaUser, loadSession } from './session.ts'
+import { clear, identity, lacksKafkaUser, loadSession, request } from './session.ts'
 
 export interface Load<Out> {
   /** Undefined until the first answer to this input. It stays while the call is repeated, and if that fails. */
@@ -97,7 +97,8 @@ export function useAction<Args extends unknown[]>(work: (...args: Args) => unkno
 
 /** Asks the visitor for what the failure says is missing. */
 export async function isMended({ code }: Failed): Promise<boolean> {
-  if (code !== 'locked' && code !== 'login') return false
+  // While the visitor is being asked, the failure is a wrong password.
+  if ((code !== 'locked' && code !== 'login') || request.value !== null) return false
   await loadSession()
   if (identity.value === null || (code === 'login' && !lacksKafkaUser())) return false
   return clear({ lock: code === 'locked', login: code === 'login' })

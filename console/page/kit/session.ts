@@ -51,9 +51,13 @@ export const request = signal<(Obstacles & { answer(isCleared: boolean): void })
 export async function clear(obstacles: Obstacles): Promise<boolean> {
   if (!obstacles.login && !obstacles.lock) return true
   request.value?.answer(false)
-  const isCleared = await new Promise<boolean>((answer) => (request.value = { ...obstacles, answer }))
-  request.value = null
-  return isCleared
+  return new Promise((resolve) => {
+    const answer = (isCleared: boolean): void => {
+      request.value = null
+      resolve(isCleared)
+    }
+    request.value = { ...obstacles, answer }
+  })
 }
 
 export async function permit(right: Right): Promise<boolean> {

@@ -160,8 +160,8 @@ export function Table<Row>(props: TableProps<Row>) {
           )}
           {props.tools}
           <span class="table-count" aria-live={filter === '' ? 'off' : 'polite'}>
-            {shown.length < rows.length && `${count(shown.length)} of `}
-            {count(rows.length)}
+            {rows.length > 1 && shown.length < rows.length && `${count(shown.length)} of `}
+            {rows.length > 1 && `${count(rows.length)} ${label}`}
           </span>
         </div>
       )}

@@ -128,8 +128,10 @@ export const topicHref = ({ name }: { name: string }): string => href(['topics',
 
 export function BrokerLink({ id }: { id: number }) {
   const node = overview.value?.nodes.find(({ brokers }) => brokers.some((broker) => broker.id === id))
-  if (node === undefined) return <>{id}</>
-  return <a href={href(['nodes', node.id], { broker: node.brokers.length > 1 ? id : undefined })}>{id}</a>
+  if (node === undefined) return <>Broker {id}</>
+  return (
+    <a href={href(['nodes', node.id], { broker: node.brokers.length > 1 ? id : undefined })}>Broker {id}</a>
+  )
 }
 
 export function partitionState(row: PartitionRow, minInsync: number | null = null): TopicRow['health'] {

@@ -7,6 +7,7 @@ import {
   Empty,
   href,
   Loaded,
+  may,
   Meter,
   MOST_LINES,
   Notice,
@@ -119,15 +120,7 @@ function Group({ detail }: { detail: GroupDetail }) {
         >
           {count(group.members)}
         </Stat>
-        <Stat label="Coordinator">
-          {coordinator === null ? (
-            '–'
-          ) : (
-            <>
-              Broker <BrokerLink id={coordinator} />
-            </>
-          )}
-        </Stat>
+        <Stat label="Coordinator">{coordinator === null ? '–' : <BrokerLink id={coordinator} />}</Stat>
       </Stats>
       <div class="columns">
         <Chart title="Lag in records" lines={lines('lag')} />
@@ -154,7 +147,7 @@ function lagColumn<Row extends { readonly lag: number | null }>(rows: readonly R
     {
       title: 'Share',
       hint: 'Compared with the largest lag in this table',
-      width: 110,
+      width: 130,
       optional: true,
       cell: ({ lag }: Row) => <Meter share={(lag ?? 0) / most} label="Lag, compared with the largest" />,
     },
@@ -200,7 +193,25 @@ function Partitions({ detail: { partitions, members } }: { detail: GroupDetail }
               <Text value={readerOf(row)} />
             ),
         }),
-        figures('Committed', ({ committed }) => committed, count, { optional: true, width: 124 }),
+        figures('Committed', ({ committed }) => committed, count, {
+          optional: true,
+          width: 124,
+          cell: ({ topic, partition, committed, lag }) =>
+            committed !== null && lag && may('messages') ? (
+              <a
+                href={href(['topics', topic, 'messages'], {
+                  view: 'oldest',
+                  partitions: partition,
+                  offset: committed,
+                })}
+                title="Show the records that wait"
+              >
+                {count(committed)}
+              </a>
+            ) : (
+              count(committed)
+            ),
+        }),
         figures('End offset', ({ end }) => end, count, { optional: true, width: 124 }),
         figures('Behind', ({ lagSeconds }) => lagSeconds, seconds, OPTIONAL),
         ...lagColumn(partitions),

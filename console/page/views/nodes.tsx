@@ -86,7 +86,7 @@ export function NodesTable({ nodes }: { nodes: readonly NodeRow[] }) {
         figures('Stored', (node) => total(node, 'bytes'), bytes, OPTIONAL),
         {
           title: 'Disk',
-          width: isNarrow.value ? 130 : 270,
+          width: isNarrow.value ? 124 : 270,
           cell: (node) => <DiskUse disk={fullest(node)} />,
         },
       ]}

@@ -138,7 +138,7 @@ function Figures({ overview }: { overview: Overview }) {
       <Stat
         label="Nodes up"
         tone={up < nodes.length ? 'critical' : undefined}
-        note={`${brokers.filter(({ isUp }) => isUp).length} of ${plural(brokers.length, 'broker')}`}
+        note={nodes.length > 0 && `with ${plural(brokers.filter(({ isUp }) => isUp).length, 'broker')}`}
       >
         {up} of {nodes.length}
       </Stat>

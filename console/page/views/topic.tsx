@@ -119,13 +119,16 @@ function Partitions({ detail }: { detail: TopicDetail }) {
         label="partitions"
         rows={detail.partitions}
         rowKey={({ partition }) => partition}
+        {...(may('messages') && {
+          href: ({ partition }) => href(['topics', name, 'messages'], { partitions: partition }),
+        })}
         address=""
         columns={[
           {
             title: 'Partition',
             width: 88,
             sort: ({ partition }) => partition,
-            cell: ({ partition }) => <strong>{partition}</strong>,
+            cell: ({ partition }) => partition,
           },
           { ...healthColumn((row) => partitionState(row, detail.minInsyncReplicas)), optional: true },
           REPLICAS_COLUMN,
