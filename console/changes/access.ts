@@ -1,0 +1,306 @@
+/** Shows and changes users, ACLs and quotas. It refuses what provisioning would undo, and what would blind the console. */
+import { randomBytes } from 'node:crypto'
+import { isIP } from 'node:net'
+import { isDeepStrictEqual } from 'node:util'
+
+import { createAcls, deleteAcls, describeAcls } from '../../client/admin/acls.ts'
+import { alterQuotas, describeQuotas } from '../../client/admin/quotas.ts'
+import { alterPasswords, describeUsers, MECHANISMS, salted } from '../../client/admin/users.ts'
+import type { Cluster } from '../../client/cluster.ts'
+import {
+  type Acl,
+  ACL_OPERATION_CODES,
+  ANY_ACL,
+  CLUSTER_NAME,
+  filterOf,
+  OPERATIONS_OF,
+} from '../../common/protocol/acl-codes.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import {
+  type Access,
+  addRules,
+  deleteUser,
+  getAccess,
+  type Listed,
+  QUOTA_KEYS,
+  type QuotaHolder,
+  removeRule,
+  type Rule,
+  setPassword,
+  setQuota,
+  type UserRow,
+} from '../api/access.ts'
+import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
+import type { Context } from '../parts.ts'
+import { isKafkaError, listOf, NAME, orNull, SOON } from './support.ts'
+
+const CONSOLE_USER = 'brokerkit-console'
+/** These names need no escaping in a client's settings. cluster.yaml has the same rule. */
+const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/
+
+const RULE = fields({
+  principal: NAME,
+  permission: { enum: ['allow', 'deny'] },
+  operation: { enum: Object.keys(ACL_OPERATION_CODES) },
+  resourceType: { enum: Object.keys(OPERATIONS_OF) },
+  resourceName: NAME,
+  patternType: { enum: ['literal', 'prefixed'] },
+  host: NAME,
+})
+const HOLDER = {
+  ...fields({}, { user: orNull(NAME), 'client-id': orNull(NAME), ip: orNull(NAME) }),
+  minProperties: 1,
+}
+const LIMITS = fields(
+  {},
+  Object.fromEntries(QUOTA_KEYS.map((key) => [key, { type: 'number', exclusiveMinimum: 0 }])),
+)
+
+export function accessHandlers({ settings }: Context): Handler[] {
+  const keeperOf = (user: string | undefined): UserRow['keeper'] =>
+    user === CONSOLE_USER ? 'console' : settings.managedUsers.some((name) => name === user) ? 'file' : null
+
+  return [
+    handler(getAccess, fields(), (_, visit) => readAccess(visit.cluster())),
+
+    handler(
+      setPassword,
+      fields({ user: NAME, isNew: { type: 'boolean' } }),
+      async ({ user, isNew }, visit) => {
+        const target = `user ${user}`
+        visit.audit({ target })
+        refuseConsoleUser(user)
+        if (isNew && (!PLAIN_NAME.test(user) || user === 'ANONYMOUS'))
+          throw new Refusal(
+            'invalid',
+            `${user} cannot be the name of a user. Take at most 64 letters, digits and . _ @ -, with a letter or digit first, and not ANONYMOUS.`,
+          )
+        const cluster = visit.cluster()
+        const before = await mechanismsOf(cluster, user)
+        if (isNew && before.length > 0)
+          throw new Refusal(
+            'invalid',
+            `The user ${user} exists. Choose another name, or give that user a new password.`,
+          )
+        if (!isNew && before.length === 0)
+          throw new Refusal('missing', `The user ${user} has no password to replace.`)
+        // The brokers close the connections that used the former password, so the second mechanism might keep it.
+        if (user === ownUser(cluster))
+          throw new Refusal(
+            'invalid',
+            `You are logged in as ${user}, so you would be locked out before you see the new password. ` +
+              (settings.place === 'other'
+                ? 'Log in as another administrator.'
+                : `Run: npm run provision -- reset-password ${user}`),
+          )
+        visit.audit({ target, before: { mechanisms: before }, after: { mechanisms: MECHANISMS } })
+        const password = randomBytes(16).toString('hex')
+        const changes = await Promise.all(
+          MECHANISMS.map(async (one) => ({ set: await salted(one, password) })),
+        )
+        await alterPasswords(cluster, user, changes, SOON)
+        return { password }
+      },
+    ),
+
+    handler(deleteUser, fields({ user: NAME }), async ({ user }, visit) => {
+      const target = `user ${user}`
+      visit.audit({ target })
+      refuseConsoleUser(user)
+      if (keeperOf(user) === 'file')
+        throw new Refusal(
+          'invalid',
+          `cluster.yaml has the user ${user}. To remove the user, run: npm run provision -- remove-user ${user}`,
+        )
+      const cluster = visit.cluster()
+      if (user === ownUser(cluster))
+        throw new Refusal(
+          'invalid',
+          `You are logged in as ${user}. Log in as another administrator to delete this user.`,
+        )
+      const filter = filterOf({ principal: `User:${user}` })
+      const mechanisms = await mechanismsOf(cluster, user)
+      const acls = await describeAcls(cluster, filter, SOON).catch((error: unknown) => {
+        if (isKafkaError(error, 'SECURITY_DISABLED')) return []
+        throw error
+      })
+      if (mechanisms.length + acls.length === 0)
+        throw new Refusal('missing', `The cluster has no user ${user}.`)
+      visit.audit({ target, before: { mechanisms, rules: acls.map(ruleText) }, after: null })
+      await alterPasswords(
+        cluster,
+        user,
+        mechanisms.map((remove) => ({ remove })),
+        SOON,
+      )
+      if (acls.length > 0) await deleteAcls(cluster, [filter], SOON)
+      return null
+    }),
+
+    handler(addRules, fields({ rules: { ...listOf(RULE, 1), maxItems: 100 } }), async ({ rules }, visit) => {
+      visit.audit({ target: `ACLs of ${rules[0]!.principal}`, before: null, after: rules.map(ruleText) })
+      const acls = rules.map(changeable)
+      for (const acl of acls) checkNewRule(acl, settings.visitorsLogIn)
+      await createAcls(visit.cluster(), acls, SOON)
+      return null
+    }),
+
+    handler(removeRule, fields({ rule: RULE }), async ({ rule }, visit) => {
+      visit.audit({ target: `ACLs of ${rule.principal}`, before: [ruleText(rule)], after: null })
+      const removed = await deleteAcls(visit.cluster(), [filterOf(changeable(rule))], SOON)
+      if (removed.length === 0)
+        throw new Refusal('missing', `The cluster no longer has the ACL ${ruleText(rule)}.`)
+      return null
+    }),
+
+    handler(setQuota, fields({ holder: HOLDER, before: LIMITS, after: LIMITS }), async (input, visit) => {
+      const { holder, before, after } = input
+      visit.audit({ target: `quota of ${holderText(holder)}`, before, after })
+      refuseConsoleUser(holder.user)
+      const cluster = visit.cluster()
+      const [now] = await describeQuotas(cluster, holder, SOON)
+      if (!isDeepStrictEqual({ ...now?.values }, { ...before }))
+        throw new Refusal(
+          'changed',
+          `${holderText(holder)} has other limits than the page showed. Nothing was changed. Edit its quota in the list.`,
+        )
+      const changed = QUOTA_KEYS.filter((key) => before[key] !== after[key])
+      if (changed.length === 0) throw new Refusal('invalid', 'No limit differs. Change one first.')
+      await alterQuotas(
+        cluster,
+        holder,
+        Object.fromEntries(changed.map((key) => [key, after[key] ?? null])),
+        SOON,
+      )
+      return null
+    }),
+  ]
+
+  async function readAccess(cluster: Cluster): Promise<Access> {
+    let hasAuthorizer = true
+    const [passwords, rules, quotas] = await Promise.all([
+      listed('users', 'Describe', describeUsers(cluster, null, SOON)),
+      listed(
+        'ACLs',
+        'Describe',
+        describeAcls(cluster, ANY_ACL, SOON).catch((error: unknown) => {
+          if (!isKafkaError(error, 'SECURITY_DISABLED')) throw error
+          hasAuthorizer = false
+          return []
+        }),
+      ),
+      listed('quotas', 'DescribeConfigs', describeQuotas(cluster, {}, SOON)),
+    ])
+    const mechanisms = new Map(
+      passwords.rows.map(({ name, credentials }) => [name, credentials.map((one) => one.mechanism)]),
+    )
+    const names = new Set([
+      ...mechanisms.keys(),
+      ...rules.rows.flatMap((rule) => userOf(rule) ?? []),
+      // A visitor who may not list users must not learn them from cluster.yaml.
+      ...(passwords.missing === null ? settings.managedUsers : []),
+    ])
+    names.delete('*')
+    const users = [...names]
+      .sort()
+      .map((name) => ({ name, mechanisms: mechanisms.get(name) ?? [], keeper: keeperOf(name) }))
+    return {
+      hasAuthorizer,
+      users: { rows: users, missing: passwords.missing },
+      rules,
+      quotas: {
+        ...quotas,
+        rows: quotas.rows.map(({ entity, values }) => ({ holder: entity, limits: values })),
+      },
+      operations: OPERATIONS_OF,
+    }
+  }
+
+  /** The schema has checked the words. Provisioning leaves a rule that denies as it is. */
+  function changeable(rule: Rule): Acl {
+    const user = userOf(rule)
+    refuseConsoleUser(user)
+    if (keeperOf(user) === 'file' && rule.permission === 'allow')
+      throw new Refusal(
+        'invalid',
+        `cluster.yaml decides what ${user} is allowed, so the next npm run provision would undo this. Change users.${user} there.`,
+      )
+    return rule as Acl
+  }
+}
+
+function checkNewRule(acl: Acl, hasConsoleUser: boolean): void {
+  const { principal, host, operation, resourceType, resourceName, patternType, permission } = acl
+  const refuse = (message: string): never => {
+    throw new Refusal('invalid', message)
+  }
+  if (!/^[^:\s]+:./s.test(principal)) refuse(`${principal} is no principal. Write it as User:NAME.`)
+  if (host !== '*' && isIP(host) === 0)
+    refuse(`The host ${host} would never match. Give an IP address, or * for all.`)
+  if (operation !== 'all' && !OPERATIONS_OF[resourceType].includes(operation))
+    refuse(`A ${resourceType} has no operation ${operation}, only ${OPERATIONS_OF[resourceType].join(', ')}.`)
+  if (resourceType === 'Cluster' && resourceName !== CLUSTER_NAME)
+    refuse(`The name of the cluster in an ACL is ${CLUSTER_NAME}, not ${resourceName}.`)
+  if (patternType === 'prefixed' && resourceName.endsWith('*'))
+    refuse(`The prefix ${resourceName} would match only names with a *. Leave the * out.`)
+  const hides =
+    ['all', 'describe', 'describeConfigs'].includes(operation) &&
+    ['Topic', 'Group', 'Cluster'].includes(resourceType)
+  if (hasConsoleUser && principal === 'User:*' && permission === 'deny' && hides)
+    refuse(
+      `This ACL would also deny ${operation} to ${CONSOLE_USER}, and the page and the alerts would go blind. Deny it to single users.`,
+    )
+}
+
+function ownUser({ settings: { login } }: Cluster): string | undefined {
+  return typeof login === 'object' && 'user' in login ? login.user : undefined
+}
+
+function refuseConsoleUser(user: string | null | undefined): void {
+  if (user === CONSOLE_USER)
+    throw new Refusal(
+      'invalid',
+      `The console watches the cluster as ${CONSOLE_USER}, so the page cannot change this user.`,
+    )
+}
+
+/** One list that the visitor may not read, or that the brokers do not offer, leaves the others. */
+async function listed<Row>(what: string, operation: string, reading: Promise<Row[]>): Promise<Listed<Row>> {
+  try {
+    return { rows: await reading, missing: null }
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    const missing =
+      error.error === 'CLUSTER_AUTHORIZATION_FAILED'
+        ? `Your Kafka user may not list ${what}. That needs ${operation} on the cluster.`
+        : `The brokers did not list the ${what}: ${error.text}`
+    return { rows: [], missing }
+  }
+}
+
+async function mechanismsOf(cluster: Cluster, user: string): Promise<(typeof MECHANISMS)[number][]> {
+  const [found] = await describeUsers(cluster, [user], SOON)
+  return found?.credentials.map(({ mechanism }) => mechanism) ?? []
+}
+
+function userOf({ principal }: Rule): string | undefined {
+  return principal.startsWith('User:') ? principal.slice('User:'.length) : undefined
+}
+
+function ruleText({
+  principal,
+  permission,
+  operation,
+  resourceType,
+  resourceName,
+  patternType,
+  host,
+}: Rule): string {
+  return `${permission} ${principal} ${operation} ${resourceType} ${patternType} ${resourceName} from ${host}`
+}
+
+function holderText(holder: QuotaHolder): string {
+  return Object.entries(holder)
+    .map(([type, name]) => `${type} ${name ?? '(default)'}`)
+    .join(' with ')
+}

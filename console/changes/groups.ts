@@ -1,0 +1,226 @@
+/** Resets the offsets of a group, and deletes an empty group. */
+import * as admin from '../../client/admin/groups.ts'
+import { partitionName } from '../../client/admin/leaders.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
+import type { Cluster, TopicPartition } from '../../client/cluster.ts'
+import {
+  deleteGroup,
+  type OffsetChange,
+  previewReset,
+  type Remark,
+  resetOffsets,
+  type ResetPreview,
+  type ResetRow,
+  type ResetTarget,
+  type ResetWish,
+} from '../api/changes.ts'
+import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
+import type { PictureSource } from '../parts.ts'
+import {
+  counted,
+  ID,
+  isKafkaError,
+  listOf,
+  NAME,
+  OFFSET,
+  orNull,
+  outOfDate,
+  readTopic,
+  someOf,
+  SOON,
+} from './support.ts'
+
+/** Kafka allows the empty id. */
+const GROUP = { ...NAME, minLength: 0 }
+const TARGET = {
+  anyOf: [
+    fields({ to: { enum: ['earliest', 'latest'] } }),
+    fields({ to: { const: 'time' }, timeMs: OFFSET }),
+    fields({ to: { const: 'offset' }, offset: OFFSET }),
+    fields({ to: { const: 'shift' }, by: { ...OFFSET, minimum: Number.MIN_SAFE_INTEGER } }),
+  ],
+}
+const WISH = fields({ group: GROUP, target: TARGET }, { topic: NAME, partitions: listOf(ID, 1) })
+const OFFSETS = listOf(fields({ topic: NAME, partition: ID, from: orNull(OFFSET), to: OFFSET }), 1)
+
+export function groupHandlers(picture: PictureSource): Handler[] {
+  return [
+    handler(previewReset, WISH, (wish, visit) => preview(visit.cluster(), wish)),
+
+    handler(resetOffsets, fields({ group: GROUP, offsets: OFFSETS }), async ({ group, offsets }, visit) => {
+      const side = (key: 'from' | 'to'): object =>
+        Object.fromEntries(offsets.map((one) => [partitionName(one), one[key]]))
+      visit.audit({ target: `group ${group}`, before: side('from'), after: side('to') })
+      await reset(visit.cluster(), group, offsets)
+      await picture.refresh()
+      return null
+    }),
+
+    handler(deleteGroup, fields({ group: GROUP }), async ({ group }, visit) => {
+      const target = `group ${group}`
+      visit.audit({ target })
+      const cluster = visit.cluster()
+      await refuseActive(cluster, group)
+      visit.audit({ target, before: Object.fromEntries(await committedOf(cluster, group)), after: null })
+      await admin.deleteGroup(cluster, group, SOON)
+      await picture.refresh()
+      return null
+    }),
+  ]
+}
+
+async function preview(cluster: Cluster, wish: ResetWish): Promise<ResetPreview> {
+  const { group, target } = wish
+  const members = await membersOf(cluster, group)
+  const offsets = await admin.listGroupOffsets(cluster, group, SOON)
+  const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
+  const partitions = await scopeOf(cluster, wish, offsets)
+  const [starts, ends, found] = await Promise.all([
+    offsetsAt(cluster, partitions, EARLIEST),
+    offsetsAt(cluster, partitions, LATEST),
+    target.to === 'time' ? offsetsAt(cluster, partitions, target.timeMs) : undefined,
+  ])
+  const rows: ResetRow[] = []
+  const silent: string[] = []
+  const uncommitted: string[] = []
+  for (const [index, { topic, partition }] of partitions.entries()) {
+    const name = partitionName({ topic, partition })
+    const [start, end, atTime] = [starts[index], ends[index], found === undefined ? -1 : found[index]]
+    const from = committed.get(name) ?? null
+    if (start === undefined || end === undefined || atTime === undefined) silent.push(name)
+    else if (target.to === 'shift' && from === null) uncommitted.push(name)
+    else rows.push({ topic, partition, from, start, end, ...resetOf(target, { from, start, end, atTime }) })
+  }
+  const remarks: Remark[] = []
+  if (members.length > 0) remarks.push({ level: 'danger', text: activeText(members) })
+  if (silent.length > 0)
+    remarks.push({
+      level: 'warning',
+      text: `The reset leaves out ${someOf(silent)}, because no leader answers.`,
+    })
+  if (uncommitted.length > 0) {
+    const text = `The reset leaves out ${someOf(uncommitted)}, because the group has no offset there to shift.`
+    remarks.push({ level: 'warning', text })
+  }
+  return { rows, members: members.length, remarks }
+}
+
+interface Position {
+  readonly from: number | null
+  readonly start: number
+  readonly end: number
+  /** The first offset at the wanted time or later. -1 if no record is so young. */
+  readonly atTime: number
+}
+
+/** An offset outside of the log would make consumers jump by their auto.offset.reset, so the result stays inside. */
+export function resetOf(
+  target: ResetTarget,
+  position: Position,
+): Pick<ResetRow, 'to' | 'repeated' | 'skipped' | 'note'> {
+  const { from, start, end, atTime } = position
+  const inside = (offset: number): number => Math.min(Math.max(offset, start), end)
+  const wanted = wantedOffset(target, position)
+  const to = inside(wanted)
+  const step = from === null ? 0 : to - inside(from)
+  let note: string | null = null
+  if (target.to === 'time' && atTime < 0) note = 'no record is so young'
+  else if (wanted !== to) note = `the log ${wanted < to ? 'begins' : 'ends'} here`
+  return { to, repeated: Math.max(0, -step), skipped: Math.max(0, step), note }
+}
+
+function wantedOffset(target: ResetTarget, { from, start, end, atTime }: Position): number {
+  if (target.to === 'offset') return target.offset
+  if (target.to === 'shift') return from! + target.by
+  if (target.to === 'time') return atTime < 0 ? end : atTime
+  return target.to === 'earliest' ? start : end
+}
+
+async function scopeOf(
+  cluster: Cluster,
+  { group, topic, partitions }: ResetWish,
+  committed: readonly TopicPartition[],
+): Promise<TopicPartition[]> {
+  if (topic === undefined) {
+    if (partitions !== undefined) throw new Refusal('invalid', 'Choose the topic of these partitions.')
+    if (committed.length === 0)
+      throw new Refusal('invalid', `Group ${group} has no committed offsets. Choose a topic.`)
+    return committed.toSorted((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition)
+  }
+  const all = [...(await readTopic(cluster, topic)).partitions.keys()]
+  const unknown = partitions?.find((partition) => partition >= all.length)
+  if (unknown !== undefined)
+    throw new Refusal(
+      'invalid',
+      `Topic ${topic} has no partition ${unknown}. Its partitions are 0 to ${all.length - 1}.`,
+    )
+  const chosen = new Set(partitions ?? all)
+  return all.filter((partition) => chosen.has(partition)).map((partition) => ({ topic, partition }))
+}
+
+async function reset(cluster: Cluster, group: string, offsets: readonly OffsetChange[]): Promise<void> {
+  await refuseActive(cluster, group)
+  const [committed, starts, ends] = await Promise.all([
+    committedOf(cluster, group),
+    offsetsAt(cluster, offsets, EARLIEST),
+    offsetsAt(cluster, offsets, LATEST),
+  ])
+  for (const [index, offset] of offsets.entries()) {
+    const name = partitionName(offset)
+    if ((committed.get(name) ?? null) !== offset.from)
+      throw outOfDate(`The group's offset in ${name} has changed`)
+    const [start, end] = [starts[index], ends[index]]
+    if (start === undefined || end === undefined) throw outOfDate(`${name} has lost its leader`)
+    if (offset.to < start || offset.to > end)
+      throw outOfDate(`Offset ${offset.to} has left the log of ${name}`)
+  }
+  const wanted = offsets.map(({ topic, partition, to }) => ({ topic, partition, offset: to }))
+  const failed = (await admin.alterGroupOffsets(cluster, group, wanted, SOON)).filter(({ error }) => error)
+  const error = failed[0]?.error
+  if (error === undefined) return
+  if (failed.length < offsets.length)
+    throw new Refusal(
+      'kafka',
+      `Only ${offsets.length - failed.length} of ${offsets.length} offsets were written. The brokers refused ${someOf(failed.map(partitionName))}: ${error.text}`,
+    )
+  // This is the coordinator's answer if a member has joined in the last moment.
+  if (error.error === 'UNKNOWN_MEMBER_ID') await refuseActive(cluster, group)
+  throw error
+}
+
+/** Undefined for a partition whose leader does not answer. */
+async function offsetsAt(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  timestamp: number,
+): Promise<(number | undefined)[]> {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }))
+  return (await listOffsets(cluster, queries, SOON)).map((found) => {
+    if (found.error?.retriable === false) throw found.error
+    return found.error ? undefined : found.offset
+  })
+}
+
+async function committedOf(cluster: Cluster, group: string): Promise<Map<string, number>> {
+  const offsets = await admin.listGroupOffsets(cluster, group, SOON)
+  return new Map(offsets.map((one) => [partitionName(one), one.offset]))
+}
+
+async function membersOf(cluster: Cluster, group: string): Promise<readonly admin.GroupMember[]> {
+  const found = await admin.describeGroup(cluster, group, SOON).catch((error: unknown) => {
+    if (!isKafkaError(error, 'GROUP_ID_NOT_FOUND')) throw error
+  })
+  if (found === undefined || found.state === 'Dead')
+    throw new Refusal('missing', `The cluster has no group ${group}.`)
+  return found.members
+}
+
+async function refuseActive(cluster: Cluster, group: string): Promise<void> {
+  const members = await membersOf(cluster, group)
+  if (members.length > 0) throw new Refusal('busy', `${activeText(members)} Nothing was changed.`)
+}
+
+function activeText(members: readonly admin.GroupMember[]): string {
+  const clients = new Set(members.map(({ clientId, host }) => `${clientId} at ${host.replace(/^\//, '')}`))
+  return `The group has ${counted(members.length, 'active member')}: ${someOf([...clients])}. Stop its consumers first.`
+}

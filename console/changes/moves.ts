@@ -1,0 +1,333 @@
+/** Plans, starts, shows and cancels moves of replicas. The brokers carry a move out, so it goes on without the console. */
+import { electLeaders } from '../../client/admin/elections.ts'
+import { partitionName, type PartitionResult } from '../../client/admin/leaders.ts'
+import { alterReassignments, listReassignments } from '../../client/admin/reassignments.ts'
+import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { type Move, newBrokers } from '../../common/replica-moves.ts'
+import type { Remark } from '../api/changes.ts'
+import {
+  cancelMoves,
+  electPreferred,
+  getMoves,
+  type MovePlan,
+  type MovesState,
+  type MoveWish,
+  planMoves,
+  type RunningMove,
+  setThrottle,
+  startMoves,
+} from '../api/moves.ts'
+import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
+import type { Context, PictureSource } from '../parts.ts'
+import type { PartitionPicture, Picture } from '../picture/picture.ts'
+import { type LayoutNode, nodeFinder, planOf } from './move-plan.ts'
+import {
+  basisOf,
+  counted,
+  ID,
+  listOf,
+  NAME,
+  OFFSET,
+  orNull,
+  outOfDate,
+  readTopic,
+  REPLICAS,
+  sizeOf,
+  someOf,
+  SOON,
+  sum,
+} from './support.ts'
+import { readRate, type Throttle, throttleOf } from './throttle.ts'
+import { safetyRemarks } from './topic-remarks.ts'
+
+const NODES = { ...listOf(ID, 1), maxItems: 1000 }
+const WISH = {
+  anyOf: [
+    fields({ of: { const: 'node' }, node: ID }),
+    fields({ of: { const: 'topic' }, topic: NAME, nodes: NODES }, { replicas: REPLICAS }),
+    fields({ of: { const: 'partition' }, topic: NAME, partition: ID, nodes: NODES }),
+  ],
+}
+const RATE = orNull({ ...OFFSET, minimum: 1024 })
+/** The preview warns if less of a node's disks would stay free. */
+const TIGHT_SHARE = 0.15
+
+export function moveHandlers({ clock }: Context, picture: PictureSource, throttle: Throttle): Handler[] {
+  let started: { by: string; atMs: number; partitions: number } | undefined
+  /** The bytes to copy of each partition of `started`, unless its move was cancelled. */
+  let sizes = new Map<string, number | null>()
+  return [
+    handler(planMoves, fields({ wish: WISH }), async ({ wish }, visit) => {
+      const { plan, nodes } = await makePlan(picture.current, wish, visit)
+      if (plan.moves.length === 0 || (await rateOf(visit, nodes)) === null) return plan
+      const text =
+        'The brokers already have a replication throttle. A throttle for this move replaces it, and is removed at the end.'
+      return { ...plan, remarks: [...plan.remarks, { level: 'note' as const, text }] }
+    }),
+
+    handler(startMoves, fields({ wish: WISH, basis: NAME, bytesPerSecond: RATE }), (input, visit) =>
+      throttle.inTurn(async () => {
+        const { wish, basis, bytesPerSecond } = input
+        const target = wish.of === 'node' ? `node ${wish.node}` : `topic ${wish.topic}`
+        visit.audit({ target })
+        const cluster = visit.cluster()
+        const { plan, nodes } = await makePlan(picture.current, wish, visit)
+        const { moves } = plan
+        if (plan.basis !== basis) throw outOfDate('The replicas or the running nodes have changed')
+        if (moves.length === 0) throw new Refusal('invalid', 'This plan moves no replica.')
+        const after = { replicas: sideOf(moves, 'to'), bytesPerSecond }
+        visit.audit({ target, before: { replicas: sideOf(moves, 'from') }, after })
+        await throttle.removeIfIdle().catch(() => {})
+        const copying = moves.filter((move) => newBrokers(move).length > 0)
+        if (bytesPerSecond !== null && copying.length > 0)
+          await throttle.set(cluster, throttleOf(copying, nodes, bytesPerSecond))
+        const targets = moves.map(({ topic, partition, to }) => ({ topic, partition, replicas: to }))
+        const results = await alterReassignments(cluster, targets)
+        const begun = new Set(results.filter(({ error }) => !error).map(partitionName))
+        if (begun.size > 0) {
+          sizes = new Map(
+            moves
+              .map((move) => [partitionName(move), move.bytes] as const)
+              .filter(([name]) => begun.has(name)),
+          )
+          started = { by: visit.who, atMs: clock.now(), partitions: begun.size }
+        }
+        await picture.refresh()
+        refuseFailed(results, 'have begun to move')
+        return null
+      }),
+    ),
+
+    handler(getMoves, fields(), async (_, visit): Promise<MovesState> => {
+      const sight = await visit.sight()
+      const rate = sight.cluster ? await rateOf(visit, nodesOf(picture.current)) : null
+      const topics = [...picture.current.topics.values()].filter(({ name }) => sight.topic(name))
+      const moves = topics.flatMap(({ name, partitions }) =>
+        partitions.flatMap((one, index) => progressOf(name, index, one)),
+      )
+      const isOwn = sight.isWhole && moves.every((move) => sizes.has(partitionName(move)))
+      return {
+        moves,
+        started:
+          isOwn && started
+            ? { ...started, bytes: sum([...sizes.values()]), cancelled: started.partitions - sizes.size }
+            : null,
+        throttle: rate === null ? null : { bytesPerSecond: rate, isWatched: throttle.isWatched },
+        notPreferred: topics
+          .flatMap(({ partitions }) => partitions)
+          .filter(
+            ({ move, leader, replicas, inSync }) =>
+              move === null && leader !== replicas[0] && inSync.includes(replicas[0]!),
+          ).length,
+      }
+    }),
+
+    handler(
+      cancelMoves,
+      fields({ partitions: listOf(fields({ topic: NAME, partition: ID }), 1) }),
+      ({ partitions }, visit) =>
+        throttle.inTurn(async () => {
+          const target = `replicas of ${someOf(partitions.map(partitionName))}`
+          visit.audit({ target })
+          const cluster = visit.cluster()
+          const chosen = new Set(partitions.map(partitionName))
+          const moves = (await underWay(cluster)).filter((move) => chosen.has(partitionName(move)))
+          if (moves.length === 0)
+            throw new Refusal('changed', 'These moves are already over. Nothing was cancelled.')
+          visit.audit({ target, before: sideOf(moves, 'to'), after: sideOf(moves, 'from') })
+          const targets = moves.map(({ topic, partition }) => ({ topic, partition, replicas: null }))
+          const results = (await alterReassignments(cluster, targets)).filter(
+            ({ error }) => error?.error !== 'NO_REASSIGNMENT_IN_PROGRESS',
+          )
+          for (const result of results) if (!result.error) sizes.delete(partitionName(result))
+          // If this fails, the throttle tries again by itself.
+          await throttle.removeIfIdle().catch(() => {})
+          await picture.refresh()
+          refuseFailed(results, 'went back to their former replicas')
+          return null
+        }),
+    ),
+
+    handler(setThrottle, fields({ bytesPerSecond: RATE }), ({ bytesPerSecond }, visit) =>
+      throttle.inTurn(async () => {
+        const cluster = visit.cluster()
+        const nodes = nodesOf(picture.current, await cluster.metadata([], SOON))
+        const before = { bytesPerSecond: await rateOf(visit, nodes) }
+        visit.audit({ target: 'replication throttle', before, after: { bytesPerSecond } })
+        if (bytesPerSecond === null) return throttle.removeAll(cluster).then(() => null)
+        const moves = await underWay(cluster)
+        if (moves.length === 0) throw new Refusal('changed', 'No replica is moving, so no throttle was set.')
+        await throttle.set(cluster, throttleOf(moves, nodes, bytesPerSecond))
+        return null
+      }),
+    ),
+
+    handler(electPreferred, fields({}, { topic: NAME }), async ({ topic }, visit) => {
+      const target = topic === undefined ? 'leaders of all topics' : `leaders of topic ${topic}`
+      visit.audit({ target })
+      const cluster = visit.cluster()
+      const topics =
+        topic === undefined ? (await cluster.metadata(null, SOON)).topics : [await readTopic(cluster, topic)]
+      const wrong = topics.flatMap(({ name, partitions }) =>
+        partitions.flatMap(({ partitionIndex: partition, leaderId, replicaNodes: [first], isrNodes }) =>
+          leaderId !== first && isrNodes.includes(first!)
+            ? [{ topic: name!, partition, from: [leaderId], to: [first!] }]
+            : [],
+        ),
+      )
+      visit.audit({ target, before: sideOf(wrong, 'from'), after: sideOf(wrong, 'to') })
+      const results = wrong.length === 0 ? [] : await electLeaders(cluster, 'preferred', wrong)
+      const errors = results.flatMap(({ error }) =>
+        error && error.error !== 'ELECTION_NOT_NEEDED' ? [error] : [],
+      )
+      if (errors.length > 0 && errors.length === results.length) throw errors[0]!
+      await picture.refresh()
+      return { elected: results.length - errors.length, failed: errors.length }
+    }),
+  ]
+}
+
+/** The replicas come from Kafka, as the visitor sees them now. Only their sizes come from the picture. */
+async function makePlan(
+  picture: Picture,
+  wish: MoveWish,
+  visit: Visit,
+): Promise<{ plan: MovePlan; nodes: LayoutNode[] }> {
+  const cluster = visit.cluster()
+  const { length: moving } = await listReassignments(cluster, SOON)
+  if (moving > 0)
+    throw new Refusal(
+      'busy',
+      `Replicas of ${counted(moving, 'partition')} are still moving. Wait for that, or cancel it on the page Moves.`,
+    )
+  if (wish.of !== 'node') await readTopic(cluster, wish.topic)
+  const metadata = await cluster.metadata(null, SOON)
+  const nodes = nodesOf(picture, metadata)
+  const topics = new Map(
+    metadata.topics
+      .map(({ name, partitions }) => [name!, partitions] as const)
+      .sort(([a], [b]) => (a < b ? -1 : 1)),
+  )
+  const replicas = new Map(
+    [...topics].map(([name, all]) => [name, all.map(({ replicaNodes }) => replicaNodes)]),
+  )
+  const planned = planOf({ nodes, topics: replicas }, wish)
+  const remarks: Remark[] = [...planned.remarks]
+
+  const offline = planned.moves.filter(({ topic, partition }) => topics.get(topic)![partition]!.leaderId < 0)
+  if (offline.length > 0) {
+    const text = `No replica can be copied of ${someOf(offline.map(partitionName))} until a leader is back. The move waits for that.`
+    remarks.push({ level: 'warning', text })
+  }
+  const resized = planned.moves.find(({ from, to }) => from.length !== to.length)
+  if (resized !== undefined)
+    remarks.push(
+      ...safetyRemarks(resized.to.length, picture.topics.get(resized.topic)?.minInsyncReplicas ?? null),
+    )
+  if (wish.of === 'node' && !(await visit.sight()).isWhole)
+    remarks.push({ level: 'warning', text: 'The plan has only the topics that you may describe.' })
+
+  const size = ({ topic, partition }: Move): number | null =>
+    sizeOf(picture.topics.get(topic)?.partitions[partition])
+  const nodeOf = nodeFinder(nodes)
+  const arriving = planned.moves.flatMap((move) =>
+    newBrokers(move).map((id) => ({ node: nodeOf(id), bytes: size(move) })),
+  )
+  const receivers = [...Map.groupBy(arriving, ({ node }) => node)]
+    .sort(([a], [b]) => a - b)
+    .map(([node, own]) => {
+      const bytes = sum(own.map((one) => one.bytes))
+      return { node, bytes, freeBytes: checkRoom(picture, node, bytes, remarks) }
+    })
+  const moves = planned.moves.map((move) => ({ ...move, bytes: times(size(move), newBrokers(move).length) }))
+  return { plan: { moves, receivers, remarks, basis: basisOf(planned.moves) }, nodes }
+}
+
+/** Returns the node's free bytes. Throws if they are too few, and adds a remark if few would be left. */
+function checkRoom(picture: Picture, node: number, bytes: number, remarks: Remark[]): number | null {
+  const disks =
+    picture.nodes.find(({ id }) => id === node)?.disks.filter(({ freeBytes }) => freeBytes !== null) ?? []
+  if (disks.length === 0) return null
+  const free = sum(disks.map(({ freeBytes }) => freeBytes))
+  const gib = (count: number): string => `${(count / 2 ** 30).toFixed(1)} GiB`
+  const facts = `Node ${node} would get ${gib(bytes)}, and has ${gib(free)} free.`
+  if (bytes > free)
+    throw new Refusal('invalid', `${facts} Enlarge its disk, delete topics, or choose other nodes.`)
+  if (free - bytes < TIGHT_SHARE * sum(disks.map(({ totalBytes }) => totalBytes)))
+    remarks.push({ level: 'warning', text: `${facts} A broker whose disk is nearly full refuses records.` })
+  return free
+}
+
+/** The picture knows the brokers of each node, also those that are down. `metadata` says which of them run now. */
+function nodesOf(picture: Picture, metadata?: ClusterMetadata): LayoutNode[] {
+  const listed = metadata && new Set(metadata.brokers.map(({ nodeId }) => nodeId))
+  return picture.nodes.map(({ id, rack, brokers }) => ({
+    id,
+    rack,
+    brokers: brokers.map((broker) => broker.id),
+    running: brokers
+      .filter((one) => listed?.has(one.id) ?? (one.isListed && one.silence === null))
+      .map((one) => one.id),
+  }))
+}
+
+/** Null also if the visitor has no Kafka login, or may not read the brokers' settings. */
+async function rateOf(visit: Visit, nodes: readonly LayoutNode[]): Promise<number | null> {
+  try {
+    return await readRate(
+      visit.cluster(),
+      nodes.flatMap(({ running }) => running),
+    )
+  } catch (error) {
+    if (error instanceof KafkaError || error instanceof Refusal) return null
+    throw error
+  }
+}
+
+async function underWay(cluster: Cluster): Promise<Move[]> {
+  return (await listReassignments(cluster, SOON)).map(
+    ({ topic, partition, replicas, addingReplicas, removingReplicas }) => ({
+      topic,
+      partition,
+      from: replicas.filter((id) => !addingReplicas.includes(id)),
+      to: replicas.filter((id) => !removingReplicas.includes(id)),
+    }),
+  )
+}
+
+function progressOf(topic: string, partition: number, picture: PartitionPicture): RunningMove[] {
+  const { move, replicas, inSync, bytes } = picture
+  if (move === null) return []
+  const size = sizeOf(picture)
+  const copied = move.adding.map((id) => (inSync.includes(id) ? size : (bytes[replicas.indexOf(id)] ?? 0)))
+  return [
+    {
+      topic,
+      partition,
+      from: replicas.filter((id) => !move.adding.includes(id)),
+      to: replicas.filter((id) => !move.removing.includes(id)),
+      bytes: times(size, move.adding.length),
+      copiedBytes: size === null ? null : sum(copied),
+    },
+  ]
+}
+
+function times(size: number | null, count: number): number | null {
+  return size === null ? null : size * count
+}
+
+function sideOf(moves: readonly Move[], side: 'from' | 'to'): Record<string, string> {
+  return Object.fromEntries(moves.map((move) => [partitionName(move), move[side].join(',')]))
+}
+
+function refuseFailed(results: readonly PartitionResult<object>[], deed: string): void {
+  const failed = results.filter(({ error }) => error)
+  const error = failed[0]?.error
+  if (error === undefined) return
+  if (failed.length === results.length) throw error
+  throw new Refusal(
+    'kafka',
+    `Only ${results.length - failed.length} of ${results.length} partitions ${deed}. The brokers refused ${someOf(failed.map(partitionName))}: ${error.text}`,
+  )
+}

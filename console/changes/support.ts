@@ -1,0 +1,65 @@
+/** What the files of this folder share: schemas of inputs, the check of a preview, and the reading of one topic. */
+import { createHash } from 'node:crypto'
+import type { SchemaObject } from 'ajv'
+
+import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
+import { checked, errorOf } from '../../client/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import { Refusal } from '../http/handler.ts'
+import type { PartitionPicture } from '../picture/picture.ts'
+
+/** A person waits for the answer, so a broker or partition that is away must not cost the client's whole minute. */
+export const SOON = { timeoutMs: 8000 }
+
+export const NAME: SchemaObject = { type: 'string', minLength: 1, maxLength: 32_767 }
+export const ID: SchemaObject = { type: 'integer', minimum: 0, maximum: 2 ** 31 - 1 }
+export const OFFSET: SchemaObject = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER }
+export const REPLICAS: SchemaObject = { type: 'integer', minimum: 1, maximum: 32_767 }
+
+export function listOf(items: SchemaObject, minItems = 0): SchemaObject {
+  return { type: 'array', items, minItems }
+}
+
+export function orNull(schema: SchemaObject): SchemaObject {
+  return { ...schema, nullable: true }
+}
+
+/** A short name for the state that a preview saw. */
+export function basisOf(state: unknown): string {
+  return createHash('sha256').update(JSON.stringify(state)).digest('base64url').slice(0, 22)
+}
+
+export function outOfDate(what: string): Refusal {
+  return new Refusal('changed', `${what} since the preview. Nothing was changed. Look at the new preview.`)
+}
+
+export async function readTopic(cluster: Cluster, name: string): Promise<TopicMetadata> {
+  const topic = (await cluster.metadata([name], SOON)).topics[0]!
+  if (errorOf(topic)?.error === 'UNKNOWN_TOPIC_OR_PARTITION')
+    throw new Refusal('missing', `The cluster has no topic ${name}.`)
+  return checked(topic)
+}
+
+export function isKafkaError(error: unknown, ...names: KafkaError['error'][]): error is KafkaError {
+  return error instanceof KafkaError && names.includes(error.error)
+}
+
+/** The size of the largest replica. */
+export function sizeOf(partition: PartitionPicture | undefined): number | null {
+  const sizes = partition?.bytes.filter((bytes) => bytes !== null) ?? []
+  return sizes.length === 0 ? null : Math.max(...sizes)
+}
+
+export function sum(numbers: readonly (number | null)[]): number {
+  return numbers.reduce<number>((total, one) => total + (one ?? 0), 0)
+}
+
+/** "1 partition", "1,200 partitions". */
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
+}
+
+/** "a, b, c and 4 more". */
+export function someOf(names: readonly string[]): string {
+  return names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '')
+}

@@ -1,0 +1,137 @@
+/** Says what a change of a topic will do to its records and clients. The functions are pure. */
+import type { Remark, TopicChange } from '../api/changes.ts'
+import type { ConsoleSettings } from '../settings.ts'
+import { counted } from './support.ts'
+
+/** The value of a setting. Null if it is not known. */
+export type Values = (name: string) => string | null
+
+export function safetyRemarks(replicas: number, minInsync: number | null): Remark[] {
+  if (replicas === 1) {
+    const text = 'The topic has one replica. It is offline while that node is down, and lost with its disk.'
+    return [{ level: 'warning', text }]
+  }
+  if (minInsync === null) return []
+  const lead = `With ${replicas} replicas and min.insync.replicas=${minInsync},`
+  if (minInsync > replicas) {
+    const text =
+      `${lead} the topic can never have enough replicas in sync. Depending on its version, a broker then refuses each write ` +
+      `with acks=all, or waits for all ${replicas}. Choose ${Math.max(1, replicas - 1)}.`
+    return [{ level: 'danger', text }]
+  }
+  if (minInsync === replicas) {
+    const text = `${lead} writes with acks=all are refused as soon as one node is down, even for a restart.`
+    return [{ level: 'warning', text }]
+  }
+  if (minInsync === 1) {
+    const text = `${lead} a single replica may acknowledge a write while the others are behind. That write is lost if its disk fails.`
+    return [{ level: 'warning', text }]
+  }
+  const text =
+    `${lead} writes with acks=all go on while ${counted(replicas - minInsync, 'node')} of a partition ` +
+    `${replicas - minInsync === 1 ? 'is' : 'are'} down. The setting does not protect writes with acks=0 or acks=1.`
+  return [{ level: 'note', text }]
+}
+
+/** Returns the age in ms from which records are deleted afterwards, if the change deletes records that were kept so far. */
+export function shorterRetention(before: Values, after: Values): number | undefined {
+  const limit = limitOf(after, 'retention.ms')
+  return limit < limitOf(before, 'retention.ms') ? limit : undefined
+}
+
+/** `expired`: how many records are older than `shorterRetention`, if that is known. */
+export function settingRemarks(before: Values, after: Values, expired: number | null): Remark[] {
+  const remarks: Remark[] = []
+  const say = (level: Remark['level'], text: string): void => void remarks.push({ level, text })
+  const differs = (name: string): boolean => before(name) !== after(name)
+
+  if (shorterRetention(before, after) !== undefined) {
+    const now = expired === null ? '' : ` The topic has about ${counted(expired, 'such record')} now.`
+    say(
+      expired === 0 ? 'warning' : 'danger',
+      `The brokers will delete records that are older than ${spanText(Number(after('retention.ms')))}, read or not.${now}`,
+    )
+  }
+  if (limitOf(after, 'retention.bytes') < limitOf(before, 'retention.bytes'))
+    say(
+      'danger',
+      `The brokers will delete the oldest records of each partition that has more than ${counted(Number(after('retention.bytes')), 'byte')}.`,
+    )
+  for (const name of ['retention.ms', 'retention.bytes', 'cleanup.policy'])
+    if (differs(name) && after(name) === null)
+      say(
+        'warning',
+        `The brokers do not tell their default for ${name}. It may delete records that the topic keeps now.`,
+      )
+  if (hasPolicy(after, 'compact') && !hasPolicy(before, 'compact'))
+    say(
+      'danger',
+      'Compaction will delete all records of a key except the last one. The brokers will refuse records without a key.',
+    )
+  if (
+    differs('unclean.leader.election.enable') &&
+    after('unclean.leader.election.enable')?.toLowerCase() === 'true'
+  )
+    say('danger', 'A replica that is behind may become the leader. The records that it lacks are then lost.')
+  if (Number(after('max.message.bytes') ?? Infinity) < Number(before('max.message.bytes')))
+    say(
+      'warning',
+      `The brokers will refuse batches of more than ${counted(Number(after('max.message.bytes')), 'byte')}.`,
+    )
+  if (before('encryption.key') && !after('encryption.key'))
+    say('warning', 'The brokers will store new records without encryption.')
+  return remarks
+}
+
+export function growthRemark(before: number, after: number): Remark {
+  return {
+    level: 'warning',
+    text:
+      `With ${after} partitions in place of ${before}, most keys go to another partition. Consumers may then read a key's new ` +
+      'records before its old ones. A topic can never shrink again.',
+  }
+}
+
+/** What the next run of provisioning does to a topic that cluster.yaml lists. Without `change`, the topic is deleted. */
+export function fileRemarks(
+  { managedTopics = [] }: ConsoleSettings,
+  name: string,
+  change?: TopicChange,
+): Remark[] {
+  const listed = managedTopics.find((topic) => topic.name === name)
+  if (listed === undefined) return []
+  if (change === undefined) {
+    const text = `cluster.yaml lists this topic, so the next npm run provision creates it again, empty. Remove ${name} from its topics.`
+    return [{ level: 'warning', text }]
+  }
+  const undone = change.settings.filter((setting) => listed.settings.includes(setting.name))
+  if (undone.length === 0) return []
+  const lines = undone.map(({ name: key, value }) =>
+    value === null
+      ? `# remove ${key}`
+      : `${key}: ${/^-?\d{1,15}$|^[a-z]+$/.test(value) ? value : JSON.stringify(value)}`,
+  )
+  return [
+    {
+      level: 'warning',
+      text: `cluster.yaml sets ${undone.map((setting) => setting.name).join(' and ')} for this topic, so the next npm run provision changes it back. To keep the change, write it there too:`,
+      code: ['topics:', `  ${name}:`, '    settings:', ...lines.map((line) => `      ${line}`)].join('\n'),
+    },
+  ]
+}
+
+function hasPolicy(values: Values, policy: string): boolean {
+  return (values('cleanup.policy') ?? '').split(',').some((one) => one.trim() === policy)
+}
+
+/** Infinity if the setting deletes nothing. */
+function limitOf(values: Values, name: string): number {
+  const limit = Number(values(name) ?? -1)
+  return hasPolicy(values, 'delete') && limit >= 0 ? limit : Infinity
+}
+
+function spanText(ms: number): string {
+  const units = { day: 86_400_000, hour: 3_600_000, minute: 60_000, second: 1000 }
+  const [unit, size] = Object.entries(units).find(([, one]) => ms >= one) ?? ['millisecond', 1]
+  return counted(Math.round((10 * ms) / size) / 10, unit)
+}
