@@ -27,6 +27,7 @@ import { awaitServices, hasAllLogs, hasMemberData, nodesOf, restart } from '../s
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import { refuseUntrusted } from '../steps/certificates.ts'
 import { unitState } from '../steps/units.ts'
+import { refreshConsoles } from '../apply/consoles.ts'
 import { below, whileRecorded } from '../apply/recorded-run.ts'
 import { withHosts, type Away, type ChangingOptions } from '../apply/with-hosts.ts'
 import type { Move } from './assignment.ts'
@@ -77,7 +78,9 @@ export async function replaceNode(
       const hosts = await run.plannedHosts(nodes, target)
       const replaced = await takePlace(hosts, id, settingsOf(target), options, roll)
       run.hasChanged()
-      return replaced
+      // The disk of the lost machine may be in other hands.
+      const ofConsoles = await refreshConsoles(nodes, target, roll, { installs: true, renewsKey: true })
+      return { ...replaced, changes: [...replaced.changes, ...ofConsoles] }
     })
   }
   return withHosts(target, options, replace, (node) => node === id)

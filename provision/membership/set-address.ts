@@ -12,6 +12,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { carryOut, type Done } from '../apply/apply.ts'
+import { refreshConsoles } from '../apply/consoles.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { Authority } from '../certificates/authority.ts'
 import { authorityOf } from '../certificates/cluster-authority.ts'
@@ -62,7 +63,8 @@ export async function setAddress(
     whileRecorded(nodes, target, options, 'set-address', async (run, roll) => {
       run.applies(below(`nodes.${id}.address`))
       const authority = await authorityOf(move.target, nodes, systemClock.now())
-      return fulfil(move, nodes, authority, roll)
+      const moved = await fulfil(move, nodes, authority, roll)
+      return { ...moved, changes: [...moved.changes, ...(await refreshConsoles(nodes, move.target, roll))] }
     }),
   )
 }
