@@ -14,11 +14,13 @@ metrics.listener=http://127.0.0.1:9404
 curl http://127.0.0.1:9404/metrics
 \`\`\`
 
+On provisioned hosts, use the key \`monitoring\` instead. [Prometheus and Grafana](monitoring.md) has rules and a dashboard.
+
 The metrics have no password and no encryption. Choose an address that only authorized users can reach.
 
 With \`broker.processes\` above 1, each broker of a node serves its own metrics, 1000 ports above the one before it:
-9404, 10404, 11404. Scrape all of them. Add up counts and rates to get those of the node, but not the free space of the
-disk, which its brokers share.
+9404, 10404, 11404. Scrape all of them. Add up counts and rates to get those of the node, but not
+\`kafka_storage_disk_*\`, because its brokers share the disks.
 
 \`npm run docs\` generates this page from \`common/runtime/metric-table.ts\`.
 
