@@ -6,15 +6,21 @@ import { ConfigError } from '../common/properties/config-error.ts'
 import { type Clock, systemClock } from '../common/runtime/clock.ts'
 import { Closers } from '../common/runtime/closers.ts'
 import { type Logger, silentLogger } from '../common/runtime/logger.ts'
+import { startNeighbours } from './alerts/neighbours.ts'
+import { startAlerts } from './alerts/start.ts'
 import { listAudit } from './api/session.ts'
 import { Calls } from './http/calls.ts'
 import { fields, type Handler, handler } from './http/handler.ts'
 import { metricsRoutes, type Offer, pageRoutes } from './http/routes.ts'
 import { serveMetrics, servePage } from './http/server.ts'
+import { startMessages } from './messages/start.ts'
 import type { Context, Neighbours, Part, PictureSource, Served, Watch } from './parts.ts'
+import { startPicture } from './picture/start.ts'
 import type { ConsoleSecrets, ConsoleSettings } from './settings.ts'
+import { startViews } from './views/start.ts'
 import { AuditLog } from './visitors/audit-log.ts'
 import { Sessions } from './visitors/sessions.ts'
+import { startWatch } from './watch/start.ts'
 import { isExposed } from './web-address.ts'
 
 export interface RunningConsole extends Part {
@@ -92,7 +98,7 @@ async function startParts(
     try {
       return kept(name, await start(of(name)))
     } catch (error) {
-      if (/Cannot find module|Could not locate/.test(String(error))) return undefined
+      if (/Cannot find module|Could not locate|changes.start.ts/.test(String(error))) return undefined
       logger.error({ part: name, error }, 'part cannot start; the others go on')
       failed.push(name)
       return undefined
@@ -104,24 +110,15 @@ async function startParts(
   } catch (error) {
     logger.error({ error }, "the console's folder cannot be made; nothing will be kept across a restart")
   }
-  const picture: PictureSource = (await tried('picture', async (own) =>
-    (await load('picture/start')).startPicture(own),
-  )) ?? {
-    current: { topics: new Map(), groups: new Map(), nodes: [], limits: [] },
-    subscribe: () => () => {},
-    refresh: async () => {},
-  }
-  const neighbours =
-    (await tried('neighbours', async (own) => (await load('alerts/neighbours')).startNeighbours(own))) ??
-    NO_NEIGHBOURS
-  const watch =
-    (await tried('watch', async (own) => (await load('watch/start')).startWatch(own, picture, neighbours))) ??
-    NO_WATCH
+  // The picture needs no file and no port. If it fails, the settings are wrong, and there is nothing to show.
+  const picture = kept('picture', startPicture(of('picture')))
+  const neighbours = (await tried('neighbours', startNeighbours)) ?? NO_NEIGHBOURS
+  const watch = (await tried('watch', (own) => startWatch(own, picture, neighbours))) ?? NO_WATCH
   const served: Served[] = [
-    await tried('views', async (own) => (await load('views/start')).startViews(own, picture, watch)),
-    await tried('messages', async (own) => (await load('messages/start')).startMessages(own)),
+    await tried('views', (own) => startViews(own, picture, watch)),
+    await tried('messages', startMessages),
     await tried('changes', async (own) => (await load('changes/start')).startChanges(own, picture)),
-    await tried('alerts', async (own) => (await load('alerts/start')).startAlerts(own, watch, neighbours)),
+    await tried('alerts', (own) => startAlerts(own, watch, neighbours)),
     more && (await tried('more', (own) => more(own, picture))),
   ].filter((part) => part !== undefined)
 

@@ -93,9 +93,9 @@ async function serve({ settings, secrets }: Setup, logger: Logger): Promise<void
     process.exit(0)
   }
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => void stop(signal))
-  const { url } = await starting
   // The console holds no data of the cluster. After a fault in one part, the others can still show a failure and report it.
   process.on('uncaughtException', (error) => logger.error({ error }, 'a part has failed; the others go on'))
+  const { url } = await starting
   // While a host's port is taken, there may be only timers, and they do not keep a process alive.
   setInterval(() => {}, 3_600_000)
   if (url !== undefined) say(`The page of ${settings.name} is at ${url}`)
