@@ -4,6 +4,7 @@
  */
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import { CLIENT } from './client/part.ts'
+import { CONSOLE } from './console/part.ts'
 import { CORES } from './cores/part.ts'
 import { LOOP } from './loop.ts'
 import { FAILOVER } from './failover/part.ts'
@@ -60,4 +61,5 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   SECURITY,
   TOOLS,
   CLIENT,
+  CONSOLE,
 ]

@@ -120,7 +120,7 @@ export class ClassicMember {
   }
 }
 
-function consumerMessage<F extends Fields>(message: Message<F>, value: Encodable<F>): Buffer {
+export function consumerMessage<F extends Fields>(message: Message<F>, value: Encodable<F>): Buffer {
   const writer = new ByteWriter()
   writer.int16(CONSUMER_PROTOCOL_VERSION)
   message.encode(CONSUMER_PROTOCOL_VERSION, value, writer)

@@ -36,22 +36,30 @@ export interface TopicShape {
 export class ScaleCluster {
   readonly brokers: TestCluster
   readonly #quorum: EtcdCluster
-  readonly #endMs = performance.now() + MAX_LIFE_MS
+  readonly #endMs: number
 
-  private constructor(brokers: TestCluster, quorum: EtcdCluster) {
+  private constructor(brokers: TestCluster, quorum: EtcdCluster, lifeMs: number) {
+    this.#endMs = performance.now() + lifeMs
     this.brokers = brokers
     this.#quorum = quorum
   }
 
-  static async start(report: (line: string) => void): Promise<ScaleCluster> {
+  static async start(
+    report: (line: string) => void,
+    { lifeMs = MAX_LIFE_MS, settings = {} } = {},
+  ): Promise<ScaleCluster> {
     const program = await etcd.ensure(report)
     if (!program.available) throw new Error(`${etcd.name}: missing ${program.missing}`)
     const quorum = await startEtcd(program.value)
     try {
       // Leaderships stay where the loss of a broker has moved them.
-      const overrides = { 'auto.leader.rebalance.enable': 'false' }
+      const overrides = { 'auto.leader.rebalance.enable': 'false', ...settings }
       const nodeOptions = ['--import', REPORTER]
-      return new ScaleCluster(await startCluster({ quorum: quorum.connect, overrides, nodeOptions }), quorum)
+      return new ScaleCluster(
+        await startCluster({ quorum: quorum.connect, overrides, nodeOptions }),
+        quorum,
+        lifeMs,
+      )
     } catch (error) {
       await quorum.stop()
       throw error
