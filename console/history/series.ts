@@ -1,7 +1,7 @@
 /** Which series the history has, and their values in a picture. */
 import type { Series } from '../api/cluster.ts'
 import type { GroupPicture, Picture, TopicPicture } from '../picture/picture.ts'
-import { lagsByTopic, sumOf, totalsOf } from '../picture/totals.ts'
+import { lagsByTopic, ratesOf, sizeOf, sumOf } from '../picture/totals.ts'
 
 export type Sample = readonly [key: string, value: number]
 
@@ -13,19 +13,25 @@ export function keyOf(series: Series): string {
   return `${of} ${what} ${series.of === 'node' ? series.id : series.name}`
 }
 
-/** With this much left after each sample, a peak has half its weight after an hour. */
-const PEAK_FADES_BY = 0.999
+/** A small cluster chooses its series at each sample, so that a new topic has a chart at once. A large one chooses once a minute. */
+const [PAIRS_FOR_PAUSE, LONGEST_PAUSE] = [200, 12]
+/** With this much left at each choice, a peak has half its weight after an hour. */
+const PEAK_FADES_BY = 0.99
 
-interface Subject {
-  readonly key: string
-  readonly weight: number
-  readonly samples: readonly Sample[]
+/** The two series of a topic, or of a group in a topic. A group's own line is the sum of these, so it can leave out hidden topics. */
+interface Pair {
+  readonly topic: string
+  readonly group: string | undefined
+  readonly keys: readonly string[]
 }
+
+type Values = readonly [number | null, number | null] | undefined
 
 export class Sampler {
   readonly #maxSeries: number
-  /** Unchanged topics and groups are not summed again. */
-  readonly #subjects = new WeakMap<TopicPicture | GroupPicture, Subject>()
+  #chosen: readonly Pair[] = []
+  #samplesToChoice = 0
+  /** The recent peak of each group's lag, so that a group keeps its chart when it has caught up. */
   #peaks = new Map<string, number>()
 
   constructor(maxSeries: number) {
@@ -35,35 +41,63 @@ export class Sampler {
   /** The cluster and its nodes come first. If there are too many series, the largest topics and lags follow in turns. */
   samplesOf(picture: Picture): Sample[] {
     if (picture.unreachable !== null || !picture.isComplete) return []
-    const topics = Array.from(picture.topics.values(), (topic) => this.#cached(topic, topicSubject))
-    const groups = Array.from(picture.groups.values(), (group) => this.#cached(group, groupSubject))
+    const { topics, groups } = picture
     const samples = [...ofCluster(picture), ...ofNodes(picture)]
-    const wanted = [...topics, ...groups].reduce(
-      (sum, subject) => sum + subject.samples.length,
-      samples.length,
-    )
-    if (wanted > this.#maxSeries) this.#rank(topics, groups)
-    for (let at = 0; at < Math.max(topics.length, groups.length) && samples.length < this.#maxSeries; at++)
-      for (const subject of [topics[at], groups[at]])
-        for (const sample of subject?.samples ?? []) samples.push(sample)
+    this.#samplesToChoice -= 1
+    if (this.#samplesToChoice <= 0) this.#choose(picture, Math.floor((this.#maxSeries - samples.length) / 2))
+    for (const { group, topic, keys } of this.#chosen) {
+      const values = group === undefined ? ofTopic(topics.get(topic)) : ofGroup(groups.get(group), topic)
+      if (values !== undefined) samples.push([keys[0]!, values[0] ?? NaN], [keys[1]!, values[1] ?? NaN])
+    }
     return samples
   }
 
-  /** By recent peaks, so that a group keeps its chart when it has caught up. */
-  #rank(...lists: Subject[][]): void {
+  #choose({ topics, groups }: Picture, pairs: number): void {
     const former = this.#peaks
     const peaks = new Map(
-      lists.flat().map(({ key, weight }) => [key, Math.max(weight, (former.get(key) ?? 0) * PEAK_FADES_BY)]),
+      Array.from(groups.values(), ({ id, lag }) => [
+        id,
+        Math.max(lag ?? 0, (former.get(id) ?? 0) * PEAK_FADES_BY),
+      ]),
     )
-    for (const list of lists) list.sort((a, b) => peaks.get(b.key)! - peaks.get(a.key)!)
+    const ofTopics = Array.from(topics.values(), ({ name, partitions }) => ({
+      topic: name,
+      weight: sumOf(partitions, (partition) => sizeOf(partition) ?? partition.end) ?? 0,
+    }))
+    const ofGroups = [...groups.values()].flatMap((group) =>
+      Array.from(lagsByTopic(group).keys(), (topic) => ({
+        group: group.id,
+        topic,
+        weight: peaks.get(group.id)!,
+      })),
+    )
+    for (const list of [ofTopics, ofGroups]) list.sort((a, b) => b.weight - a.weight)
+    const chosen: Pair[] = []
+    for (let at = 0; at < Math.max(ofTopics.length, ofGroups.length) && chosen.length < pairs; at++) {
+      if (at < ofTopics.length) chosen.push(pairOf(ofTopics[at]!.topic))
+      if (at < ofGroups.length) chosen.push(pairOf(ofGroups[at]!.topic, ofGroups[at]!.group))
+    }
+    this.#chosen = chosen.slice(0, pairs)
     this.#peaks = peaks
+    this.#samplesToChoice = Math.min((ofTopics.length + ofGroups.length) / PAIRS_FOR_PAUSE, LONGEST_PAUSE)
   }
+}
 
-  #cached<T extends TopicPicture | GroupPicture>(of: T, make: (of: T) => Subject): Subject {
-    let subject = this.#subjects.get(of)
-    if (subject === undefined) this.#subjects.set(of, (subject = make(of)))
-    return subject
-  }
+function pairOf(topic: string, group?: string): Pair {
+  const keys =
+    group === undefined
+      ? (['recordsRate', 'bytes'] as const).map((what) => keyOf({ of: 'topic', name: topic, what }))
+      : (['lag', 'lagSeconds'] as const).map((what) => keyOf({ of: 'group', id: group, topic, what }))
+  return { topic, group, keys }
+}
+
+function ofTopic(topic: TopicPicture | undefined): Values {
+  return topic && [sumOf(topic.partitions, ({ recordsRate }) => recordsRate), sumOf(topic.partitions, sizeOf)]
+}
+
+function ofGroup(group: GroupPicture | undefined, topic: string): Values {
+  const own = group?.error === null ? lagsByTopic(group).get(topic) : undefined
+  return own && [own.lag, own.lagSeconds]
 }
 
 function sample(series: Series, value: number | null): Sample {
@@ -71,16 +105,10 @@ function sample(series: Series, value: number | null): Sample {
 }
 
 function ofCluster({ topics, groups }: Picture): Sample[] {
-  const own = [...topics.values()].filter(({ isInternal }) => !isInternal).map(totalsOf)
+  const { recordsRate, bytesRate } = ratesOf(topics.values())
   return [
-    sample(
-      { of: 'cluster', what: 'recordsRate' },
-      own.length === 0 ? 0 : sumOf(own, ({ recordsRate }) => recordsRate),
-    ),
-    sample(
-      { of: 'cluster', what: 'bytesRate' },
-      own.length === 0 ? 0 : sumOf(own, ({ bytesRate }) => bytesRate),
-    ),
+    sample({ of: 'cluster', what: 'recordsRate' }, recordsRate),
+    sample({ of: 'cluster', what: 'bytesRate' }, bytesRate),
     sample({ of: 'cluster', what: 'lag' }, sumOf(groups.values(), ({ lag }) => lag) ?? 0),
   ]
 }
@@ -100,30 +128,4 @@ function ofNodes({ nodes }: Picture): Sample[] {
         sumOf(disks, ({ freeBytes }) => freeBytes),
       ),
     ])
-}
-
-function topicSubject(topic: TopicPicture): Subject {
-  const { name } = topic
-  const { bytes, records, recordsRate } = totalsOf(topic)
-  return {
-    key: `topic ${name}`,
-    weight: bytes ?? records ?? 0,
-    samples: [
-      sample({ of: 'topic', name, what: 'recordsRate' }, recordsRate),
-      sample({ of: 'topic', name, what: 'bytes' }, bytes),
-    ],
-  }
-}
-
-/** Only a group's topics have series. The group's own line is their sum, so it can leave out what a visitor may not see. */
-function groupSubject(group: GroupPicture): Subject {
-  const { id, error } = group
-  return {
-    key: `group ${id}`,
-    weight: group.lag ?? 0,
-    samples: [...lagsByTopic(group)].flatMap(([topic, { lag, lagSeconds }]) => [
-      sample({ of: 'group', id, topic, what: 'lag' }, error === null ? lag : null),
-      sample({ of: 'group', id, topic, what: 'lagSeconds' }, error === null ? lagSeconds : null),
-    ]),
-  }
 }

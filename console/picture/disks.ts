@@ -1,11 +1,11 @@
 /** The log directories of the brokers, and the sizes of their replicas. */
 import { RESOURCE_TYPES } from '../../client/admin/configs.ts'
+import { byTopic } from '../../client/admin/leaders.ts'
 import type { Connection } from '../../client/connection.ts'
 import { checked } from '../../client/errors.ts'
 import { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
 import { DescribeLogDirs } from '../../common/protocol/apis/describe-log-dirs.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
-import type { Clock } from '../../common/runtime/clock.ts'
 import type { DiskPicture, NodePicture } from './picture.ts'
 import { reasonOfCode } from './reasons.ts'
 import type { Topics } from './topics.ts'
@@ -17,26 +17,33 @@ export class Disks {
   readonly #reserves = new Map<number, NonNullable<NodePicture['reserve']>>()
   readonly #ofBroker = new Map<number, readonly DiskPicture[]>()
 
-  async read(id: number, broker: Connection, topics: Topics, clock: Clock): Promise<void> {
-    const { results } = checked(await broker.request(DescribeLogDirs, { topics: null }))
+  /** Without `isThorough`, it reads the free space, and only the sizes of replicas that move. */
+  async read(id: number, broker: Connection, topics: Topics, isThorough: boolean): Promise<void> {
+    const former = this.#ofBroker.get(id)
+    const isWhole = isThorough || former === undefined
+    const moving = byTopic(topics.moving, ({ partition }) => partition).map(
+      ({ name: topic, partitions }) => ({ topic, partitions }),
+    )
+    const { results } = checked(await broker.request(DescribeLogDirs, { topics: isWhole ? null : moving }))
     // Before v3, this is how a broker refuses a user without the right.
     if (results.length === 0) throw new KafkaError('CLUSTER_AUTHORIZATION_FAILED')
-    const nowMs = clock.monotonicMs()
     const disks = results.map((directory) => {
       let logBytes = 0
       for (const { name, partitions } of directory.topics) {
         const known = topics.partitionsOf(name)
         for (const { partitionIndex, partitionSize, isFutureKey } of partitions) {
           logBytes += partitionSize
-          if (!isFutureKey) known?.[partitionIndex]?.sampleSize(nowMs, id, partitionSize)
+          if (!isFutureKey) known?.[partitionIndex]?.sampleSize(id, partitionSize)
         }
       }
+      // An extra broker has a folder in each log directory of its node.
+      const path = directory.logDir.replace(new RegExp(`/broker\\.${id}$`), '').replace(/(?<=.)\/$/, '')
+      const known = isWhole ? logBytes : former.find((disk) => disk.path === path)?.logBytes
       return {
-        // An extra broker has a folder in each log directory of its node.
-        path: directory.logDir.replace(new RegExp(`/broker\\.${id}$`), '').replace(/(?<=.)\/$/, ''),
+        path,
         totalBytes: directory.totalBytes < 0 ? null : directory.totalBytes,
         freeBytes: directory.usableBytes < 0 ? null : directory.usableBytes,
-        logBytes: directory.errorCode === 0 ? logBytes : null,
+        logBytes: directory.errorCode === 0 ? (known ?? null) : null,
         error: directory.errorCode === 0 ? null : reasonOfCode(directory.errorCode),
       }
     })

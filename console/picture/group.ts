@@ -32,6 +32,8 @@ export class Group {
   error: string | null = null
   /** In how many rounds no broker has listed it. */
   missed = 0
+  /** Whether its offsets were read since the last picture. */
+  #isFresh = false
   #members: GroupPicture['members'] = []
   /** By topic. The index of a position is the number of its partition. */
   readonly #positions = new Map<string, (Position | undefined)[]>()
@@ -49,6 +51,7 @@ export class Group {
   }
 
   setOffsets(fetched: FetchedOffsets['topics'], topics: Topics): void {
+    this.#isFresh = true
     this.#each((position) => (position.committed = position.error = null))
     for (const { name, partitions } of fetched) {
       for (const { partitionIndex, committedOffset, errorCode } of partitions) {
@@ -79,6 +82,13 @@ export class Group {
   }
 
   picture(topics: Topics, moment: Moment): GroupPicture {
+    const { state, coordinator, error } = this
+    // With old commits and new ends, the lag would grow as if the group stood still.
+    if (!this.#isFresh && this.#picture !== undefined) {
+      const lagRate = error === null ? this.#picture.lagRate : null
+      return (this.#picture = sameOr(this.#picture, { ...this.#picture, state, coordinator, lagRate, error }))
+    }
+    this.#isFresh = false
     const offsets: OffsetPicture[] = []
     let lag: number | null = null
     let lagSeconds: number | null = null
@@ -118,8 +128,6 @@ export class Group {
   #offsetOf(position: Position, partition: Partition, moment: Moment): OffsetPicture {
     const { committed, member, picture: former } = position
     const error = position.error ?? partition.error
-    // The last commit is not known, so the lag must not grow as if the group stood still.
-    if (this.error !== null && former?.committed === committed) return former
     // Records that retention has removed are no lag.
     const next = committed === null ? null : Math.max(committed, partition.start ?? 0)
     const lag = next === null || partition.end === null ? null : Math.max(0, partition.end - next)

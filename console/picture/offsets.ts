@@ -14,23 +14,25 @@ type Answer = DecodedResponse<typeof ListOffsets>['topics'][number]['partitions'
 
 const ANSWER_WITHIN_MS = 10_000
 
+/** Starts rarely move, so only a round that `isThorough` asks for those that it knows. */
 export async function readOffsets(
   leader: Connection,
   partitions: readonly Partition[],
   topics: Topics,
   clock: Clock,
+  isThorough: boolean,
 ): Promise<void> {
   for (const part of inParts(partitions, PARTITIONS_IN_PART)) {
     const ends = await ask(leader, part, () => LATEST)
-    const nowMs = clock.monotonicMs()
+    const nowMs = Math.round(clock.monotonicMs())
     visit(ends, topics, (partition, { errorCode, offset }) => {
       if (errorCode === 0) partition.sampleEnd(nowMs, offset)
-      else partition.failure = reasonOfCode(errorCode)
+      else partition.fail(reasonOfCode(errorCode))
     })
     // The start of an empty log cannot move.
-    const filled = part.filter(({ start, end }) => start === null || start !== end)
+    const filled = part.filter(({ start, end }) => start === null || (isThorough && start !== end))
     visit(await ask(leader, filled, () => EARLIEST), topics, (partition, { errorCode, offset }) => {
-      if (errorCode === 0) partition.start = Math.min(offset, partition.end ?? offset)
+      if (errorCode === 0) partition.sampleStart(offset)
     })
   }
 }

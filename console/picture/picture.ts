@@ -16,6 +16,8 @@ export interface Picture {
   /** The nodes that provisioning expects, and all others that have a broker or a replica. */
   readonly nodes: readonly NodePicture[]
   readonly topics: ReadonlyMap<string, TopicPicture>
+  /** It grows when topics, leaders, replicas, moves or settings of topics change, but not with offsets and sizes. */
+  readonly layout?: number
   readonly groups: ReadonlyMap<string, GroupPicture>
   readonly quorum: {
     readonly leader: number | null

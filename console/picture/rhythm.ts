@@ -58,6 +58,7 @@ const [PERIOD_FOR_WORK, LONGEST_PERIOD_MS] = [5, 60_000]
 /** One kind of question to each broker. A slow broker is asked less often, and never twice at a time. */
 export class Errands {
   readonly #clock: Clock
+  readonly #heard = new Set<number>()
   readonly #brokers = new Map<number, { running: Promise<void> | undefined; notBeforeMs: number }>()
 
   constructor(clock: Clock) {
@@ -71,11 +72,16 @@ export class Errands {
     if (last?.running !== undefined) return last.running
     if (!isWanted && startedMs < (last?.notBeforeMs ?? 0)) return Promise.resolve()
     const running = errand().then(() => {
+      this.#heard.add(broker)
       const periodMs = Math.min((this.#clock.monotonicMs() - startedMs) * PERIOD_FOR_WORK, LONGEST_PERIOD_MS)
       this.#brokers.set(broker, { running: undefined, notBeforeMs: startedMs + periodMs })
     })
     this.#brokers.set(broker, { running, notBeforeMs: 0 })
     return running
+  }
+
+  hasHeard(broker: number): boolean {
+    return this.#heard.has(broker)
   }
 
   /** A broker that was silent was not slow. */

@@ -10,6 +10,7 @@ import { Groups } from './groups.ts'
 import { nodesOf } from './nodes.ts'
 import { lookBack, readOffsets } from './offsets.ts'
 import type { Partition } from './partition.ts'
+import { PARTITIONS_IN_PART } from './parts.ts'
 import type { Picture } from './picture.ts'
 import { Quorum } from './quorum.ts'
 import { Limits, reasonOf } from './reasons.ts'
@@ -26,6 +27,8 @@ const SETTINGS_MS = 60_000
 const [PERIOD_FOR_METADATA, LONGEST_METADATA_MS] = [10, 30_000]
 /** A step of a round waits this long for a slow broker. Its answer then counts in the next round. */
 const PATIENCE_MS = 2000
+/** The starts and sizes of all partitions are read in each round up to 2,000 partitions, in every second round up to 4,000, and so on. */
+const MAX_ROUNDS_TO_THOROUGH = 12
 const REFRESH_WITHIN_MS = 4000
 const CONNECT_WITHIN_MS = 5000
 const ON_CLUSTER = 'Describe on the cluster'
@@ -49,6 +52,7 @@ class Survey implements PictureSource {
   readonly #errands: Record<'groups' | 'offsets' | 'disks', Errands>
   #tooShort = new Set<Partition>()
   #settingsDueMs = -Infinity
+  #roundsToThorough = 0
   #isComplete = false
   #isStopped = false
 
@@ -166,11 +170,10 @@ class Survey implements PictureSource {
       this.#topics.readSettings(source.connection('settings'), which),
     )
     const lacking = this.#brokers.listed.filter((id) => which === 'all' || this.#disks.reserveOf(id) === null)
-    const readReserve = (id: number): Promise<unknown> =>
-      this.#limits.trying('The reserves of the disks', 'DescribeConfigs on the cluster', () =>
-        this.#disks.readReserve(id, this.#connection(id, 'settings')),
-      )
-    await Promise.all(lacking.map(readReserve))
+    // Only the warning about a full disk needs the reserve, and it has a default.
+    await Promise.allSettled(
+      lacking.map(async (id) => this.#disks.readReserve(id, this.#connection(id, 'settings'))),
+    )
     this.#publish()
   }
 
@@ -178,25 +181,30 @@ class Survey implements PictureSource {
   async #readOffsets(isWanted: boolean): Promise<void> {
     const { clock } = this.#context
     if (!this.#topics.isRead || this.#brokers.source === undefined) return
-    const ask = (errands: Errands, errand: (id: number) => Promise<void>): Promise<boolean> => {
+    const ask = (errands: Errands, errand: (id: number) => Promise<void>): Promise<unknown> => {
       const runs = this.#brokers.listed.map((id) => {
         if (this.#brokers.linkOf(id)?.answer === undefined) errands.forgive(id)
         return errands.run(id, isWanted, () => this.#safely(errand(id)))
       })
       return within(clock, PATIENCE_MS, Promise.all(runs))
     }
-    const hasGroups = await ask(this.#errands.groups, (id) => this.#readGroupsOf(id))
-    const hasOffsets = await ask(this.#errands.offsets, (id) => this.#readOffsetsOf(id))
+    const isThorough = isWanted || this.#roundsToThorough <= 1
+    this.#roundsToThorough = isThorough
+      ? Math.min(this.#topics.partitionCount / PARTITIONS_IN_PART, MAX_ROUNDS_TO_THOROUGH)
+      : this.#roundsToThorough - 1
+    await ask(this.#errands.groups, (id) => this.#readGroupsOf(id))
+    await ask(this.#errands.offsets, (id) => this.#readOffsetsOf(id, isThorough))
     await ask(this.#errands.disks, async (id) => {
       await this.#limits.trying('Disks and sizes', ON_CLUSTER, () =>
-        this.#disks.read(id, this.#connection(id), this.#topics, clock),
+        this.#disks.read(id, this.#connection(id), this.#topics, isThorough),
       )
     })
     this.#tooShort = new Set()
     const moment = { wallMs: clock.now(), monotonicMs: clock.monotonicMs(), tooShort: this.#tooShort }
     this.#groups.settle(this.#brokers.listed, isWanted, moment)
-    this.#topics.touch()
-    this.#isComplete ||= hasGroups && hasOffsets
+    this.#isComplete ||= this.#brokers.listed.every(
+      (id) => this.#errands.groups.hasHeard(id) && this.#errands.offsets.hasHeard(id),
+    )
     this.#publish()
   }
 
@@ -210,17 +218,17 @@ class Survey implements PictureSource {
     if (failure !== undefined) this.#groups.fail(id, reasonOf(failure))
   }
 
-  async #readOffsetsOf(id: number): Promise<void> {
+  async #readOffsetsOf(id: number, isThorough: boolean): Promise<void> {
     const led = this.#topics.byLeader.get(id) ?? []
     const failure = await this.#limits.trying('Offsets', 'Describe on the topics', async () => {
       const leader = this.#connection(id)
-      await readOffsets(leader, led, this.#topics, this.#context.clock)
+      await readOffsets(leader, led, this.#topics, this.#context.clock, isThorough)
       const tooShort = [...this.#tooShort].filter((partition) => partition.leader === id)
       await lookBack(leader, tooShort, this.#topics, this.#context.clock)
     })
     if (failure === undefined) return
     const reason = reasonOf(failure)
-    for (const partition of led) if (partition.leader === id) partition.failure = reason
+    for (const partition of led) if (partition.leader === id) partition.fail(reason)
   }
 
   #connection(id: number, lane: 'offsets' | 'settings' = 'offsets'): Connection {
@@ -256,6 +264,7 @@ class Survey implements PictureSource {
       controller: this.#controller(),
       nodes: sameJsonOr(former?.nodes ?? [], nodes),
       topics: this.#topics.pictures(),
+      layout: this.#topics.layout,
       groups: this.#groups.pictures,
       quorum: sameJsonOr(former?.quorum ?? null, this.#quorum.picture),
       limits: sameJsonOr(former?.limits ?? [], [...this.#limits.all, ...this.#brokers.limits]),

@@ -11,7 +11,8 @@ import { Partition } from './partition.ts'
 import { inParts, NAMES_IN_PART } from './parts.ts'
 import type { TopicPicture } from './picture.ts'
 import { isRefusal } from './reasons.ts'
-import { sameJsonOr, sameListOr, sameMapOr, sameOr } from './sharing.ts'
+import { sameListOr, sameOr } from './sharing.ts'
+import { UnlessSame } from './unless-same.ts'
 
 interface Topic {
   readonly name: string
@@ -40,25 +41,26 @@ export class Topics {
   #topics = new Map<string, Topic>()
   #moving: readonly Partition[] = []
   #pictures: ReadonlyMap<string, TopicPicture> = new Map()
-  #isChanged = false
-
-  get lacksSettings(): boolean {
-    return this.#topics.values().some(({ settings }) => settings === undefined)
-  }
+  /** The topics whose pictures are out of date, with those that were deleted. */
+  readonly #changed = new Set<string>()
+  readonly #metadata = new UnlessSame(Metadata)
+  lacksSettings = false
+  partitionCount = 0
+  /** See `Picture.layout`. */
+  layout = 0
 
   partitionsOf(topic: string): readonly Partition[] | undefined {
     return this.#topics.get(topic)?.partitions
   }
 
-  /** The next pictures show what others have told the partitions. */
-  touch(): void {
-    this.#isChanged = true
+  get moving(): readonly Partition[] {
+    return this.#moving
   }
 
   async readMetadata(broker: Connection): Promise<void> {
     const request = { topics: null, allowAutoTopicCreation: false }
-    const { brokers, topics } = checked(await broker.request(Metadata, request, { minVersion: 1 }))
-    if (brokers.length > 0) this.#describe(topics)
+    const response = await this.#metadata.ask(broker, request, { minVersion: 1 })
+    if (response !== undefined && checked(response).brokers.length > 0) this.#describe(response.topics)
   }
 
   async readMoves(controller: Connection): Promise<void> {
@@ -69,12 +71,12 @@ export class Topics {
       for (const { partitionIndex, addingReplicas: adding, removingReplicas: removing } of partitions) {
         const partition = this.partitionsOf(name)?.[partitionIndex]
         if (partition === undefined) continue
-        partition.move = sameJsonOr(partition.move, { adding, removing })
+        partition.setMove({ adding, removing })
         moving.add(partition)
       }
     }
-    for (const partition of this.#moving) if (!moving.has(partition)) partition.move = null
-    if (moving.size + this.#moving.length > 0) this.touch()
+    for (const partition of this.#moving) if (!moving.has(partition)) partition.setMove(null)
+    if (moving.size + this.#moving.length > 0) this.layout += 1
     this.#moving = [...moving]
   }
 
@@ -95,23 +97,33 @@ export class Topics {
         const valueOf = (key: string): string | null =>
           result.configs.find(({ name }) => name === key)?.value ?? null
         const numberOf = (key: string): number | null => (valueOf(key) === null ? null : Number(valueOf(key)))
-        topic.settings = {
+        const former = topic.settings
+        topic.settings = sameOr(former, {
           minInsyncReplicas: numberOf(KEYS.minInsyncReplicas),
           cleanup: valueOf(KEYS.cleanup),
           retentionMs: numberOf(KEYS.retentionMs),
           retentionBytes: numberOf(KEYS.retentionBytes),
-        }
+        })
+        if (topic.settings === former) continue
+        this.#changed.add(topic.name)
+        this.layout += 1
       }
-      this.touch()
     }
+    this.lacksSettings = this.#topics.values().some(({ settings }) => settings === undefined)
     if (refusal !== undefined) throw refusal
   }
 
   pictures(): ReadonlyMap<string, TopicPicture> {
-    if (!this.#isChanged) return this.#pictures
-    this.#isChanged = false
-    const pictures = new Map<string, TopicPicture>()
-    for (const { name, isInternal, settings, partitions } of this.#topics.values()) {
+    if (this.#changed.size === 0) return this.#pictures
+    const pictures = new Map(this.#pictures)
+    let isSame = true
+    for (const name of this.#changed) {
+      const topic = this.#topics.get(name)
+      if (topic === undefined) {
+        if (pictures.delete(name)) isSame = false
+        continue
+      }
+      const { isInternal, settings, partitions } = topic
       const former = this.#pictures.get(name)
       const picture = {
         name,
@@ -125,9 +137,12 @@ export class Topics {
           partitions.map((partition) => partition.picture()),
         ),
       }
-      pictures.set(name, sameOr(former, picture))
+      if (sameOr(former, picture) === former) continue
+      pictures.set(name, picture)
+      isSame = false
     }
-    return (this.#pictures = sameMapOr(this.#pictures, pictures))
+    this.#changed.clear()
+    return isSame ? this.#pictures : (this.#pictures = pictures)
   }
 
   #describe(described: readonly TopicMetadata[]): void {
@@ -140,18 +155,23 @@ export class Topics {
       const isSame = former?.id === id && former.partitions.length <= (partitions.length || Infinity)
       const topic = isSame ? former : { name, id, isInternal, partitions: [] }
       while (topic.partitions.length < partitions.length)
-        topic.partitions.push(new Partition(name, topic.partitions.length))
+        topic.partitions.push(new Partition(name, topic.partitions.length, this.#changed))
       for (const partition of partitions)
         if (topic.partitions[partition.partitionIndex]?.describe(partition)) isChanged = true
-      if (!isSame) isChanged = true
+      if (!isSame) {
+        isChanged = this.lacksSettings = true
+        this.#changed.add(name)
+      }
       topics.set(name, topic)
     }
     this.isRead = true
     if (!isChanged && topics.size === this.#topics.size) return
+    for (const name of this.#topics.keys()) if (!topics.has(name)) this.#changed.add(name)
     this.#topics = topics
     const all = [...topics.values()].flatMap(({ partitions }) => partitions)
     this.byLeader = Map.groupBy(all, ({ leader }) => leader)
     this.holders = new Set(all.flatMap(({ replicas }) => replicas))
-    this.touch()
+    this.partitionCount = all.length
+    this.layout += 1
   }
 }

@@ -11,7 +11,6 @@ export interface TopicTotals {
   /** Of one replica of each partition. */
   readonly bytes: number | null
   readonly recordsRate: number | null
-  readonly bytesRate: number | null
 }
 
 export interface Lag {
@@ -51,6 +50,26 @@ export function sizeOf({ leader, replicas, bytes }: TopicPicture['partitions'][n
   return bytes[replicas.indexOf(leader ?? -1)] ?? maxOf(bytes, (size) => size)
 }
 
+/** Kafka's own topics are no traffic. Without other topics, the rates are 0. */
+export function ratesOf(topics: Iterable<TopicPicture>): Record<'recordsRate' | 'bytesRate', number | null> {
+  let [records, bytes] = [0, 0]
+  let [isEmpty, hasRecords, hasBytes] = [true, false, false]
+  for (const { isInternal, partitions } of topics) {
+    if (isInternal) continue
+    isEmpty = false
+    for (const { recordsRate, bytesRate = null } of partitions) {
+      records += recordsRate ?? 0
+      bytes += bytesRate ?? 0
+      hasRecords ||= recordsRate !== null
+      hasBytes ||= bytesRate !== null
+    }
+  }
+  return {
+    recordsRate: isEmpty || hasRecords ? records : null,
+    bytesRate: isEmpty || hasBytes ? bytes : null,
+  }
+}
+
 export const totalsOf = remembered(({ partitions, minInsyncReplicas }: TopicPicture): TopicTotals => {
   let [offline, underMinIsr, underReplicated, moving, replicationFactor] = [0, 0, 0, 0, 0]
   for (const { leader, replicas, inSync, move } of partitions) {
@@ -71,7 +90,6 @@ export const totalsOf = remembered(({ partitions, minInsyncReplicas }: TopicPict
     records: sumOf(partitions, ({ start, end }) => (start === null || end === null ? null : end - start)),
     bytes: sumOf(partitions, sizeOf),
     recordsRate: sumOf(partitions, ({ recordsRate }) => recordsRate),
-    bytesRate: sumOf(partitions, ({ bytesRate }) => bytesRate),
   }
 })
 

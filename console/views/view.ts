@@ -4,7 +4,7 @@ import type { BrokerRow, GroupRow, NodeRow, Overview, TopicRow } from '../api/cl
 import type { Sight } from '../http/handler.ts'
 import type { GroupPicture, Picture, TopicPicture } from '../picture/picture.ts'
 import { sameMapOr, sameOr } from '../picture/sharing.ts'
-import { lagsByTopic, maxOf, sumOf, totalsOf } from '../picture/totals.ts'
+import { lagsByTopic, maxOf, ratesOf, sumOf, type TopicTotals, totalsOf } from '../picture/totals.ts'
 import { visibleFindings } from './findings.ts'
 
 /** A row, a table and the overview stay the same object while they do not change. */
@@ -16,14 +16,21 @@ export interface View {
 
 type Load = Pick<BrokerRow, 'leaders' | 'replicas' | 'inSync' | 'bytes'>
 
+/** What the overview says of the visible topics. */
+interface Sums extends Pick<
+  Overview,
+  'partitions' | 'offline' | 'underMinIsr' | 'underReplicated' | 'moving' | 'recordsRate' | 'bytesRate'
+> {
+  readonly loads: ReadonlyMap<number, Load>
+}
+
 const NO_LOAD: Load = { leaders: 0, replicas: 0, inSync: 0, bytes: null }
 const WITHOUT_CLUSTER =
   'Disks, sizes, moves and problems of nodes are not shown, because you lack the right Describe on the cluster.'
 
 export class Viewer {
   readonly #sight: Sight
-  #last: { picture: Picture; findings: readonly Finding[]; view: View } | undefined
-  #loads: ReadonlyMap<number, Load> = new Map()
+  #last: { picture: Picture; findings: readonly Finding[]; sums: Sums; view: View } | undefined
 
   constructor(sight: Sight) {
     this.#sight = sight
@@ -32,17 +39,20 @@ export class Viewer {
   view(picture: Picture, findings: readonly Finding[]): View {
     const last = this.#last
     if (last?.picture === picture && last.findings === findings) return last.view
-    const visible = [...picture.topics.values()].filter(({ name }) => this.#sight.topic(name))
     const hasSameTopics = last?.picture.topics === picture.topics
-    if (!hasSameTopics) this.#loads = loadsOf(visible, this.#sight)
+    const sums = hasSameTopics ? last.sums : sumsOf(this.#visible(picture), this.#sight)
     const { topics, groups } =
-      hasSameTopics && last.picture.groups === picture.groups ? last.view : this.#tables(picture, visible)
-    const view = { topics, groups, overview: this.#overview(picture, visible, groups, findings) }
-    this.#last = { picture, findings, view }
+      hasSameTopics && last.picture.groups === picture.groups ? last.view : this.#tables(picture)
+    const view = { topics, groups, overview: this.#overview(picture, sums, groups, findings) }
+    this.#last = { picture, findings, sums, view }
     return view
   }
 
-  #tables(picture: Picture, visible: readonly TopicPicture[]): Omit<View, 'overview'> {
+  #visible({ topics }: Picture): TopicPicture[] {
+    return [...topics.values()].filter(({ name }) => this.#sight.topic(name))
+  }
+
+  #tables(picture: Picture): Omit<View, 'overview'> {
     const sight = this.#sight
     const former = this.#last?.view ?? {
       topics: new Map<string, TopicRow>(),
@@ -63,7 +73,7 @@ export class Viewer {
         if (lags.get(topic)?.push(lag) === undefined) lags.set(topic, [lag])
     }
     const topics = new Map(
-      visible.map((topic) => [
+      this.#visible(picture).map((topic) => [
         topic.name,
         sameOr(former.topics.get(topic.name), topicRow(topic, lags.get(topic.name) ?? [], sight)),
       ]),
@@ -73,32 +83,19 @@ export class Viewer {
 
   #overview(
     picture: Picture,
-    visible: readonly TopicPicture[],
+    { loads, ...sums }: Sums,
     groups: View['groups'],
     findings: readonly Finding[],
   ): Overview {
     const sight = this.#sight
-    const totals = visible.map(totalsOf)
-    const own = visible.filter(({ isInternal }) => !isInternal).map(totalsOf)
-    const count = (key: 'offline' | 'underMinIsr' | 'underReplicated' | 'moving'): number =>
-      sumOf(totals, (one) => one[key]) ?? 0
-    const rate = (key: 'recordsRate' | 'bytesRate'): number | null => {
-      if (!picture.isComplete || picture.unreachable !== null) return null
-      return own.length === 0 ? 0 : rounded(sumOf(own, (one) => one[key]))
-    }
     return {
       clusterId: picture.clusterId,
       seenMs: picture.seenMs,
       unreachable: picture.unreachable,
       isComplete: picture.isComplete,
       controller: picture.controller,
-      partitions: sumOf(visible, ({ partitions }) => partitions.length) ?? 0,
-      offline: count('offline'),
-      underMinIsr: count('underMinIsr'),
-      underReplicated: count('underReplicated'),
-      moving: sight.cluster ? count('moving') : 0,
-      recordsRate: rate('recordsRate'),
-      bytesRate: sight.cluster ? rate('bytesRate') : null,
+      ...sums,
+      ...((!picture.isComplete || picture.unreachable !== null) && { recordsRate: null, bytesRate: null }),
       lag: sumOf(groups.values(), ({ lag }) => lag) ?? (picture.isComplete ? 0 : null),
       nodes: picture.nodes.map(({ id, address, rack, brokers, disks }) => ({
         id,
@@ -109,7 +106,7 @@ export class Viewer {
           id: broker,
           port,
           isUp: isListed && silence === null,
-          ...(this.#loads.get(broker) ?? NO_LOAD),
+          ...(loads.get(broker) ?? NO_LOAD),
         })),
         disks: sight.cluster
           ? disks.map(({ path, totalBytes, freeBytes, error }) => ({ path, totalBytes, freeBytes, error }))
@@ -165,6 +162,22 @@ function topicRow(topic: TopicPicture, lags: readonly (number | null)[], sight: 
     groups: lags.length,
     lag: maxOf(lags, (lag) => lag),
     cleanup: topic.cleanup,
+  }
+}
+
+function sumsOf(topics: readonly TopicPicture[], sight: Sight): Sums {
+  const totals = topics.map(totalsOf)
+  const count = (key: keyof Sums & keyof TopicTotals): number => sumOf(totals, (one) => one[key]) ?? 0
+  const { recordsRate, bytesRate } = ratesOf(topics)
+  return {
+    partitions: sumOf(topics, ({ partitions }) => partitions.length) ?? 0,
+    offline: count('offline'),
+    underMinIsr: count('underMinIsr'),
+    underReplicated: count('underReplicated'),
+    moving: sight.cluster ? count('moving') : 0,
+    recordsRate: rounded(recordsRate),
+    bytesRate: sight.cluster ? rounded(bytesRate) : null,
+    loads: loadsOf(topics, sight),
   }
 }
 
