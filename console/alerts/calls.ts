@@ -8,7 +8,7 @@ import { visibleFinding, visibleFindings } from '../views/findings.ts'
 import type { Alerter } from './alerter.ts'
 import { ruleChoices } from './check.ts'
 import { activeSilences } from './ledger.ts'
-import { RULE_NAMES } from './rules.ts'
+import { RULE_NAMES, RULES } from './rules.ts'
 import { stateOf } from './state.ts'
 import { oneLine } from './words.ts'
 
@@ -112,6 +112,11 @@ function checkSilence(
 ): void {
   if (rule !== null && !RULE_NAMES.includes(rule))
     throw new Refusal('invalid', `${JSON.stringify(rule)} is no rule. ${ruleChoices(rule)}`)
+  if (node !== null && RULES.some(({ name, hasNoNode }) => name === rule && hasNoNode))
+    throw new Refusal(
+      'invalid',
+      `The alerts of ${rule} are about the whole cluster, and not about node ${node}. Leave the node out.`,
+    )
   if (node !== null && nodes.length > 0 && !nodes.some(({ id }) => id === node))
     throw new Refusal(
       'invalid',

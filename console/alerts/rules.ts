@@ -7,6 +7,8 @@ export interface Rule {
   /** The kinds of findings. All findings of a rule and a node are one alert. */
   readonly kinds: readonly string[]
   readonly after: string
+  /** Its findings are about the whole cluster. */
+  readonly hasNoNode?: true
   /** With this, each group, broker or channel gets its own alert. */
   readonly each?: 'group' | 'broker' | 'channel' | 'kind'
   /** The finding reports something that happened, and goes away by itself. */
@@ -32,6 +34,7 @@ export const RULES: readonly Rule[] = [
     summary: 'No broker answers',
     kinds: ['no-broker-answers'],
     after: '2s',
+    hasNoNode: true,
     planned: 'half',
   },
   {
@@ -55,18 +58,21 @@ export const RULES: readonly Rule[] = [
     summary: 'Partitions have no leader',
     kinds: ['partitions-offline'],
     after: '2s',
+    hasNoNode: true,
   },
   {
     name: 'under-min-isr',
     summary: 'Partitions have fewer in-sync replicas than min.insync.replicas',
     kinds: ['partitions-under-min-isr'],
     after: '2s',
+    hasNoNode: true,
   },
   {
     name: 'replicas-behind',
     summary: 'Replicas are behind, and no cause is known',
     kinds: ['partitions-under-replicated'],
     after: '5s',
+    hasNoNode: true,
   },
   {
     name: 'leaders-changed',
@@ -81,6 +87,7 @@ export const RULES: readonly Rule[] = [
     summary: 'A replica that was behind became the leader',
     kinds: ['unclean-election'],
     after: '0s',
+    hasNoNode: true,
     isEvent: true,
   },
   {
@@ -88,6 +95,7 @@ export const RULES: readonly Rule[] = [
     summary: 'The cluster has no controller',
     kinds: ['no-controller'],
     after: '5s',
+    hasNoNode: true,
     planned: 'half',
   },
   {
@@ -95,14 +103,16 @@ export const RULES: readonly Rule[] = [
     summary: 'The quorum has no majority',
     kinds: ['quorum-without-majority'],
     after: '5s',
+    hasNoNode: true,
     planned: 'half',
     needsHosts: true,
   },
   {
-    name: 'quorum-data',
-    summary: "The quorum's database is full, nearly full or corrupt",
-    kinds: ['quorum-full', 'quorum-nearly-full', 'quorum-corrupt'],
+    name: 'quorum-full',
+    summary: "The quorum's database is full",
+    kinds: ['quorum-full'],
     after: '5s',
+    hasNoNode: true,
     needsHosts: true,
   },
   {
@@ -125,7 +135,6 @@ export const RULES: readonly Rule[] = [
     summary: 'A certificate expires within 30 days, or has expired',
     kinds: ['certificate-expires', 'authority-expires', 'certificate-expired'],
     after: '0s',
-    needsHosts: true,
   },
   {
     name: 'key-missing',
@@ -136,8 +145,8 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'backup-old',
-    summary: 'The backups of the metadata fail or are old',
-    kinds: ['backup-old', 'backup-failed'],
+    summary: 'A node has missed its hourly backups of the metadata',
+    kinds: ['backup-old'],
     after: '1m',
     needsHosts: true,
   },
@@ -146,12 +155,13 @@ export const RULES: readonly Rule[] = [
     summary: "The nodes' clocks differ",
     kinds: ['clock-apart'],
     after: '1m',
+    hasNoNode: true,
     needsHosts: true,
   },
   {
     name: 'restarts',
     summary: 'A service restarted 3 times in an hour',
-    kinds: ['unit-restarted'],
+    kinds: ['unit-restarted', 'extra-broker-restarted'],
     after: '1m',
     needsHosts: true,
   },
@@ -168,6 +178,7 @@ export const RULES: readonly Rule[] = [
     summary: 'A group has lag, and has committed nothing for a minute',
     kinds: ['group-still'],
     after: '1m',
+    hasNoNode: true,
     each: 'group',
   },
   {
@@ -175,6 +186,7 @@ export const RULES: readonly Rule[] = [
     summary: 'A group is too far behind, and its lag grows',
     kinds: ['group-late'],
     after: '2m',
+    hasNoNode: true,
     each: 'group',
   },
   {
@@ -182,6 +194,7 @@ export const RULES: readonly Rule[] = [
     summary: 'A channel does not take alerts',
     kinds: ['channel-failing'],
     after: '1m',
+    hasNoNode: true,
     each: 'channel',
   },
   { name: 'other', summary: 'Any other warning or critical problem', kinds: [], after: '5m', each: 'kind' },

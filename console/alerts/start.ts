@@ -3,7 +3,6 @@ import path from 'node:path'
 
 import { repeat } from '../../common/runtime/repeat.ts'
 import { HEALTH_FILE, type ConsoleHealth } from '../../diagnosis/console-problems.ts'
-import type { Finding } from '../../diagnosis/finding.ts'
 import type { Context, Served, Watch } from '../parts.ts'
 import { Alerter, type Surroundings } from './alerter.ts'
 import { alertCalls } from './calls.ts'
@@ -19,7 +18,7 @@ const HEALTH_MS = 2_000
 
 export async function startAlerts(
   context: Context,
-  watch: Watch & { canSee?(finding: Finding): boolean },
+  watch: Watch,
   neighbours: Surroundings['neighbours'],
 ): Promise<Served> {
   const { settings, clock, logger } = context

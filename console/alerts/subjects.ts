@@ -60,17 +60,20 @@ function shortened(about: string): string {
 
 function manyGroups(rule: Rule, findings: readonly Finding[]): Finding {
   const { kind, severity, why } = findings[0]!
-  const groups = findings.slice(0, 5).flatMap(({ about }) => about ?? [])
+  const all = findings.flatMap(({ about }) => about ?? [])
+  const groups = all.slice(0, 5)
+  // A finding without a group stands for the groups that the diagnosis has left out.
+  const count = `${all.length < findings.length ? 'more than ' : ''}${all.length}`
   const what = rule.name === 'group-late' ? 'are late' : 'stand still'
   const named = groups.map((group) => JSON.stringify(group.slice(0, 60))).join(', ')
   return {
     kind,
     severity,
     node: null,
-    problem: `${findings.length} groups ${what}, among them ${named}`,
+    problem: `${count} groups ${what}, among them ${named}`,
     cause: 'so many groups seldom fail one by one. Look at what their consumers share.',
     why,
-    command: 'bin/kafka-consumer-groups --bootstrap-server BROKER --describe --all-groups',
+    command: 'see the groups on the page, sorted by lag',
     names: { groups },
   }
 }
