@@ -38,8 +38,10 @@ function errorsAt(entry: readonly string[], flaws: Iterable<Flaw>): SettingsErro
 function* channelFlaws(name: string, channel: ChannelSettings): Generator<Flaw> {
   const { kind, secret, severity, url, from, to } = channel
   if (!NAME.test(name)) yield ['', `has a wrong name. A name has ${NAME_HAS}.`]
-  if (!CHANNEL_KINDS.includes(kind))
-    return yield ['kind', `is ${shown(kind)}. ${choices(kind, CHANNEL_KINDS)}`]
+  if (!CHANNEL_KINDS.includes(kind)) {
+    yield ['kind', `is ${shown(kind)}. ${choices(kind, CHANNEL_KINDS)}`]
+    return
+  }
   // The value is not shown, because it may be the secret itself.
   if (typeof secret !== 'string' || !NAME.test(secret))
     yield [
@@ -70,7 +72,10 @@ function* channelFlaws(name: string, channel: ChannelSettings): Generator<Flaw> 
 
 function* ruleFlaws(name: string, settings: RuleSettings): Generator<Flaw> {
   const rule = RULES.find((known) => known.name === name)
-  if (rule === undefined) return yield ['', `is no rule. ${ruleChoices(name)}`]
+  if (rule === undefined) {
+    yield ['', `is no rule. ${ruleChoices(name)}`]
+    return
+  }
   for (const key of ['after', 'behind'] as const) {
     const value = settings[key]
     if (value !== undefined && durationOf(value) === undefined)

@@ -53,10 +53,12 @@ export class KeptFile {
     try {
       await mkdir(path.dirname(this.#file), { recursive: true, mode: 0o700 })
       const handle = await open(`${this.#file}.new`, 'w', 0o600)
-      await handle
-        .writeFile(text)
-        .then(() => handle.datasync())
-        .finally(() => handle.close())
+      try {
+        await handle.writeFile(text)
+        await handle.datasync()
+      } finally {
+        await handle.close()
+      }
       await rename(`${this.#file}.new`, this.#file)
       this.#written = text
       this.#isFailing = false

@@ -164,7 +164,10 @@ describe.each([
       const harm = async (): Promise<void> => {
         const node = 1 + below(3)
         const choice = below(hasSplits ? 6 : 4)
-        if (choice >= 4) return cluster.isolate((isSplit = !isSplit) ? node : null)
+        if (choice >= 4) {
+          isSplit = !isSplit
+          return cluster.isolate(isSplit ? node : null)
+        }
         if (!cluster.running.has(node)) return cluster.start(node)
         // What only one console knows is lost while that console is away. So two of the three stay.
         if (cluster.running.size < 3 && !hasSplits) return

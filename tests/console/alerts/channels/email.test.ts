@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import { createServer, type AddressInfo, type Socket } from 'node:net'
-import { text } from 'node:stream/consumers'
 
 import { SMTPServer, type SMTPServerOptions } from 'smtp-server'
 
@@ -31,7 +30,9 @@ async function mailServer(options: SMTPServerOptions = {}) {
       done(password === 'p@ss/1' ? null : new Error(`wrong password ${password}`), { user: username })
     },
     onData(stream, { envelope, secure }, done) {
-      void text(stream).then((mail) => {
+      let mail = ''
+      stream.on('data', (chunk: Buffer) => (mail += chunk.toString()))
+      stream.on('end', () => {
         const [head, ...body] = mail.split('\r\n\r\n')
         mails.push({
           head: head!.replaceAll(/\r\n[ \t]/g, ' '),
