@@ -56,6 +56,11 @@ export function nodeProblems(signs: NodeSigns, place: Place, isListStale = false
   })
 }
 
+/** Only a machine that runs can refuse a connection. `silence` is the client's error. */
+export function isRefusal(silence: string): boolean {
+  return /nothing listens|refused/i.test(silence)
+}
+
 function reasonOf(
   { node, brokers, machine, service }: NodeSigns,
   place: Place,
@@ -65,8 +70,7 @@ function reasonOf(
     return { cause, command }
   }
   const { silence } = brokers[0]!
-  // Only a machine that runs can refuse a connection.
-  const isRefused = silence !== null && /refused/i.test(silence)
+  const isRefused = silence !== null && isRefusal(silence)
   if (machine === 'silent' && silence !== null && !isRefused)
     return { text: 'its machine does not answer', ...like('host-unreachable') }
   if (service === undefined)

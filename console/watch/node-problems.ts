@@ -2,7 +2,7 @@
 import { oldBackupProblems } from '../../diagnosis/backup-problems.ts'
 import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
 import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
-import { nodeProblems } from '../../diagnosis/node-problems.ts'
+import { isRefusal, nodeProblems } from '../../diagnosis/node-problems.ts'
 import type { Place } from '../../diagnosis/places.ts'
 import {
   alarmProblems,
@@ -195,10 +195,10 @@ function isQuiet({ quietMs = 0 }: WatchedNode): boolean {
   return quietMs > QUIET_MS
 }
 
-/** Whether neither its console nor a broker answers. A machine that refuses a connection still runs. */
+/** Whether neither its console nor a broker answers. */
 function isLost(node: WatchedNode, { unreachable }: Picture): boolean {
   const silences = node.brokers.map(({ silence }) => silence ?? unreachable)
-  return isQuiet(node) && silences.every((silence) => silence !== null && !/refused/i.test(silence))
+  return isQuiet(node) && silences.every((silence) => silence !== null && !isRefusal(silence))
 }
 
 function isMemberDown({ report }: WatchedNode): boolean {

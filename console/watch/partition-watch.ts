@@ -25,6 +25,13 @@ interface Election {
   readonly leader: number
 }
 
+interface Stuck {
+  /** The replicas that have all acknowledged records. */
+  readonly mayLead: readonly number[]
+  /** The last leader that it had. */
+  readonly leader: number | null
+}
+
 export class PartitionWatch {
   #topics: Picture['topics'] = new Map()
   #brokers = ''
@@ -35,8 +42,8 @@ export class PartitionWatch {
   readonly #awayMs = new Map<number, number>()
   /** By node: the leaderships that it has lost. */
   readonly #lost = new Map<number, { count: number; atMs: number }>()
-  /** For each partition that cannot take records: the replicas that have all acknowledged ones, and so may lead. */
-  #eligible = new Map<string, readonly number[]>()
+  /** The partitions that cannot take records, by their names. */
+  #stuck = new Map<string, Stuck>()
   #unclean: { readonly elections: readonly Election[]; readonly atMs: number } | undefined
 
   /** `atMs` is monotonic. */
@@ -48,7 +55,7 @@ export class PartitionWatch {
     )
     for (const { id, brokers } of nodes)
       if (isCurrent(picture) && brokers.some(({ isListed }) => !isListed)) this.#awayMs.set(id, atMs)
-    if (picture.topics !== this.#topics || serving.join() !== this.#brokers) {
+    if (!haveSameReplicas(picture.topics, this.#topics) || serving.join() !== this.#brokers) {
       this.#compare(picture.topics, ids, atMs)
       const odd = oddPartitions(picture.topics, ids)
       this.#standing = replicaProblems(odd, { nodes: ids, brokers: new Set(serving) })
@@ -56,9 +63,9 @@ export class PartitionWatch {
         odd.flatMap(({ replicas, inSync }) => replicas.filter((id) => !inSync.includes(id))),
       )
       this.#behind = [...behind].map((id) => nodeOfBroker(id, ids))
-      this.#topics = picture.topics
       this.#brokers = serving.join()
     }
+    this.#topics = picture.topics
     return [
       ...this.#standing.map((problem) => this.#whileCatchingUp(problem, scene, atMs)),
       ...this.#changedProblems(scene, atMs),
@@ -67,7 +74,7 @@ export class PartitionWatch {
   }
 
   #compare(topics: Picture['topics'], nodes: readonly number[], atMs: number): void {
-    const eligible = new Map<string, readonly number[]>()
+    const stuck = new Map<string, Stuck>()
     const unclean: Election[] = []
     for (const { name, partitions, minInsyncReplicas } of topics.values()) {
       const former = this.#topics.get(name)?.partitions
@@ -76,17 +83,22 @@ export class PartitionWatch {
         const isStuck = now.leader === null || now.inSync.length < (minInsyncReplicas ?? 1)
         if (!isStuck && before?.leader === now.leader) continue
         const key = `${name}-${index}`
-        const mayLead = this.#eligible.get(key) ?? before?.inSync ?? now.replicas
-        if (isStuck) eligible.set(key, [...new Set([...mayLead, ...now.inSync])])
+        const { mayLead, leader } = this.#stuck.get(key) ?? {
+          mayLead: before?.inSync ?? now.replicas,
+          leader: before?.leader ?? null,
+        }
+        if (isStuck)
+          stuck.set(key, { mayLead: [...new Set([...mayLead, ...now.inSync])], leader: now.leader ?? leader })
         // A lower epoch belongs to a new topic of the same name.
         if (before === undefined || now.leader === null || now.leaderEpoch < before.leaderEpoch) continue
         // While a partition has a leader, a replica can catch up and be elected between two pictures.
         if (before.leader === null && !mayLead.includes(now.leader))
           unclean.push({ topic: name, index, leader: now.leader })
-        if (isUnplanned(before, now)) this.#countLoss(nodeOfBroker(before.leader!, nodes), atMs)
+        if (leader !== null && before.move === null && isUnplanned(leader, now))
+          this.#countLoss(nodeOfBroker(leader, nodes), atMs)
       }
     }
-    this.#eligible = eligible
+    this.#stuck = stuck
     if (unclean.length > 0) this.#unclean = { elections: unclean, atMs }
   }
 
@@ -144,11 +156,30 @@ export class PartitionWatch {
   }
 }
 
+/** Most pictures differ only in offsets and sizes. */
+function haveSameReplicas(now: Picture['topics'], before: Picture['topics']): boolean {
+  if (now === before || now.size !== before.size) return now === before
+  return now.values().every((topic) => {
+    const former = before.get(topic.name)
+    if (former === undefined || former === topic) return former === topic
+    const { minInsyncReplicas, partitions } = former
+    if (minInsyncReplicas !== topic.minInsyncReplicas || partitions.length !== topic.partitions.length)
+      return false
+    return topic.partitions.every((one, index) => {
+      const other = partitions[index]!
+      const isSame = one.leader === other.leader && one.move?.adding.length === other.move?.adding.length
+      return isSame && areSame(one.inSync, other.inSync) && areSame(one.replicas, other.replicas)
+    })
+  })
+}
+
+function areSame(a: readonly number[], b: readonly number[]): boolean {
+  return a === b || (a.length === b.length && a.every((id, index) => id === b[index]))
+}
+
 /** A move of replicas, and the return to the preferred leader, are planned. */
-function isUnplanned(before: PartitionPicture, { leader, replicas, move }: PartitionPicture): boolean {
-  if (before.leader === null || before.leader === leader || before.move !== null || move !== null)
-    return false
-  return leader !== replicas[0] && replicas.includes(before.leader)
+function isUnplanned(former: number, { leader, replicas, move }: PartitionPicture): boolean {
+  return leader !== former && leader !== replicas[0] && move === null && replicas.includes(former)
 }
 
 /** Leaves out the partitions that are plainly well, which most are. A replica that is still being copied is not behind. */

@@ -76,12 +76,12 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
   )
 }
 
-function brokerProblems({ nodes, unanswered }: LocalFacts, place: Place): Problem[] {
+function brokerProblems({ folder, nodes, unanswered }: LocalFacts, place: Place): Problem[] {
   if (nodes.every(({ state }) => state !== 'running')) {
     const cause = nodes.every(({ state }) => state === 'stopped')
       ? 'the cluster was stopped.'
       : 'this machine was restarted, or the brokers were killed or have crashed.'
-    return [{ kind: 'no-broker-answers', text: 'no broker runs', cause }]
+    return [{ kind: 'no-broker-answers', text: 'no broker runs', cause, command: verbHere(folder, 'start') }]
   }
   // Without an answer, nobody knows which of the running brokers serve.
   const known = nodes.filter(({ state }) => unanswered === undefined || state !== 'running')

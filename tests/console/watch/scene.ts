@@ -18,7 +18,7 @@ import { ManualClock } from '../../support/manual-clock.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
 export const GIB = 2 ** 30
-export const REFUSED = 'connect ECONNREFUSED'
+export const REFUSED = 'Nothing listens at 10.0.1.12:9092.'
 export const SILENT = 'The broker does not answer.'
 export const RUNNING = { state: 'running', restarts: 0 } as const
 export const SERVING = {

@@ -13,6 +13,7 @@ describe('nodes', () => {
     scene.setBroker(2, true, SILENT)
     await scene.pass(3)
     scene.setBroker(2, false, SILENT)
+    scene.setPartitions(partition({ leader: null }))
     scene.setPartitions(WITHOUT_2)
     scene.setAway(2)
     expect(scene.found).toEqual([
