@@ -57,9 +57,7 @@ export async function changeConsoles(
   run: Run,
   made: Difference[],
 ): Promise<void> {
-  const { user = [], hosts = [] } = Object.groupBy(changes, ({ pending: { kind } }) =>
-    kind === 'user' || kind === 'acl' ? 'user' : 'hosts',
-  )
+  const { user = [], hosts = [] } = Object.groupBy(changes, (change) => (isOfUser(change) ? 'user' : 'hosts'))
   const inOrder = (due: ConsolesLook['changes']): Promise<unknown> =>
     tolerated(run, async () => {
       for (const { node, pending } of due) {
@@ -70,6 +68,10 @@ export async function changeConsoles(
     })
   await inOrder(user)
   await Promise.all([...Map.groupBy(hosts, ({ node }) => node).values()].map(inOrder))
+}
+
+function isOfUser({ pending: { kind } }: ConsolesLook['changes'][number]): boolean {
+  return kind === 'user' || kind === 'acl'
 }
 
 export interface Refresh {
@@ -130,7 +132,9 @@ async function lookAgain(
       ? await wantedConsoles(target, isSecure)
       : { ...target.inventory, wishes, secrets, renewsCertificate: refresh.renewsCertificate === true }
   const view = isSecure ? await viewFromAny(hosts, target.inventory.nodes) : undefined
-  return (await lookAtConsoles(hosts, wanted, view?.image, nowMs)).changes
+  const { changes } = await lookAtConsoles(hosts, wanted, view?.image, nowMs)
+  // Without a quorum, no broker can change a user. The next `apply` does it.
+  return view?.image === undefined ? changes.filter((change) => !isOfUser(change)) : changes
 }
 
 /** Starts or stops the consoles of these nodes. */

@@ -1,4 +1,5 @@
 /** `ui` opens the page of a cluster. `ui-password` sets the password of an account. */
+import { once } from 'node:events'
 import process from 'node:process'
 
 import { Argument, InvalidArgumentError, Option } from 'commander'
@@ -36,30 +37,22 @@ export const ui = verb<{ readonly node?: number; readonly localPort?: number }>(
     const tunnel = await progress.step('connect', () =>
       openTunnel(consoleFinder(target, node), { port: localPort, tell }),
     )
-    const { protocol, pathname } = tunnel.current.url
-    const url = `${protocol}//127.0.0.1:${tunnel.port}${pathname}`
-    const print = (): void => {
-      const { current } = tunnel
-      const link = linkTo(url, current)
-      const lines = [
-        `The page of ${target.inventory.cluster}, from ${current.name}:\n\n  ${link}\n`,
-        ...(protocol === 'https:'
-          ? [
-              'Your browser will warn that the certificate is not for 127.0.0.1. SSH protects this connection.',
-            ]
-          : []),
-        `The link works once, within ${LINK_MINUTES} minutes. ${process.stdin.isTTY ? 'Enter prints another. ' : ''}Ctrl+C closes the tunnel.`,
-      ]
-      process.stdout.write(
-        `${json ? JSON.stringify({ ok: true, url, link, node: current.node }) : lines.join('\n')}\n`,
-      )
-    }
+    const { current, port } = tunnel
+    const url = `${current.url.protocol}//127.0.0.1:${port}${current.url.pathname}`
+    const link = linkTo(url, current)
+    const lines = [
+      `The page of ${target.inventory.cluster}, from ${current.name}:\n\n  ${link}\n`,
+      ...(url.startsWith('https:')
+        ? ['Your browser will warn that the certificate is not for 127.0.0.1. SSH protects this connection.']
+        : []),
+      `The link works once, within ${LINK_MINUTES} minutes. Ctrl+C closes the tunnel.`,
+    ]
     try {
       await untilTold(process.stdout, async (signal) => {
-        print()
-        if (process.stdin.isTTY) process.stdin.on('data', print)
-        await new Promise((resolve) => signal.addEventListener('abort', resolve))
-        if (process.stdin.isTTY) process.stdin.off('data', print).pause()
+        process.stdout.write(
+          `${json ? JSON.stringify({ ok: true, url, link, node: current.node }) : lines.join('\n')}\n`,
+        )
+        await once(signal, 'abort')
       })
     } finally {
       await tunnel.close()
