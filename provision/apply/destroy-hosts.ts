@@ -19,7 +19,8 @@ import { UNIT_FOLDER } from '../commands/units.ts'
 import * as users from '../commands/users.ts'
 import { describeDifference, type Difference, type Pending } from '../plan/difference.ts'
 import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
-import { CONSOLE_FILES, CONSOLE_UNIT } from '../commands/host-layout.ts'
+import { removeConsoleUser } from '../commands/console.ts'
+import { CONSOLE_FILES, CONSOLE_FOLDER, CONSOLE_UNIT } from '../commands/host-layout.ts'
 import { FOOTPRINT } from './footprint.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
@@ -145,6 +146,8 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
     (file) => found.has(file) && !UNIT_FILES.includes(file) && !kernel.includes(file),
   ))
     goes('file', path, removal.removePath(path))
+  if (found.has(CONSOLE_FOLDER))
+    goes('user', 'of the console', removeConsoleUser(), "removed the console's user")
   for (const path of folders.filter((path) => found.has(path))) goes('folder', path, removal.removePath(path))
   pending.push(
     ...(await lookAtData(

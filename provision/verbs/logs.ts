@@ -6,13 +6,15 @@ import type { Writable } from 'node:stream'
 import { InvalidArgumentError, Option } from 'commander'
 
 import { systemClock } from '../../common/runtime/clock.ts'
+import { CONSOLE_UNIT } from '../commands/host-layout.ts'
 import { AUDIT_MARK } from '../commands/log-line.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
+import { untilTold } from './interruptible.ts'
 import { nodeOption, verb } from './verb.ts'
 
 interface LogsOptions {
   readonly node?: number
-  readonly unit?: 'broker' | 'quorum'
+  readonly unit?: 'broker' | 'quorum' | 'console'
   readonly audit?: true
   readonly lines?: number
   /** In milliseconds since 1970. */
@@ -33,7 +35,7 @@ export const logs = verb<LogsOptions>({
     'With --json: one object per line.',
   options: [
     nodeOption('show only this node'),
-    new Option('--unit <unit>', 'show only this service').choices(['broker', 'quorum']),
+    new Option('--unit <unit>', 'show only this service').choices(['broker', 'quorum', 'console']),
     new Option(
       '--audit',
       "show only the brokers' audit lines: logins, refusals, and who changed what",
@@ -68,7 +70,10 @@ export const logs = verb<LogsOptions>({
     const isColoured = process.stdout.isTTY
     await untilTold(process.stdout, (signal) =>
       streamLogs(nodes, {
-        units: UNITS.filter((name) => service === undefined || name === `${service}.service`),
+        units:
+          service === 'console'
+            ? [CONSOLE_UNIT]
+            : UNITS.filter((name) => service === undefined || name === `${service}.service`),
         ...(audit && { only: AUDIT_MARK }),
         start: since === undefined ? { lines } : { sinceMs: since },
         follow,
@@ -86,21 +91,6 @@ export const logs = verb<LogsOptions>({
   },
   local: { instead: 'tail -F .brokerkit/local/broker*/broker.log' },
 })
-
-/** Ends the work when the person presses Ctrl+C, or when the reader of the output goes away. */
-async function untilTold(output: Writable, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
-  const end = new AbortController()
-  const abort = (): void => end.abort()
-  const signals = ['SIGINT', 'SIGTERM'] as const
-  for (const signal of signals) process.once(signal, abort)
-  output.once('error', abort)
-  try {
-    await work(end.signal)
-  } finally {
-    for (const signal of signals) process.off(signal, abort)
-    output.off('error', abort)
-  }
-}
 
 /** Waits if the reader of the output is slow. */
 async function print(output: Writable, line: string, signal: AbortSignal): Promise<void> {
