@@ -4,8 +4,8 @@
  *
  * Some things are not listed, because they are removed in other ways: the line of the data device in /etc/fstab
  * (commands/device.ts), its line in /etc/crypttab and its key (steps/encryption.ts), kernel values (commands/kernel.ts),
- * the console's user (commands/console.ts),
- * the master keys that `destroy` leaves with the records (commands/topic-keys.ts), and /run/brokerkit*, which a reboot removes.
+ * the console's user (commands/console.ts), the master keys that `destroy` leaves with the records (commands/topic-keys.ts), and
+ * /run/brokerkit*, which a reboot removes.
  */
 import { GUARD_UNIT } from '../applied/old-kits.ts'
 import { AUDIT_FOLDER } from '../commands/audit.ts'

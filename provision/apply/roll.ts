@@ -10,6 +10,7 @@ import { viewCluster, type ClusterView } from '../cluster/cluster-view.ts'
 import { disruptionLines, disruptionsWithout, type Disruption } from '../cluster/disruption.ts'
 import { keysRefusal } from '../cluster/topic-keys.ts'
 import { BROKER_UNIT } from '../commands/host-layout.ts'
+import { endWork } from '../hosts/planned-work.ts'
 import { tellNowAndThen, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { ledByNode, missingLines, missingOnNode } from '../cluster/standing.ts'
@@ -134,6 +135,7 @@ export async function restartBroker(
   await restart(host, BROKER_UNIT)
   deeds.push({ node, unit: BROKER_UNIT, what: 'restarted' })
   await awaitReturn(hosts, host, image, options)
+  endWork(host)
 }
 
 async function awaitReturn(

@@ -63,8 +63,8 @@ export function secureHosts(target: HostsTarget, options: ChangingOptions, wish?
       if (wish !== undefined || present === 'required') {
         run.applies(below('security'))
         // An earlier run may have ended before the consoles got their login.
-        await refreshConsoles(nodes, target, roll)
-        return switchMode(nodes, target.clusterFile, wish ?? { mode: 'required' }, roll)
+        const prepare = (): Promise<unknown> => refreshConsoles(nodes, target, roll)
+        return switchMode(nodes, target.clusterFile, wish ?? { mode: 'required' }, roll, prepare)
       }
       await run.refuseStaleFile((key) => key !== 'security')
       const hosts = await plannedHosts(nodes, target, options, 'secure')
@@ -86,12 +86,16 @@ export async function addSecurity(
   return whileInFile(target.clusterFile, 'optional', (done) => carryOut(hosts, look, roll, 'secure', done))
 }
 
-/** Opens or closes the listeners of a secure cluster for plain text. Brokers that are down get the mode when they start. */
+/**
+ * Opens or closes the listeners of a secure cluster for plain text. Brokers that are down get the mode when they start. `prepare` runs
+ * once nothing can refuse the change any more.
+ */
 export async function switchMode(
   nodes: readonly Node[],
   file: ClusterFile | undefined,
   { mode, acceptDisconnects = false }: Switch,
   roll: RollOptions,
+  prepare?: () => Promise<unknown>,
 ): Promise<Secured> {
   const due = await roll.progress.step('look', async () => {
     const hosts = await presentHosts(nodes)
@@ -107,6 +111,7 @@ export async function switchMode(
     }
     return changesFor(mode, hosts, image)
   })
+  await prepare?.()
   const meant = (id: number): string[] =>
     due.filter(({ host }) => host.inventory.id === id).map(({ pending }) => pending.done)
   return whileInFile(file, mode, ({ changes }) => {

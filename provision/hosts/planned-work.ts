@@ -7,8 +7,8 @@ import { putPlannedWork } from '../commands/console.ts'
 import type { Host } from '../ssh/host.ts'
 import type { Node } from './node.ts'
 
-/** What a console knows of the cluster can be this old. So the work counts for this long after the run. */
-const SETTLE_MS = 10_000
+/** The work counts for this long after the run, so that each console sees even a short one. */
+const SETTLE_MS = 2_000
 const WRITE_TIMEOUT_MS = 5_000
 
 class Announcer {
@@ -32,9 +32,14 @@ class Announcer {
     await this.#written
   }
 
+  /** The consoles learn it with the next node's turn, or at the end. */
+  forget(id: number): void {
+    this.#named.delete(id)
+  }
+
   async end(forMs: number): Promise<void> {
     clearInterval(this.#timer)
-    if (this.#named.size > 0) this.#write(forMs)
+    if (this.#timer !== undefined) this.#write(forMs)
     await this.#written
   }
 
@@ -74,4 +79,9 @@ export async function whileAnnounced<T>(
 /** Call it before a service of the node is restarted or stopped. */
 export async function announceWork({ host, inventory }: Node): Promise<void> {
   await announcers.get(host)?.announce(inventory.id)
+}
+
+/** Call it when the node serves again. */
+export function endWork({ host, inventory }: Node): void {
+  announcers.get(host)?.forget(inventory.id)
 }

@@ -1,6 +1,6 @@
 import type { Command } from '../../../provision/commands/shell.ts'
 import type { Node } from '../../../provision/hosts/node.ts'
-import { announceWork, whileAnnounced } from '../../../provision/hosts/planned-work.ts'
+import { announceWork, endWork, whileAnnounced } from '../../../provision/hosts/planned-work.ts'
 import { valuesOf } from '../../support/machine-in-memory.ts'
 
 /** The third host cannot be reached. `written` gets the text and the age in seconds of each file on the first. */
@@ -14,17 +14,18 @@ function hosts(written: string[]): Node[] {
   })
 }
 
-test('each node is named once and only from its turn on, and the work ends soon after the run', async () => {
+test('each node is named once and only during its turn, and the work ends soon after the run', async () => {
   const written: string[] = []
   const nodes = hosts(written)
   await whileAnnounced(nodes, 'upgrade', async () => {
     for (const index of [1, 1, 2]) await announceWork(nodes[index]!)
+    endWork(nodes[1]!)
   })
   await announceWork(nodes[0]!)
   expect(written).toEqual([
     '{"nodes":[2],"what":"upgrade"} 0',
     '{"nodes":[2,3],"what":"upgrade"} 0',
-    '{"nodes":[2,3],"what":"upgrade"} 590',
+    '{"nodes":[3],"what":"upgrade"} 598',
   ])
 })
 
@@ -37,7 +38,7 @@ test('a node that was stopped stays planned for the full time, unless the run fa
     announceWork(nodes[0]!).then(() => Promise.reject(new Error('no'))),
   )
   await expect(failing).rejects.toThrow('no')
-  expect(written.at(-1)).toMatch(/ 590$/)
+  expect(written.at(-1)).toMatch(/ 598$/)
 })
 
 test('a run that restarts nothing writes nothing', async () => {
