@@ -18,6 +18,10 @@ class Text {
     this.encoding = encodingOf(bytes)
   }
 
+  toJSON(): string {
+    return this.#bytes.toString(this.encoding === 'text' ? 'utf8' : 'base64')
+  }
+
   *[Symbol.iterator](): Generator<string> {
     const isText = this.encoding === 'text'
     for (let start = 0; start < this.#bytes.length;) {
@@ -46,6 +50,15 @@ function* json(value: unknown): Generator<string> {
     }
     yield isList ? ']' : '}'
   } else yield JSON.stringify(value)
+}
+
+type JsonWriter = (value: unknown) => Iterable<string>
+
+/** Most records are small, and one call writes them several times faster. */
+function writerFor(hit: RawHit): JsonWriter {
+  const pairs = 'damage' in hit ? [] : [hit, ...hit.headers]
+  const size = pairs.reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0)
+  return size > PIECE_BYTES ? json : (value) => [JSON.stringify(value)]
 }
 
 /** The JSON of a `Hit` of which nothing is cut. */
@@ -80,12 +93,10 @@ function rowOf(hit: RawHit): Row {
   const place = { partition, offset, timestamp: hasTime ? new Date(hit.timestamp).toISOString() : null }
   if ('damage' in hit)
     return { ...place, error: `Offsets ${offset} to ${hit.lastOffset} are missing. ${hit.damage}` }
-  return {
-    ...place,
-    ...pairOf(hit),
+  return Object.assign(place, pairOf(hit), {
     headers: hit.headers.map(pairOf),
     transaction: hit.transaction ?? undefined,
-  }
+  })
 }
 
 function pairOf(pair: RawRecord['headers'][number] | RawRecord): Row {
@@ -94,12 +105,12 @@ function pairOf(pair: RawRecord['headers'][number] | RawRecord): Row {
 }
 
 /** A spreadsheet runs a cell that begins like a formula, so such a cell gets an apostrophe. */
-function* cell(value: Row[keyof Row]): Generator<string> {
+function* cell(value: Row[keyof Row], write: JsonWriter): Generator<string> {
   if (value === null || value === undefined) return
   if (typeof value === 'number') return yield String(value)
   let isFirst = true
   yield '"'
-  for (const piece of typeof value === 'string' ? [value] : value instanceof Text ? value : json(value)) {
+  for (const piece of typeof value === 'string' ? [value] : value instanceof Text ? value : write(value)) {
     if (isFirst && /^(?:[\t\r\n]|\s*[=+\-@])/.test(piece)) yield "'"
     isFirst = false
     yield piece.replaceAll('"', '""')
@@ -111,7 +122,7 @@ export const LINES: Record<Export['format'], { readonly head: string; of(hit: Ra
   jsonl: {
     head: '',
     *of(hit) {
-      yield* json(rowOf(hit))
+      yield* writerFor(hit)(rowOf(hit))
       yield '\n'
     },
   },
@@ -119,9 +130,9 @@ export const LINES: Record<Export['format'], { readonly head: string; of(hit: Ra
     // Without the byte order mark, Excel does not read UTF-8.
     head: `\uFEFF${COLUMNS.join(',')}\r\n`,
     *of(hit) {
-      const row = rowOf(hit)
+      const [row, write] = [rowOf(hit), writerFor(hit)]
       for (const column of COLUMNS) {
-        yield* cell(row[column])
+        yield* cell(row[column], write)
         yield column === COLUMNS.at(-1) ? '\r\n' : ','
       }
     },

@@ -27,11 +27,11 @@ export class Source {
     this.matches = matches
   }
 
-  /** The batches that have offsets of the range. The first fetch asks for `expectedBytes`, and each later one for more. */
+  /** The batches that have offsets of the range. The first fetch asks for `expectedBytes`, and each later one for what the rest seems to need. */
   async *batches({ partition, from, to }: Range, expectedBytes = MAX_FETCH_BYTES): AsyncGenerator<Batch> {
     const { topic, uncommitted = false } = this.#selection
-    for (let position = from, wish = Math.max(expectedBytes, MIN_FETCH_BYTES); position < to; wish *= 4) {
-      const maxBytes = Math.ceil(Math.min(wish, MAX_FETCH_BYTES))
+    for (let position = from, wish = expectedBytes; position < to;) {
+      const maxBytes = Math.ceil(Math.min(Math.max(wish, MIN_FETCH_BYTES), MAX_FETCH_BYTES))
       const wanted = { topic, partition, from: position, to, uncommitted, maxBytes }
       const fetched = await fetchFrom(this.#session, wanted)
       this.bytes += fetched.bytes.length
@@ -41,6 +41,7 @@ export class Source {
         if (batch.baseOffset >= to) return
         if (batch.lastOffset < position) continue
         position = batch.lastOffset + 1
+        wish = ((to - position) * batch.sizeBytes) / (position - batch.baseOffset)
         yield batch
         if (performance.now() < turnEndsMs) continue
         await nextTurn()

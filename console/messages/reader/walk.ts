@@ -9,8 +9,10 @@ import { cutHit } from './shown.ts'
 import { MAX_FETCH_BYTES, type Source } from './source.ts'
 
 const STEP_BYTES = MAX_FETCH_BYTES
+/** After a step that has taken this long, the next one is no larger. */
+const STEP_MS = 1000
 /** A step that has taken this long or this much is too large. */
-const LONGEST_STEP_MS = 1000
+const LONGEST_STEP_MS = 10 * STEP_MS
 const LARGEST_STEP_BYTES = 4 * STEP_BYTES
 const GROWTH = 8
 
@@ -66,10 +68,11 @@ export class Walk {
 
   async #stepForth(source: Source): Promise<void> {
     const range = { partition: this.partition, from: this.#from, to: this.#to }
+    const window = { ...range, to: Math.min(range.to, range.from + this.#span) }
     const step = new Step()
     const hits: Hit[] = []
-    let [reached, reachedMs] = [range.to, this.#reachedMs]
-    reading: for await (const batch of source.batches(range, this.#span * this.#bytesPerOffset)) {
+    let [reached, reachedMs] = [window.to, this.#reachedMs]
+    reading: for await (const batch of source.batches(window, this.#span * this.#bytesPerOffset)) {
       step.bytes += batch.sizeBytes
       for (const hit of batch.hits(range, source.matches)) {
         if (hits.push(cutHit(hit)) < this.#keeps) continue
@@ -77,7 +80,8 @@ export class Walk {
         break reading
       }
       reachedMs = batch.times?.first ?? reachedMs
-      if (batch.lastOffset + 1 < range.from + this.#span && !step.isTooLarge) continue
+      if (batch.lastOffset < window.to && !step.isTooLarge) continue
+      // The window takes its last batch whole, so that the next window need not decode it again.
       reached = Math.min(batch.lastOffset + 1, range.to)
       break
     }
@@ -117,7 +121,8 @@ export class Walk {
     this.#bytesPerOffset = step.bytes / offsets
     if (hits.length === this.#keeps) return
     const fitting = Math.floor(STEP_BYTES / this.#bytesPerOffset)
-    this.#span = Math.max(1, Math.min(GROWTH * Math.max(offsets, this.#span), fitting))
+    const growth = step.elapsedMs > STEP_MS ? 1 : GROWTH
+    this.#span = Math.max(1, Math.min(growth * Math.max(offsets, this.#span), fitting))
   }
 }
 
@@ -125,8 +130,12 @@ class Step {
   bytes = 0
   readonly #sinceMs = performance.now()
 
+  get elapsedMs(): number {
+    return performance.now() - this.#sinceMs
+  }
+
   get isTooLarge(): boolean {
-    return this.bytes > LARGEST_STEP_BYTES || performance.now() - this.#sinceMs > LONGEST_STEP_MS
+    return this.bytes > LARGEST_STEP_BYTES || this.elapsedMs > LONGEST_STEP_MS
   }
 }
 

@@ -1,5 +1,6 @@
 /** The calls through a whole console, on a cluster with logins and ACLs. */
 import { createAcls } from '../../../client/admin/acls.ts'
+import { alterPasswords, salted } from '../../../client/admin/users.ts'
 import type { Acl } from '../../../common/protocol/acl-codes.ts'
 import {
   exportRecords,
@@ -15,7 +16,7 @@ import { Scene, text, valuesOf } from './scene.ts'
 
 const scene = new Scene(
   {
-    ...saslSettings({ anna: 'of anna' }),
+    ...saslSettings(),
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   },
   { login: ADMIN },
@@ -33,6 +34,7 @@ beforeAll(async () => {
     operation,
     permission: 'allow',
   })
+  await alterPasswords(scene.cluster, 'anna', [{ set: await salted('SCRAM-SHA-512', 'of anna') }])
   await createAcls(scene.cluster, [acl('own', 'read'), acl('own', 'write'), acl('described', 'describe')])
   web = await startTestConsole({
     bootstrap: scene.bootstrap,

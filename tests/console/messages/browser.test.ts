@@ -1,0 +1,161 @@
+/** The journeys through a topic's messages, in a real browser. */
+import { readFileSync } from 'node:fs'
+
+import { BOUNDS, MiB } from '../../../console/messages/jobs.ts'
+import { startMessages } from '../../../console/messages/start.ts'
+import { accessibilityFaults, describeInBrowser, type Page } from '../../support/browser.ts'
+import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
+import { bomb, HOSTILE, numbers, Scene, text } from './scene.ts'
+
+await describeInBrowser('the messages of a topic', (open) => {
+  const scene = new Scene()
+  let web: TestConsole
+  const visit = (topic: string, params = ''): Promise<Page> =>
+    open(`${web.url}#/topics/${topic}/messages?${params}`)
+  const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true })
+  const rowsOf = (page: Page) => page.getByRole('table', { name: 'records' }).locator('tbody tr')
+  const sees = (page: Page, words: string | RegExp) => page.getByText(words).first().waitFor()
+
+  beforeAll(async () => {
+    await scene.topic(
+      { name: 'hostile' },
+      Object.values(HOSTILE).map((value) => ({
+        key: HOSTILE.turned,
+        value,
+        headers: { [HOSTILE.markup]: HOSTILE.broken },
+      })),
+    )
+    await scene.plant('hostile', bomb('zstd'))
+    const many = numbers(100_000).map((n) => ({
+      key: `order-${n}`,
+      value: `{"id":${n}0000000000000000001,"note":"${'x'.repeat(100)}"}`,
+    }))
+    await scene.topic({ name: 'many', partitions: 6 }, many)
+    await scene.topic({ name: 'fresh' })
+    web = await startTestConsole({
+      bootstrap: scene.bootstrap,
+      path: '/kafka/',
+      more: (context) => startMessages(context, { ...BOUNDS, searchBytes: 10 * MiB }),
+    })
+    await web.running.picture.refresh()
+  })
+  afterAll(() => web.stop())
+
+  test('a key is found among many records, and its record has an address', async () => {
+    const page = await visit('many')
+    await sees(page, 'Read 100 of 100,000 offsets')
+    await button(page, 'Load more').click()
+    await sees(page, 'Read 200 of 100,000 offsets')
+    await page.getByLabel('Search by').selectOption('key')
+    await page.getByLabel('Search for').fill('order-7')
+    await Promise.all([
+      page.getByRole('progressbar', { name: 'Searched' }).waitFor(),
+      page.keyboard.press('Enter'),
+    ])
+    await sees(page, 'Stopped at the limit on bytes.')
+    expect(await rowsOf(page).allInnerTexts()).toEqual([expect.stringContaining('order-7\t')])
+    expect(await accessibilityFaults(page)).toEqual([])
+
+    await rowsOf(page).click()
+    const other = await open(page.url(), { colorScheme: 'dark', viewport: { width: 360, height: 700 } })
+    await other.getByRole('dialog').getByText('70000000000000000001').waitFor()
+    expect(await accessibilityFaults(other)).toEqual([])
+    expect(await other.evaluate('document.documentElement.scrollWidth')).toBe(360)
+  })
+
+  test('a search without a hit says how far it came, and goes on', async () => {
+    const page = await visit('many', 'q=nowhere')
+    await sees(page, 'No hit so far')
+    expect(await page.getByRole('status').filter({ hasText: 'Searched' }).innerText()).toMatch(
+      /^Searched [\d,]+ of 100,000 offsets \(1[\d.]+ MiB in .*\)\. Stopped at the limit on bytes\.$/,
+    )
+    await button(page, 'Go on').click()
+    await sees(page, 'No record matches')
+    await sees(page, 'Searched 100,000 offsets')
+  })
+
+  test('a record is produced, tailed, produced again with a change, and exported', async () => {
+    const page = await visit('fresh')
+    await sees(page, 'This topic has no records')
+    await button(page, 'Live').click()
+    await sees(page, 'Waiting for new records')
+    await button(page, 'Produce').click()
+    const form = page.getByRole('dialog', { name: 'Produce to fresh' })
+    await form.getByLabel('Key', { exact: true }).fill('anna')
+    await form.getByLabel('Value', { exact: true }).fill('=1+1')
+    await button(page, 'Add a header').click()
+    await form.getByLabel('Header 1', { exact: true }).fill('trace')
+    await form.getByLabel('Format of value 1').selectOption('hex')
+    await form.getByLabel('Value 1', { exact: true }).fill('00f')
+    await form.getByRole('button', { name: 'Produce' }).click()
+    await sees(page, 'The value of header 1 is not hex')
+    expect(await accessibilityFaults(page)).toEqual([])
+    await form.getByLabel('Value 1', { exact: true }).fill('00ff')
+    await page.keyboard.press('Enter')
+
+    await rowsOf(page).click()
+    await button(page, 'Produce again, changed').click()
+    await form.getByLabel('Format of value', { exact: true }).selectOption('null')
+    await form.getByRole('button', { name: 'Produce' }).click()
+    await sees(page, '2 records so far.')
+    const same = { key: text('anna'), headers: [{ name: text('trace'), value: { data: 'AP8=' } }] }
+    expect((await scene.messages.search({ topic: 'fresh' })).hits).toMatchObject([
+      { ...same, value: text('=1+1') },
+      { ...same, value: null },
+    ])
+
+    await button(page, 'Pause').click()
+    await scene.write('fresh', [{ value: 'during the pause' }])
+    await sees(page, '1 new since the pause.')
+    expect(await rowsOf(page).count()).toBe(2)
+    await button(page, 'Resume').click()
+    await sees(page, 'during the pause')
+
+    await button(page, 'Export').click()
+    await button(page, 'CSV').click()
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('link', { name: 'Download' }).click(),
+    ])
+    expect(download.suggestedFilename()).toMatch(/^fresh-.*\.csv$/)
+    expect(
+      readFileSync(await download.path(), 'utf8')
+        .split('\r\n')
+        .slice(1, -1),
+    ).toEqual([
+      expect.stringContaining(`"anna","text","'=1+1"`),
+      expect.stringContaining('"anna","text",,,'),
+      expect.stringContaining('during the pause'),
+    ])
+  })
+
+  test('hostile records stay text, and block nothing', async () => {
+    const page = await visit('hostile', 'view=oldest')
+    await sees(page, 'Reached the end.')
+    const rows = await rowsOf(page).allInnerTexts()
+    expect(rows).toEqual(
+      [
+        '<img src=x onerror=alert(1)></script>',
+        '61 00 62',
+        '61 c3 28 ff',
+        'invoiceU+202Efdp.exe',
+        '[[[[',
+        'é€é€',
+        'more than 32 MiB',
+        'behind',
+      ].map((part) => expect.stringContaining(part)),
+    )
+    await rowsOf(page).first().click()
+    const panel = page.getByRole('dialog')
+    for (const offset of numbers(5)) {
+      await sees(page, `Offset ${offset} of partition 0`)
+      await button(page, /^Copy the value/).waitFor()
+      expect(await panel.innerText()).not.toMatch(/\u202E/)
+      await button(page, 'Record below').click()
+    }
+    await button(page, /^Load all 9.5 MiB/).click()
+    const [saved] = await Promise.all([page.waitForEvent('download'), button(page, 'Save the value').click()])
+    expect(readFileSync(await saved.path(), 'utf8') === HOSTILE.long).toBe(true)
+    expect(await page.locator('main img, main script').count()).toBe(0)
+  })
+})
