@@ -7,7 +7,6 @@ const CHECK_MEMORY_MS = 50
 const memoryBytes = Number(process.argv[2])
 const isTooLarge = (): boolean => process.memoryUsage.rss() > memoryBytes
 
-process.title = 'brokerkit console reader'
 process.on('disconnect', () => process.exit())
 // Ctrl-C in a terminal reaches this process too. The console ends it then.
 process.on('SIGINT', () => {})

@@ -15,6 +15,7 @@ import { Scan, sizeOf } from './scan.ts'
 const PAUSE_MS = 500
 const ROUND_MS = 2000
 const ROUND_BYTES = 16 * MiB
+const MAX_WAITING_OFFSETS = 10_000
 
 export async function* tail(session: Session, selection: Selection): AsyncGenerator<TailItem> {
   const matches = await matcherOf(selection)
@@ -44,10 +45,18 @@ export async function* tail(session: Session, selection: Selection): AsyncGenera
     })
     const hits = []
     while (scan.stop === null) hits.push(...(await scan.advance(ROUND_MS)))
-    for (const { partition, to } of ranges) positions.set(partition, to)
+    const left = new Map(scan.rest.map((range) => [range.partition, range]))
+    const isFull = scan.stop === 'hits' || scan.stop === 'bytes'
+    for (const { partition, from, to } of ranges) {
+      const isUnread = left.get(partition)?.from === from && left.get(partition)?.to === to
+      // The leader may just be changing, so the next round asks again.
+      const waits = isUnread && !isFull && to - from <= MAX_WAITING_OFFSETS
+      positions.set(partition, waits ? from : to)
+      if (waits) left.delete(partition)
+    }
     shown = hits.length
     workMs = performance.now() - sinceMs
-    yield { hits, skipped: sizeOf(scan.rest), problems: [...plan.problems, ...scan.problems] }
+    yield { hits, skipped: sizeOf([...left.values()]), problems: [...plan.problems, ...scan.problems] }
   }
 }
 

@@ -1,6 +1,6 @@
 /** The form for a new record. */
 import { signal } from '@preact/signals'
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 
 import { type Bytes, produceRecord, type ShownRecord } from '../../api/messages.ts'
 import { ask, Button, Dialog, NumberField, SelectField, TextField, toast } from '../kit/index.ts'
@@ -38,7 +38,11 @@ export function ProduceDialog({ topic, onWritten }: { topic: string; onWritten: 
   const from = template.value === 'empty' ? null : template.value
   const [key, setKey] = useState(() => typedOf(from?.key ?? null))
   const [value, setValue] = useState(() => (from ? typedOf(from.value, /\r/) : EMPTY))
-  const [partition, setPartition] = useState(from?.partition ?? null)
+  const [chosenPartition, setPartition] = useState<number | null>()
+  const firstKey = useRef(key).current
+  // A copy stays in its partition, unless it gets another key, which may belong elsewhere.
+  const partition =
+    chosenPartition !== undefined ? chosenPartition : key === firstKey ? (from?.partition ?? null) : null
   const [headers, setHeaders] = useState(
     () => from?.headers.map((header) => ({ name: textOf(header.name), value: typedOf(header.value) })) ?? [],
   )
@@ -93,13 +97,15 @@ export function ProduceDialog({ topic, onWritten }: { topic: string; onWritten: 
           Add a header
         </Button>
       </div>
-      <NumberField
-        label="Partition"
-        placeholder="By the key"
-        hint="Without a number, the key decides, as with Java’s producer."
-        value={partition}
-        onChange={setPartition}
-      />
+      <div class="partition-field">
+        <NumberField
+          label="Partition"
+          placeholder="By the key"
+          hint="Without a number, the key decides, as with Java’s producer."
+          value={partition}
+          onChange={setPartition}
+        />
+      </div>
     </Dialog>
   )
 }

@@ -59,7 +59,7 @@ export function Results({ query, order }: { query: Query; order: 'newest' | 'old
         )}
       </span>
       {!isDone && (
-        <Button small icon={isRunning ? 'stop' : 'play'} onClick={isRunning ? stop : goOn}>
+        <Button small icon={isRunning ? 'stop' : isPage ? 'down' : 'play'} onClick={isRunning ? stop : goOn}>
           {isRunning ? 'Stop' : isPage ? 'Load more' : 'Go on'}
         </Button>
       )}

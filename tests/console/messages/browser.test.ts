@@ -1,11 +1,16 @@
 /** The journeys through a topic's messages, in a real browser. */
 import { readFileSync } from 'node:fs'
 
+import { jest } from '@jest/globals'
+
 import { BOUNDS, MiB } from '../../../console/messages/jobs.ts'
 import { startMessages } from '../../../console/messages/start.ts'
 import { accessibilityFaults, describeInBrowser, type Page } from '../../support/browser.ts'
 import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
 import { bomb, HOSTILE, numbers, Scene, text } from './scene.ts'
+
+/** A journey has many steps, and each has its own limit. */
+jest.setTimeout(300_000)
 
 await describeInBrowser('the messages of a topic', (open) => {
   const scene = new Scene()

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { silentLogger } from '../../../common/runtime/logger.ts'
@@ -32,9 +33,12 @@ function start(bounds: Partial<Bounds> = {}) {
 }
 
 function hasEnded(pid: number): Promise<void> {
-  const isRunning = (): boolean =>
-    existsSync(`/proc/${pid}`) && !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')
-  return waitUntil(() => !isRunning(), `process ${pid} has ended`)
+  const isGone = (): Promise<boolean> =>
+    readFile(`/proc/${pid}/stat`, 'utf8').then(
+      (stat) => stat.includes(') Z '),
+      () => true,
+    )
+  return waitUntil(isGone, `process ${pid} has ended`)
 }
 
 test('the first job starts the process, which stays warm for a while and gets the login only through its channel', async () => {

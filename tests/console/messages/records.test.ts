@@ -159,9 +159,22 @@ describe('a live tail', () => {
       { partition: 0, value: 'other' },
       { partition: 1, value: 'second hit', timestamp: T + 1 },
     ])
-    expect((await until(items, 2)).flatMap(valuesOf)).toEqual(['second hit', 'first hit'])
+    expect((await until(items, 2)).flatMap(valuesOf).sort()).toEqual(['first hit', 'second hit'])
     await deleteTopics(scene.cluster, [topic])
     await expect(all(items)).rejects.toMatchObject({ code: 'missing' })
+  })
+
+  test('outlasts a restart of the broker', async () => {
+    const topic = await scene.topic()
+    const items = scene.start({ partitionMs: 1000 }).stream(tailRecords, { topic })
+    await items.next()
+    await scene.write(topic, [{ value: 'before' }])
+    await scene.brokers.stop(1)
+    expect((await items.next()).value).toMatchObject({ hits: [], problems: [{ partition: 0 }] })
+    await scene.brokers.start(1)
+    await scene.write(topic, [{ value: 'after' }])
+    expect((await until(items, 2)).flatMap(valuesOf)).toEqual(['after', 'before'])
+    await items.return()
   })
 
   test('shows the newest 200 of a flood, and counts the others', async () => {
