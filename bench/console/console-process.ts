@@ -1,7 +1,7 @@
-/** A console in its own process, with the options of Node that it has on a host. */
+/** A console in its own process, as on a host: with the unit's options of Node, and with compiled sources. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { newKey } from '../../console/settings-file.ts'
 import { ADDRESS_FILE } from '../../console/settings.ts'
@@ -17,6 +17,12 @@ export interface ConsoleProcess {
 }
 
 export async function startConsoleProcess(brokers: TestCluster, webhook: string): Promise<ConsoleProcess> {
+  // The first start fills the compile cache.
+  await (await start(brokers, webhook)).stop()
+  return start(brokers, webhook)
+}
+
+async function start(brokers: TestCluster, webhook: string): Promise<ConsoleProcess> {
   const inFolder = (name: string): string => path.join(brokers.folder, name)
   const settings = {
     name: 'bench',
@@ -39,6 +45,8 @@ export async function startConsoleProcess(brokers: TestCluster, webhook: string)
   const options = /^ExecStart=\S+ ((?:--\S+ )*)/m.exec(
     readFileSync(path.join(ROOT, 'systemd/console.service'), 'utf8'),
   )![1]!
+  const addressFile = path.join(settings.stateFolder, ADDRESS_FILE)
+  rmSync(addressFile, { force: true })
   const child = spawn(
     process.execPath,
     [
@@ -47,14 +55,16 @@ export async function startConsoleProcess(brokers: TestCluster, webhook: string)
       '--settings',
       inFolder('console.json'),
     ],
-    { stdio: ['ignore', 'ignore', 'inherit'] },
+    {
+      stdio: ['ignore', 'ignore', 'inherit'],
+      env: { ...process.env, NODE_COMPILE_CACHE: inFolder('compiled') },
+    },
   )
   const ended = once(child, 'exit')
   const stop = async (): Promise<void> => {
     child.kill('SIGTERM')
     await ended
   }
-  const addressFile = path.join(settings.stateFolder, ADDRESS_FILE)
   try {
     await waitUntil(() => existsSync(addressFile), 'the console listens')
     return {

@@ -17,17 +17,30 @@ const HOUR_MS = 3_600_000
 
 await describeWith(kafkaTools, "on Apache Kafka's server", (tools) => {
   test('the picture has all its parts, and says when the server freezes', async () => {
-    const server = await startKafkaServer(tools, { overrides: SETTINGS, jvm: ['-Xmx400m', '-XX:TieredStopAtLevel=1'] })
+    const server = await startKafkaServer(tools, {
+      overrides: SETTINGS,
+      jvm: ['-Xmx400m', '-XX:TieredStopAtLevel=1'],
+    })
     const kafka = { bootstrap: [server.address] }
     const client = new Cluster(kafka)
     const protocols = ['classic', 'consumer'] as const
-    const consumers = protocols.map((groupProtocol) => new Consumer(client, { groupId: groupProtocol, groupProtocol, autoOffsetReset: 'earliest', autoCommit: false }))
+    const consumers = protocols.map(
+      (groupProtocol) =>
+        new Consumer(client, {
+          groupId: groupProtocol,
+          groupProtocol,
+          autoOffsetReset: 'earliest',
+          autoCommit: false,
+        }),
+    )
     const { logger, lines } = recordingLogger()
     let source
     try {
       allChecked(await createTopics(client, [{ name: 'orders', partitions: 1, replicationFactor: 1 }]))
       const producer = new Producer(client)
-      await producer.sendAll(['a', 'b', 'c'].map((value) => ({ topic: 'orders', value, timestamp: Date.now() - HOUR_MS })))
+      await producer.sendAll(
+        ['a', 'b', 'c'].map((value) => ({ topic: 'orders', value, timestamp: Date.now() - HOUR_MS })),
+      )
       await producer.close()
       allChecked(await alterGroupOffsets(client, 'late', [{ topic: 'orders', partition: 0, offset: 0 }]))
       for (const consumer of consumers) {
@@ -47,10 +60,18 @@ await describeWith(kafkaTools, "on Apache Kafka's server", (tools) => {
         nodes: [{ id: 1, reserve: null, disks: [{ path: server.logDir, freeBytes: expect.any(Number) }] }],
         limits: [],
       })
-      expect(topics.get('orders')).toMatchObject({ cleanup: 'delete', minInsyncReplicas: 1, partitions: [{ start: 0, end: 3, bytes: [expect.any(Number)] }] })
+      expect(topics.get('orders')).toMatchObject({
+        cleanup: 'delete',
+        minInsyncReplicas: 1,
+        partitions: [{ start: 0, end: 3, bytes: [expect.any(Number)] }],
+      })
       expect(groups.get('late')).toMatchObject({ state: 'Empty', lag: 3 })
       for (const protocol of protocols)
-        expect(groups.get(protocol)).toMatchObject({ protocol, error: null, offsets: [{ topic: 'orders', member: expect.any(String) }] })
+        expect(groups.get(protocol)).toMatchObject({
+          protocol,
+          error: null,
+          offsets: [{ topic: 'orders', member: expect.any(String) }],
+        })
       server.pause()
       await waitUntil(() => picture.current.unreachable !== null, 'no broker answers')
       expect(lines).toEqual([])
