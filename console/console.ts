@@ -9,6 +9,7 @@ import { type Logger, silentLogger } from '../common/runtime/logger.ts'
 import { startNeighbours } from './alerts/neighbours.ts'
 import { startAlerts } from './alerts/start.ts'
 import { listAudit } from './api/session.ts'
+import { startChanges } from './changes/start.ts'
 import { Calls } from './http/calls.ts'
 import { fields, type Handler, handler } from './http/handler.ts'
 import { metricsRoutes, type Offer, pageRoutes } from './http/routes.ts'
@@ -57,9 +58,6 @@ const NO_WATCH: Watch = {
   stop: async () => {},
 }
 
-// oxlint-disable-next-line
-const load = (file: string): Promise<any> => import(`./${file}.ts`)
-
 /** It does not wait for a broker. Rejects with a ConfigError if the settings cannot work. */
 export async function startConsole(
   settings: ConsoleSettings,
@@ -98,7 +96,6 @@ async function startParts(
     try {
       return kept(name, await start(of(name)))
     } catch (error) {
-      if (/Cannot find module|Could not locate|changes.start.ts/.test(String(error))) return undefined
       logger.error({ part: name, error }, 'part cannot start; the others go on')
       failed.push(name)
       return undefined
@@ -117,7 +114,7 @@ async function startParts(
   const served: Served[] = [
     await tried('views', (own) => startViews(own, picture, watch)),
     await tried('messages', startMessages),
-    await tried('changes', async (own) => (await load('changes/start')).startChanges(own, picture)),
+    await tried('changes', (own) => startChanges(own, picture)),
     await tried('alerts', (own) => startAlerts(own, watch, neighbours)),
     more && (await tried('more', (own) => more(own, picture))),
   ].filter((part) => part !== undefined)
