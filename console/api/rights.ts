@@ -13,7 +13,6 @@ export const RIGHTS = {
   topics: { role: 'operator', changes: true },
   alerts: { role: 'operator', changes: true },
   audit: { role: 'administrator', changes: false },
-  settings: { role: 'administrator', changes: true },
   moves: { role: 'administrator', changes: true },
   access: { role: 'administrator', changes: true },
 } as const satisfies Record<string, { role: Role; changes: boolean }>

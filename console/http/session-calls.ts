@@ -44,7 +44,10 @@ export function sessionCalls(
     },
     [logOut.name]: {
       input: fields(),
-      run: (_, { visitor }) => void (visitor && sessions.logOut(visitor.ticket)),
+      run(_, { visitor }) {
+        if (visitor !== undefined) sessions.logOut(visitor.ticket)
+        return undefined
+      },
     },
     [allowChanges.name]: {
       input: fields({ allow: { type: 'boolean' } }),

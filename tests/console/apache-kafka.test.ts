@@ -8,7 +8,13 @@ import { Cluster } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
 import { getAccess } from '../../console/api/access.ts'
 import { getAlerts } from '../../console/api/alerts.ts'
-import { alterTopic, createTopic, previewAlter, previewReset, resetOffsets } from '../../console/api/changes.ts'
+import {
+  alterTopic,
+  createTopic,
+  previewAlter,
+  previewReset,
+  resetOffsets,
+} from '../../console/api/changes.ts'
 import { getGroup, getTopic, live } from '../../console/api/cluster.ts'
 import { exportRecords, produceRecord, searchRecords } from '../../console/api/messages.ts'
 import { getSession } from '../../console/api/session.ts'
@@ -38,9 +44,19 @@ await describeWith(kafkaTools, "the console with Apache Kafka's server", (tools)
     web = await running.client()
     await web.allowChanges()
     for (const data of ['first', 'second', 'third'])
-      await web.call(produceRecord, { topic: 'orders', partition: 0, key: null, value: { encoding: 'text', data }, headers: [] })
+      await web.call(produceRecord, {
+        topic: 'orders',
+        partition: 0,
+        key: null,
+        value: { encoding: 'text', data },
+        headers: [],
+      })
     allChecked(await alterGroupOffsets(cluster, 'billing', [{ topic: 'orders', partition: 0, offset: 1 }]))
-    const lag = () => web.call(getGroup, { id: 'billing' }).then(({ group }) => group.lag, () => null)
+    const lag = () =>
+      web.call(getGroup, { id: 'billing' }).then(
+        ({ group }) => group.lag,
+        () => null,
+      )
     await waitUntil(async () => (await lag()) === 2, 'the group has its lag', 60_000)
   })
 
@@ -61,7 +77,9 @@ await describeWith(kafkaTools, "the console with Apache Kafka's server", (tools)
       offline: 0,
       nodes: [{ brokers: [{ isUp: true }], disks: [{ totalBytes: expect.any(Number) }] }],
     })
-    expect(overview!.findings.filter(({ kind, severity }) => severity !== 'notice' && !kind.startsWith('disk'))).toEqual([])
+    expect(
+      overview!.findings.filter(({ kind, severity }) => severity !== 'notice' && !kind.startsWith('disk')),
+    ).toEqual([])
     expect(topics!.changed.name).toContain('orders')
     expect(groups!.changed).toMatchObject({ id: ['billing'], lag: [2] })
     expect((await web.call(getTopic, { name: 'orders' })).partitions.map(({ end }) => end)).toEqual([3, 0])
@@ -77,7 +95,10 @@ await describeWith(kafkaTools, "the console with Apache Kafka's server", (tools)
     await web.call(createTopic, { name: 'made', partitions: 1, settings: [] })
     const change = { name: 'made', partitions: 3, settings: [{ name: 'retention.ms', value: '3600000' }] }
     await web.call(alterTopic, { ...change, basis: (await web.call(previewAlter, change)).basis })
-    await waitUntil(async () => (await describeTopics(cluster, ['made']))[0]!.partitions.length === 3, 'Kafka has the partitions')
+    await waitUntil(
+      async () => (await describeTopics(cluster, ['made']))[0]!.partitions.length === 3,
+      'Kafka has the partitions',
+    )
 
     const { rows } = await web.call(previewReset, { group: 'billing', target: { to: 'latest' } })
     const offsets = rows.map(({ topic, partition, from, to }) => ({ topic, partition, from, to }))

@@ -103,7 +103,7 @@ export class ConsoleClient {
   /** `address` is relative to the page. */
   async fetch(
     address: string,
-    init: RequestInit & { headers?: Record<string, string> } = {},
+    init: Omit<RequestInit, 'headers'> & { headers?: Record<string, string> } = {},
   ): Promise<Response> {
     // A kept connection would fail the first call after a restart of the console.
     const headers = { connection: 'close', ...this.headers, ...init.headers }

@@ -143,7 +143,7 @@ test('a download has a harmless name, and one that fails does not look whole', a
     type: 'text/csv',
     text: 'x'.repeat(200_000),
   })
-  await expect(web.download(file, { pieces: 2, breaks: true })).rejects.toThrow()
+  await expect(web.download(file, { pieces: 2, breaks: true })).rejects.toThrow('terminated')
   expect(await lastLine()).toMatchObject({ action: 'test.file', outcome: 'failed' })
 })
 
