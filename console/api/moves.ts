@@ -79,7 +79,7 @@ export const cancelMoves = call<{ partitions: readonly { topic: string; partitio
   'moves.cancel',
   'moves',
 )
-/** Throttles the moves that are under way. Null removes each replication throttle of the cluster. */
+/** Throttles the moves that are under way. Null removes the throttle. */
 export const setThrottle = call<{ bytesPerSecond: number | null }, null>('moves.throttle', 'moves')
 export const electPreferred = call<{ topic?: string }, { elected: number; failed: number }>(
   'moves.elect',

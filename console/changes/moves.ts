@@ -101,11 +101,11 @@ export function moveHandlers({ clock }: Context, picture: PictureSource, throttl
 
     handler(getMoves, fields(), async (_, visit): Promise<MovesState> => {
       const sight = await visit.sight()
-      const rate = sight.cluster ? await rateOf(visit, nodesOf(picture.current)) : null
       const topics = [...picture.current.topics.values()].filter(({ name }) => sight.topic(name))
       const moves = topics.flatMap(({ name, partitions }) =>
         partitions.flatMap((one, index) => progressOf(name, index, one)),
       )
+      const rate = sight.cluster ? await rateOf(visit, nodesOf(picture.current), moves.length > 0) : null
       const isOwn = sight.isWhole && moves.every((move) => sizes.has(partitionName(move)))
       return {
         moves,
@@ -199,7 +199,7 @@ async function makePlan(
   if (moving > 0)
     throw new Refusal(
       'busy',
-      `Replicas of ${counted(moving, 'partition')} are still moving. Wait for that, or cancel it on the page Moves.`,
+      `Replicas of ${counted(moving, 'partition')} are still moving. Wait for that, or cancel it on the page Replica moves.`,
     )
   if (wish.of !== 'node') await readTopic(cluster, wish.topic)
   const metadata = await cluster.metadata(null, SOON)
@@ -273,11 +273,16 @@ function nodesOf(picture: Picture, metadata?: ClusterMetadata): LayoutNode[] {
 }
 
 /** Null also if the visitor has no Kafka login, or may not read the brokers' settings. */
-async function rateOf(visit: Visit, nodes: readonly LayoutNode[]): Promise<number | null> {
+async function rateOf(
+  visit: Visit,
+  nodes: readonly LayoutNode[],
+  withShared = false,
+): Promise<number | null> {
   try {
     return await readRate(
       visit.cluster(),
       nodes.flatMap(({ running }) => running),
+      withShared,
     )
   } catch (error) {
     if (error instanceof KafkaError || error instanceof Refusal) return null

@@ -51,12 +51,18 @@ export function throttleOf(
   return [...brokers, ...topics]
 }
 
-/** The lowest rate that is set while a broker runs. Null if no broker has one. */
-export async function readRate(cluster: Cluster, brokers: readonly number[]): Promise<number | null> {
+/** The lowest rate that a broker has. `withShared` also counts the rate for all brokers, which provisioning or an operator sets. */
+export async function readRate(
+  cluster: Cluster,
+  brokers: readonly number[],
+  withShared = false,
+): Promise<number | null> {
   const all = await Promise.all(brokers.map((id) => readSettings(cluster, 'broker', String(id), RATES)))
   const rates = all
     .flatMap((settings) => [...settings.values()])
-    .filter(({ value, source }) => value !== null && (source === 'broker' || source === 'cluster'))
+    .filter(
+      ({ value, source }) => value !== null && (source === 'broker' || (withShared && source === 'cluster')),
+    )
     .map(({ value }) => Number(value))
   return rates.length === 0 ? null : Math.min(...rates)
 }
@@ -100,18 +106,15 @@ export class Throttle {
     allChecked(await alterConfigs(visitors, resources))
   }
 
-  /** Call it in a turn. Removes each replication throttle that the visitor can see, whoever has set it. */
+  /** Call it in a turn. Also removes the throttles of other tools. A rate for all brokers, and the list `*`, are no traces of a move, and stay. */
   async removeAll(cluster: Cluster): Promise<void> {
     const { brokers, topics } = await cluster.metadata(null, SOON)
     const resources: ConfigResource[] = [
-      ...['', ...brokers.map(({ nodeId }) => String(nodeId))].map((name) => ({
-        type: 'broker' as const,
-        name,
-      })),
+      ...brokers.map(({ nodeId }) => ({ type: 'broker' as const, name: String(nodeId) })),
       ...topics.map(({ name }) => ({ type: 'topic' as const, name: name! })),
     ]
     const keys = new Set<string>([...RATES, ...LISTS])
-    await remove(cluster, resources, (_, key) => keys.has(key))
+    await remove(cluster, resources, (_, key, value) => keys.has(key) && value !== '*')
     this.stop()
   }
 
@@ -156,7 +159,7 @@ export class Throttle {
         return this.#poll(cluster, untilMs, failed)
       logger.warn(
         { err: failure },
-        'the console no longer watches the throttle of a move; remove it on the page Moves',
+        'the console no longer watches the throttle of a move; remove it on the page Replica moves',
       )
       this.stop()
     }
@@ -175,12 +178,7 @@ async function remove<Resource extends ConfigResource>(
     const removals = (await describeConfigs(cluster, some)).flatMap(
       ({ type, name, entries, error }, index) => {
         if (error !== undefined && error.error !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
-        const own =
-          type === 'topic'
-            ? 'DYNAMIC_TOPIC_CONFIG'
-            : name === ''
-              ? 'DYNAMIC_DEFAULT_BROKER_CONFIG'
-              : 'DYNAMIC_BROKER_CONFIG'
+        const own = type === 'topic' ? 'DYNAMIC_TOPIC_CONFIG' : 'DYNAMIC_BROKER_CONFIG'
         const changes = entries
           .filter((entry) => entry.source === own && goes(some[index]!, entry.name, entry.value))
           .map((entry) => ({ name: entry.name, operation: 'delete' as const }))

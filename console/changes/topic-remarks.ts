@@ -46,7 +46,10 @@ export function settingRemarks(before: Values, after: Values, expired: number | 
   const differs = (name: string): boolean => before(name) !== after(name)
 
   if (shorterRetention(before, after) !== undefined) {
-    const now = expired === null ? '' : ` The topic has about ${counted(expired, 'such record')} now.`
+    const now =
+      expired === null
+        ? ''
+        : ` The topic has ${expired === 0 ? 'no such record' : `about ${counted(expired, 'such record')}`} now.`
     say(
       expired === 0 ? 'warning' : 'danger',
       `The brokers will delete records that are older than ${spanText(Number(after('retention.ms')))}, read or not.${now}`,

@@ -173,7 +173,7 @@ function MoveDialog({
                   label="To copy"
                   note={
                     bytesPerSecond &&
-                    `about ${duration(Math.max(1000, (1000 * Math.max(...sizes)) / bytesPerSecond))} or more`
+                    `at least ${duration(Math.max(1000, (1000 * Math.max(...sizes)) / bytesPerSecond))}`
                   }
                 >
                   {bytes(sizes.reduce((sum, size) => sum + size, 0))}
@@ -191,7 +191,7 @@ function MoveDialog({
               <p class="hint">
                 The old replicas stay until the new ones are in sync. The move goes on if you close the page.{' '}
                 {mib !== null &&
-                  'The console removes the throttle at the end in your name, also after you log out. If the console restarts before that, remove it on the page Moves.'}
+                  'The console removes the throttle at the end in your name, also after you log out. If the console restarts before that, remove it on the page Replica moves.'}
               </p>
             </>
           )
@@ -208,7 +208,7 @@ export function ThrottleField(props: { value: number | null; onChange: (value: n
       min={1}
       max={1_000_000}
       placeholder="none"
-      hint="Below the rate of new records, a move never ends."
+      hint="Keep it above the rate of new records."
       {...props}
     />
   )

@@ -57,7 +57,7 @@ export function MovesView() {
     </>
   )
   return (
-    <Page title="Moves" actions={actions}>
+    <Page title="Replica moves" actions={actions}>
       <Loaded load={load}>
         {(state) => (
           <>

@@ -19,6 +19,7 @@ import {
   count,
   Dialog,
   Facts,
+  Failed,
   go,
   href,
   NumberField,
@@ -35,17 +36,19 @@ import {
 } from '../kit/index.ts'
 import { MoveTopicDialog } from './move-dialog.tsx'
 import { type Closing, Diff, Opener, Preview, usePreview } from './preview.tsx'
-import { meaningOf } from './value.tsx'
+import { meaningOf, Value } from './value.tsx'
 
-const USUAL = [
-  'retention.ms',
-  'retention.bytes',
-  'cleanup.policy',
-  'min.insync.replicas',
-  'max.message.bytes',
-  'compression.type',
-  'segment.ms',
-]
+const USUAL = new Map(
+  [
+    'retention.ms',
+    'retention.bytes',
+    'cleanup.policy',
+    'min.insync.replicas',
+    'max.message.bytes',
+    'compression.type',
+    'segment.ms',
+  ].map((name) => [name, null]),
+)
 
 export function CreateTopicButton() {
   return (
@@ -100,7 +103,8 @@ export interface Line {
 interface LinesProps {
   readonly lines: readonly Line[]
   readonly onChange: (lines: readonly Line[]) => void
-  readonly names: readonly string[]
+  /** The names to suggest, with their present values if the topic exists. */
+  readonly names: ReadonlyMap<string, string | null | undefined>
   /** The value of a new line. */
   readonly blank: '' | null
 }
@@ -113,7 +117,7 @@ function SettingLines({ lines, onChange, names, blank }: LinesProps) {
           <TextField
             label="Setting"
             mono
-            suggestions={names}
+            suggestions={[...names.keys()]}
             value={name}
             onChange={(text) => onChange(lines.with(index, { name: text.trim(), value }))}
           />
@@ -123,7 +127,15 @@ function SettingLines({ lines, onChange, names, blank }: LinesProps) {
             autofocus={name !== ''}
             value={value ?? ''}
             placeholder={value === null ? 'the default' : ''}
-            hint={meaningOf(name, value ?? '')}
+            hint={
+              value === null
+                ? names.get(name) && (
+                    <>
+                      now <Value name={name} value={names.get(name)!} />
+                    </>
+                  )
+                : meaningOf(name, value)
+            }
             onChange={(text) => onChange(lines.with(index, { name, value: text || blank }))}
           />
           <Button
@@ -204,7 +216,8 @@ export function AlterDialog(
 ) {
   const { topic, first, onClose } = props
   const present = topics.value.find(({ name }) => name === topic)?.partitions ?? 1
-  const names = useLoad(getTopicSettings, { names: [topic] }).data?.rows.map(({ name }) => name)
+  const rows = useLoad(getTopicSettings, { names: [topic] }).data?.rows
+  const names = rows ? new Map(rows.map(({ name, values }) => [name, values[0]?.value])) : USUAL
   const [partitions, setPartitions] = useState<number | null>(null)
   const [lines, setLines] = useState<readonly Line[]>([first ?? { name: '', value: null }])
   const settings = lines.filter((line) => line.name !== '' && line !== first)
@@ -241,7 +254,7 @@ export function AlterDialog(
           onChange={setPartitions}
         />
       )}
-      <SettingLines lines={lines} onChange={setLines} names={names ?? USUAL} blank={null} />
+      <SettingLines lines={lines} onChange={setLines} names={names} blank={null} />
       <Preview
         of={preview}
         lacks="Change a value to see the preview. An empty value goes back to the default."
@@ -255,7 +268,8 @@ export function AlterDialog(
 function DeleteDialog({ topic, onClose }: Closing & { topic: string }) {
   const preview = usePreview(previewDelete, { name: topic })
   const run = async (): Promise<void> => {
-    if (!preview.data) return preview.reload()
+    if (!preview.data)
+      throw preview.error ?? new Failed({ code: 'busy', message: 'Wait for the preview, and read it first.' })
     await preview.confirm(ask(deleteTopic, { name: topic, basis: preview.data.basis }))
     onClose()
     toast(`Deleted topic ${topic}.`)

@@ -20,7 +20,7 @@ export function Value({ name, value }: { name: string; value: string | null }) {
   return (
     <>
       <Text value={value} mono max={2000} />
-      {meaning && <span class="meaning"> {meaning}</span>}
+      {meaning && <span class="meaning"> ({meaning})</span>}
     </>
   )
 }

@@ -15,6 +15,7 @@ import * as changes from '../../../console/api/changes.ts'
 import * as moves from '../../../console/api/moves.ts'
 import { listAudit } from '../../../console/api/session.ts'
 import { getBrokerSettings, getTopicSettings } from '../../../console/api/settings.ts'
+import { readRate } from '../../../console/changes/throttle.ts'
 import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -381,8 +382,18 @@ export function changesOn(start: () => Promise<string[]>): void {
       allChecked(await alterReassignments(client, [{ topic: 'heavy', partition: 0, replicas: null }]))
       await shows('heavy')
       expect((await state()).throttle).toEqual({ bytesPerSecond: 1024, isWatched: false })
+      const shared = {
+        name: 'leader.replication.throttled.rate',
+        operation: 'set',
+        value: '9000000000',
+      } as const
+      allChecked(await alterConfigs(client, [{ type: 'broker', name: '', changes: [shared] }]))
       await web.call(moves.setThrottle, { bytesPerSecond: null })
       await waitUntil(isUnthrottled, 'the throttle is gone')
+      await waitUntil(
+        async () => (await readRate(client, [1, 2], true)) === 9e9,
+        'only the rate for all brokers stays',
+      )
     })
 
     test('a move ends under a wider throttle, which then goes by itself', async () => {
