@@ -268,8 +268,7 @@ export function AlterDialog(
 function DeleteDialog({ topic, onClose }: Closing & { topic: string }) {
   const preview = usePreview(previewDelete, { name: topic })
   const run = async (): Promise<void> => {
-    if (!preview.data)
-      throw preview.error ?? new Failed({ code: 'busy', message: 'Wait for the preview, and read it first.' })
+    if (!preview.data) throw preview.error ?? new Failed('busy', 'Wait for the preview, and read it first.')
     await preview.confirm(ask(deleteTopic, { name: topic, basis: preview.data.basis }))
     onClose()
     toast(`Deleted topic ${topic}.`)

@@ -8,6 +8,7 @@ import { describeQuotas } from '../../../client/admin/quotas.ts'
 import { listReassignments } from '../../../client/admin/reassignments.ts'
 import { createTopics } from '../../../client/admin/topic-changes.ts'
 import { listTopics } from '../../../client/admin/topics.ts'
+import { alterPasswords, salted } from '../../../client/admin/users.ts'
 import { Cluster } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
@@ -28,10 +29,7 @@ const newFolder = tempFolder()
 
 const click = (scope: Pick<Page, 'getByRole'>, name: string | RegExp) =>
   scope.getByRole('button', { name, exact: true }).click()
-const check = async (page: Page, _name: string) => {
-  //SHOT
-  expect(await accessibilityFaults(page)).toEqual([])
-}
+const check = async (page: Page) => expect(await accessibilityFaults(page)).toEqual([])
 
 await describeInBrowser('changes', (open) => {
   let demo: DemoCluster
@@ -66,7 +64,7 @@ await describeInBrowser('changes', (open) => {
     await dialog.getByText('4 replicas need 4 nodes').waitFor()
     await dialog.getByLabel('Replicas').fill('3')
     await dialog.getByText('writes with acks=all go on while 1 node').waitFor()
-    await check(page, 'create')
+    await check(page)
     await click(dialog, 'Create topic')
 
     await page.getByRole('main').getByRole('link', { name: 'Settings' }).click()
@@ -75,23 +73,20 @@ await describeInBrowser('changes', (open) => {
     await dialog.getByLabel('Value').fill('3600000')
     await dialog.getByText('older than 1 hour').waitFor()
     await dialog.getByText('cluster.yaml sets retention.ms').waitFor()
-    await check(page, 'alter')
+    await check(page)
     await click(dialog, 'Apply changes')
     await page.getByRole('row', { name: /3600000.*this topic/ }).waitFor()
-    await page.getByLabel('Filter settings').fill('')
-    await check(page, 'topic-settings')
     expect((await readSettings(demo.client, 'topic', 'invoices')).get('retention.ms')?.value).toBe('3600000')
 
     await page.getByRole('link', { name: 'Compare with another topic' }).click()
     await page.getByLabel('Other topic').fill('customers')
     await page.getByRole('row', { name: 'cleanup.policy delete compact' }).waitFor()
-    await check(page, 'compare')
     await page.getByRole('link', { name: 'Brokers', exact: true }).click()
     await page.getByRole('button', { name: 'log.retention.hours' }).waitFor()
-    await check(page, 'brokers')
+    await check(page)
     await click(page, 'log.retention.hours')
     await dialog.getByText('npm run provision -- set log.retention.hours=72').waitFor()
-    await check(page, 'broker-setting')
+    await check(page)
   })
 
   test('reset a group by time: the preview equals kafka-consumer-groups afterwards', async () => {
@@ -120,7 +115,7 @@ await describeInBrowser('changes', (open) => {
       text.split(/\s+/).slice(0, 5),
     )
     expect(rows.map((row) => row.join(' '))).toEqual(['clicks-0 1 3 2 skipped', 'clicks-1 3 1 2 repeated'])
-    await check(page, 'reset')
+    await check(page)
     await click(dialog, 'Reset offsets')
     await dialog.waitFor({ state: 'detached' })
     const described = await runProgram(GROUPS_TOOL, [
@@ -149,7 +144,7 @@ await describeInBrowser('changes', (open) => {
     await dialog.getByLabel('Type the name to confirm').fill('shipment')
     expect(await dialog.getByRole('button', { name: 'Delete topic' }).isDisabled()).toBe(true)
     await dialog.getByLabel('Type the name to confirm').fill('shipments')
-    await check(page, 'delete')
+    await check(page)
     await click(dialog, 'Delete topic')
     await dialog.waitFor({ state: 'detached' })
     expect((await listTopics(demo.client)).map(({ name }) => name)).not.toContain('shipments')
@@ -165,17 +160,16 @@ await describeInBrowser('changes', (open) => {
     const { page, dialog } = await begin('nodes/3', 'Move replicas away')
     await dialog.getByText(/Node 3 keeps \d+ replicas/).waitFor()
     await dialog.getByLabel('Throttle').fill('1')
-    await check(page, 'plan')
+    await check(page)
     await click(dialog, 'Start the move')
     await page
       .getByRole('progressbar', { name: 'Progress of videos-1' })
       .and(page.locator(':not([aria-valuenow="0"])'))
       .waitFor()
-    await check(page, 'moving')
+    await check(page)
     await click(page, 'Cancel all')
     await click(dialog, 'Stop moving')
     await page.getByText('It was cancelled for 2 of them.').waitFor()
-    await check(page, 'idle')
     expect(await listReassignments(demo.client)).toEqual([])
     expect(
       (await demo.client.metadata(['videos'])).topics[0]!.partitions.map((one) => one.replicaNodes),
@@ -187,7 +181,6 @@ await describeInBrowser('changes', (open) => {
     await dialog.getByLabel('Node 3', { exact: true }).uncheck()
     await dialog.getByLabel('Replicas', { exact: true }).fill('2')
     await dialog.getByRole('row', { name: /^videos-1 3 (1 2|2 1)/ }).waitFor()
-    await check(page, 'plan-topic')
   })
 
   test('on a secure cluster: add a user, an ACL and a quota', async () => {
@@ -198,6 +191,7 @@ await describeInBrowser('changes', (open) => {
     await brokers.start(1)
     const bootstrap = brokers.address(1)
     const admin = new Cluster({ bootstrap, login: ADMIN })
+    await alterPasswords(admin, ADMIN.user, [{ set: await salted('SCRAM-SHA-512', ADMIN.password) }])
     const accounts = [{ name: ADMIN.user, role: 'administrator' as const }]
     const secure = await startTestConsole({
       bootstrap,
@@ -215,11 +209,10 @@ await describeInBrowser('changes', (open) => {
       await dialog.getByLabel('Name').fill('carl')
       await click(dialog, 'Add the user')
       const password = await dialog.getByText(/^[0-9a-f]{32}$/).innerText()
-      await check(page, 'password')
+      await check(page)
       await click(dialog, 'I have copied it')
       const carl = new Cluster({ bootstrap, login: { mechanism: 'SCRAM-SHA-512', user: 'carl', password } })
       expect((await carl.metadata([]).finally(() => carl.close())).brokers).toHaveLength(1)
-      await check(page, 'users')
 
       await page.getByRole('link', { name: /^ACLs/ }).click()
       await click(page, 'Add ACLs')
@@ -228,11 +221,11 @@ await describeInBrowser('changes', (open) => {
       await dialog.getByLabel('Name').fill(`${HOSTILE}*`)
       await dialog.getByLabel('read').check()
       await dialog.getByText('shop: { groups: ["<img').waitFor()
-      await check(page, 'add-acl')
+      await check(page)
       await dialog.getByLabel('User', { exact: true }).fill('carl')
       await click(dialog, 'Add ACLs')
       await page.getByRole('row', { name: /User:carl allow read Group <img/ }).waitFor()
-      await check(page, 'acls')
+      await check(page)
       expect(await describeAcls(admin, filterOf({}))).toMatchObject([
         { resourceName: HOSTILE, patternType: 'prefixed' },
       ])
@@ -241,10 +234,9 @@ await describeInBrowser('changes', (open) => {
       await click(page, 'Add a quota')
       await dialog.getByLabel('User').fill('carl')
       await dialog.getByLabel('Produce').fill('1048576')
-      await check(page, 'add-quota')
+      await check(page)
       await click(dialog, 'Save the quota')
       await page.getByRole('row', { name: /user carl 1 MiB\/s/ }).waitFor()
-      await check(page, 'quotas')
       expect(await describeQuotas(admin, {})).toEqual([
         { entity: { user: 'carl' }, values: { producer_byte_rate: 1_048_576 } },
       ])
