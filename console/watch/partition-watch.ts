@@ -34,6 +34,7 @@ interface Stuck {
 
 export class PartitionWatch {
   #topics: Picture['topics'] = new Map()
+  #layout: unknown
   #brokers = ''
   #standing: Problem[] = []
   /** The nodes that have a replica that is not in sync. */
@@ -55,7 +56,8 @@ export class PartitionWatch {
     )
     for (const { id, brokers } of nodes)
       if (isCurrent(picture) && brokers.some(({ isListed }) => !isListed)) this.#awayMs.set(id, atMs)
-    if (!haveSameReplicas(picture.topics, this.#topics) || serving.join() !== this.#brokers) {
+    const layout = picture.layout ?? picture.topics
+    if (layout !== this.#layout || serving.join() !== this.#brokers) {
       this.#compare(picture.topics, ids, atMs)
       const odd = oddPartitions(picture.topics, ids)
       this.#standing = replicaProblems(odd, { nodes: ids, brokers: new Set(serving) })
@@ -63,6 +65,7 @@ export class PartitionWatch {
         odd.flatMap(({ replicas, inSync }) => replicas.filter((id) => !inSync.includes(id))),
       )
       this.#behind = [...behind].map((id) => nodeOfBroker(id, ids))
+      this.#layout = layout
       this.#brokers = serving.join()
     }
     this.#topics = picture.topics
@@ -154,27 +157,6 @@ export class PartitionWatch {
       cause: `the replicas on ${namesOf(behind)} are catching up after a restart.`,
     }
   }
-}
-
-/** Most pictures differ only in offsets and sizes. */
-function haveSameReplicas(now: Picture['topics'], before: Picture['topics']): boolean {
-  if (now === before || now.size !== before.size) return now === before
-  return now.values().every((topic) => {
-    const former = before.get(topic.name)
-    if (former === undefined || former === topic) return former === topic
-    const { minInsyncReplicas, partitions } = former
-    if (minInsyncReplicas !== topic.minInsyncReplicas || partitions.length !== topic.partitions.length)
-      return false
-    return topic.partitions.every((one, index) => {
-      const other = partitions[index]!
-      const isSame = one.leader === other.leader && one.move?.adding.length === other.move?.adding.length
-      return isSame && areSame(one.inSync, other.inSync) && areSame(one.replicas, other.replicas)
-    })
-  })
-}
-
-function areSame(a: readonly number[], b: readonly number[]): boolean {
-  return a === b || (a.length === b.length && a.every((id, index) => id === b[index]))
 }
 
 /** A move of replicas, and the return to the preferred leader, are planned. */
