@@ -49,7 +49,7 @@ export function parseHealth(text: string): ConsoleHealth | undefined {
     return {
       silentNodes: silentNodes.map(Number),
       channels: channels.map(({ name, error }) => ({
-        name: String(name),
+        name: name.trim(),
         error: typeof error === 'string' ? error : null,
       })),
     }

@@ -47,7 +47,7 @@ function watching(kafka: ClusterOptions, given: Partial<ConsoleSettings>): Watch
 }
 
 /** Waits until just these findings get an alert of their own. The test's own disk may be nearly full. */
-async function untilCauses(watch: Watch, ...wanted: string[]): Promise<void> {
+async function expectCauses(watch: Watch, ...wanted: string[]): Promise<void> {
   const causes = (): string[] => {
     const all = watch.current.filter(
       ({ severity, kind }) => severity !== 'notice' && !kind.startsWith('disk-'),
@@ -98,17 +98,17 @@ await describeWith(etcd, 'on a quorum of etcd', (program) => {
   test(
     'a killed broker is one cause, which ends when it is back',
     async () => {
-      await untilCauses(watch)
+      await expectCauses(watch)
       await used.cluster.kill(2)
-      await untilCauses(watch, 'node-gone 2')
+      await expectCauses(watch, 'node-gone 2')
       await waitUntil(
         () => watch.current.some(({ kind }) => kind === 'leaders-changed'),
         'its leaders have moved',
       )
-      await untilCauses(watch, 'node-gone 2')
+      await expectCauses(watch, 'node-gone 2')
       expect(watch.current[0]!.problem).toBe('node 2 is gone: its broker does not run')
       await used.cluster.start(2)
-      await untilCauses(watch)
+      await expectCauses(watch)
     },
     TIMEOUT_MS,
   )
@@ -118,9 +118,10 @@ await describeWith(etcd, 'on a quorum of etcd', (program) => {
     async () => {
       const [, second, third] = used.quorum.members
       await third!.kill()
-      await untilCauses(watch, 'quorum-member-unwell 3')
+      await expectCauses(watch, 'quorum-member-unwell 3')
       await second!.kill()
-      await untilCauses(watch, 'quorum-without-majority')
+      await expectCauses(watch, 'quorum-without-majority')
+      expect(watch.current.map(({ kind }) => kind)).not.toContain('node-gone')
       for (const member of [second!, third!]) member.start()
       await waitUntil(
         () => !watch.current.some(({ kind }) => kind.startsWith('quorum-')),
@@ -141,7 +142,7 @@ test(
     })
     const watch = watching({ bootstrap: [broker.address], tls: { ca: leaf.ca } }, {})
     try {
-      await untilCauses(watch, 'certificate-expires 1')
+      await expectCauses(watch, 'certificate-expires 1')
       expect(watch.current.map(({ problem }) => problem)).toContain(
         'the certificate of broker 1 expires in 10 days',
       )

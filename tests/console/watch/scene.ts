@@ -181,7 +181,7 @@ export class Scene {
         answering: () =>
           [...this.#heard].flatMap(([id, { heardMs }]) => (clock.now() - heardMs <= 3_000 ? [id] : [])),
         share:
-          <T>() =>
+          <T>(_name: string, _own: () => T) =>
           () =>
             this.#heard as ReadonlyMap<number, { value: T; heardMs: number }>,
         stop: async () => {},
