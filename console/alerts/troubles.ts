@@ -15,7 +15,7 @@ const RECOVERY_MS = 5 * 60_000
 const CRITICAL_RECOVERY_MS = 15_000
 /** The facts behind a cause and its effect are not read at the same moment. */
 const SLACK_MS = 2_000
-/** A console that has just started finds old effects within this time. */
+/** A console that has just started finds old effects within this time. A critical one may be new, so it does not wait. */
 const FIRST_LOOK_MS = 15_000
 /** A trouble that was due is told even if it has gone by then, such as a broker that systemd restarted at once. */
 const STILL_DUE_MS = 8_000
@@ -167,7 +167,8 @@ export class Troubles {
     if (cause.isPresent) return true
     if (nowMs - cause.seenMs > recoveryMs(finding)) return false
     if (effect.rule.isEvent === true) return true
-    return effect.sinceMs <= Math.max(cause.seenMs + SLACK_MS, this.#startedMs + FIRST_LOOK_MS)
+    const mayBeOld = !isCritical(finding) && effect.sinceMs <= this.#startedMs + FIRST_LOOK_MS
+    return mayBeOld || effect.sinceMs <= cause.seenMs + SLACK_MS
   }
 }
 

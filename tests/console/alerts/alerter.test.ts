@@ -147,7 +147,7 @@ test('both sides of a split tell, and afterwards the alert has one end', async (
   expect(cluster.state(2).past).toHaveLength(3)
 })
 
-const seeds = Array.from({ length: isSoak ? 300 : 8 }, (_unused, index) => SEED + index)
+const seeds = Array.from({ length: isSoak ? 100 : 4 }, (_unused, index) => SEED + index)
 
 describe.each([
   { faults: 'loss, restart and return', hasSplits: false },

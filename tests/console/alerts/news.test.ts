@@ -337,3 +337,27 @@ describe('planned work', () => {
     expect(cluster.told()).toEqual(['begun node-gone/1'])
   })
 })
+
+test('a console that has just started does not take a new failure for the effect of an old one', async () => {
+  const cluster = new AlertingConsoles(1)
+  cluster.start(1)
+  cluster.findings = [finding('no-broker-answers')]
+  await cluster.pass(1)
+  cluster.findings = []
+  await cluster.pass(5)
+  cluster.findings = [gone(2)]
+  await cluster.pass(2)
+  expect(cluster.told()).toEqual(['begun node-gone/2'])
+})
+
+test('a console that restarts during a recovery keeps the effects below their cause', async () => {
+  const cluster = await AlertingConsoles.started(1)
+  cluster.findings = [gone(2), behind]
+  await cluster.pass(5)
+  cluster.findings = [behind]
+  await cluster.pass(20)
+  cluster.kill(1)
+  cluster.start(1)
+  await cluster.pass(20)
+  expect(cluster.told()).toEqual(['begun node-gone/2', 'over node-gone/2'])
+})
