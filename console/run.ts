@@ -4,6 +4,7 @@
  * The log goes to stdout as JSON lines. The page's address goes to stderr, and so does the reason of a failed start.
  */
 import { parseArgs } from 'node:util'
+import { setFlagsFromString } from 'node:v8'
 
 import { ConfigError } from '../common/properties/config-error.ts'
 import { asTyped } from '../common/runtime/as-typed.ts'
@@ -96,6 +97,9 @@ async function serve({ settings, secrets }: Setup, logger: Logger): Promise<void
   // The console holds no data of the cluster. After a fault in one part, the others can still show a failure and report it.
   process.on('uncaughtException', (error) => logger.error({ error }, 'a part has failed; the others go on'))
   const { url } = await starting
+  // With V8's defaults, a console beside 10,000 partitions takes 400 MB instead of 140. Set earlier, these would void the compile cache.
+  setFlagsFromString('--semi-space-growth-factor=1')
+  setFlagsFromString('--heap-growing-percent=40')
   // While a host's port is taken, there may be only timers, and they do not keep a process alive.
   setInterval(() => {}, 3_600_000)
   if (url !== undefined) say(`The page of ${settings.name} is at ${url}`)
