@@ -15,6 +15,9 @@ const button = (page: Page, name: string) => page.getByRole('button', { name, ex
 const firstCells = (page: Page, table: string) =>
   page.getByRole('table', { name: table, exact: true }).locator('td:first-child')
 
+/** The brokers use this machine's disk, which may be full enough for a warning. */
+const WELL = /^All is well|disk/i
+
 /** Each view, with a text that it has once it has loaded. */
 const VIEWS = [
   ['#/', 'Busiest topics'],
@@ -25,7 +28,7 @@ const VIEWS = [
   ['#/topics/orders/consumers', 'billing'],
   ['#/groups', 'search-indexer'],
   ['#/groups/billing', 'Committed'],
-  ['#/problems', 'What this console cannot see'],
+  ['#/problems', /No problems|Cause/],
   ['#/alerts/rules', 'node-gone'],
   ['#/audit', 'Who changed something'],
 ] as const
@@ -61,7 +64,7 @@ await describeInBrowser('the page', (open) => {
     const closed = await another({ role: null })
     const link = `${closed.url}#link=${closed.token('link')}`
     const page = await open(link)
-    await heading(page, 'All is well')
+    await heading(page, WELL)
     expect(await firstCells(page, 'nodes').allTextContents()).toEqual(['Node 1', 'Node 2', 'Node 3'])
     expect(page.url()).toBe(`${closed.url}#/`)
 
@@ -84,7 +87,9 @@ await describeInBrowser('the page', (open) => {
   })
 
   test('new records show as lag without a reload, and the member that is behind is named', async () => {
-    await demo.join('search-indexer', ['customers'], 'indexer-7')
+    const consumer = await demo.join('search-indexer', ['customers'], 'indexer-7')
+// After a minute, a member that reads nothing is a problem of the cluster.
+others.push({ stop: () => consumer.close({ commit: false }) })
     const page = await open(`${web.url}#/groups/search-indexer/members`)
     const member = page.getByRole('row', { name: /indexer-7/ })
     await member.getByRole('cell', { name: '0', exact: true }).first().waitFor()
@@ -95,15 +100,15 @@ await describeInBrowser('the page', (open) => {
     expect(await page.getByRole('row', { name: /indexer-7 on/ }).count()).toBe(3)
   })
 
-  test('a paused page asks for nothing, and says so', async () => {
+  test('a paused page closes its stream, and says so', async () => {
     const page = await open(web.url)
-    await heading(page, 'All is well')
+    await heading(page, WELL)
     const closed = page.waitForEvent('requestfailed', (request) => request.url().endsWith('cluster.live'))
     await button(page, 'Pause updates').click()
     await closed
-    await heading(page, 'All was well at the last update')
+    await page.getByText(/Updates are paused\. The data was read/).waitFor()
     await button(page, 'Resume updates').click()
-    await heading(page, 'All is well')
+    await heading(page, WELL)
     expect(await page.getByText('Updates are paused').count()).toBe(0)
   })
 
@@ -209,7 +214,7 @@ await describeInBrowser('the page', (open) => {
 
   test('a lost broker is named with a command, and later all is well again', async () => {
     const page = await open(web.url, { permissions: ['clipboard-read', 'clipboard-write'] })
-    await heading(page, 'All is well')
+    await heading(page, WELL)
     await demo.brokers.stop(2)
     await heading(page, /node 2/i)
     await page.getByRole('row', { name: /Node 2 Down/ }).waitFor()
