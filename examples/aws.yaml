@@ -20,12 +20,7 @@ aws:
   sshFrom: [203.0.113.0/24] # who may reach port 22: your own range
   clientsFrom: [10.20.0.0/16] # who may reach the brokers: the VPC itself, and networks routed to it
 
-  # Each node serves a web page (npm run provision -- ui opens it), and sends alerts to these channels (docs/alerts.md).
-# alerts:
-#   channels:
-#     ops: { kind: slack, secret: slack-ops }   # then: npm run provision -- alert-secret slack-ops
-
-# All that follows is optional; the values are the defaults.
+  # All that follows is optional; the values are the defaults.
   instanceType: c7i.2xlarge # 8 vCPUs, 16 GiB; c8g.2xlarge is the same with arm64
   vpcCidr: 10.20.0.0/16
   allowAnywhere: [] # ssh, clients: allows 0.0.0.0/0 above
@@ -54,6 +49,11 @@ aws:
 # topics:                         # created and grown, never deleted
 #   orders: { partitions: 12 }
 # security: required              # none: plain text, and every client may do everything
+
+# Each node serves a web page (npm run provision -- ui opens it), and sends alerts to these channels (docs/alerts.md).
+# alerts:
+#   channels:
+#     ops: { kind: slack, secret: slack-ops }   # then: npm run provision -- alert-secret slack-ops
 
 # All that follows is optional; the values are the defaults.
 broker:

@@ -35,6 +35,11 @@ ssh:
 #   orders: { partitions: 12 }
 # security: required              # none: plain text, and every client may do everything
 
+# Each node serves a web page (npm run provision -- ui opens it), and sends alerts to these channels (docs/alerts.md).
+# alerts:
+#   channels:
+#     ops: { kind: slack, secret: slack-ops }   # then: npm run provision -- alert-secret slack-ops
+
 # All that follows is optional; the values are the defaults.
 broker:
   settings: {} # lines for every broker's server.properties, as: log.retention.hours: 72

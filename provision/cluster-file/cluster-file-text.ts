@@ -98,12 +98,7 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
   sshFrom: [${scalar(range)}] # who may reach port 22: ${whose}
   clientsFrom: [${OWN_VPC}] # who may reach the brokers: the VPC itself, and networks routed to it
 
-  # Each node serves a web page (npm run provision -- ui opens it), and sends alerts to these channels (docs/alerts.md).
-# alerts:
-#   channels:
-#     ops: { kind: slack, secret: slack-ops }   # then: npm run provision -- alert-secret slack-ops
-
-# All that follows is optional; the values are the defaults.
+  # All that follows is optional; the values are the defaults.
   instanceType: c7i.2xlarge # 8 vCPUs, 16 GiB; c8g.2xlarge is the same with arm64
   vpcCidr: ${OWN_VPC}
   allowAnywhere: [] # ssh, clients: allows 0.0.0.0/0 above
@@ -140,7 +135,12 @@ const USERS = `# Clients need TLS, a login and rights (docs/security/README.md).
 # security: required              # none: plain text, and every client may do everything
 `
 
-const SERVICES = `# All that follows is optional; the values are the defaults.
+const SERVICES = `# Each node serves a web page (npm run provision -- ui opens it), and sends alerts to these channels (docs/alerts.md).
+# alerts:
+#   channels:
+#     ops: { kind: slack, secret: slack-ops }   # then: npm run provision -- alert-secret slack-ops
+
+# All that follows is optional; the values are the defaults.
 broker:
   settings: {} # lines for every broker's server.properties, as: log.retention.hours: 72
   processes: auto # brokers on each node; auto: one for two cores, at most 4. To change it later: set-brokers

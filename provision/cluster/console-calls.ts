@@ -6,6 +6,7 @@ import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import tls from 'node:tls'
 
+import type { Clock } from '../../common/runtime/clock.ts'
 import type { Call, Failure } from '../../console/api/call.ts'
 import { signToken, type Token } from '../../console/http/tokens.ts'
 import { ADDRESS_FILE } from '../../console/settings.ts'
@@ -14,9 +15,7 @@ import { readFile } from '../commands/files.ts'
 import { CONSOLE_FILES } from '../commands/host-layout.ts'
 import { operator } from '../hosts/audit.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { KEY, parseSecrets } from '../secrets/console-secrets.ts'
 import type { ForwardingHost } from '../ssh/host.ts'
-import type { Clock } from '../../common/runtime/clock.ts'
 
 /** A console that runs. */
 export interface ReachedConsole {
@@ -47,8 +46,9 @@ export async function consoleOn(host: ForwardingHost, clock: Clock): Promise<Rea
     ])
     const [timeMs, pid, ...address] = look.stdout.split('\n')
     const aheadMs = Number(timeMs) - clock.now()
-    const [key, url] = [parseSecrets(secrets.stdout).get(KEY)?.text, urlIn(address.join('\n'), Number(pid))]
-    if (settings.exitCode !== 0 || key === undefined) {
+    const { key } = fieldsOf(secrets.stdout)
+    const url = urlIn(address.join('\n'), Number(pid))
+    if (settings.exitCode !== 0 || typeof key !== 'string') {
       throw new ProvisionError(
         `${host.name} has no console. Unless cluster.yaml turns it off (ui.enabled), this installs it: npm run provision -- ` +
           'apply. If cluster.yaml names an earlier release: npm run provision -- upgrade',
@@ -131,11 +131,16 @@ function signer(key: string, nowMs: () => number): ReachedConsole['token'] {
 
 /** Undefined unless the running process has written the file. Another program may have the port of an earlier one. */
 function urlIn(json: string, runningPid: number): URL | undefined {
+  const { url, pid } = fieldsOf(json)
+  return (pid === runningPid && URL.parse(String(url))) || undefined
+}
+
+/** A file that is missing or damaged has none. */
+function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   try {
-    const { url, pid } = JSON.parse(json) as { url: string; pid: number }
-    return pid === runningPid ? new URL(url) : undefined
+    return { ...(JSON.parse(json) as object) }
   } catch {
-    return undefined
+    return {}
   }
 }
 

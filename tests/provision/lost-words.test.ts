@@ -42,6 +42,9 @@ const NEEDED: Readonly<Record<string, readonly string[]>> = {
   secrets: ['add', 'ann', 'age1key'],
   'set-brokers': ['2'],
   'set-address': ['3', '10.0.1.23'],
+  'ui-password': ['ann'],
+  'alert-secret': ['slack-ops'],
+  'alert-test': ['ops'],
 }
 
 test.each(VERBS.map(({ name }) => name).filter((name) => name !== 'set'))(

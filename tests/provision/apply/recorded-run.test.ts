@@ -31,13 +31,17 @@ const REFUSAL = 'this checkout would undo changes that it has never seen. Nothin
 class RecordingHost implements Host {
   readonly name = 'a host'
   record = ''
+  managed = ''
   releases: string[] = []
   isGuarded = false
   properties = 'listeners=PLAINTEXT://:9092'
 
   async run(command: Command, { stdin }: RunOptions = {}): Promise<Output> {
     const text = command.argv.join(' ')
-    if (same(command, putFile('', { owner: '', mode: '' }))) this.record = stdin as string
+    if (same(command, putFile('', { owner: '', mode: '' }))) {
+      if (text.includes(RECORD_FILE)) this.record = stdin as string
+      else this.managed = stdin as string
+    }
     if (text.includes('kit-guard')) this.isGuarded = text.includes('systemctl enable')
     const used = [this.releases.at(-1) ?? '-', '-', ...this.releases].join('\n')
     const stdout =
@@ -398,4 +402,16 @@ describe('the record', () => {
       '  release in use: r1 → r2',
     ])
   })
+})
+
+test('the consoles learn the users and topics of cluster.yaml, and forget a topic that has left the file', async () => {
+  const desk = Desk.clone()
+  const users = { shop: {} }
+  await desk.write(undefined, { users, topics: { orders: { settings: { 'retention.ms': 1 } } } }).apply()
+  expect(JSON.parse(hosts[2]!.managed)).toEqual({
+    managedUsers: ['brokerkit-console', 'shop'],
+    managedTopics: [{ name: 'orders', settings: ['retention.ms'] }],
+  })
+  await desk.write(undefined, { users }).apply()
+  expect(JSON.parse(hosts[2]!.managed)).toMatchObject({ managedTopics: [] })
 })
