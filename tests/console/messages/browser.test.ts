@@ -5,7 +5,7 @@ import { jest } from '@jest/globals'
 
 import { BOUNDS, MiB } from '../../../console/messages/jobs.ts'
 import { startMessages } from '../../../console/messages/start.ts'
-import { accessibilityFaults, describeInBrowser, type Page } from '../../support/browser.ts'
+import { accessibilityFaults, allowChangesIn, describeInBrowser, type Page } from '../../support/browser.ts'
 import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
 import { bomb, HOSTILE, numbers, Scene, text } from './scene.ts'
 
@@ -85,6 +85,7 @@ await describeInBrowser('the messages of a topic', (open) => {
     await button(page, 'Live').click()
     await sees(page, 'Waiting for new records')
     await button(page, 'Produce').click()
+    await allowChangesIn(page)
     const form = page.getByRole('dialog', { name: 'Produce to fresh' })
     await form.getByLabel('Key', { exact: true }).fill('anna')
     await form.getByLabel('Value', { exact: true }).fill('=1+1')
@@ -159,6 +160,7 @@ await describeInBrowser('the messages of a topic', (open) => {
       await button(page, 'Record below').click()
     }
     await button(page, /^Load all 9.5 MiB/).click()
+    await button(page, 'Save the value').waitFor({ timeout: 120_000 })
     const [saved] = await Promise.all([page.waitForEvent('download'), button(page, 'Save the value').click()])
     expect(readFileSync(await saved.path(), 'utf8') === HOSTILE.long).toBe(true)
     expect(await page.locator('main img, main script').count()).toBe(0)
