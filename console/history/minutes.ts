@@ -6,6 +6,7 @@ import { hash } from 'node:crypto'
 import { mkdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { isUint8Array } from 'node:util/types'
 
 import { type Combine, combined } from './recent.ts'
 
@@ -138,7 +139,7 @@ function bytesOf(floats: Float32Array): Uint8Array {
 
 function floatsOf(bytes: unknown): Float32Array {
   const floats = new Float32Array(60).fill(NaN)
-  if (!(bytes instanceof Uint8Array) || ![4, floats.byteLength].includes(bytes.length)) return floats
+  if (!isUint8Array(bytes) || ![4, floats.byteLength].includes(bytes.length)) return floats
   new Uint8Array(floats.buffer).set(bytes)
   return bytes.length === 4 ? floats.fill(floats[0]!) : floats
 }

@@ -309,6 +309,12 @@ test.each([
     'the other broker is read',
     ({ topics }) => topics.get('orders')!.partitions[1]!.end === 3 && topics.has('newer'),
   )
+  await scene.until(
+    'each broker is judged',
+    ({ nodes }) =>
+      nodes[1]!.brokers[0]!.silence === null &&
+      (silence === null) === (nodes[0]!.brokers[0]!.silence === null),
+  )
   expect(scene.picture.nodes.map(({ brokers }) => brokers[0])).toMatchObject([
     { isListed: true, silence },
     { silence: null },
