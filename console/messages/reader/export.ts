@@ -64,7 +64,8 @@ export async function* recordText(
         yield text
         text = ''
       }
-      return yield text
+      yield text
+      return
     }
   throw missing('Compaction has removed it, or the offset belongs to the marker of a transaction.')
 }

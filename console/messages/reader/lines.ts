@@ -106,8 +106,10 @@ function pairOf(pair: RawRecord['headers'][number] | RawRecord): Row {
 
 /** A spreadsheet runs a cell that begins like a formula, so such a cell gets an apostrophe. */
 function* cell(value: Row[keyof Row], write: JsonWriter): Generator<string> {
-  if (value === null || value === undefined) return
-  if (typeof value === 'number') return yield String(value)
+  if (value === null || value === undefined || typeof value === 'number') {
+    yield String(value ?? '')
+    return
+  }
   let isFirst = true
   yield '"'
   for (const piece of typeof value === 'string' ? [value] : value instanceof Text ? value : write(value)) {

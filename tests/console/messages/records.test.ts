@@ -62,7 +62,7 @@ test('what cannot be decoded is shown with its reason, and blocks nothing', asyn
   const topic = await scene.topic({}, [{ value: 'before' }])
   const headers = numbers(10_001).map(() => ({ key: '', value: null }))
   await scene.write(topic, [{ value: 'crowded', headers }])
-  const flipped = batchOfBytes(rawRecord({ value: Buffer.from('flipped') }))
+  const flipped = batchOfBytes(rawRecord({ value: 'flipped' }))
   flipped[70]! ^= 1
   const garbage = Buffer.from('no record at all')
   const notGzip = batchOfBytes(garbage, { codec: 'gzip', compressed: true })

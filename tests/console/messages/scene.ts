@@ -197,8 +197,8 @@ export function numbers(count: number): number[] {
   return Array.from({ length: count }, (_, index) => index)
 }
 
-export function valuesOf({ hits }: { hits: readonly Hit[] }): (string | undefined)[] {
-  return hits.map((hit) => ('damage' in hit ? hit.damage : hit.value?.data))
+export function valuesOf({ hits }: { hits: readonly Hit[] }): string[] {
+  return hits.map((hit) => ('damage' in hit ? hit.damage : (hit.value?.data ?? '(null)')))
 }
 
 export function text(data: string): { encoding: 'text'; data: string } {

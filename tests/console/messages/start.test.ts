@@ -55,7 +55,7 @@ test('a visitor reads and writes as her Kafka user, and the audit log has target
     headers: [{ name: 'h', value: text('secret') }],
   })
   const items = await web.items(searchRecords, { topic, order: 'oldest', text: 'secret' })
-  expect(items.flatMap(valuesOf)).toEqual(['top secret', undefined])
+  expect(items.flatMap(valuesOf)).toEqual(['top secret', '(null)'])
   expect((await web.items(readRecord, { topic, partition: 0, offset: 0 })).join('')).toContain('top secret')
   expect((await web.download(exportRecords, { topic, format: 'csv' })).text).toContain('"top secret"')
   await expect(
