@@ -537,8 +537,9 @@ export class BrokerServer {
       try {
         await listener.open()
       } catch (error) {
-        // Nobody watches a start on a provisioned host. There, clients must not lose a broker because of its metrics.
-        if (socket === undefined) throw error
+        // On a provisioned host, another program may take the port at a reboot. A wrong address is the operator's to correct.
+        const isTaken = ((error as Error).cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE'
+        if (socket === undefined || (address !== socket && !isTaken)) throw error
         this.#logger.error({ err: error }, 'the broker goes on without this metrics listener')
         continue
       }
