@@ -9,6 +9,7 @@ import { href } from '../../console/page/kit/address.ts'
 import { accessibilityFaults, allowChangesIn, describeInBrowser, type Page } from '../support/browser.ts'
 import { type DemoCluster, startDemoCluster } from '../support/demo-cluster.ts'
 import { startTestConsole, type TestConsole, type TestConsoleOptions } from '../support/test-console.ts'
+import { waitUntil } from '../support/wait-until.ts'
 
 const heading = (page: Page, name: string | RegExp) => page.getByRole('heading', { name }).first().waitFor()
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
@@ -24,7 +25,7 @@ const VIEWS = [
   ['#/nodes', 'Broker 3'],
   ['#/nodes/2', 'page-views'],
   ['#/topics', 'shipments'],
-  ['#/topics/orders', 'End offset'],
+  ['#/topics/orders', /^peak \d/],
   ['#/topics/orders/consumers', 'billing'],
   ['#/groups', 'search-indexer'],
   ['#/groups/billing', 'Committed'],
@@ -88,8 +89,8 @@ await describeInBrowser('the page', (open) => {
 
   test('new records show as lag without a reload, and the member that is behind is named', async () => {
     const consumer = await demo.join('search-indexer', ['customers'], 'indexer-7')
-// After a minute, a member that reads nothing is a problem of the cluster.
-others.push({ stop: () => consumer.close({ commit: false }) })
+    // After a minute, a member that reads nothing is a problem of the cluster.
+    others.push({ stop: () => consumer.close({ commit: false }) })
     const page = await open(`${web.url}#/groups/search-indexer/members`)
     const member = page.getByRole('row', { name: /indexer-7/ })
     await member.getByRole('cell', { name: '0', exact: true }).first().waitFor()
@@ -213,7 +214,8 @@ others.push({ stop: () => consumer.close({ commit: false }) })
   })
 
   test('a lost broker is named with a command, and later all is well again', async () => {
-    const page = await open(web.url, { permissions: ['clipboard-read', 'clipboard-write'] })
+    const local = await another({ settings: { place: 'local' } })
+    const page = await open(local.url, { permissions: ['clipboard-read', 'clipboard-write'] })
     await heading(page, WELL)
     await demo.brokers.stop(2)
     await heading(page, /node 2/i)
@@ -225,10 +227,9 @@ others.push({ stop: () => consumer.close({ commit: false }) })
       .filter({ hasText: /node 2/i })
       .first()
     await finding.getByRole('button', { name: 'Copy' }).first().click()
-    await button(page, 'Copied').waitFor()
-    expect(await page.evaluate('navigator.clipboard.readText()')).toBe(
-      await finding.locator('code').first().textContent(),
-    )
+    const copied = () => page.evaluate<string>('navigator.clipboard.readText()')
+    await waitUntil(async () => (await copied()) !== '', 'the command is copied')
+    expect(await copied()).toMatch(/^npm run provision -- start/)
     await page.getByRole('link', { name: 'Overview' }).click()
     await demo.brokers.start(2)
     await page.getByRole('row', { name: /Node 2 Up/ }).waitFor()

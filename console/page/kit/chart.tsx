@@ -101,6 +101,7 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
           {data && pointed !== null && time(data.fromMs + pointed * data.stepMs).slice(5)}
         </span>
         {lines.length === 1 &&
+          data &&
           !isBlank &&
           (pointed === null ? (
             <span class="muted">peak {UNITS[what].format(peak)}</span>
@@ -108,7 +109,7 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
             <strong>{valueOf(0)}</strong>
           ))}
       </figcaption>
-      <div class="plot" ref={box} aria-hidden="true" />
+      <div class={data && !isBlank ? 'plot' : 'plot blank'} ref={box} aria-hidden="true" />
       {(isBlank || (error && !data)) && (
         <p class="plot-note">{error?.message ?? 'No samples in this time yet'}</p>
       )}

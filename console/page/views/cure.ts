@@ -6,7 +6,7 @@ export interface Step {
   readonly isCommand: boolean
 }
 
-const PROGRAM = String.raw`(?:npm|npx|ssh|sudo|systemctl|journalctl|docker|brokerkit|(?:bin/)?kafka-[\w.-]+) `
+const PROGRAM = String.raw`(?:npm|npx|ssh|sudo|systemctl|journalctl|docker|tail|brokerkit|(?:bin/)?kafka-[\w.-]+) `
 /** It ends at a semicolon that is outside of quotes, unless another command follows. */
 const COMMAND = String.raw`(${PROGRAM}(?:'[^']*'|"[^"]*"|\\.|[^;'"\\]|;(?= ${PROGRAM}))*)(?:; |$)`
 

@@ -24,7 +24,7 @@ export function Cure({ finding }: { finding: Finding }) {
         isCommand ? (
           <Command text={text} />
         ) : (
-          <p class="sentence">
+          <p>
             <Text value={text} lines />
           </p>
         ),

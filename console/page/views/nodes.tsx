@@ -7,6 +7,7 @@ import {
   href,
   isNarrow,
   Meter,
+  overview,
   Page,
   Status,
   Table,
@@ -96,9 +97,10 @@ export function NodesTable({ nodes }: { nodes: readonly NodeRow[] }) {
 
 type PlacedBroker = BrokerRow & { readonly node: NodeRow }
 
-/** Each bar is measured against the largest of its column, so an uneven spread shows at once. */
+/** Each bar is measured against the largest in the cluster, so an uneven spread shows at once. */
 export function BrokersTable({ nodes }: { nodes: readonly NodeRow[] }) {
   const rows = nodes.flatMap((node) => node.brokers.map((broker) => ({ ...broker, node })))
+  const all = overview.value?.nodes.flatMap(({ brokers }) => brokers) ?? []
   const bars = (
     title: string,
     what: 'leaders' | 'replicas' | 'bytes',
@@ -106,7 +108,7 @@ export function BrokersTable({ nodes }: { nodes: readonly NodeRow[] }) {
   ): Column<PlacedBroker> => {
     if (isNarrow.value)
       return figures(title, (row) => row[what], format, { width: what === 'bytes' ? 92 : 72 })
-    const most = Math.max(1, ...rows.map((row) => row[what] ?? 0))
+    const most = Math.max(1, ...all.map((broker) => broker[what] ?? 0))
     return {
       title,
       sort: (row) => row[what],

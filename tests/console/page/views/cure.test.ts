@@ -5,6 +5,7 @@ const shown = (command: string, groups: string[] = []): string[] =>
 
 test.each([
   ['npm run provision -- restart', ['$ npm run provision -- restart']],
+  ['tail -n 50 broker.log', ['$ tail -n 50 broker.log']],
   ['see docs/runbooks/units.md', ['see docs/runbooks/units.md']],
   [
     "ssh a 'sudo x; timedatectl y'; npm run provision",
