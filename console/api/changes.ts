@@ -3,6 +3,7 @@
  * it saw. If that state has changed since, the change is refused with the code `changed`.
  */
 import { call } from './call.ts'
+import type { Session } from './session.ts'
 
 /** What a visitor should know before a change. `danger`: records are lost, or clients fail. */
 export interface Remark {
@@ -118,3 +119,8 @@ export const resetOffsets = call<{ group: string; offsets: readonly OffsetChange
   'offsets',
 )
 export const deleteGroup = call<{ group: string }, null>('group.delete', 'offsets')
+
+/** The file in which provisioning has its users and topics. */
+export function managedFileAt(place: Session['place'] | undefined): string {
+  return place === 'local' ? 'users.yaml' : 'cluster.yaml'
+}

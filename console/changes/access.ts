@@ -30,6 +30,7 @@ import {
   setQuota,
   type UserRow,
 } from '../api/access.ts'
+import { managedFileAt } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
 import type { Context } from '../parts.ts'
 import { isKafkaError, listOf, NAME, orNull, SOON } from './support.ts'
@@ -110,7 +111,7 @@ export function accessHandlers({ settings }: Context): Handler[] {
       if (keeperOf(user) === 'file')
         throw new Refusal(
           'invalid',
-          `cluster.yaml has the user ${user}. To remove the user, run: npm run provision -- remove-user ${user}`,
+          `${managedFileAt(settings.place)} has the user ${user}. To remove the user, run: npm run provision -- remove-user ${user}`,
         )
       const cluster = visit.cluster()
       if (user === ownUser(cluster))
@@ -223,7 +224,7 @@ export function accessHandlers({ settings }: Context): Handler[] {
     if (keeperOf(user) === 'file' && rule.permission === 'allow')
       throw new Refusal(
         'invalid',
-        `cluster.yaml decides what ${user} is allowed, so the next npm run provision would undo this. Change users.${user} there.`,
+        `${managedFileAt(settings.place)} decides what ${user} is allowed, so the next npm run provision would undo this. Change users.${user} there.`,
       )
     return rule as Acl
   }

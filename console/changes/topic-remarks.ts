@@ -1,5 +1,5 @@
 /** Says what a change of a topic will do to its records and clients. The functions are pure. */
-import type { Remark, TopicChange } from '../api/changes.ts'
+import { managedFileAt, type Remark, type TopicChange } from '../api/changes.ts'
 import type { ConsoleSettings } from '../settings.ts'
 import { counted } from './support.ts'
 
@@ -97,14 +97,14 @@ export function growthRemark(before: number, after: number): Remark {
 
 /** What the next run of provisioning does to a topic that cluster.yaml lists. Without `change`, the topic is deleted. */
 export function fileRemarks(
-  { managedTopics = [] }: ConsoleSettings,
+  { managedTopics = [], place }: ConsoleSettings,
   name: string,
   change?: TopicChange,
 ): Remark[] {
   const listed = managedTopics.find((topic) => topic.name === name)
   if (listed === undefined) return []
   if (change === undefined) {
-    const text = `cluster.yaml lists this topic, so the next npm run provision creates it again, empty. Remove ${name} from its topics.`
+    const text = `${managedFileAt(place)} lists this topic, so the next npm run provision creates it again, empty. Remove ${name} from its topics.`
     return [{ level: 'warning', text }]
   }
   const undone = change.settings.filter((setting) => listed.settings.includes(setting.name))
@@ -117,7 +117,7 @@ export function fileRemarks(
   return [
     {
       level: 'warning',
-      text: `cluster.yaml sets ${undone.map((setting) => setting.name).join(' and ')} for this topic, so the next npm run provision changes it back. To keep the change, write it there too:`,
+      text: `${managedFileAt(place)} sets ${undone.map((setting) => setting.name).join(' and ')} for this topic, so the next npm run provision changes it back. To keep the change, write it there too:`,
       code: ['topics:', `  ${name}:`, '    settings:', ...lines.map((line) => `      ${line}`)].join('\n'),
     },
   ]

@@ -10,6 +10,7 @@ import {
   setPassword,
   type UserRow,
 } from '../../api/access.ts'
+import { managedFileAt } from '../../api/changes.ts'
 import {
   ask,
   Badge,
@@ -28,6 +29,7 @@ import {
   Page,
   plural,
   route,
+  session,
   Table,
   Tabs,
   Text,
@@ -147,7 +149,8 @@ function Users(props: Editing) {
       title: 'Kept by',
       optional: true,
       width: 150,
-      cell: ({ keeper }) => keeper && <Badge>{keeper === 'file' ? 'cluster.yaml' : 'the console'}</Badge>,
+      cell: ({ keeper }) =>
+        keeper && <Badge>{keeper === 'file' ? managedFileAt(session.value?.place) : 'the console'}</Badge>,
     },
     {
       title: 'ACLs',
@@ -251,7 +254,10 @@ function DeleteUserDialog({
   if (keeper === 'file')
     return (
       <Dialog title={title} onClose={onClose}>
-        <p>cluster.yaml has this user. This command removes the user from the file and from the cluster:</p>
+        <p>
+          {managedFileAt(session.value?.place)} has this user. This command removes the user from the file and
+          from the cluster:
+        </p>
         <Command
           text={`npm run provision -- remove-user ${/^[\w.@-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`}`}
         />

@@ -18,6 +18,7 @@ import {
   go,
   groups,
   href,
+  isNarrow,
   Notice,
   NumberField,
   plural,
@@ -64,9 +65,25 @@ const TARGETS = [
 
 const COLUMNS: readonly Column<ResetRow>[] = [
   { title: 'Partition', cell: ({ topic, partition }) => `${topic}-${partition}` },
-  { title: 'From', numeric: true, width: 100, cell: ({ from }) => count(from) },
-  { title: 'To', numeric: true, width: 100, cell: ({ to }) => <strong>{count(to)}</strong> },
-  { title: 'Effect', width: 160, cell: effectOf, sort: ({ repeated, skipped }) => skipped - repeated },
+  { title: 'From', numeric: true, optional: true, width: 100, cell: ({ from }) => count(from) },
+  {
+    title: 'To',
+    numeric: true,
+    width: 150,
+    cell: ({ from, to }) => (
+      <>
+        {isNarrow.value && `${count(from)} → `}
+        <strong>{count(to)}</strong>
+      </>
+    ),
+  },
+  {
+    title: 'Effect',
+    optional: true,
+    width: 160,
+    cell: effectOf,
+    sort: ({ repeated, skipped }) => skipped - repeated,
+  },
   {
     title: 'Log',
     optional: true,

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 
 import { type Access, addRules, removeRule, type Rule } from '../../api/access.ts'
+import { managedFileAt } from '../../api/changes.ts'
 import {
   ask,
   Badge,
@@ -122,8 +123,8 @@ function InFile({ principal, rules }: { principal: string; rules: readonly Rule[
     <Notice>
       <div class="stack">
         <span>
-          cluster.yaml decides what <Text value={user} /> is allowed, so provisioning would undo a change from
-          here.{' '}
+          {managedFileAt(session.value?.place)} decides what <Text value={user} /> is allowed, so provisioning
+          would undo a change from here.{' '}
           {entry === null
             ? 'The file cannot say these rights. To manage the user’s ACLs here, take the user out of the file.'
             : 'Write these rights into the user’s entry, and run npm run provision:'}

@@ -227,7 +227,7 @@ function BrokerSetting({
             onChange={setValue}
             hint="The page changes no setting of the brokers. It writes the line for you."
           />
-          {place === 'other' ? (
+          {place !== 'hosts' ? (
             <>
               <p class="muted">
                 Write this into server.properties of each broker, and restart the brokers one at a time:
