@@ -88,8 +88,28 @@ function fallbackOf(type: 'topic' | 'broker', { name, synonyms }: Entry): string
     return value !== null && (type === 'topic' ? SOURCES[source] !== 'topic' : SOURCES[source] === 'default')
   })
   if (next === undefined) return null
-  const unitMs = name.endsWith('.ms') ? UNITS_MS.get(next.name.split('.').at(-1)!) : undefined
-  return unitMs === undefined || Number(next.value) < 0 ? next.value : String(Number(next.value) * unitMs)
+  return name.endsWith('.ms') ? inMs(next.name, next.value!) : next.value
+}
+
+/** Apache Kafka does not tell a topic's default for retention.ms if it comes from minutes or hours. A broker's own settings do. */
+export async function withDefaultRetention(cluster: Cluster, settings: Settings): Promise<Settings> {
+  const own = settings.get('retention.ms')
+  if (own?.fallback !== null) return settings
+  try {
+    const keys = ['minutes', 'hours'].map((unit) => `log.retention.${unit}`)
+    const ofBroker = await readSettings(cluster, 'broker', String(cluster.brokers[0]?.nodeId), keys)
+    const name = keys.find((key) => ofBroker.get(key)?.value)
+    if (name === undefined) return settings
+    return new Map(settings).set('retention.ms', { ...own, fallback: inMs(name, ofBroker.get(name)!.value!) })
+  } catch (error) {
+    if (error instanceof KafkaError) return settings
+    throw error
+  }
+}
+
+function inMs(name: string, value: string): string {
+  const unitMs = UNITS_MS.get(name.split('.').at(-1)!)
+  return unitMs === undefined || Number(value) < 0 ? value : String(Number(value) * unitMs)
 }
 
 /** A broker or topic that fails has an empty column. If all fail, so does the call. */

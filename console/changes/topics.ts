@@ -21,7 +21,7 @@ import {
 } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
 import type { Context, PictureSource } from '../parts.ts'
-import { readSettings, type Settings } from './settings.ts'
+import { readSettings, type Settings, withDefaultRetention } from './settings.ts'
 import {
   basisOf,
   counted,
@@ -175,7 +175,7 @@ interface State {
 
 async function stateOf(cluster: Cluster, name: string): Promise<State> {
   const topic = await readTopic(cluster, name)
-  const settings = await readSettings(cluster, 'topic', name)
+  const settings = await withDefaultRetention(cluster, await readSettings(cluster, 'topic', name))
   // A move of replicas sets and removes its throttle at any time.
   const values = [...settings].flatMap(([key, { value, source }]) =>
     key.includes('.throttled.') ? [] : [`${key} ${source} ${value}`],

@@ -97,6 +97,8 @@ function AccessPage() {
             {!access.hasAuthorizer && tab === 'users' && (
               <Notice tone="warning">
                 The brokers have no authorizer, so each client may do everything.
+                {session.value?.place === 'hosts' &&
+                  ' To require logins and ACLs, run: npm run provision -- secure'}
               </Notice>
             )}
             {list?.missing && (

@@ -155,7 +155,7 @@ function Brokers() {
             table={table}
             choices={[
               ['set', 'Not the default', isSet],
-              ['differing', 'Between brokers', (row) => differs(row) && !OF_EACH.test(row.name)],
+              ['differing', 'Differs between brokers', (row) => differs(row) && !OF_EACH.test(row.name)],
               ['all', 'All', all],
             ]}
             columns={

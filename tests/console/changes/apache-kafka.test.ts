@@ -20,4 +20,8 @@ await describeWith(kafkaTools, "on Apache Kafka's server", (tools) => {
     return servers.map(({ address }) => address)
   })
 })
-afterAll(() => Promise.all(servers.map((server) => server.stop())))
+afterAll(async () => {
+  // A controlled shutdown needs the quorum, so the second of two voters would wait for minutes.
+  for (const { pid } of servers) process.kill(pid, 'SIGKILL')
+  await Promise.all(servers.map((server) => server.stop()))
+})
