@@ -1,18 +1,39 @@
-/** The table of topics with 10,000 rows. `npm run bench -- console` measures its speed. */
-import { createTopics } from '../../client/admin/topic-changes.ts'
-import { Cluster } from '../../client/cluster.ts'
-import { allChecked } from '../../client/errors.ts'
+/**
+ * The table of topics with 10,000 rows. Brokers take too long to create so many topics, so the test supplies the live stream.
+ * `npm run bench -- console` measures the page with real partitions.
+ */
+import { aborted } from '../../common/runtime/aborted.ts'
+import { type Columns, live, type TopicRow } from '../../console/api/cluster.ts'
+import { fields, handler } from '../../console/http/handler.ts'
 import { describeInBrowser, type Page } from '../support/browser.ts'
 import { InProcessCluster } from '../support/in-process-cluster.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { startTestConsole, type TestConsole } from '../support/test-console.ts'
 
-const TOPICS = 10_000
-const AT_ONCE = 1000
 const folder = tempFolder()
+const NAMES = Array.from({ length: 10_000 }, (_, n) => `tenant-${n}`)
+const each = <const Value>(value: Value): Value[] => NAMES.map(() => value)
+const TOPICS: Columns<TopicRow> = {
+  name: NAMES.toSorted(),
+  isInternal: each(false),
+  partitions: each(1),
+  replicationFactor: each(1),
+  health: each('ok'),
+  records: each(1200),
+  bytes: each(64_000),
+  recordsRate: each(2),
+  groups: each(0),
+  lag: each(null),
+  cleanup: each('delete'),
+}
+
+const manyTopics = handler(live, fields(), async function* (_, visit) {
+  yield { isFirst: true, nowMs: Date.now(), topics: { changed: TOPICS, removed: [] } }
+  await aborted(visit.signal)
+})
 
 const focused = (page: Page, name: string) =>
-  page.locator('a:focus', { hasText: new RegExp(`^${name} ?$`) }).waitFor()
+  page.locator('a:focus').getByText(name, { exact: true }).waitFor()
 
 await describeInBrowser('a page with 10,000 topics', (open) => {
   const brokers = new InProcessCluster(folder('brokers'))
@@ -20,26 +41,17 @@ await describeInBrowser('a page with 10,000 topics', (open) => {
 
   beforeAll(async () => {
     await brokers.start(1)
-    const admin = new Cluster({ bootstrap: brokers.address(1) })
-    for (let first = 0; first < TOPICS; first += AT_ONCE) {
-      allChecked(
-        await createTopics(
-          admin,
-          Array.from({ length: AT_ONCE }, (_, n) => ({ name: `tenant-${first + n}` })),
-        ),
-      )
-    }
-    admin.close()
-    web = await startTestConsole({ bootstrap: brokers.address(1) })
-  }, 180_000)
+    const more = () => ({ handlers: [manyTopics], stop: async () => {} })
+    web = await startTestConsole({ bootstrap: brokers.address(1), more })
+  })
   afterAll(async () => {
     await web.stop()
     await brokers.stop()
-  }, 120_000)
+  })
 
   test('the keyboard alone finds a topic, and reaches the last row', async () => {
     const page = await open(web.url)
-    await page.getByText('Busiest topics').waitFor()
+    await page.getByRole('heading', { name: 'Overview' }).waitFor()
     await page.keyboard.type('gt')
     await page.getByText('10,000 topics').waitFor()
     expect(await page.getByRole('row').count()).toBeLessThan(100)

@@ -26,7 +26,7 @@ interface DemoTopic {
   readonly records: number
   readonly configs?: Readonly<Record<string, string>>
   /** The key and the value of its `n`th record. */
-  record(n: number): readonly [string | null, object]
+  readonly record: (n: number) => readonly [string | null, object]
 }
 
 export const DEMO_TOPICS = {

@@ -52,7 +52,7 @@ export function Bar({ isMenuOpen, onMenu }: { isMenuOpen: boolean; onMenu: () =>
         <Button
           kind="quiet"
           icon="clock"
-          label={`${zone.value === 'utc' ? 'UTC: show local times' : `Local (${zoneLabel()}): show times in UTC`}`}
+          label={zone.value === 'utc' ? 'UTC: show local times' : `Local (${zoneLabel()}): show times in UTC`}
           onClick={() => (zone.value = zone.value === 'utc' ? 'local' : 'utc')}
         >
           {zone.value === 'utc' ? 'UTC' : 'Local'}

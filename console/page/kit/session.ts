@@ -45,7 +45,7 @@ export function obstaclesTo(right: Right): Obstacles {
 }
 
 /** What the frame asks the visitor for at this moment. */
-export const request = signal<(Obstacles & { answer(isCleared: boolean): void }) | null>(null)
+export const request = signal<(Obstacles & { readonly answer: (isCleared: boolean) => void }) | null>(null)
 
 /** Leads the visitor through the Kafka login and "allow changes". False if the visitor cancels. */
 export async function clear(obstacles: Obstacles): Promise<boolean> {
