@@ -1,5 +1,5 @@
 /** Gives the files of `monitoring` to Debian's Prometheus, which then reads a real broker and a real console. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { execa } from 'execa'
@@ -27,7 +27,8 @@ interface Rule {
   readonly expr: string
 }
 
-const temp = tempFolder()
+const folder = tempFolder()('prometheus')
+const temp = (name: string): string => path.join(folder, name)
 const { groups } = parse(readFileSync(path.join(CONFIG, FILES.rules), 'utf8')) as {
   groups: { rules: Rule[] }[]
 }
@@ -71,6 +72,7 @@ await describeWith(prometheus, 'Prometheus', (programs) => {
       brokerPorts: [port],
       consolePort: Number(new URL(page.url).port),
     }
+    mkdirSync(folder, { recursive: true })
     for (const [name, text] of await monitoringFiles('demo', [node]))
       writeFileSync(temp(name), text.replaceAll('interval: 15s', 'interval: 1s'))
     const address = `127.0.0.1:${port + 1}`
