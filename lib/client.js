@@ -5578,6 +5578,7 @@ var RULES2 = {
     retries: "own",
     maxInFlight: "own",
     metadataMaxAgeMs: "own",
+    allowAutoCreateTopics: "flag",
     partitioner: "function",
     ignoreKeys: "flag",
     onFailure: "function"
@@ -5790,14 +5791,16 @@ function backoffMs({ settings }, failures) {
 }
 var MetadataRefresher = class {
   #cluster;
+  #create;
   #onAnswer;
   #wanted = /* @__PURE__ */ new Set();
   #isBusy = false;
   #pause;
   #isStopped = false;
   /** `onAnswer` gets a `refusal` if asking again will not help. */
-  constructor(cluster, onAnswer) {
+  constructor(cluster, onAnswer, create = true) {
     this.#cluster = cluster;
+    this.#create = create;
     this.#onAnswer = onAnswer;
   }
   want(topic) {
@@ -5816,7 +5819,7 @@ var MetadataRefresher = class {
     this.#isBusy = true;
     const topics = [...this.#wanted];
     const names = topics.map(({ name }) => name);
-    const failure = await this.#cluster.refresh(names, { create: true }).then(
+    const failure = await this.#cluster.refresh(names, { create: this.#create }).then(
       () => void 0,
       (error) => error instanceof KafkaError ? error : new KafkaError("INVALID_TOPIC_EXCEPTION", String(error))
     );
@@ -5921,10 +5924,14 @@ var Sender = class {
     this.#accumulator = accumulator;
     this.#session = session;
     this.#afterPass = afterPass;
-    this.#metadata = new MetadataRefresher(cluster, (topic, refusal) => {
-      if (refusal !== void 0) accumulator.failTopic(topic, refusal);
-      this.wake();
-    });
+    this.#metadata = new MetadataRefresher(
+      cluster,
+      (topic, refusal) => {
+        if (refusal !== void 0) accumulator.failTopic(topic, refusal);
+        this.wake();
+      },
+      settings.allowAutoCreateTopics
+    );
   }
   wake = () => {
     if (this.#isAwake) return;
@@ -9030,6 +9037,7 @@ var DEFAULTS3 = {
   fetchMaxBytes: 50 * MiB,
   maxPartitionFetchBytes: MiB,
   maxBufferedBytes: 64 * MiB,
+  maxDecompressedBytes: MAX_DECOMPRESSED_BYTES,
   checkCrcs: true,
   metadataMaxAgeMs: 3e4,
   allowAutoCreateTopics: false,
@@ -9056,6 +9064,7 @@ var RULES3 = {
     fetchMaxBytes: "number",
     maxPartitionFetchBytes: "number",
     maxBufferedBytes: "number",
+    maxDecompressedBytes: "number",
     checkCrcs: "flag",
     metadataMaxAgeMs: "number",
     allowAutoCreateTopics: "flag",
@@ -9227,6 +9236,7 @@ var PartitionReader = class {
   staleSinceMs;
   chunks = [];
   #checkCrcs;
+  #maxDecompressedBytes;
   #abortedProducers = /* @__PURE__ */ new Set();
   #nextBatch = 0;
   #cursor;
@@ -9235,11 +9245,12 @@ var PartitionReader = class {
   #baseTimestamp = 0;
   #timestampType = "CreateTime";
   #batchEpoch = -1;
-  constructor({ topic, partition }, checkCrcs) {
+  constructor({ topic, partition }, checkCrcs, maxDecompressedBytes) {
     this.topic = topic;
     this.partition = partition;
     this.name = partitionName(this);
     this.#checkCrcs = checkCrcs;
+    this.#maxDecompressedBytes = maxDecompressedBytes;
   }
   /** Drops what is fetched ahead. */
   moveTo(place, epoch = -1) {
@@ -9310,7 +9321,7 @@ var PartitionReader = class {
     this.#baseTimestamp = this.#timestampType === "CreateTime" ? batch.baseTimestamp : batch.maxTimestamp;
     if (this.#checkCrcs && !batch.isIntact()) throw new KafkaError("CORRUPT_MESSAGE", "its checksum is wrong");
     if (this.#isAborted(batch, chunk) || batch.isControl || batch.recordCount === 0) this.#passBatch();
-    else this.#cursor = recordsOf(batch);
+    else this.#cursor = recordsOf(batch, this.#maxDecompressedBytes);
     return true;
   }
   /** A producer's batches are aborted from the first offset of an aborted transaction up to its marker. */
@@ -9372,8 +9383,9 @@ var Readers = class {
     throw new RangeError(`Partition ${partitionName(partition)} is not assigned to this consumer.`);
   }
   add(partitions) {
+    const { checkCrcs, maxDecompressedBytes } = this.#background.settings;
     for (const partition of partitions) {
-      const reader = this.find(partition) ?? new PartitionReader(partition, this.#background.settings.checkCrcs);
+      const reader = this.find(partition) ?? new PartitionReader(partition, checkCrcs, maxDecompressedBytes);
       this.#all.set(reader.name, reader);
     }
     this.#onChange();

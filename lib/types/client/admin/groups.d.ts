@@ -43,6 +43,8 @@ export declare function listGroups(cluster: Cluster, options?: RetryOptions): Pr
 export declare function isConsumerGroup({ protocolType }: GroupListing): boolean;
 /** If the group does not exist, the call fails with GROUP_ID_NOT_FOUND. Brokers before Kafka 4.0 give the state `Dead` instead. */
 export declare function describeGroup(cluster: Cluster, groupId: string, options?: RetryOptions): Promise<GroupDescription>;
+/** The group's leader wrote these bytes, and no broker has checked them. Bytes that cannot be read assign nothing. */
+export declare function readAssignment(bytes: Buffer): TopicPartition[];
 /** Deletes a group with its offsets. It fails with NON_EMPTY_GROUP while the group has members. */
 export declare function deleteGroup(cluster: Cluster, groupId: string, options?: RetryOptions): Promise<void>;
 /** Returns all offsets that the group has committed. A group that does not exist has none. */

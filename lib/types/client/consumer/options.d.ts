@@ -33,6 +33,8 @@ export interface ConsumerSettings {
     readonly maxPartitionFetchBytes: number;
     /** The bound on records that are fetched ahead, as they are on the wire. A larger batch is still read. */
     readonly maxBufferedBytes: number;
+    /** A batch that decompresses to more is not read, and `poll` throws. Default: 256 MiB. */
+    readonly maxDecompressedBytes?: number;
     readonly checkCrcs: boolean;
     /** How often the consumer looks for new partitions, and for new topics that match its pattern. */
     readonly metadataMaxAgeMs: number;

@@ -68,7 +68,7 @@ export declare class PartitionReader implements TopicPartition {
     /** Since when the metadata has an older leader epoch than the position. */
     staleSinceMs: number | undefined;
     readonly chunks: Chunk[];
-    constructor({ topic, partition }: TopicPartition, checkCrcs: boolean);
+    constructor({ topic, partition }: TopicPartition, checkCrcs: boolean, maxDecompressedBytes?: number);
     /** Drops what is fetched ahead. */
     moveTo(place: number | NonNullable<PartitionReader['start']>, epoch?: number): void;
     /** Drops what is fetched ahead, and keeps the position. */

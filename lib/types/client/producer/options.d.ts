@@ -35,6 +35,8 @@ export interface ProducerOptions {
     readonly maxInFlight?: number;
     /** After this time the producer asks for a topic again, and so finds new partitions. Default: 5 minutes. */
     readonly metadataMaxAgeMs?: number;
+    /** With false, the producer never asks a broker to create a missing topic, and its records fail after `maxBlockMs`. Default: true. */
+    readonly allowAutoCreateTopics?: boolean;
     /** Chooses the partition of records that name none. Default: as Java's producer does (partitioner.ts). */
     readonly partitioner?: Partitioner;
     /** Spreads records with keys like records without keys. */
