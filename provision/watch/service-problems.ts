@@ -167,7 +167,15 @@ function saidProblems(node: SeenNode, unit: Unit, { nowMs, view }: ClusterFacts)
     if (kind === undefined || MEASURED.has(kind) || (kind === 'quorum-mixed' && isWhole)) return []
     if (!present.has(line) && !EVENTS.has(kind) && !COMING_BACK.has(kind)) return []
     if (hostMs - timeMs! > (EVENTS.has(kind) ? EVENT_MS : SAID_MS)) return []
-    return [{ kind, node, text: `${unit} on node ${node.id} says: ${shortened(messageOf(text))}` }]
+    const problem = { kind, node, text: `${unit} on node ${node.id} says: ${shortened(messageOf(text))}` }
+    if (!text.includes('goes on without this metrics listener')) return [problem]
+    return [
+      {
+        ...problem,
+        severity: 'notice',
+        why: 'clients are not affected. Prometheus gets no metrics of this broker until it restarts with a free port.',
+      },
+    ]
   })
 }
 

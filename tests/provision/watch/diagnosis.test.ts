@@ -816,6 +816,12 @@ test('a JSON log line is reported by its message and its error', () => {
   )
 })
 
+test('a taken port that cost a broker only its metrics is a notice', () => {
+  const line =
+    'the broker goes on without this metrics listener: cannot listen on 10.0.1.12:9404 (EADDRINUSE)'
+  expect(diagnose(said(BROKER_UNIT, line))).toMatchObject([{ kind: 'port-taken', severity: 'notice' }])
+})
+
 test('a cluster with nothing but notices is healthy', () => {
   const known = diagnose(facts(host({}, { [BROKER_UNIT]: unit({ restarts: 1 }) })))
   expect([known.length, isHealthy(known)]).toEqual([1, true])
