@@ -46,7 +46,8 @@ export async function startLoad(
       .flatMap((topic) =>
         partitionsOf(topic).map((partition) => ({ topic: topic.name, partition, value: 'x' })),
       )
-    for (let round = 0; !isOver; round++) {
+    for (let round = 0; ; round++) {
+      if (isOver) return
       const commits = members.filter(isOwn).map((member) => commit(cluster, member, Math.max(0, round - 1)))
       // The benchmark kills brokers, so calls may fail.
       await Promise.allSettled([delay(ROUND_MS), producer.sendAll(records), ...commits])

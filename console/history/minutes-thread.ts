@@ -60,7 +60,7 @@ export class MinutesThread {
       () => reject(new Error(`The disk did not answer within ${ANSWER_WITHIN_MS} ms.`)),
       ANSWER_WITHIN_MS,
     )
-    worker.once('message', resolve).once('error', reject).once('exit', onExit).postMessage(request)
+    worker.once('message', resolve).once('error', reject).once('exit', onExit).postMessage(request, [])
     try {
       const reply = await promise
       if ('error' in reply) throw new Error(reply.error)
@@ -88,7 +88,7 @@ async function serve({ minutesFile, maxBytes }: Setup): Promise<void> {
       return { error: (error as Error).message }
     }
   }
-  parentPort!.on('message', (request: Request) => parentPort!.postMessage(answer(request)))
+  parentPort!.on('message', (request: Request) => parentPort!.postMessage(answer(request), []))
 }
 
 if (!isMainThread && (workerData as Partial<Setup> | null)?.minutesFile !== undefined)

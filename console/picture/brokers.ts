@@ -105,7 +105,12 @@ export class Brokers {
     if (this.source !== undefined && this.#links.get(addressText(this.source.address)) !== this.source)
       this.#agree()
     const silent = [...this.known.keys()].filter((id) => this.linkOf(id)?.silence !== null)
-    const summary = JSON.stringify([this.listed.sort(), silent, this.source === undefined, this.unreachable])
+    const summary = JSON.stringify([
+      this.listed.sort((a, b) => a - b),
+      silent,
+      this.source === undefined,
+      this.unreachable,
+    ])
     if (summary === this.#summary) return
     this.#summary = summary
     this.#onChange()
@@ -114,7 +119,7 @@ export class Brokers {
   /** A broker that is cut off from the quorum goes on telling what it knew. Among equals the source stays, so that nothing flaps. */
   #agree(): void {
     const opinions = Map.groupBy(this.#links.values().filter(listsBrokers), ({ answer }) =>
-      String(answer!.brokers.map(({ nodeId }) => nodeId).sort()),
+      String(answer!.brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)),
     )
     const weightOf = (links: Link[]): number => links.length + (links.includes(this.source!) ? 0.5 : 0)
     const [most = []] = [...opinions.values()].sort((a, b) => weightOf(b) - weightOf(a))

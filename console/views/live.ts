@@ -12,7 +12,7 @@ export interface LiveSources {
   readonly sources: readonly Changing<unknown>[]
   readonly signal: AbortSignal
   /** The visitor's rights may change, so each call asks for them again. */
-  view(): Promise<View>
+  readonly view: () => Promise<View>
 }
 
 export async function* liveItems({ clock, sources, signal, view }: LiveSources): AsyncGenerator<LiveItem> {

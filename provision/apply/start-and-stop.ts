@@ -38,8 +38,12 @@ export function startHosts(
       const those = nodes.filter(({ inventory }) => meant.has(inventory.id))
       const hosts = await presentHosts(those, only)
       const roll = rollOptions(options, assertLocked)
-      // If a broker does not start, its console must report that.
-      return startThese(hosts, nodes, roll).finally(() => switchConsoles(hosts, 'start', roll))
+      try {
+        return await startThese(hosts, nodes, roll)
+      } finally {
+        // If a broker does not start, its console must report that.
+        await switchConsoles(hosts, 'start', roll)
+      }
     })
   return withHosts(target, options, start, (id) => id !== only)
 }

@@ -77,8 +77,10 @@ export async function openTunnel(
   async function carry(browser: net.Socket): Promise<void> {
     browser.on('error', () => {})
     const far = await connect().catch(() => undefined)
-    if (far === undefined || browser.destroyed || state === 'closed')
-      return void [browser, far].forEach((one) => one?.destroy())
+    if (far === undefined || browser.destroyed || state === 'closed') {
+      for (const one of [browser, far]) one?.destroy()
+      return
+    }
     carried.add(browser)
     browser.once('close', () => {
       carried.delete(browser)

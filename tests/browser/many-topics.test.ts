@@ -3,7 +3,7 @@
  * `npm run bench -- console` measures the page with real partitions.
  */
 import { aborted } from '../../common/runtime/aborted.ts'
-import { type Columns, live, type TopicRow } from '../../console/api/cluster.ts'
+import { type Columns, live, type LiveItem, type TopicRow } from '../../console/api/cluster.ts'
 import { fields, handler } from '../../console/http/handler.ts'
 import { describeInBrowser, type Page } from '../support/browser.ts'
 import { InProcessCluster } from '../support/in-process-cluster.ts'
@@ -27,7 +27,7 @@ const TOPICS: Columns<TopicRow> = {
   cleanup: each('delete'),
 }
 
-const manyTopics = handler(live, fields(), async function* (_, visit) {
+const manyTopics = handler(live, fields(), async function* (_, visit): AsyncGenerator<LiveItem> {
   yield { isFirst: true, nowMs: Date.now(), topics: { changed: TOPICS, removed: [] } }
   await aborted(visit.signal)
 })

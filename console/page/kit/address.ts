@@ -11,7 +11,9 @@ export function href(path: readonly (string | number)[], params: Params | URLSea
   const pairs = params instanceof URLSearchParams ? [...params] : Object.entries(params)
   const query = String(
     new URLSearchParams(
-      pairs.flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),
+      pairs.flatMap(([name, value]): [string, string][] =>
+        value === undefined ? [] : [[name, String(value)]],
+      ),
     ),
   )
   const parts = path.map((part) => encodeURIComponent(String(part).toWellFormed()))

@@ -50,7 +50,7 @@ async function startConsole(id: number, lost?: number): Promise<void> {
       secrets: { key: 'the key', channels: { url: receiver.url } },
     },
   )
-  const picture = await startPicture(context)
+  const picture = startPicture(context)
   const neighbours = await startNeighbours(context)
   const watch = startWatch(context, picture, neighbours, NO_HOST)
   consoles.set(id, [watch, neighbours, picture])

@@ -27,7 +27,7 @@ function scene() {
     file: path.join(folder, 'history.sqlite'),
     open: () => new HistoryStore({ clock, logger }, folder),
     /** One minute for each value. */
-    sample(store: HistoryStore, ...values: number[]): void {
+    sample(this: void, store: HistoryStore, ...values: number[]): void {
       for (const value of values) {
         for (let slot = 0; slot < 12; slot++) {
           store.add([
@@ -63,7 +63,7 @@ test('minutes survive a restart, and the time without a console is a gap', async
   expect(fine.values[0]).toEqual([
     ...Array(12).fill(30),
     ...Array(12).fill(null),
-    ...Array(6).fill([41, 39]).flat(),
+    ...Array.from({ length: 6 }, () => [41, 39]).flat(),
   ])
   const week = await second.read([A], Infinity)
   expect([week.values[0]!.length, week.stepMs]).toEqual([720, 14 * MINUTE_MS])
@@ -101,7 +101,7 @@ test('the file keeps a week, and drops its oldest hours to stay within its size'
     )
   const write = (minutes: Minutes, hour: number): void =>
     minutes.write({
-      keys: ['a', ...'bcdefghijklmnopqrst'],
+      keys: ['a', ...'bcdefghijklmnopqrst'.split('')],
       from: hour * 60,
       values: Float32Array.from({ length: 20 * 60 }, (_, at) => at),
     })

@@ -370,7 +370,9 @@ test('many groups take one request, and a request each before Kafka 3.0', async 
     await scene.after(0)
     proxy.requests.length = 0
     const { groups } = await scene.after(0)
-    expect([...groups.values()].map(({ lag, state }) => [lag, state])).toEqual(Array(20).fill([0, 'Empty']))
+    expect([...groups.values()].map(({ lag, state }) => [lag, state])).toEqual(
+      Array.from({ length: 20 }, () => [0, 'Empty']),
+    )
     await scene.source.stop()
     return proxy.requests.filter((key) => key === OffsetFetch.key).length
   }

@@ -113,7 +113,9 @@ test('a host that was away gets the newer secret, and a host with a damaged file
   await refresh(trial, { secrets: new Map([[HOOK, 'https://new']]) }, [2, 3])
   trial.machine(2).entries.set(CONSOLE_FILES.secrets, { ...A_FILE, text: '{"key":' })
   await trial.apply(PLAIN)
-  expect(secretsOn(trial).map(({ channels }) => channels)).toEqual(Array(3).fill({ hook: 'https://new' }))
+  expect(secretsOn(trial).map(({ channels }) => channels)).toEqual(
+    [1, 2, 3].map(() => ({ hook: 'https://new' })),
+  )
   expect(new Set(secretsOn(trial).map(({ key }) => key)).size).toBe(1)
 })
 
