@@ -4,11 +4,12 @@
  */
 import { hostsStatus } from '../../provision/watch/status.ts'
 import { ext4Disks } from '../setup/small-disks.ts'
+import { lookAtPage } from '../support/hosts-console.ts'
 import { both, describeWith } from '../support/requires.ts'
 import { hostsWithEtcd, TOPIC, useHosts } from '../support/use-hosts.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
-const UNITS = ['broker.service', 'quorum.service'] as const
+const UNITS = ['broker.service', 'quorum.service', 'console.service'] as const
 const OUTPUT = '/home/kafka/kafka/kafka.log'
 /** The largest allowed exposure, in tenths. The scale of systemd-analyze ends at 10. */
 const MOST_EXPOSURE = 40
@@ -46,6 +47,22 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'units on three hosts', ([nee
       `systemd-analyze security --no-pager --threshold=${MOST_EXPOSURE} ${unit} && echo passed`,
     )
     expect(judged).toMatch(/passed$/)
+  })
+
+  test("the console runs, and its user can read neither the broker's key nor records", async () => {
+    const pid = await used.trial.property(1, 'console', 'MainPID')
+    const inside = `nsenter --target ${pid} --mount --setuid "$(stat -c %u /proc/${pid})" --setgid "$(stat -c %g /proc/${pid})"`
+    expect(await used.trial.onHost(1, `${inside} find /home -maxdepth 3`)).toBe(
+      '/home\n/home/kafka\n/home/kafka/kafka\n/home/kafka/kafka/current',
+    )
+    expect(await used.trial.onHost(1, `${inside} cat /etc/brokerkit-console/secrets.json 2>&1`)).toContain(
+      'Permission denied',
+    )
+    expect(await used.trial.onHost(1, `${inside} systemctl is-active broker 2>&1`)).toBe('active')
+  })
+
+  test('ui shows three nodes', async () => {
+    expect((await lookAtPage(used.trial, 1, 2, 3)).offline).toBe(0)
   })
 
   test('the broker continues in its output file after logrotate has truncated it', async () => {

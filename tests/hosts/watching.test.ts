@@ -151,6 +151,8 @@ await describeWith(hostsWithEtcd, 'operating three hosts', (needed) => {
       ...inlineKey.slice(1, -1),
       .../^salt=(.+),stored_key=(.+),server_key=(.+),/.exec(scram)!.slice(1),
       (await used.trial.firstUser()).password,
+      (JSON.parse(await used.trial.onHost(2, 'cat /etc/brokerkit-console/secrets.json')) as { key: string })
+        .key,
       parseProperties(await used.trial.onHost(2, `cat ${PROPERTIES}`)).get(TOKEN_SECRET)!,
       await used.trial.onHost(2, `grep -A 2 'BEGIN PRIVATE' ${CERTIFICATE_FILES[BROKER_UNIT]} | tail -n 1`),
     ]
@@ -175,6 +177,7 @@ echo '{"level":"info","msg":"logs in with ${secret} eyJhbGciOiJub25lIn0.pl4nted.
       expect([entry.path, secrets.filter((one) => text(entry.path).includes(one))]).toEqual([entry.path, []])
     expect(text('node-2/server.properties')).toContain('ssl.truststore.password=********')
     expect(text('node-2/kafka.log')).toContain('logs in with ********')
+    expect(text('node-3/console.log')).toContain('page is served')
     expect(text('node-3/quorum.json')).toContain('initial-cluster')
     expect(text('node-1/disks.txt')).toContain('/ ')
     expect(text('metadata.json')).toContain(`"name": "${TOPIC}"`)
