@@ -4,6 +4,8 @@
  */
 import { readFile } from 'node:fs/promises'
 
+import { execa } from 'execa'
+
 import { getAlerts } from '../../console/api/alerts.ts'
 import { logIn } from '../../console/api/session.ts'
 import { planHosts } from '../../provision/apply/apply-hosts.ts'
@@ -261,10 +263,10 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
 
   test('with a blocked port between the consoles, apply and status succeed, and no node counts as gone', async () => {
     const { trial } = used
-    const atMs = await fault(
-      3,
-      'for way in sport dport; do ip rule add ipproto tcp $way 9405 blackhole; done',
-    )
+    const atMs = Date.now()
+    const inNetwork = ['--target', String(trial.host(3).initPid), '--net']
+    for (const way of ['sport', 'dport'])
+      await execa('nsenter', [...inNetwork, 'ip', 'rule', 'add', way, '9405', 'blackhole'])
     const isNoticed = async (): Promise<boolean> =>
       (await trial.commandLine('doctor')).stdout.includes('9405')
     await waitUntil(isNoticed, 'doctor names the port', TIMEOUT_MS)
