@@ -6,6 +6,7 @@ import type { RequestContext } from '../../broker/handlers/context.ts'
 import { FetchSessions } from '../../broker/handlers/support/fetch-sessions.ts'
 import { fetch } from '../../broker/handlers/fetch.ts'
 import { listOffsets } from '../../broker/handlers/list-offsets.ts'
+import { Traffic } from '../../broker/handlers/support/traffic.ts'
 import { RequestBudget } from '../../broker/handlers/support/request-budget.ts'
 import type { BrokerRegistration } from '../../broker/metadata/image.ts'
 import { ByteReader } from '../../common/protocol/reader.ts'
@@ -74,6 +75,7 @@ export class CopyingReplica {
       metadata: { image: { topicNames: new Map([[TOPIC_ID, 't']]), brokers: new Map() } },
       replicas: { leader: () => partition, replica: () => partition },
       fetchSessions: new FetchSessions({ config, clock: new BrokerClock(systemClock), random: Math.random }),
+      traffic: new Traffic(() => new Map()),
       quotas: { active: false, maxFetchBytes: () => Infinity },
       throttles: replicationThrottles(config, systemClock),
       signal: new AbortController().signal,
