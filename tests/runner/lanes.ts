@@ -13,7 +13,7 @@ export const SLOW = [
   'broker/worst-clients',
   'chaos/chaos',
   'hosts/{certificates,killed,membership,one-host-away,set-address,several-brokers,watching}',
-  'hosts/{alerts,aws-login,lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',
+  'hosts/{alerts,aws-login,console,lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',
   'provision/lost-words',
 ]
 
