@@ -61,9 +61,9 @@ function watchNetwork(metrics: Metrics, { connections, memory }: WatchedParts): 
 }
 
 function watchTraffic(metrics: Metrics, traffic: Traffic): void {
-  metrics.watch('kafka_topic_produced_bytes_total', () => traffic.bytesIn.read(MAX_SERIES))
-  metrics.watch('kafka_topic_produced_records_total', () => traffic.recordsIn.read(MAX_SERIES))
-  metrics.watch('kafka_topic_fetched_bytes_total', () => traffic.bytesOut.read(MAX_SERIES))
+  metrics.watch('kafka_network_produced_bytes_total', () => traffic.bytesIn.read(MAX_SERIES))
+  metrics.watch('kafka_network_produced_records_total', () => traffic.recordsIn.read(MAX_SERIES))
+  metrics.watch('kafka_network_fetched_bytes_total', () => traffic.bytesOut.read(MAX_SERIES))
   metrics.watch('kafka_network_errors_total', () => traffic.errors())
 }
 

@@ -8,8 +8,12 @@ import path from 'node:path'
 
 const PACKAGE = path.resolve(import.meta.dirname, '../..')
 
-/** `program`: the path with which this process was started. */
-export function asTyped(text: string, program = process.argv[1] ?? ''): string {
+/** The path with which the user started this process, or the command that has started it in the background. */
+export function typedProgram(): string {
+  return process.env['BROKERKIT_STARTED_BY'] ?? process.argv[1] ?? ''
+}
+
+export function asTyped(text: string, program = typedProgram()): string {
   if (!path.basename(program).startsWith('brokerkit')) return text
   // npm puts the commands of a project's packages where only npx finds them.
   const npx = program.includes(path.join('node_modules', '.bin')) ? 'npx ' : ''

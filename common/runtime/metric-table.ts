@@ -63,17 +63,17 @@ export const METRICS = {
     help: 'Number of connections that the broker does not read from, because requests use all the memory that queued.max.request.bytes allows.',
   },
 
-  kafka_topic_produced_bytes_total: {
+  kafka_network_produced_bytes_total: {
     type: 'counter',
     help: 'Bytes of record batches that clients have written through this broker. Lists the 100 topics with the most, and all other topics as "(others)".',
     labels: ['topic'],
   },
-  kafka_topic_produced_records_total: {
+  kafka_network_produced_records_total: {
     type: 'counter',
     help: 'Number of records that clients have written through this broker. Lists the 100 topics with the most, and all other topics as "(others)".',
     labels: ['topic'],
   },
-  kafka_topic_fetched_bytes_total: {
+  kafka_network_fetched_bytes_total: {
     type: 'counter',
     help: 'Bytes of record batches that consumers have read from this broker. Lists the 100 topics with the most, and all other topics as "(others)".',
     labels: ['topic'],

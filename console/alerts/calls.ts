@@ -29,20 +29,29 @@ export function alertCalls(alerter: Alerter, context: Context): Handler[] {
     handler(getAlerts, fields(), async (_input, visit) => {
       const sight = await sightOfCluster(visit)
       const state = stateOf(alerter, context)
-      return { ...state, open: visibleAlerts(state.open, sight), past: visibleAlerts(state.past, sight) }
+      const silences = state.silences.map((one) =>
+        one.group === undefined || sight.group(one.group) ? one : { ...one, group: '(hidden)' },
+      )
+      return {
+        ...state,
+        silences,
+        open: visibleAlerts(state.open, sight),
+        past: visibleAlerts(state.past, sight),
+      }
     }),
     handler(
       addSilence,
       fields(
         { forMs: { type: 'number' }, reason: { type: 'string', maxLength: 500 } },
-        { rule: NAME, node: { type: 'integer', minimum: 0 } },
+        { rule: NAME, node: { type: 'integer', minimum: 0 }, group: { type: 'string', maxLength: 1000 } },
       ),
-      async ({ rule = null, node = null, forMs, reason }, visit) => {
+      async ({ rule = null, node = null, group, forMs, reason }, visit) => {
         await sightOfCluster(visit)
         const silence: Silence = {
           id: `s${randomBytes(4).toString('hex')}`,
           rule,
           node,
+          ...(group !== undefined && { group }),
           untilMs: context.clock.now() + Math.round(forMs),
           reason: oneLine(reason).trim(),
           by: visit.who,

@@ -134,7 +134,10 @@ export class Troubles {
     if (rule.planned === 'half' && plannedNodes.size > 0 && 2 * plannedNodes.size >= this.#nodeCount)
       return 'planned'
     const isSilenced = silences.some(
-      (silence) => (silence.rule ?? rule.name) === rule.name && (silence.node ?? node) === node,
+      (silence) =>
+        (silence.rule ?? rule.name) === rule.name &&
+        (silence.node ?? node) === node &&
+        (silence.group === undefined || findings.every(({ about }) => about === silence.group)),
     )
     return isSilenced ? 'silenced' : null
   }

@@ -21,6 +21,8 @@ export interface Silence {
   /** Null: all rules, or all nodes. */
   readonly rule: string | null
   readonly node: number | null
+  /** If set, the silence is only for the alerts about this group. */
+  readonly group?: string
   readonly untilMs: number
   readonly reason: string
   readonly by: string
@@ -56,10 +58,10 @@ export interface AlertsState {
 }
 
 export const getAlerts = call<NoInput, AlertsState>('alerts.get', 'view')
-export const addSilence = call<{ rule?: string; node?: number; forMs: number; reason: string }, Silence>(
-  'alerts.silence',
-  'alerts',
-)
+export const addSilence = call<
+  { rule?: string; node?: number; group?: string; forMs: number; reason: string },
+  Silence
+>('alerts.silence', 'alerts')
 export const endSilence = call<{ id: string }, null>('alerts.end-silence', 'alerts')
 /** Sends a test message from this console through each channel, or through one. */
 export const testChannels = call<{ channel?: string }, readonly { channel: string; error: string | null }[]>(

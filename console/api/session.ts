@@ -5,6 +5,8 @@ import type { Right, Role } from './rights.ts'
 export interface Session {
   readonly cluster: string
   readonly place: 'hosts' | 'local' | 'other'
+  /** How the user types `npm run provision --`. It differs for an installed package. */
+  readonly provision: string
   /** Null until the visitor has logged in. */
   readonly visitor: { readonly name: string; readonly role: Role } | null
   /** What the login form asks for: a Kafka user, an account, or nothing, because only a link lets a visitor in. */

@@ -34,7 +34,13 @@ export function deleteTopicHandlers({ settings, clock }: Context, picture: Pictu
       const remarks: Remark[] = []
       if (active.length > 0) {
         const text = `${counted(active.length, 'group')} still ${active.length === 1 ? 'reads' : 'read'} this topic: ${someOf(active)}.`
-        remarks.push({ level: 'danger', text })
+        remarks.push(
+          { level: 'danger', text },
+          {
+            level: 'warning',
+            text: 'A running consumer can create the topic again, empty, if auto.create.topics.enable is on. Stop it first.',
+          },
+        )
       }
       if ((use.recordsRate ?? 0) > 0 || (lastRecordMs !== null && clock.now() - lastRecordMs < RECENT_MS)) {
         const text =

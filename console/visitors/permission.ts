@@ -1,4 +1,5 @@
 /** Decides what a visitor may do. The server's refusals and the page's buttons both come from here. */
+import { asTyped } from '../../common/runtime/as-typed.ts'
 import { hasRight, type Right, RIGHTS } from '../api/rights.ts'
 import type { Session } from '../api/session.ts'
 import { Refusal } from '../http/handler.ts'
@@ -21,6 +22,7 @@ export function sessionOf(rules: Rules, visitor: Visitor | undefined): Session {
   return {
     cluster: name,
     place,
+    provision: asTyped('npm run provision --'),
     visitor: visitor ? { name: visitor.ticket.who, role: visitor.role } : null,
     login: visitorsLogIn ? 'kafka' : web.accounts.length > 0 ? 'account' : 'link',
     kafkaUser: visitor?.kafka?.user ?? null,

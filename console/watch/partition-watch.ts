@@ -124,6 +124,10 @@ export class PartitionWatch {
           kind: 'leaders-changed',
           node,
           text: `node ${id} has lost the leadership of ${counted(lost.count, 'partition')}`,
+          ...(awayMs === atMs && {
+            cause: `node ${id} is away.`,
+            why: 'other brokers lead these partitions now. Clients find them by themselves.',
+          }),
         },
       ]
     })

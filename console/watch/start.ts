@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
+import { asTyped } from '../../common/runtime/as-typed.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
 import { clockProblems } from '../../diagnosis/clock-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
@@ -61,7 +62,10 @@ export function startWatch(
         ...clockProblems(reports.clocks()),
         ...(certificates?.problems(scene) ?? []),
       ]
-      const findings = findingsOf(problems, place)
+      const findings = findingsOf(problems, place).map((finding) => ({
+        ...finding,
+        command: asTyped(finding.command),
+      }))
       if (isDeepStrictEqual(findings, current)) return
       current = findings
       for (const listener of listeners) listener(current)

@@ -9,6 +9,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
+import { typedProgram } from '../../common/runtime/as-typed.ts'
 import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { BrokerFiles, ProcessFiles } from './local-cluster.ts'
@@ -41,6 +42,7 @@ export async function startProcess(files: ProcessFiles, words: readonly string[]
     const child = spawn(process.execPath, [...NODE_ARGUMENTS, ...words], {
       cwd: files.folder,
       detached: true,
+      env: { ...process.env, BROKERKIT_STARTED_BY: typedProgram() },
       stdio: ['ignore', output, output],
     })
     const spawned = await new Promise<ProcessIdentity | undefined>((resolve, reject) => {

@@ -20,6 +20,7 @@ import {
   type ConsoleSettings,
   type PlannedWork,
 } from '../../console/settings.ts'
+import { HEALTH_FILE, parseHealth, type ConsoleHealth } from '../../diagnosis/console-problems.ts'
 import { silentProgress, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { boundOutput, lastWords, runningBroker, startProcess, stopBroker } from './broker-process.ts'
@@ -189,6 +190,14 @@ export async function pageOf(cluster: LocalCluster): Promise<string | undefined>
     path.join(cluster.consoleFiles.state, ADDRESS_FILE),
   )
   return running !== undefined && address?.pid === running.pid ? address.url : undefined
+}
+
+/** Undefined unless the console runs. */
+export async function consoleHealth(cluster: LocalCluster): Promise<ConsoleHealth | undefined> {
+  if ((await runningConsole(cluster)) === undefined) return undefined
+  return parseHealth(
+    await readFile(path.join(cluster.consoleFiles.state, HEALTH_FILE), 'utf8').catch(() => ''),
+  )
 }
 
 /** For the verbs that talk to the console. Throws ProvisionError if none runs. */

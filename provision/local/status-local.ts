@@ -13,7 +13,7 @@ import { formatTable } from '../operator/table.ts'
 import { diagnoseLocal, type LocalNodeFacts } from '../watch/local-diagnosis.ts'
 import { runningBroker } from './broker-process.ts'
 import { brokersOfNodes, settingsOf } from './broker-settings.ts'
-import { pageOf } from './console-local.ts'
+import { consoleHealth, pageOf } from './console-local.ts'
 import { stateOf } from './health.ts'
 import { CLUSTER_NAME, readLocalCluster, type LocalCluster } from './local-cluster.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
@@ -130,6 +130,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     lackOfRoom: lack,
     isOpened: mode === 'optional',
     missingKeys,
+    console: await consoleHealth(cluster),
   })
   return {
     cluster: CLUSTER_NAME,

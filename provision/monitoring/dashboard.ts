@@ -33,13 +33,13 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   ],
   Traffic: [
     chart('Written by clients', 'Bps', {
-      '{{topic}}': `topk(10, ${rate('topic', 'kafka_topic_produced_bytes_total')})`,
+      '{{topic}}': `topk(10, ${rate('topic', 'kafka_network_produced_bytes_total')})`,
     }),
     chart('Read by consumers', 'Bps', {
-      '{{topic}}': `topk(10, ${rate('topic', 'kafka_topic_fetched_bytes_total')})`,
+      '{{topic}}': `topk(10, ${rate('topic', 'kafka_network_fetched_bytes_total')})`,
     }),
     chart('Records written', 'cps', {
-      '{{topic}}': `topk(10, ${rate('topic', 'kafka_topic_produced_records_total')})`,
+      '{{topic}}': `topk(10, ${rate('topic', 'kafka_network_produced_records_total')})`,
     }),
     chart('Requests', 'reqps', { '{{api}}': `topk(10, ${rate('api', 'kafka_network_requests_total')})` }),
     chart('p99 of requests, without those that wait on purpose', 's', {

@@ -2,6 +2,7 @@
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { DiskSpace } from '../../broker/storage/disk-space.ts'
 import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
+import type { ConsoleHealth } from '../../diagnosis/console-problems.ts'
 import { usedProblems } from '../../diagnosis/disk-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
@@ -30,6 +31,8 @@ export interface LocalFacts {
   /** Whether somebody has opened a listener of a secure cluster. */
   readonly isOpened: boolean
   readonly missingKeys: readonly KeyLack[]
+  /** Only if the console runs. */
+  readonly console?: ConsoleHealth | undefined
 }
 
 export interface LocalNodeFacts extends Pick<NodeSigns, 'node' | 'brokers'> {
@@ -69,6 +72,18 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
           ),
         }
       }),
+      ...(facts.console?.channels ?? []).flatMap(({ name, error }): Problem[] =>
+        error === null
+          ? []
+          : [
+              {
+                kind: 'channel-broken',
+                about: name,
+                text: `the console cannot send to the channel ${inLine(name)}: ${inLine(error)}`,
+                command: verbHere(folder, 'alert-test'),
+              },
+            ],
+      ),
       ...(facts.isOpened ? [OPENED] : []),
       ...(unreadable === undefined ? [] : [{ kind: 'quorum-corrupt', text: inLine(unreadable) } as const]),
     ],

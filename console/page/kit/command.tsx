@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 
 import { Button } from './button.tsx'
+import { session } from './session.ts'
 import { Text } from './text.tsx'
 import { toast } from './toast.tsx'
 
@@ -41,7 +42,12 @@ function copyByCommand(text: string): boolean {
 }
 
 /** A command line, or lines for a file. */
-export function Command({ text }: { text: string }) {
+const PROVISION = 'npm run provision --'
+
+export function Command(props: { text: string }) {
+  const text = props.text.startsWith(PROVISION)
+    ? (session.value?.provision ?? PROVISION) + props.text.slice(PROVISION.length)
+    : props.text
   return (
     <div class="command">
       <code>

@@ -137,7 +137,9 @@ function Open({ state, onSilence }: { state: AlertsState; onSilence: (scope: Sil
                 <Button
                   small
                   right="alerts"
-                  onClick={() => onSilence({ rule: alert.rule, node: alert.finding.node })}
+                  onClick={() =>
+                    onSilence({ rule: alert.rule, node: alert.finding.node, group: groupOf(alert) })
+                  }
                 >
                   Silence
                 </Button>
@@ -319,4 +321,9 @@ function Rules({ state: { rules } }: { state: AlertsState }) {
       ))}
     </ul>
   )
+}
+
+/** Many groups may share an alert. Such an alert has no group of its own. */
+function groupOf({ finding: { about, names } }: AlertsState['open'][number]): string | undefined {
+  return names?.groups?.length === 1 && names.groups[0] === about ? about : undefined
 }

@@ -21,6 +21,7 @@ import { names } from './common.tsx'
 export interface SilenceScope {
   readonly rule?: string
   readonly node?: number | null
+  readonly group?: string | undefined
 }
 
 const HOUR_MS = 3_600_000
@@ -46,8 +47,11 @@ export function Silences({ silences, onChange }: { silences: readonly Silence[];
         }
         columns={[
           names('Reason', ({ reason }) => reason),
-          names('Rule', ({ rule }) => rule ?? 'all rules', { width: 190 }),
-          names('Node', ({ node }) => (node === null ? 'all nodes' : `Node ${node}`), { width: 100 }),
+          names('Rule', ({ rule }) => rule ?? 'all rules', { width: 190, optional: true }),
+          names('For', ({ node, group }) => group ?? (node === null ? 'all nodes' : `Node ${node}`), {
+            width: 140,
+            optional: true,
+          }),
           names('By', ({ by }) => by, { width: 160, optional: true }),
           {
             title: 'Ends',
@@ -81,12 +85,14 @@ interface SilenceDialogProps {
 export function SilenceDialog({ scope, rules, onChange, onClose }: SilenceDialogProps) {
   const [rule, setRule] = useState(scope.rule ?? '')
   const [node, setNode] = useState(String(scope.node ?? ''))
+  const [isForGroup, setForGroup] = useState(scope.group !== undefined)
   const [forMs, setForMs] = useState(HOUR_MS)
   const [reason, setReason] = useState('')
   const run = async (): Promise<void> => {
     await ask(addSilence, {
       ...(rule !== '' && { rule }),
       ...(node !== '' && { node: Number(node) }),
+      ...(isForGroup && scope.group !== undefined && { group: scope.group }),
       forMs,
       reason,
     })
@@ -106,7 +112,19 @@ export function SilenceDialog({ scope, rules, onChange, onClose }: SilenceDialog
         hint={rules.find(({ name }) => name === rule)?.summary}
       />
       <div class="row fields">
-        <SelectField label="Node" value={node} onChange={setNode} options={[['', 'All nodes'], ...nodes]} />
+        {scope.group === undefined ? (
+          <SelectField label="Node" value={node} onChange={setNode} options={[['', 'All nodes'], ...nodes]} />
+        ) : (
+          <SelectField
+            label="Group"
+            value={isForGroup ? 'one' : 'all'}
+            onChange={(value) => setForGroup(value === 'one')}
+            options={[
+              ['one', 'Only this group'],
+              ['all', 'All groups'],
+            ]}
+          />
+        )}
         <SelectField
           label="For"
           value={forMs}

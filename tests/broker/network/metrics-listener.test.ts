@@ -88,10 +88,10 @@ describe('the metrics of a broker', () => {
     await client.readAll('measured', 0)
     await client.produceTo(broker.address, 'unknown', 0, ['x'])
     const samples = new Map([...(await read()).values()].flatMap((family) => [...family.samples]))
-    const written = samples.get('kafka_topic_produced_bytes_total{topic="measured"}')
+    const written = samples.get('kafka_network_produced_bytes_total{topic="measured"}')
     expect(written).toBe(samples.get('kafka_storage_topic_bytes{topic="measured"}'))
-    expect(samples.get('kafka_topic_fetched_bytes_total{topic="measured"}')).toBe(written)
-    expect(samples.get('kafka_topic_produced_records_total{topic="measured"}')).toBe(1)
+    expect(samples.get('kafka_network_fetched_bytes_total{topic="measured"}')).toBe(written)
+    expect(samples.get('kafka_network_produced_records_total{topic="measured"}')).toBe(1)
     expect(samples.get('kafka_network_errors_total{error="UNKNOWN_TOPIC_OR_PARTITION"}')).toBeGreaterThan(0)
     const disk = (what: string): number =>
       [...samples].find(([name]) => name.startsWith(`kafka_storage_disk_${what}_bytes{`))![1]

@@ -30,3 +30,14 @@ test('an installed tool has no folder before its name', () => {
   )
   expect(asTyped('bin/kafka-topics.sh', '/shop/node_modules/.bin/brokerkit')).toBe('npx kafka-topics.sh')
 })
+
+test('a process in the background names the command that has started it', () => {
+  process.env['BROKERKIT_STARTED_BY'] = '/shop/node_modules/.bin/brokerkit'
+  try {
+    expect(asTyped('npm run provision -- start, or npm run ui -- --help')).toBe(
+      'npx brokerkit start, or npx brokerkit console --help',
+    )
+  } finally {
+    delete process.env['BROKERKIT_STARTED_BY']
+  }
+})

@@ -100,6 +100,20 @@ test('an alert and a silence outlast a restart', async () => {
   expect(audited).toEqual([`silence ${silence.id}`, `silence ${silence.id}`])
 })
 
+test('a silence of one group leaves the alerts of other groups alone', async () => {
+  await start()
+  await call(addSilence, { rule: 'group-still', group: 'billing', forMs: 3_600_000, reason: 'on purpose' })
+  findings = ['billing', 'mail'].map((id) => ({
+    ...finding('group-still', null),
+    about: id,
+    names: { groups: [id] },
+  }))
+  await until(async () => statuses().length > 0 && (await isSettled()))
+  expect(receiver.alerts().map(({ labels }) => labels['group'])).toEqual(['mail'])
+  const { silences } = await call(getAlerts, {}, { ...WHOLE, isWhole: false, group: () => false })
+  expect(silences).toMatchObject([{ group: '(hidden)' }])
+})
+
 test.each([
   '{"episodes":[{"id":"1"',
   '{"episodes":[{"id":"1","endedMs":null,"sent":{}}],"silences":[],"tries":{}}',
