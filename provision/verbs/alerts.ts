@@ -186,9 +186,9 @@ async function changeSilences(
 function silenceTable(silences: readonly Silence[]): string {
   return formatTable([
     ['id', 'rule', 'node', 'until', 'by', 'reason'],
-    ...silences.map(({ id, rule, node, untilMs, by, reason }) => [
+    ...silences.map(({ id, rule, node, group, untilMs, by, reason }) => [
       id,
-      rule ?? 'all',
+      `${rule ?? 'all'}${group === undefined ? '' : ` of group ${inLine(group)}`}`,
       String(node ?? 'all'),
       `${new Date(untilMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`,
       inLine(by),
