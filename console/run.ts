@@ -3,6 +3,7 @@
  *
  * The log goes to stdout as JSON lines. The page's address goes to stderr, and so does the reason of a failed start.
  */
+import { existsSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 
@@ -13,6 +14,7 @@ import { readSettingsFile, type Setup } from './settings-file.ts'
 import { FLAGS, setupOf, type Variables } from './variables.ts'
 
 const STOP_TIMEOUT_MS = 5000
+const FOLDER_CHECK_MS = 2000
 const USAGE = `usage: npm run ui -- --bootstrap-server HOST:PORT [options]
 
 Serves a web page for any Kafka cluster, until SIGTERM or Ctrl+C. The page is read-only, and only this machine can open it.
@@ -48,6 +50,7 @@ export async function runConsole(args: readonly string[], variables: Variables =
         ? await setupOf(flags, variables)
         : readSettingsFile(flags.settings, variables),
       logger,
+      flags.settings,
     )
   } catch (error) {
     const isPlain = error instanceof ConfigError || error instanceof RangeError
@@ -76,7 +79,7 @@ function loggerOf({ LOG_LEVEL: asked = 'info' }: Variables): Logger {
   return createLogger(level)
 }
 
-async function serve({ settings, secrets }: Setup, logger: Logger): Promise<void> {
+async function serve({ settings, secrets }: Setup, logger: Logger, settingsFile?: string): Promise<void> {
   const starting = import('./console.ts').then(({ startConsole }) =>
     startConsole(settings, secrets, { logger }),
   )
@@ -97,6 +100,9 @@ async function serve({ settings, secrets }: Setup, logger: Logger): Promise<void
   // The console holds no data of the cluster. After a fault in one part, the others can still show a failure and report it.
   process.on('uncaughtException', (error) => logger.error({ error }, 'a part has failed; the others go on'))
   const { url } = await starting
+  // No command could find the console of a local cluster whose folder was deleted.
+  if (settings.place === 'local' && settingsFile !== undefined)
+    setInterval(() => void (existsSync(settingsFile) || stop('its folder is gone')), FOLDER_CHECK_MS)
   // With V8's defaults, a console beside 10,000 partitions takes 400 MB instead of 140. Set earlier, these would void the compile cache.
   setFlagsFromString('--semi-space-growth-factor=1')
   setFlagsFromString('--heap-growing-percent=40')

@@ -34,11 +34,14 @@ const PAGE_PORT = 9080
 const START_TIMEOUT_MS = 30_000
 const STOP_TIMEOUT_MS = 5000
 const POLL_MS = 20
+const NO_ALERTS: AlertSettings = { channels: {}, rules: {} }
 
 export interface ConsoleResult {
   /** The address of the page. Null if the console is switched off, or could not start. */
   readonly url: string | null
   readonly changes: readonly string[]
+  /** What the user must correct. */
+  readonly remarks: readonly string[]
 }
 
 /** `BROKERKIT_UI`: `off`, or the port of the page. Throws ProvisionError for any other value. */
@@ -55,27 +58,44 @@ export function wantedPage(): 'off' | number | undefined {
 /** Starts the console, or restarts it if its settings have changed. The brokers must run. */
 export async function ensureConsole(cluster: LocalCluster, progress: Progress): Promise<ConsoleResult> {
   if (wantedPage() === 'off')
-    return { url: null, changes: (await stopConsole(cluster)) ? ['stopped the console'] : [] }
+    return { url: null, changes: (await stopConsole(cluster)) ? ['stopped the console'] : [], remarks: [] }
+  const remarks: string[] = []
+  // A mistake in this file must keep neither a dead broker from starting, nor the alerts of before from being sent.
+  const alerts = await alertsOf(cluster).catch((error: Error) => {
+    remarks.push(`the console keeps its former alerts, because their file has a mistake: ${error.message}`)
+    return undefined
+  })
   return progress.step('console', async (result) => {
     try {
-      const { url, changes } = await settle(cluster)
-      result(url)
-      return { url, changes }
+      const { url, changes } = await settle(cluster, alerts)
+      const wanted = wantedPage()
+      result(
+        wanted === undefined || new URL(url).port === String(wanted)
+          ? url
+          : `${url}, because port ${wanted} is taken`,
+      )
+      return { url, changes, remarks }
     } catch (error) {
       result(`the cluster works, but has no web page: ${(error as Error).message}`)
-      return { url: null, changes: [] }
+      return { url: null, changes: [], remarks }
     }
   })
 }
 
-async function settle(cluster: LocalCluster): Promise<ConsoleResult & { readonly url: string }> {
+async function settle(
+  cluster: LocalCluster,
+  alerts: AlertSettings | undefined,
+): Promise<{ url: string; changes: string[] }> {
   const files = cluster.consoleFiles
   await mkdir(files.folder, { recursive: true, mode: 0o700 })
   const former = {
     settings: await readJson<ConsoleSettings>(files.settings),
     secrets: await readJson<ConsoleSecrets>(files.secrets),
   }
-  const wanted = { settings: await settingsOf(cluster), secrets: await secretsOf(cluster, former.secrets) }
+  const wanted = {
+    settings: await settingsOf(cluster, alerts ?? former.settings?.alerts),
+    secrets: await secretsOf(cluster, former.secrets),
+  }
   boundOutput(files)
   const url = await pageOf(cluster)
   if (url !== undefined && isDeepStrictEqual(former, wanted)) return { url, changes: [] }
@@ -92,7 +112,7 @@ async function settle(cluster: LocalCluster): Promise<ConsoleResult & { readonly
   }
 }
 
-async function settingsOf(cluster: LocalCluster): Promise<ConsoleSettings> {
+async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<ConsoleSettings> {
   const { consoleFiles: files, security } = cluster
   const nodes = cluster.brokers.map(async (node) => ({
     id: node.id,
@@ -131,7 +151,7 @@ async function settingsOf(cluster: LocalCluster): Promise<ConsoleSettings> {
       name,
       settings: Object.keys(settings),
     })),
-    alerts: await alertsOf(cluster),
+    alerts,
     stateFolder: files.state,
     secretsFile: files.secrets,
   }
@@ -158,8 +178,8 @@ async function secretsOf(
 }
 
 /** Throws ProvisionError if the file has mistakes. */
-export async function alertsOf({ consoleFiles: { alerts: file } }: LocalCluster): Promise<AlertSettings> {
-  if (!existsSync(file)) return { channels: {}, rules: {} }
+async function alertsOf({ consoleFiles: { alerts: file } }: LocalCluster): Promise<AlertSettings> {
+  if (!existsSync(file)) return NO_ALERTS
   const { parseAlertsFile } = await import('../cluster-file/cluster-file.ts')
   return parseAlertsFile(decodeText(await readFile(file)), file)
 }

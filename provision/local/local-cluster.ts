@@ -248,7 +248,8 @@ async function assertUnused(folder: string): Promise<undefined> {
     if (error.code === 'ENOENT') return []
     throw new ProvisionError(`cannot look into ${folder}: ${error.message}`)
   })
-  const foreign = entries.filter((name) => name !== `${MARKER}.new`)
+  // If somebody deletes a running cluster, its console may write its folder once more.
+  const foreign = entries.filter((name) => name !== `${MARKER}.new` && name !== 'console')
   if (foreign.length === 0) return
   throw new ProvisionError(
     `${path.resolve(folder)} has ${foreign.slice(0, 3).join(', ')} but no ${MARKER}, so it does not look like a brokerkit ` +

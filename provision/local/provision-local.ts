@@ -13,7 +13,7 @@ import { bringUp, restartBroker } from './bring-up.ts'
 import { boundOutput, runningBroker } from './broker-process.ts'
 import { checkSettings, ensureSettings, listensThere, settingsOf } from './broker-settings.ts'
 import type { DueFile } from './certificates-local.ts'
-import { alertsOf, ensureConsole, pageOf, wantedPage } from './console-local.ts'
+import { ensureConsole, pageOf, wantedPage } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { checkHealth } from './health.ts'
 import { assertCanListen, placeForOthers } from './listen-for-others.ts'
@@ -99,8 +99,8 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
       bootstrap: cluster.bootstrap,
       bootstrapForOthers: cluster.bootstrapForOthers,
       console: page.url,
-      remarks: [],
       ...users,
+      remarks: [...(users?.remarks ?? []), ...page.remarks],
       changes: [...changes, ...(users?.changes ?? []), ...page.changes],
       brokers,
     }
@@ -158,8 +158,8 @@ async function wanted({ folder, port, listen, secure }: Omit<ProvisionLocalOptio
   const existing = await readLocalCluster(folder)
   const cluster = existing ?? LocalCluster.planned(folder, port ?? DEFAULT_PORT)
   assertPort(cluster, port)
-  // A mistake in the console's settings is refused before anything changes.
-  if (wantedPage() !== 'off') await alertsOf(cluster)
+  // A wrong BROKERKIT_UI is refused before anything changes.
+  wantedPage()
   const others = listen === undefined ? cluster.others : await placeForOthers(listen, cluster.brokers)
   if (!(secure ?? cluster.security !== undefined))
     return { existing, cluster: new LocalCluster(folder, cluster.brokers, others) }

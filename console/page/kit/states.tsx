@@ -6,7 +6,7 @@ import { Button } from './button.tsx'
 import type { Failed } from './client.ts'
 import { isMended, type Load } from './hooks.ts'
 import { Icon, type IconName } from './icons.tsx'
-import { clear, may, obstaclesTo, session } from './session.ts'
+import { clear, may, obstaclesTo } from './session.ts'
 import { Text } from './text.tsx'
 
 export type Tone = 'neutral' | 'ok' | 'info' | 'warning' | 'critical'
@@ -117,7 +117,7 @@ export function Needs(props: { right: Right; kafka?: boolean; children: Componen
   if (!may(props.right)) {
     return (
       <Empty icon="lock" title="You may not see this">
-        The role {session.value?.visitor?.role} lacks the right “{props.right}” on this console.
+        You lack the right “{props.right}” on this console.
       </Empty>
     )
   }

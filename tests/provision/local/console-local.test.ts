@@ -1,6 +1,6 @@
 /** The console of the cluster on this machine, by the real commands. The tests build on each other, in this order. */
 import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import path from 'node:path'
 import process from 'node:process'
@@ -72,12 +72,23 @@ test(
 )
 
 test(
-  'a mistake in alerts.yaml is refused with its place',
+  'the console ends when its folder is deleted',
+  async () => {
+    const running = consoleProcess()
+    rmSync(own(''), { recursive: true, maxRetries: 5 })
+    await waitUntil(() => !isRunning(running), 'the console has ended')
+    expect(await apply()).toMatchObject({ changes: ['started the console'] })
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'a mistake in alerts.yaml is named with its place, and stops nothing',
   async () => {
     writeFileSync(own('alerts.yaml'), 'alerts:\n  channels:\n    ops: { kind: webhok, secret: ops }\n')
-    expect(await attempt('apply')).toMatchObject({
-      exitCode: 1,
-      stderr: expect.stringMatching(/alerts\.yaml:3.*webhook/s),
+    expect(await apply()).toMatchObject({
+      changes: [],
+      remarks: [expect.stringMatching(/alerts\.yaml:3.*webhook/s)],
     })
   },
   TIMEOUT_MS,
