@@ -23,7 +23,7 @@ function readJson(file: string): unknown {
 test('sources in the package import only sources in the package', () => {
   const { files } = readJson(path.join(ROOT, 'package.json')) as { files: string[] }
   const sources = globSync(
-    files.map((name) => `${name}/**/!(*.d).{ts,tsx}`),
+    files.map((name) => `${name}/**/!(*.d).{ts,tsx,css}`),
     { cwd: ROOT },
   )
   const imported = sources.flatMap((source) =>
