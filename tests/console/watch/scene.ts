@@ -151,7 +151,7 @@ export class Scene {
       name: 'shop',
       place,
       kafka: {},
-      stateFolder: '/work/.brokerkit/local/console/state',
+      stateFolder: '/shop/.brokerkit/local/console/state',
       nodes: place === 'other' ? [] : nodes,
       alerts: { channels: {}, rules },
       ...(place === 'hosts' && { self }),
