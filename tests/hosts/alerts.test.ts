@@ -226,9 +226,10 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
 
   test('a lost quorum member is reported, and then the lost quorum', async () => {
     const atMs = await fault(2, 'systemctl stop quorum')
-    await alert('quorum-member-lost 2 firing', atMs, 'a lost quorum member')
+    const member = await alert('quorum-member-lost 2 firing', atMs, 'a lost quorum member')
     const lostMs = await fault(1, 'systemctl stop quorum')
-    await alert('quorum-lost - firing', lostMs, 'a lost quorum')
+    const quorum = await alert('quorum-lost - firing', lostMs, 'a lost quorum')
+    expect([member, quorum].map(({ labels }) => labels['severity'])).toEqual(['warning', 'critical'])
     await all('systemctl start quorum')
     await alert('quorum-lost - resolved', lostMs)
     await calm()
@@ -239,7 +240,8 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
       3,
       `fallocate --length ${Math.round(VOLUME_MIB * 0.86)}MiB /home/kafka/logs/filler`,
     )
-    await alert('disk-space 3 firing', atMs, 'a filling disk')
+    const { annotations } = await alert('disk-space 3 firing', atMs, 'a filling disk')
+    expect(annotations['summary']).toContain('node 3')
     await used.trial.onHost(3, 'rm /home/kafka/logs/filler')
     await alert('disk-space 3 resolved', atMs)
     await calm()

@@ -108,7 +108,11 @@ export async function openPage(trial: ProvisionedHosts): Promise<OpenPage> {
 /** Expects that the page shows these nodes, and closes it again. */
 export async function lookAtPage(trial: ProvisionedHosts, ...ids: readonly number[]): Promise<Overview> {
   const page = await openPage(trial)
-  return page.visitor.waitForNodes(...ids).finally(() => page.close())
+  try {
+    return await page.visitor.waitForNodes(...ids)
+  } finally {
+    await page.close()
+  }
 }
 
 /** Runs a verb that reads a secret from standard input. */
