@@ -247,6 +247,7 @@ await describeWith(standInTools, 'the stack on a stand-in for AWS', (tools) => {
       '9092 9092 10.20.0.0/16',
       '9092 9092 198.51.100.0/24',
       '9092 9093 the nodes',
+      '9405 9405 the nodes',
     ])
   })
 
