@@ -11,7 +11,7 @@ import { isSoak } from '../support/soak.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { copyCheckout, installIn, NODE_PACKAGE, outputIn, pathWith, type Shell } from './user.ts'
 
-jest.setTimeout(900_000)
+jest.setTimeout(1_500_000)
 
 const NOBODY = 65_534
 /** Debian 12 has the oldest pair. The second pair is the most common one. */

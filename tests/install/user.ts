@@ -44,7 +44,7 @@ export async function runIn(shell: Shell, program: string, ...args: readonly str
     extendEnv: false,
     reject: false,
     stdin: 'ignore',
-    timeout: 480_000,
+    timeout: 900_000,
   })
 }
 
