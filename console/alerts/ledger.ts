@@ -113,7 +113,7 @@ export function entryOf<T>(record: Readonly<Record<string, T>> | undefined, name
   return record !== undefined && Object.hasOwn(record, name) ? record[name] : undefined
 }
 
-/** Forgets what is old. If there are too many past alerts, it first forgets the oldest of those that all channels have taken. */
+/** Drops old entries. If there are too many past alerts, the oldest alerts that every channel has received go first. */
 export function pruned({ episodes, silences, tries }: Ledger, nowMs: number): Ledger {
   const waits = (episode: Episode): boolean =>
     Object.keys(episode.sent).some((name) => isWaiting(episode, name, nowMs))

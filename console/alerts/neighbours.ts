@@ -39,7 +39,7 @@ interface Question {
   readonly hasNews: boolean
 }
 
-/** By name. A value that the asker has already is left out. */
+/** The shared values by name. The answer leaves out a value if the asking console has it already. */
 type Answer = Readonly<Record<string, { readonly tag: string; readonly value?: unknown }>>
 
 interface Peer {

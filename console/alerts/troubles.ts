@@ -17,7 +17,7 @@ const CRITICAL_RECOVERY_MS = 15_000
 const SLACK_MS = 2_000
 /** A console that has just started finds old effects within this time. A critical one may be new, so it does not wait. */
 const FIRST_LOOK_MS = 15_000
-/** A trouble that was due is told even if it has gone by then, such as a broker that systemd restarted at once. */
+/** A trouble that was due still gets its alert for this long after it has ended. systemd may restart a broker that quickly. */
 const STILL_DUE_MS = 8_000
 
 export interface Trouble {

@@ -3,7 +3,7 @@ import type { Finding, Severity } from '../../diagnosis/finding.ts'
 import { call, type NoInput } from './call.ts'
 
 export interface Alert {
-  /** The same on all nodes, for as long as the problem lasts. */
+  /** All nodes use the same key for a problem while it lasts. */
   readonly key: string
   readonly rule: string
   readonly severity: Severity

@@ -60,7 +60,7 @@ export interface TopicRow {
   readonly health: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline'
   /** The end offsets less the start offsets. */
   readonly records: number | null
-  /** Of one replica of each partition. */
+  /** The size, counting one replica of each partition. */
   readonly bytes: number | null
   readonly recordsRate: number | null
   readonly groups: number
@@ -78,7 +78,7 @@ export interface GroupRow {
   readonly topics: number
   readonly lag: number | null
   readonly lagSeconds: number | null
-  /** By how many records the lag grows in a second. */
+  /** The growth of the lag, in records a second. */
   readonly lagRate: number | null
 }
 
@@ -94,7 +94,7 @@ export interface TableChange<Row> {
 /** The first item has `isFirst` and all rows. Later items have what changed. One comes at least every five seconds. */
 export interface LiveItem {
   readonly isFirst: boolean
-  /** By the console's clock. */
+  /** The time on the console's clock. */
   readonly nowMs: number
   readonly overview?: Overview
   readonly topics?: TableChange<TopicRow>

@@ -8,7 +8,7 @@ export interface TopicTotals {
   readonly moving: number
   readonly replicationFactor: number
   readonly records: number | null
-  /** Of one replica of each partition. */
+  /** The size, counting one replica of each partition. */
   readonly bytes: number | null
   readonly recordsRate: number | null
 }

@@ -6,7 +6,7 @@ import type { ChannelSettings } from '../settings.ts'
 export interface Message {
   readonly news: Episode['news'] | 'test'
   readonly cluster: string
-  /** The same for all messages from an alert's beginning to its end. */
+  /** All messages of one alert have the same id. */
   readonly id: string
   readonly key: string
   readonly rule: string
