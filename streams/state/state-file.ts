@@ -1,0 +1,256 @@
+/**
+ * One SQLite file with all stores of a task, and the changelog offsets that belong to their rows. The file always has an open
+ * transaction. It commits only what Kafka has committed. So after a crash it may be behind its changelogs, but never ahead.
+ *
+ *   stores    id, name, shape, position (JSON)
+ *   rows_ID   key, value, timestamp, checksum, time (indexed, in stores with `timeOf`)
+ */
+import { rmSync } from 'node:fs'
+import zlib from 'node:zlib'
+
+import { StreamsError } from '../errors.ts'
+import { pack, type Packed, unpack } from '../packed.ts'
+import type { Row, StorePlan } from '../topology/plan.ts'
+import { DamagedStateError, type Database, openDatabase, stateError, type Statement } from './sqlite.ts'
+
+/** How far the rows of a store reach in its changelog. */
+export interface Position {
+  /** A topic that was made again has another id. */
+  topicId?: string
+  /** The next offset of each partition. Only a global table has several. */
+  readonly offsets: Record<number, number>
+  /** When the rows last lacked no tombstone. */
+  currentAtMs: number
+}
+
+/** A value of null deletes the row. */
+export interface Change extends Omit<Row, 'value'> {
+  readonly value: Packed | null
+}
+
+interface StoredRow {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+  readonly timestamp: number
+  readonly checksum: number
+}
+
+const FORMAT = 1
+const MAX_IDLE_LOG_BYTES = 16 * 1024 * 1024
+
+export function deleteStateFile(path: string): void {
+  for (const ending of ['-wal', '']) rmSync(path + ending, { force: true })
+}
+
+export class StateFile {
+  readonly path: string
+  readonly tables: readonly Table[]
+  readonly #what: string
+  readonly #database: Database
+
+  /** `owner` is for messages, such as "task 1_0". */
+  constructor(path: string, owner: string, stores: readonly StorePlan[]) {
+    this.path = path
+    this.#what = `Store ${stores.map(({ name }) => name).join(' or ')} of ${owner}`
+    const database = (this.#database = this.#guarded(() => openDatabase(path)))
+    try {
+      this.tables = this.#guarded(() => {
+        this.#prepare()
+        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path))
+      })
+    } catch (error) {
+      database.close()
+      throw error
+    }
+  }
+
+  limitPages(bytes: number): void {
+    this.#guarded(() => this.#database.exec(`PRAGMA cache_size = -${Math.ceil(bytes / 1024)}`))
+  }
+
+  commit(): void {
+    for (const table of this.tables) table.savePosition()
+    this.#guarded(() => this.#database.exec('COMMIT; BEGIN'))
+  }
+
+  /** Drops what is not committed. */
+  close(): void {
+    this.#database.close()
+  }
+
+  #prepare(): void {
+    const database = this.#database
+    database.exec(`
+      PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+      PRAGMA journal_size_limit = ${MAX_IDLE_LOG_BYTES}; BEGIN`)
+    const format = Number(database.prepare('PRAGMA user_version').get()!['user_version'])
+    if (format > FORMAT)
+      throw new StreamsError(
+        `A newer brokerkit has written ${this.path}. Use that version, or delete the file to restore it from Kafka.`,
+      )
+    if (format === 0)
+      database.exec(`
+        CREATE TABLE stores (id INTEGER PRIMARY KEY, name TEXT UNIQUE, shape TEXT, position TEXT);
+        PRAGMA user_version = ${FORMAT}`)
+  }
+
+  #guarded<T>(use: () => T): T {
+    try {
+      return use()
+    } catch (error) {
+      throw stateError(this.#what, this.path, error)
+    }
+  }
+}
+
+/** The rows of one store. */
+export class Table {
+  readonly plan: StorePlan
+  /** Begins a message. */
+  readonly what: string
+  position: Position
+  /** The shape in which the rows were written. */
+  shape: string
+  readonly #path: string
+  readonly #id: number
+  readonly #database: Database
+  readonly #statements = new Map<string, Statement>()
+
+  constructor(database: Database, plan: StorePlan, what: string, path: string) {
+    this.plan = plan
+    this.what = what
+    this.#path = path
+    this.#database = database
+    this.#run(
+      'INSERT OR IGNORE INTO stores VALUES (NULL, ?, ?, ?)',
+      plan.name,
+      plan.shape,
+      JSON.stringify(start()),
+    )
+    const stored = this.#statement('SELECT * FROM stores WHERE name = ?').get(plan.name)!
+    const id = (this.#id = Number(stored['id']))
+    this.shape = String(stored['shape'])
+    try {
+      this.position = JSON.parse(String(stored['position'])) as Position
+    } catch (error) {
+      throw new DamagedStateError(what, path, error)
+    }
+    this.#run(
+      'CREATE TABLE IF NOT EXISTS $rows (key BLOB PRIMARY KEY, value, timestamp INT, checksum INT, time INT) WITHOUT ROWID',
+    )
+    if (plan.timeOf !== undefined) this.#run(`CREATE INDEX IF NOT EXISTS times_${id} ON $rows (time)`)
+  }
+
+  get(key: Packed): Row | undefined {
+    return this.#select('key = ?', blobOf(key))[0]
+  }
+
+  /** The first rows from this key on. */
+  byKey(from: Packed, to: Packed | undefined, count: number): Row[] {
+    return to === undefined
+      ? this.#select(`key >= ? ORDER BY key LIMIT ${count}`, blobOf(from))
+      : this.#select(`key BETWEEN ? AND ? ORDER BY key LIMIT ${count}`, blobOf(from), blobOf(to))
+  }
+
+  /** The first rows from this time and key on. */
+  byTime(fromMs: number, from: Packed, toMs: number, count: number): Row[] {
+    return this.#select(
+      `(time, key) >= (?, ?) AND time <= ? ORDER BY time, key LIMIT ${count}`,
+      fromMs,
+      blobOf(from),
+      toMs,
+    )
+  }
+
+  write(change: Change): void {
+    const key = blobOf(change.key)
+    if (change.value === null) return this.#run('DELETE FROM $rows WHERE key = ?', key)
+    const { timestamp } = change
+    const value = blobOf(change.value)
+    const time = this.plan.timeOf?.(change as Row) ?? null
+    this.#run(
+      'REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)',
+      key,
+      value,
+      timestamp,
+      checksumOf(key, value, timestamp),
+      time,
+    )
+  }
+
+  deleteBefore(timeMs: number): void {
+    this.#run('DELETE FROM $rows WHERE time < ?', timeMs)
+  }
+
+  clear(): void {
+    this.#run('DELETE FROM $rows')
+    this.position = { ...this.position, ...start() }
+    this.shape = this.plan.shape
+  }
+
+  savePosition(): void {
+    this.#run(
+      'UPDATE stores SET shape = ?, position = ? WHERE id = ?',
+      this.shape,
+      JSON.stringify(this.position),
+      this.#id,
+    )
+  }
+
+  #select(where: string, ...values: (number | Uint8Array)[]): Row[] {
+    try {
+      const rows = this.#statement(where, 'SELECT key, value, timestamp, checksum FROM $rows WHERE ').all(
+        ...values,
+      )
+      return rows.map((row) => this.#checked(row as unknown as StoredRow))
+    } catch (error) {
+      throw stateError(this.what, this.#path, error)
+    }
+  }
+
+  /** SQLite notices damage to its tree, but not to the bytes of a row. */
+  #checked({ key, value, timestamp, checksum }: StoredRow): Row {
+    if (
+      ArrayBuffer.isView(key) &&
+      ArrayBuffer.isView(value) &&
+      checksum === checksumOf(key, value, timestamp)
+    )
+      return { key: pack(key), value: pack(value), timestamp }
+    throw new DamagedStateError(this.what, this.#path, 'A row has a wrong checksum.')
+  }
+
+  #run(sql: string, ...values: (number | string | Uint8Array | null)[]): void {
+    try {
+      this.#statement(sql).run(...values)
+    } catch (error) {
+      throw stateError(this.what, this.#path, error)
+    }
+  }
+
+  #statement(sql: string, beginning = ''): Statement {
+    let statement = this.#statements.get(sql)
+    if (statement === undefined) {
+      statement = this.#database.prepare((beginning + sql).replace('$rows', `rows_${this.#id}`))
+      this.#statements.set(sql, statement)
+    }
+    return statement
+  }
+}
+
+function start(): Position {
+  return { offsets: {}, currentAtMs: Date.now() }
+}
+
+/** SQLite takes bytes without an address for NULL, and zlib forgets its sum at them. These empty bytes have an address. */
+const EMPTY = new Uint8Array(new ArrayBuffer(1), 0, 0)
+
+function blobOf(packed: Packed): Uint8Array {
+  return packed === '' ? EMPTY : unpack(packed)
+}
+
+function checksumOf(key: Uint8Array, value: Uint8Array, timestamp: number): number {
+  return (
+    zlib.crc32(value.length > 0 ? value : EMPTY, zlib.crc32(key.length > 0 ? key : EMPTY, timestamp >>> 0)) |
+    0
+  )
+}

@@ -1,0 +1,116 @@
+/** Decides what happens to a record that cannot be processed, counts such records, and reports them. */
+import { inspect } from 'node:util'
+
+import type { ProducerRecord } from '../../client/api.ts'
+import { type Place, placeText, reasonOf, StreamsError } from '../errors.ts'
+import type { DropReason, Header } from '../topology/plan.ts'
+
+export type OnError = 'stop' | 'skip' | { readonly deadLetter: string }
+
+export interface BadRecordCounts {
+  /** By `onError`. */
+  skipped: number
+  deadLetters: number
+  /** Their window had closed. */
+  late: number
+  /** A join or an aggregation got no key or no value. */
+  null: number
+}
+
+export interface Failure {
+  /** Such as "The value does not decode". */
+  readonly what: string
+  readonly error: unknown
+  readonly place: Place | undefined
+  /** The bytes for the dead letter. */
+  readonly content:
+    | { readonly key: Buffer | null; readonly value: Buffer | null; readonly headers: readonly Header[] }
+    | undefined
+}
+
+/** Of each kind of warning, so many come in a minute. The counts have all. */
+const WARNINGS_A_MINUTE = 10
+const MAX_REASON_CHARS = 1000
+const DROPS: Readonly<Record<DropReason, string>> = {
+  late: 'its window has closed. A longer grace takes such records',
+  null: 'its key or value is null',
+}
+
+export class BadRecords {
+  readonly counts: BadRecordCounts = { skipped: 0, deadLetters: 0, late: 0, null: 0 }
+  readonly #onError: OnError
+  readonly #warn: (message: string) => void
+  readonly #warnings = new Map<keyof BadRecordCounts, number>()
+  #minuteEndsMs = 0
+
+  constructor(onError: OnError, warn: (message: string) => void) {
+    if (
+      onError !== 'stop' &&
+      onError !== 'skip' &&
+      !(typeof onError?.deadLetter === 'string' && onError.deadLetter)
+    )
+      throw new RangeError(
+        `onError is ${inspect(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`,
+      )
+    this.#onError = onError
+    this.#warn = warn
+  }
+
+  /** Throws a StreamsError, unless the user has chosen to go on. Without `write`, a dead letter becomes a skip. */
+  fail({ what, error, place, content }: Failure, write?: (letter: ProducerRecord) => void): void {
+    if (error instanceof StreamsError) throw error
+    const onError = this.#onError
+    const reason = reasonOf(error).slice(0, MAX_REASON_CHARS)
+    const message = `${what} ${whereText(place)}: ${reason}`
+    if (onError === 'stop')
+      throw new StreamsError(
+        `${message} The next start goes on from the last commit. Mend the cause, or set onError to 'skip' or { deadLetter: 'TOPIC' }.`,
+        { cause: error, place },
+      )
+    if (onError === 'skip' || write === undefined)
+      return this.#count('skipped', () => `${message} The record is skipped.`)
+    // The headers have the names that Java gives them (KIP-1034).
+    const facts = {
+      exception: (error as Error | undefined)?.name ?? 'Error',
+      message: `${what}: ${reason}`,
+      ...(place && { topic: place.topic, partition: place.partition, offset: place.offset }),
+    }
+    const added = Object.entries(facts).map(([name, fact]) => ({
+      key: `__streams.errors.${name}`,
+      value: String(fact),
+    }))
+    const { key = null, value = null, headers = [] } = content ?? {}
+    try {
+      write({ topic: onError.deadLetter, key, value, headers: [...headers, ...added] })
+    } catch (cause) {
+      throw new StreamsError(`${message} Its dead letter cannot be written: ${reasonOf(cause)}`, {
+        cause,
+        place,
+      })
+    }
+    this.#count('deadLetters', () => `${message} The record goes to topic ${onError.deadLetter}.`)
+  }
+
+  drop(why: DropReason, node: string, place: Place | undefined): void {
+    this.#count(why, () => `Step ${node} leaves out a record ${whereText(place)}, because ${DROPS[why]}.`)
+  }
+
+  #count(kind: keyof BadRecordCounts, message: () => string): void {
+    this.counts[kind] += 1
+    if (Date.now() > this.#minuteEndsMs) {
+      this.#warnings.clear()
+      this.#minuteEndsMs = Date.now() + 60_000
+    }
+    const warnings = (this.#warnings.get(kind) ?? 0) + 1
+    this.#warnings.set(kind, warnings)
+    if (warnings < WARNINGS_A_MINUTE) this.#warn(message())
+    else if (warnings === WARNINGS_A_MINUTE)
+      this.#warn(
+        `${message()} That makes ${this.counts[kind]} such records. For a minute, further ones are only counted.`,
+      )
+  }
+}
+
+function whereText(place: Place | undefined): string {
+  return place === undefined ? 'in a scheduled call' : `at ${placeText(place)}`
+}

@@ -1,0 +1,38 @@
+/**
+ * What a task commits beside an offset, in Java's form. It is the Base64 of these bytes:
+ *
+ *   version int8 (2) | the partition's time int64 | if there are marks: count int32, then each as length int32, name, value int64
+ */
+import { Buffer } from 'node:buffer'
+
+export interface OffsetMetadata {
+  readonly timeMs: number
+  readonly marks: readonly (readonly [name: string, value: number])[]
+}
+
+const VERSION = 2
+
+export function encodeMetadata({ timeMs, marks }: OffsetMetadata): string {
+  const bytes = Buffer.alloc(marks.reduce((sum, [name]) => sum + 12 + Buffer.byteLength(name), 13))
+  let at = bytes.writeBigInt64BE(BigInt(timeMs), bytes.writeInt8(VERSION))
+  if (marks.length > 0) at = bytes.writeInt32BE(marks.length, at)
+  for (const [name, value] of marks) {
+    at = bytes.writeInt32BE(Buffer.byteLength(name), at)
+    at = bytes.writeBigInt64BE(BigInt(value), at + bytes.write(name, at))
+  }
+  return bytes.toString('base64', 0, at)
+}
+
+/** Returns undefined for an offset that a tool or a plain consumer has committed. Version 1 has no marks. */
+export function decodeMetadata(text: string): OffsetMetadata | undefined {
+  const bytes = Buffer.from(text, 'base64')
+  if (bytes.length < 9 || (bytes[0] !== 1 && bytes[0] !== VERSION)) return undefined
+  const marks: [string, number][] = []
+  for (let at = 13; at + 12 <= bytes.length;) {
+    const end = at + 4 + bytes.readUInt32BE(at)
+    if (end + 8 > bytes.length) return undefined
+    marks.push([bytes.toString('utf8', at + 4, end), Number(bytes.readBigInt64BE(end))])
+    at = end + 8
+  }
+  return { timeMs: Number(bytes.readBigInt64BE(1)), marks }
+}
