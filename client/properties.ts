@@ -38,6 +38,10 @@ export class ClientProperties {
     return this
   }
 
+  keys(): string[] {
+    return [...this.#values.keys()]
+  }
+
   text(key: string): string | undefined {
     const { value, problem } = this.#values.get(key) ?? {}
     if (problem !== undefined) throw new ConfigError(`The value of ${key} cannot be resolved: ${problem}`)

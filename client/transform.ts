@@ -19,6 +19,7 @@ import { without } from './consumer/group/ownership.ts'
 import { type ConsumedRecord, placeOf } from './consumer/partition-reader.ts'
 import type { TopicPattern } from './consumer/topic-watch.ts'
 import { checkedOptions, kindOf, type OptionRules, type Warn, warnByDefault } from './option-check.ts'
+import { FENCED, LOST_TRANSACTION, REBALANCE } from './passing-errors.ts'
 import { backoffMs } from './producer/metadata-refresher.ts'
 import { Producer, type ProducerOptions } from './producer/producer.ts'
 import { Entry, type ProducerRecord } from './producer/record.ts'
@@ -63,20 +64,6 @@ const MAX_STEP_RECORDS = 10_000
 const TRANSACTION_TIMEOUT_MS = 10_000
 const GIVE_UP_AFTER_MS = 600_000
 
-const REBALANCE = [
-  'ILLEGAL_GENERATION',
-  'UNKNOWN_MEMBER_ID',
-  'REBALANCE_IN_PROGRESS',
-  'STALE_MEMBER_EPOCH',
-  'FENCED_MEMBER_EPOCH',
-] as const
-const LOST_TRANSACTION = [
-  'TRANSACTION_ABORTABLE',
-  'INVALID_TXN_STATE',
-  'INVALID_PRODUCER_ID_MAPPING',
-  'UNKNOWN_PRODUCER_ID',
-  'OUT_OF_ORDER_SEQUENCE_NUMBER',
-] as const
 const REFUSED_RESULT = [
   'MESSAGE_TOO_LARGE',
   'RECORD_LIST_TOO_LARGE',
@@ -84,7 +71,6 @@ const REFUSED_RESULT = [
   'INVALID_TIMESTAMP',
   'INVALID_TOPIC_EXCEPTION',
 ] as const
-const FENCED = ['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH'] as const
 
 /**
  * Runs until SIGTERM, SIGINT or `signal`. It goes on through rebalances and lost brokers. If the handler throws, it commits the

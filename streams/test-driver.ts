@@ -7,7 +7,7 @@ import { Buffer } from 'node:buffer'
 import type { ProducerRecord } from '../client/api.ts'
 import { type Duration, msOf } from './duration.ts'
 import { type Serde, text } from './serdes.ts'
-import { Memory } from './state/memory.ts'
+import { DEFAULT_MEMORY_BYTES, Memory } from './state/memory.ts'
 import { queryOf, type StoreView, viewOf } from './state/store-view.ts'
 import { TaskState } from './state/task-state.ts'
 import { type BadRecordCounts, BadRecords, type OnError } from './tasks/bad-records.ts'
@@ -16,6 +16,7 @@ import { restore, restoreGlobal } from './tasks/restore.ts'
 import { Task } from './tasks/task.ts'
 import {
   changelogName,
+  checkTopology,
   type Header,
   type SourceNode,
   sourcesOf,
@@ -57,7 +58,6 @@ export interface TestOutput<K, V> {
   readAll(): StreamRecord<K, V>[]
 }
 
-const MEMORY_BYTES = 32 * 1024 * 1024
 const MAX_RECORD_BYTES = 1024 * 1024
 /** A topology that feeds itself would hang the test. */
 const MAX_RECORDS_IN_A_ROW = 1_000_000
@@ -81,11 +81,11 @@ export class TestDriver {
 
   constructor(topology: Topology, options: TestDriverOptions = {}) {
     const applicationId = options['application.id'] ?? 'test'
-    const cacheBytes = Number(options['statestore.cache.max.bytes'] ?? MEMORY_BYTES)
-    this.#topology = topology
+    const cacheBytes = Number(options['statestore.cache.max.bytes'] ?? DEFAULT_MEMORY_BYTES)
+    this.#topology = checkTopology(topology)
     this.#nowMs = options.startAt ?? Date.now()
     this.#warn = options.onWarning ?? ((message) => process.emitWarning(message))
-    this.#memory = new Memory(cacheBytes || MEMORY_BYTES)
+    this.#memory = new Memory(cacheBytes || DEFAULT_MEMORY_BYTES)
     const { subtopologies, globalTables } = topology
     for (const node of [
       ...subtopologies.flatMap(({ nodes }) => nodes),

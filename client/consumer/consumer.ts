@@ -18,13 +18,14 @@ import { partitionName } from '../admin/leaders.ts'
 import { checkCluster, type Cluster, type RetryOptions, type TopicPartition } from '../cluster.ts'
 import { ClosedError } from '../errors.ts'
 import { checkedOptions, kindOf, type OptionRules } from '../option-check.ts'
+import { REBALANCE } from '../passing-errors.ts'
 import { STOP_KINDS, STOP_TIMEOUT_MS, type StopOptions, withStop } from '../stop-signal.ts'
 import { Background } from './background.ts'
 import { Commits } from './commits.ts'
 import { Fetcher } from './fetcher.ts'
 import { ClassicMember } from './group/classic-member.ts'
 import { ConsumerMember } from './group/consumer-member.ts'
-import { type GroupMetadata, type Member, outsider } from './group/member.ts'
+import { type GroupMetadata, isOneOf, type Member, outsider } from './group/member.ts'
 import { GroupOffsets, type PartitionOffset } from './group/offsets.ts'
 import { Ownership, type RebalanceListeners, without } from './group/ownership.ts'
 import { HandlerLoop, type RecordHandler } from './handler-loop.ts'
@@ -373,6 +374,19 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   groupMetadata(): GroupMetadata {
     this.#needGroup('groupMetadata', { whileClosing: true })
     return this.#member?.identity ?? outsider(this.#background)
+  }
+
+  /** For the producer's `sendOffsets`: the group has refused offsets, but the member still has its partitions. */
+  mayCommitAgain(error: KafkaError, sentAs: GroupMetadata): boolean {
+    if (this.#member === undefined || this.#ownership.isLost || !isOneOf(error, ...REBALANCE)) return false
+    return this.#member.mayCommitAgain(error, sentAs)
+  }
+
+  /** Joins a classic group again at the next poll, so that its assignor runs with new `userData`. */
+  enforceRebalance(): void {
+    if (!(this.#member instanceof ClassicMember))
+      throw new RangeError('enforceRebalance needs a subscription with the group protocol classic.')
+    this.#member.joinAgain()
   }
 
   /**

@@ -18,7 +18,13 @@ import { type ProducerOptions, type Settings, settingsOf } from './options.ts'
 import { type Delivery, type DeliveryCallback, Entry, type ProducerRecord } from './record.ts'
 import { Sender, type SenderCounts } from './sender.ts'
 import { ANONYMOUS, IdempotentSession, type Outbox } from './session.ts'
-import { type GroupMember, type OffsetToCommit, Transactions, type TransactionState } from './transactions.ts'
+import {
+  type GroupMember,
+  type LiveMember,
+  type OffsetToCommit,
+  Transactions,
+  type TransactionState,
+} from './transactions.ts'
 import { UnheardFailures } from './unheard-failures.ts'
 
 export { type ProducerOptions, producerOptionsOf } from './options.ts'
@@ -188,8 +194,11 @@ export class Producer {
     return this.#transactional().begin()
   }
 
-  /** Makes a group's offsets part of the transaction. */
-  async sendOffsets(offsets: readonly OffsetToCommit[], group: GroupMember): Promise<void> {
+  /**
+   * Makes a group's offsets part of the transaction. With the Consumer itself as `group`, a rebalance that leaves it its partitions fails
+   * no transaction. Do not poll meanwhile.
+   */
+  async sendOffsets(offsets: readonly OffsetToCommit[], group: GroupMember | LiveMember): Promise<void> {
     return this.#transactional().sendOffsets(offsets, group)
   }
 

@@ -41,6 +41,12 @@ export interface GroupMember {
   readonly groupInstanceId?: string | null | undefined
 }
 
+/** A Consumer. Unlike its metadata, it can give its next generation if a rebalance ends while the offsets are on their way. */
+export interface LiveMember {
+  groupMetadata(): GroupMember
+  mayCommitAgain(error: KafkaError, sentAs: GroupMember): boolean
+}
+
 /** After these errors, the producer cannot go on. */
 const FATAL: readonly ErrorName[] = [
   'PRODUCER_FENCED',
@@ -141,14 +147,16 @@ export class Transactions implements Session {
     this.number += 1
   }
 
-  async sendOffsets(offsets: readonly OffsetToCommit[], member: GroupMember): Promise<void> {
+  async sendOffsets(offsets: readonly OffsetToCommit[], group: GroupMember | LiveMember): Promise<void> {
     this.expect('open')
     if (offsets.length === 0) return
+    const member =
+      'mayCommitAgain' in group ? group : { groupMetadata: () => group, mayCommitAgain: () => false }
     await this.#step(async () => {
       if (this.#failure !== undefined) throw this.#failure
       this.#hasBegun = true
       try {
-        if (this.#version === 1) await this.#addGroup(member.groupId)
+        if (this.#version === 1) await this.#addGroup(member.groupMetadata().groupId)
         await this.#commitOffsets(offsets, member)
       } catch (error) {
         this.fail(error as KafkaError)
@@ -271,19 +279,27 @@ export class Transactions implements Session {
     })
   }
 
-  #commitOffsets(offsets: readonly OffsetToCommit[], member: GroupMember): Promise<void> {
-    const { groupId, generationId = -1, memberId = '', groupInstanceId = null } = member
+  #commitOffsets(offsets: readonly OffsetToCommit[], member: LiveMember): Promise<void> {
+    const { groupId } = member.groupMetadata()
     const topics = byTopic(offsets, ({ partition, offset, leaderEpoch = -1, metadata = '' }) => ({
       partitionIndex: partition,
       committedOffset: offset,
       committedLeaderEpoch: leaderEpoch,
       committedMetadata: metadata,
     }))
-    const request = { ...this.#signature(), groupId, generationId, memberId, groupInstanceId, topics }
+    const signature = this.#signature()
     const versions = this.#version === 2 ? { minVersion: 5 } : { maxVersion: 4 }
     const commit = async (coordinator: Connection): Promise<void> => {
+      const sentAs = member.groupMetadata()
+      const { generationId = -1, memberId = '', groupInstanceId = null } = sentAs
+      const request = { ...signature, groupId, generationId, memberId, groupInstanceId, topics }
       const response = await coordinator.request(TxnOffsetCommit, request, versions)
-      checkAll(response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode)))
+      try {
+        checkAll(response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode)))
+      } catch (error) {
+        if (!member.mayCommitAgain(error as KafkaError, sentAs)) throw error
+        throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', `Group ${groupId} is rebalancing.`)
+      }
     }
     return this.#ask('TxnOffsetCommit', commit, 'group', groupId)
   }

@@ -6,6 +6,7 @@ export interface MemoryUser {
   shed(): void
 }
 
+export const DEFAULT_MEMORY_BYTES = 32 * 1024 * 1024
 const SHARE_OF_PAGES = 0.25
 /** One record, or one scheduled call, may go over the caches' share by this factor. */
 const OVERDRAFT = 1.1

@@ -16,7 +16,13 @@ export interface StoreView<K = unknown, V = unknown> {
   all(): Iterable<StoreEntry<K, V>>
 }
 
-export function storesOf({ subtopologies, globalTables }: Topology): StorePlan[] {
+export function boundsOf({ from = 0, to = Infinity }: TimeRange = {}): [fromMs: number, toMs: number] {
+  const bounds = [from, to].map((time) => Math.min(Math.max(0, Math.floor(time)), Number.MAX_SAFE_INTEGER))
+  if (!bounds.some(Number.isNaN)) return bounds as [number, number]
+  throw new RangeError(`The range is from ${from} to ${to}. Both must be milliseconds since the epoch.`)
+}
+
+function storesOf({ subtopologies, globalTables }: Topology): StorePlan[] {
   return [...subtopologies.flatMap(({ stores }) => stores), ...globalTables.map(({ store }) => store)]
 }
 
@@ -35,10 +41,10 @@ export function viewOf<K, V>(
   query: StoreQuery,
   partitions: (key?: Packed) => Iterable<ReadableRows>,
 ): StoreView<K, V> {
-  const find = (key: K, { from = 0, to = Number.MAX_SAFE_INTEGER }: TimeRange = {}): StoreEntry<K, V>[] => {
+  const find = (key: K, range?: TimeRange): StoreEntry<K, V>[] => {
     const packed = pack(query.key.encode(key))
     for (const rows of partitions(packed)) {
-      const found = Array.from(query.rowsOf(rows, packed, from, to), (row) => query.entryOf(row))
+      const found = Array.from(query.rowsOf(rows, packed, ...boundsOf(range)), (row) => query.entryOf(row))
       if (found.length > 0) return found as StoreEntry<K, V>[]
     }
     return []

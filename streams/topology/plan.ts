@@ -211,3 +211,8 @@ export function sourcesOf({ nodes }: Subtopology): TopicPlan[] {
 export function sinksOf({ nodes }: Subtopology): TopicPlan[] {
   return nodes.flatMap((node) => (node.kind === 'sink' && typeof node.topic === 'object' ? node.topic : []))
 }
+
+export function checkTopology(topology: Topology): Topology {
+  if (Array.isArray(topology?.subtopologies)) return topology
+  throw new TypeError('The first argument must be a topology. Write builder.build().')
+}

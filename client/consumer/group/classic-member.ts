@@ -50,6 +50,11 @@ export class ClassicMember extends Member {
     this.#joinBell.ring()
   }
 
+  joinAgain(): void {
+    this.#mustJoin = true
+    this.#joinBell.ring()
+  }
+
   mayCommitAgain(error: KafkaError, sentAs: GroupMetadata): boolean {
     if (error.error !== 'FENCED_INSTANCE_ID' && (this.#isJoining || sentAs !== this.identity)) return true
     this.#onRefusal(error)

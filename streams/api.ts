@@ -1,0 +1,11 @@
+/** What applications get from `brokerkit/streams`. After a change, run `npm run generate`. */
+export type { Duration } from './duration.ts'
+export { type Place, StreamsError } from './errors.ts'
+export { type ClusterStoreView, KafkaStreams, type StreamsStatus } from './kafka-streams.ts'
+export { StoreUnavailableError } from './runtime/queries.ts'
+export type { RestoreProgress, StreamsConfig } from './runtime/settings.ts'
+export type { TaskStatus } from './runtime/task-set.ts'
+export type { StoreView, TimeRange } from './state/store-view.ts'
+export type { BadRecordCounts, OnError } from './tasks/bad-records.ts'
+export { TestDriver, type TestDriverOptions, type TestInput, type TestOutput } from './test-driver.ts'
+export type { Header, StoreEntry, StreamRecord, Topology } from './topology/plan.ts'

@@ -1,0 +1,203 @@
+/** Runs a topology on a cluster. Processes with the same application.id share its tasks. */
+import { randomUUID } from 'node:crypto'
+
+import { ClosedError, Cluster, type KafkaError } from '../client/api.ts'
+import { STOP_TIMEOUT_MS, type StopOptions, withStop } from '../client/stop-signal.ts'
+import { StreamsError } from './errors.ts'
+import { pack } from './packed.ts'
+import { explained } from './runtime/failures.ts'
+import { Queries, StoreUnavailableError } from './runtime/queries.ts'
+import { type QueryServer, serveQueries } from './runtime/query-server.ts'
+import { type Settings, settingsOf, type StreamsConfig } from './runtime/settings.ts'
+import type { Surroundings } from './runtime/surroundings.ts'
+import type { TaskStatus } from './runtime/task-set.ts'
+import { Topics } from './runtime/topics.ts'
+import { Worker } from './runtime/worker.ts'
+import { Memory } from './state/memory.ts'
+import { StateFolder } from './state/state-folder.ts'
+import { boundsOf, checkKind, queryOf, type StoreView, type TimeRange, viewOf } from './state/store-view.ts'
+import { type BadRecordCounts, BadRecords } from './tasks/bad-records.ts'
+import { checkTopology, type StoreEntry, type Topology } from './topology/plan.ts'
+
+export interface StreamsStatus {
+  readonly state: 'new' | 'joining' | 'restoring' | 'running' | 'closed' | 'failed'
+  /** The tasks of this process. */
+  readonly tasks: readonly TaskStatus[]
+  /** The counts are of this process since its start. They include the records that it has repeated after a failure. */
+  readonly processed: number
+  readonly badRecords: Readonly<BadRecordCounts>
+  readonly cacheBytes: number
+  /** HOST:PORT, with a `query.listener`. */
+  readonly queryAddress: string | undefined
+}
+
+/** Like a StoreView, for the keys of all processes. */
+export interface ClusterStoreView<K = unknown, V = unknown> {
+  get(key: K): Promise<V | undefined>
+  windows(key: K, range?: TimeRange): Promise<StoreEntry<K, V>[]>
+}
+
+const OUTAGE_WARNING_MS = 30_000
+
+export class KafkaStreams {
+  readonly #topology: Topology
+  readonly #config: StreamsConfig
+  readonly #stop = new AbortController()
+  readonly #running = Promise.withResolvers<void>()
+  readonly #ended = Promise.withResolvers<void>()
+  #phase: 'new' | 'started' | 'closed' | 'failed' = 'new'
+  #around: Surroundings | undefined
+  #worker: Worker | undefined
+  #server: QueryServer | undefined
+  #tooLate: StreamsError | undefined
+
+  constructor(topology: Topology, config: StreamsConfig) {
+    this.#topology = checkTopology(topology)
+    this.#config = { ...config }
+  }
+
+  /** Resolves after `close`, and rejects at a failure. As with any promise, a rejection that nobody handles ends the process. */
+  get ended(): Promise<void> {
+    return this.#ended.promise
+  }
+
+  /** Runs until SIGTERM, SIGINT, `signal` or `close`, and then commits. It rejects at a failure. It may follow `start`. */
+  run({ signal, stopTimeoutMs }: StopOptions = {}): Promise<void> {
+    if (this.#phase === 'new') this.#begin()
+    return withStop(
+      signal,
+      () => void this.close({ timeoutMs: stopTimeoutMs }).catch(() => {}),
+      () => this.ended,
+    )
+  }
+
+  /** Resolves when the tasks of this process are restored and run. A later failure rejects `ended`. */
+  async start(): Promise<void> {
+    if (this.#phase !== 'new') throw new RangeError('A KafkaStreams starts only once. Make a new one.')
+    this.#begin(this.#running.reject)
+    await this.#running.promise
+  }
+
+  /** Commits, and leaves the group. It rejects if that fails, or takes longer than `timeoutMs` (30 s). */
+  async close({
+    timeoutMs = STOP_TIMEOUT_MS,
+  }: { readonly timeoutMs?: number | undefined } = {}): Promise<void> {
+    if (this.#phase === 'new') this.#end()
+    if (this.#phase !== 'started') return
+    this.#stop.abort()
+    if (this.#worker === undefined) this.#around?.cluster.close()
+    const timer = setTimeout(
+      () => {
+        this.#tooLate = new StreamsError(
+          `The application could not commit within ${timeoutMs} ms. The next start goes on from the last commit.`,
+        )
+        this.#worker?.interrupt(this.#tooLate)
+        this.#around?.cluster.close()
+      },
+      Math.min(timeoutMs, 2 ** 31 - 1),
+    )
+    await this.ended.finally(() => clearTimeout(timer))
+  }
+
+  status(): StreamsStatus {
+    return {
+      state: this.#phase === 'started' ? (this.#worker?.state ?? 'joining') : this.#phase,
+      tasks: this.#worker?.tasks?.status() ?? [],
+      processed: this.#worker?.processed ?? 0,
+      badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#around?.badRecords.counts },
+      cacheBytes: this.#around?.memory.usedBytes ?? 0,
+      queryAddress: this.#server?.address,
+    }
+  }
+
+  /** The part of a store that this process has. For a key of another process, it throws a StoreUnavailableError. */
+  store<K = unknown, V = unknown>(name: string): StoreView<K, V> {
+    return viewOf(name, queryOf(this.#topology, name), (key) => this.#queries().localParts(name, key))
+  }
+
+  /** The whole store. With several processes, each needs a `query.listener`. */
+  query<K = unknown, V = unknown>(store: string): ClusterStoreView<K, V> {
+    const query = queryOf(this.#topology, store)
+    const find = async (key: K, range?: TimeRange): Promise<StoreEntry<K, V>[]> => {
+      checkKind(store, query, range !== undefined)
+      const [fromMs, toMs] = boundsOf(range)
+      const rows = await this.#queries().rows({ store, key: pack(query.key.encode(key)), fromMs, toMs })
+      return rows.map((row) => query.entryOf(row) as StoreEntry<K, V>)
+    }
+    return { get: async (key) => (await find(key))[0]?.value, windows: (key, range = {}) => find(key, range) }
+  }
+
+  #queries(): Queries {
+    if (this.#phase === 'started' && this.#worker !== undefined)
+      return new Queries(this.#around!, this.#worker)
+    throw new StoreUnavailableError(
+      `The application is ${this.status().state}. Stores answer between start() and close().`,
+    )
+  }
+
+  /** `failStart` gets a failure that comes before the tasks run. That failure then counts as handled. */
+  #begin(failStart?: (error: unknown) => void): void {
+    let hasRun = false
+    this.#phase = 'started'
+    this.#live(() => {
+      hasRun ||= this.#worker!.state === 'running'
+      if (hasRun) this.#running.resolve()
+    }).then(
+      () => this.#end(),
+      (error: unknown) => {
+        this.#phase = 'failed'
+        this.#ended.reject(error)
+        if (!hasRun && failStart !== undefined) this.ended.catch(failStart)
+      },
+    )
+  }
+
+  #end(): void {
+    this.#phase = 'closed'
+    this.#running.resolve()
+    this.#ended.resolve()
+  }
+
+  async #live(afterStep: () => void): Promise<void> {
+    const topology = this.#topology
+    const settings = await settingsOf(this.#config, topology)
+    if (this.#stop.signal.aborted) return
+    const cluster = new Cluster({ ...settings.cluster, onRetry: outageWarner(settings) })
+    const around: Surroundings = (this.#around = {
+      processId: randomUUID(),
+      topology,
+      settings,
+      cluster,
+      badRecords: new BadRecords(settings.onError, settings.warn),
+      topics: new Topics(cluster, topology, settings),
+      memory: new Memory(settings.memoryBytes),
+      folder: new StateFolder(settings.stateDir, settings.applicationId),
+    })
+    try {
+      this.#server = await serveQueries(around, {
+        queries: () => this.#queries(),
+        status: () => this.status(),
+      })
+      await around.topics.prepare(around.folder.formerNote.changelogs ?? [])
+      this.#worker = new Worker(around, this.#server?.address)
+      await this.#worker.run(this.#stop.signal, afterStep)
+    } catch (error) {
+      if (this.#tooLate !== undefined || !(error instanceof ClosedError))
+        throw this.#tooLate ?? explained(error, settings.applicationId)
+    } finally {
+      this.#server?.close()
+      cluster.close()
+      around.folder.close()
+    }
+  }
+}
+
+/** The client tries on in silence, which would look like an idle application. */
+function outageWarner({ warn }: Settings): (error: KafkaError) => void {
+  let quietUntilMs = 0
+  return ({ error, text }) => {
+    if (error !== 'NETWORK_EXCEPTION' || performance.now() < quietUntilMs) return
+    quietUntilMs = performance.now() + OUTAGE_WARNING_MS
+    warn(`${text} The application tries on.`)
+  }
+}

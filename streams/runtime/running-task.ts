@@ -1,0 +1,68 @@
+/** Connects a task with the consumer: it bounds the records that wait, keeps several inputs in step, and knows the offsets to commit. */
+import type { Consumer, PartitionOffset } from '../../client/api.ts'
+import type { Input } from '../tasks/input.ts'
+import type { Task } from '../tasks/task.ts'
+import { nameOf } from './restorer.ts'
+
+/** A partition with more waiting records is paused. */
+const MAX_WAITING_RECORDS = 1000
+
+export class RunningTask {
+  readonly task: Task
+  readonly #consumer: Consumer
+  readonly #maxIdleMs: number
+  readonly #paused: Set<Input>
+  readonly #emptySinceMs = new Map<Input, number>()
+
+  /** The task's partitions are paused until now. */
+  constructor(task: Task, consumer: Consumer, maxIdleMs: number) {
+    this.task = task
+    this.#consumer = consumer
+    this.#maxIdleMs = maxIdleMs
+    this.#paused = new Set(task.inputs)
+    this.regulate()
+  }
+
+  /** An empty input may still get an earlier record than the others have. So the task waits for it, as Java's does (KIP-695). */
+  get isReady(): boolean {
+    const { inputs, hasRoom } = this.task
+    if (!hasRoom) return false
+    if (inputs.length === 1) return inputs[0]!.length > 0
+    let [hasRecords, mustWait] = [false, false]
+    for (const input of inputs)
+      if (input.head() !== undefined) {
+        hasRecords = true
+        this.#emptySinceMs.delete(input)
+      }
+    if (!hasRecords) return false
+    for (const input of inputs) if (input.length === 0 && this.#waitsFor(input)) mustWait = true
+    return !mustWait
+  }
+
+  regulate(): void {
+    for (const input of this.task.inputs)
+      if (input.length <= MAX_WAITING_RECORDS) {
+        if (this.#paused.delete(input)) this.#consumer.resume([input])
+      } else if (!this.#paused.has(input)) {
+        this.#paused.add(input)
+        this.#consumer.pause([input])
+      }
+  }
+
+  /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
+  offsets(positions: ReadonlyMap<string, number>): PartitionOffset[] {
+    return this.task.inputs.flatMap((input) => {
+      const offset = input.first?.offset ?? positions.get(nameOf(input))
+      const { topic, partition } = input
+      return offset === undefined ? [] : { topic, partition, offset, metadata: this.task.metadataOf(input) }
+    })
+  }
+
+  #waitsFor(input: Input): boolean {
+    if (this.#maxIdleMs < 0) return false
+    if (this.#consumer.lag(input) !== 0) return true
+    if (this.#maxIdleMs === 0) return false
+    if (!this.#emptySinceMs.has(input)) this.#emptySinceMs.set(input, performance.now())
+    return performance.now() - this.#emptySinceMs.get(input)! < this.#maxIdleMs
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * The work of a process from one failure to the next: a producer, and the tasks with their open files. A shift commits in this order:
+ *
+ *   held updates and changelogs ──> Kafka, with the input offsets ──> now and then, the files
+ *
+ * After any failure the worker drops the whole shift, as a crash would. So recovery has only one path.
+ */
+import { type ConsumedRecord, type Consumer, deleteRecords, type PartitionOffset } from '../../client/api.ts'
+import type { Input } from '../tasks/input.ts'
+import { nameOf } from './restorer.ts'
+import type { Surroundings } from './surroundings.ts'
+import { TaskSet } from './task-set.ts'
+import { Writer } from './writer.ts'
+
+/** After so much processing, the event loop turns, for heartbeats and for the rest of the application. */
+const TURN_MS = 10
+const MAX_WAIT_MS = 100
+/** A crash costs the changelog of this time. */
+const CHECKPOINT_MS = 5000
+const MAX_STRIDE_RECORDS = 32
+
+export class Shift {
+  readonly tasks: TaskSet
+  readonly writer: Writer
+  /** Whether it has committed a record. */
+  hasProgressed = false
+  readonly #around: Surroundings
+  readonly #consumer: Consumer
+  #bell = new AbortController()
+  #failure: { readonly error: unknown } | undefined
+  #committed: readonly PartitionOffset[] = []
+  #hasProcessed = false
+  #commitAtMs = 0
+  #checkpointAtMs = performance.now() + CHECKPOINT_MS
+  #purgeAtMs: number
+  #turn = 0
+
+  constructor(around: Surroundings, consumer: Consumer) {
+    this.#around = around
+    this.#consumer = consumer
+    this.#purgeAtMs = performance.now() + around.settings.purgeIntervalMs
+    this.writer = new Writer(around)
+    this.tasks = new TaskSet(around, consumer, this.writer, this)
+  }
+
+  readonly wake = (): void => this.#bell.abort(null)
+
+  readonly fail = (error: unknown): void => {
+    this.#failure ??= { error }
+    this.wake()
+  }
+
+  /** Polls, processes for a while, and commits if that is due. Returns the number of processed records. */
+  async step(): Promise<number> {
+    const records = await this.#consumer.poll({ timeoutMs: this.#waitMs(), signal: this.#bell.signal })
+    this.#answerBell()
+    this.#hand(records)
+    const count = this.tasks.running.length
+    this.tasks.startRestored()
+    // A start at the latest offset must be committed, or a crash would skip the records since then.
+    if (this.tasks.running.length > count) this.#commitAtMs = 0
+    const processed = this.tasks.globals === undefined ? 0 : this.#process()
+    this.#hasProcessed ||= processed > 0
+    for (const running of this.tasks.running) running.regulate()
+    if (!this.writer.hasRoom) await this.writer.room()
+    if (performance.now() >= this.#commitAtMs) await this.commit()
+    return processed
+  }
+
+  async commit({ withFiles = false } = {}): Promise<void> {
+    const { tasks, writer } = this
+    await this.#settle()
+    // A position is unknown while auto.offset.reset moves it.
+    if (writer.hasWritten && this.#offsets().length === 0)
+      await this.#consumer.position(tasks.running[0]!.task.inputs[0]!)
+    const offsets = this.#offsets()
+    if (
+      writer.hasWritten ||
+      (offsets.length > 0 && JSON.stringify(offsets) !== JSON.stringify(this.#committed))
+    ) {
+      const hasWork = writer.hasWritten || this.#hasProcessed
+      await writer.commit(offsets, this.#consumer)
+      this.#committed = offsets
+      this.hasProgressed ||= hasWork
+    }
+    this.#throwFailure()
+    if (withFiles || performance.now() >= this.#checkpointAtMs) {
+      tasks.checkpoint()
+      this.#checkpointAtMs = performance.now() + CHECKPOINT_MS
+    }
+    if (performance.now() >= this.#purgeAtMs) this.#purge(offsets)
+    this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs
+  }
+
+  #waitMs(): number {
+    const { running, globals } = this.tasks
+    if (globals === undefined) return MAX_WAIT_MS
+    if (running.some(({ isReady }) => isReady)) return 0
+    const dueMs = Math.min(...running.map(({ task }) => task.dueMs)) - Date.now()
+    return Math.min(MAX_WAIT_MS, dueMs, Math.max(TURN_MS, this.#commitAtMs - performance.now()))
+  }
+
+  #hand(records: readonly ConsumedRecord[]): void {
+    let input: Input | undefined
+    for (const record of records) {
+      if (input?.topic !== record.topic || input.partition !== record.partition)
+        input = this.tasks.inputOf(record)
+      input.add(record)
+    }
+  }
+
+  /** Tasks take turns. The clock costs as much as a fast record, so the strides between two looks at it grow. */
+  #process(): number {
+    const { running } = this.tasks
+    const endMs = performance.now() + TURN_MS
+    for (const { task } of running) {
+      task.takeResults()
+      if (task.dueMs <= Date.now()) task.runWallClock()
+    }
+    let processed = 0
+    for (let left = running.length; left > 0; left--) {
+      const next = running[(this.#turn = (this.#turn + 1) % running.length)]!
+      for (let stride = 1; next.isReady; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
+        for (let count = 0; count < stride && next.isReady && next.task.processNext(); count++) {
+          processed += 1
+          if (this.#around.memory.isFull) this.#makeRoom()
+        }
+        if (!this.writer.hasRoom || performance.now() > endMs) return processed
+      }
+    }
+    return processed
+  }
+
+  #makeRoom(): void {
+    for (const { task } of this.tasks.running) task.flush()
+    this.#around.memory.shed()
+  }
+
+  /** Waits for the calls of `mapAsync`. A flush may cause further calls, and a result further updates. */
+  async #settle(): Promise<void> {
+    for (;;) {
+      this.#answerBell()
+      for (const { task } of this.tasks.running) {
+        task.takeResults()
+        task.flush()
+      }
+      if (this.tasks.running.every(({ task }) => task.isSettled)) return
+      const { signal } = this.#bell
+      if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve))
+    }
+  }
+
+  #offsets(): PartitionOffset[] {
+    const positions = new Map(
+      this.#consumer.positions().map((position) => [nameOf(position), position.offset]),
+    )
+    return this.tasks.running.flatMap((running) => running.offsets(positions))
+  }
+
+  /** Repartition topics have no retention, so only this call frees their space. */
+  #purge(committed: readonly PartitionOffset[]): void {
+    const { cluster, topics, settings } = this.#around
+    const read = committed.filter(({ topic }) => topics.repartitions.includes(topic))
+    if (read.length === 0) return
+    this.#purgeAtMs = Infinity
+    void deleteRecords(cluster, read)
+      .catch(() => [])
+      .then((results) => {
+        const refused = results.find(({ error }) => error?.retriable === false)
+        if (refused)
+          settings.warn(
+            `Topic ${refused.topic} grows, because its processed records cannot be deleted: ${refused.error!.message}`,
+          )
+        this.#purgeAtMs = performance.now() + settings.purgeIntervalMs
+      })
+  }
+
+  #answerBell(): void {
+    if (this.#bell.signal.aborted) this.#bell = new AbortController()
+    this.#throwFailure()
+  }
+
+  #throwFailure(): void {
+    if (this.#failure !== undefined) throw this.#failure.error
+  }
+}

@@ -1,0 +1,299 @@
+/**
+ * The tasks that this process has, with their stores.
+ *
+ *   standby ──the group gives its partitions──> restoring ──its stores reach the end──> running
+ *      ^─────────────────the group takes them──────┴───────────────────────────────────────┘
+ */
+import {
+  type Consumer,
+  EARLIEST,
+  LATEST,
+  listOffsets,
+  type PartitionOffset,
+  type TopicPartition,
+} from '../../client/api.ts'
+import { TaskState } from '../state/task-state.ts'
+import type { TaskHost } from '../tasks/host.ts'
+import type { Input } from '../tasks/input.ts'
+import { Task } from '../tasks/task.ts'
+import { changelogName, sourcesOf, type Subtopology, topicName } from '../topology/plan.ts'
+import type { Copy } from './assignment.ts'
+import { Feed, nameOf, Restorer } from './restorer.ts'
+import { RunningTask } from './running-task.ts'
+import type { Alarm, Surroundings } from './surroundings.ts'
+import type { Writer } from './writer.ts'
+
+export interface TaskStatus {
+  /** The sub-topology and the partition, such as `1_0`. */
+  readonly id: string
+  readonly state: 'running' | 'restoring' | 'standby'
+  /** The offsets that it has yet to read: of its inputs if it runs, or else of its changelogs. Undefined before the first fetch. */
+  readonly lag: number | undefined
+}
+
+interface Replica {
+  readonly id: string
+  readonly plan: Subtopology
+  readonly partition: number
+  readonly state: TaskState
+  readonly feeds: readonly Feed[]
+  /** Undefined in a standby. */
+  duty?: Duty | undefined
+}
+
+interface Duty {
+  readonly partitions: readonly TopicPartition[]
+  /** Set once the feeds have their goals. */
+  starts?: readonly PartitionOffset[]
+  running?: RunningTask
+}
+
+/** What a batch adds to the content of a record, with room for the lengths of headers. */
+const RECORD_OVERHEAD_BYTES = 512
+
+export class TaskSet {
+  running: RunningTask[] = []
+  readonly #around: Surroundings
+  readonly #consumer: Consumer
+  readonly #alarm: Alarm
+  readonly #host: TaskHost
+  readonly #restorer: Restorer
+  readonly #plans: ReadonlyMap<string, Subtopology>
+  readonly #replicas = new Map<string, Replica>()
+  readonly #globalFeeds = new Map<string, Feed>()
+
+  constructor(around: Surroundings, consumer: Consumer, writer: Writer, alarm: Alarm) {
+    const { settings, topology, topics, folder, memory, badRecords } = around
+    const { applicationId, holdsUpdates } = settings
+    this.#around = around
+    this.#consumer = consumer
+    this.#alarm = alarm
+    this.#plans = new Map(
+      topology.subtopologies.flatMap((plan) =>
+        sourcesOf(plan).map((topic) => [topicName(applicationId, topic), plan]),
+      ),
+    )
+    this.#host = {
+      applicationId,
+      holdsUpdates,
+      badRecords,
+      maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
+      globals: new TaskState(
+        folder.fileOf('global'),
+        'the global tables',
+        topology.globalTables.map(({ store }) => store),
+        memory,
+      ),
+      nowMs: () => Date.now(),
+      partitionCount: (topic) => topics.countOf(topic),
+      write: writer.write,
+      wake: alarm.wake,
+    }
+    this.#restorer = new Restorer(around, alarm)
+  }
+
+  /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
+  get globals(): TaskState | undefined {
+    for (const { isRestored } of this.#globalFeeds.values()) if (!isRestored) return undefined
+    return this.#host.globals
+  }
+
+  get isRestoring(): boolean {
+    return (
+      this.globals === undefined || [...this.#replicas.values()].some(({ duty }) => duty && !duty.running)
+    )
+  }
+
+  /** The stores of a running task. */
+  stateOf(id: string): TaskState | undefined {
+    const replica = this.#replicas.get(id)
+    return replica?.duty?.running && replica.state
+  }
+
+  inputOf(partition: TopicPartition): Input {
+    const { task } = this.#replicas.get(this.#taskOf(partition))!.duty!.running!
+    return task.inputs.find(({ topic }) => topic === partition.topic)!
+  }
+
+  status(): TaskStatus[] {
+    return Array.from(this.#replicas.values(), ({ id, duty, feeds }) => {
+      const lags = duty?.running?.task.inputs.map(
+        (input) => input.length + (this.#consumer.lag(input) ?? Infinity),
+      )
+      const lag = sum(lags ?? feeds.map((feed) => feed.lag))
+      return {
+        id,
+        state: duty ? (duty.running ? 'running' : 'restoring') : 'standby',
+        lag: lag < Infinity ? lag : undefined,
+      }
+    })
+  }
+
+  copies(): Record<string, Copy> {
+    const copyOf = ({ duty, feeds }: Replica): Copy => ({
+      offset: sum(feeds.map(({ offset }) => offset)),
+      isWarm:
+        duty?.running !== undefined ||
+        sum(feeds.map(({ lag }) => lag)) <= this.#around.settings.acceptableLag,
+    })
+    return Object.fromEntries(Array.from(this.#replicas, ([id, replica]) => [id, copyOf(replica)]))
+  }
+
+  /** Follows the partitions of global tables that it does not follow yet. */
+  followGlobals(): void {
+    const { topology, topics } = this.#around
+    const feeds = topology.globalTables
+      .flatMap(({ source, store }) => {
+        const [topic, rows] = [source.topics[0]!.name, this.#host.globals.store(store.name)!]
+        return Array.from(
+          { length: topics.countOf(topic) },
+          (_, partition) => new Feed(rows, topic, partition, source),
+        )
+      })
+      .filter((feed) => !this.#globalFeeds.has(nameOf(feed)))
+    if (feeds.length === 0) return
+    for (const feed of feeds) this.#globalFeeds.set(nameOf(feed), feed)
+    this.#restorer.follow(feeds)
+    this.#restorer.aim(feeds).then(this.#alarm.wake, this.#alarm.fail)
+  }
+
+  /** Makes standbys of the tasks with these partitions. Commit first. */
+  stop(partitions: readonly TopicPartition[]): void {
+    for (const replica of partitions.flatMap(
+      (partition) => this.#replicas.get(this.#taskOf(partition)) ?? [],
+    )) {
+      const { running } = replica.duty ?? {}
+      replica.duty = undefined
+      if (running === undefined) continue
+      this.#consumer.pause(running.task.inputs)
+      this.running = this.running.filter((other) => other !== running)
+      running.task.close(this.#around.settings.warn)
+      for (const { table } of replica.state.stores) table.position.currentAtMs = Date.now()
+      this.#restorer.follow(replica.feeds)
+    }
+  }
+
+  /** Restores a task for each partition of the consumer, keeps `others` as standbys, and closes the rest. */
+  arrange(others: readonly string[]): void {
+    const owned = Map.groupBy(this.#consumer.assignment(), (partition) => this.#taskOf(partition))
+    const wanted = new Set([...owned.keys(), ...others])
+    for (const { id, feeds, state } of this.#replicas.values()) {
+      if (wanted.has(id)) continue
+      this.#restorer.unfollow(feeds)
+      state.checkpoint()
+      state.close()
+      this.#replicas.delete(id)
+    }
+    const replicas = [...wanted].map((id) => this.#replicas.get(id) ?? this.#open(id))
+    const fresh = replicas.filter(({ id, duty }) => duty === undefined && owned.has(id))
+    const duties = fresh.map((replica) => (replica.duty = { partitions: owned.get(replica.id)! }))
+    this.#findStarts(
+      duties,
+      fresh.flatMap(({ feeds }) => feeds),
+    ).then(this.#alarm.wake, this.#alarm.fail)
+  }
+
+  startRestored(): void {
+    for (const { plan, partition, state, feeds, duty } of this.#replicas.values()) {
+      if (
+        duty?.starts === undefined ||
+        duty.running ||
+        !feeds.every(({ isRestored }) => isRestored) ||
+        !this.globals
+      )
+        continue
+      this.#restorer.unfollow(feeds)
+      state.checkpoint()
+      for (const start of duty.starts) this.#consumer.seek(start, start.offset)
+      const committed = new Map(duty.starts.map(({ topic, metadata = '' }) => [topic, metadata]))
+      const task = new Task(plan, partition, committed, state, this.#host)
+      this.running.push(
+        (duty.running = new RunningTask(task, this.#consumer, this.#around.settings.maxIdleMs)),
+      )
+    }
+  }
+
+  /** Call it only while Kafka has committed every update. */
+  checkpoint(): void {
+    this.#host.globals.checkpoint()
+    for (const { state, duty } of this.#replicas.values()) {
+      if (duty?.running) for (const { table } of state.stores) table.position.currentAtMs = Date.now()
+      state.checkpoint()
+    }
+  }
+
+  /** The files go back to their last checkpoints. */
+  close(): void {
+    this.#restorer.close()
+    for (const { task } of this.running.splice(0)) task.close(this.#around.settings.warn)
+    for (const { state } of this.#replicas.values()) state.close()
+    this.#replicas.clear()
+    this.#host.globals.close()
+  }
+
+  #taskOf({ topic, partition }: TopicPartition): string {
+    return `${this.#plans.get(topic)?.id}_${partition}`
+  }
+
+  #open(id: string): Replica {
+    const { topology, folder, memory, settings } = this.#around
+    const [planId, partition] = id.split('_').map(Number) as [number, number]
+    const plan = topology.subtopologies.find((one) => one.id === planId)!
+    const state = new TaskState(folder.fileOf(id), `task ${id}`, plan.stores, memory)
+    const feeds = state.stores.map(
+      (store) => new Feed(store, changelogName(settings.applicationId, store.table.plan), partition),
+    )
+    const replica = { id, plan, partition, state, feeds }
+    this.#replicas.set(id, replica)
+    this.#restorer.follow(feeds)
+    return replica
+  }
+
+  /** The offsets come first. Their call waits for a commit of the former owner, so the changelogs' ends include that commit. */
+  async #findStarts(duties: readonly Duty[], feeds: readonly Feed[]): Promise<void> {
+    const partitions = duties.flatMap((duty) => duty.partitions)
+    const starts = new Map<string, PartitionOffset>(
+      (await this.#consumer.committed(partitions)).map((one) => [nameOf(one), one]),
+    )
+    const [firsts] = await Promise.all([
+      this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf(one)))),
+      this.#restorer.aim(feeds),
+    ])
+    for (const first of firsts) starts.set(nameOf(first), first)
+    for (const duty of duties) duty.starts = duty.partitions.map((one) => starts.get(nameOf(one))!)
+  }
+
+  /** Where partitions without a committed offset begin. */
+  async #firstOffsets(
+    partitions: readonly TopicPartition[],
+    reset = this.#consumer.settings.autoOffsetReset,
+  ): Promise<PartitionOffset[]> {
+    if (partitions.length === 0) return []
+    const { cluster, topics } = this.#around
+    const chosen =
+      typeof reset === 'object'
+        ? Math.max(0, Date.now() - reset.agoMs)
+        : reset === 'latest'
+          ? LATEST
+          : EARLIEST
+    const queries = partitions.map((one) => ({
+      ...one,
+      timestamp: topics.repartitions.includes(one.topic) ? EARLIEST : chosen,
+    }))
+    const found = (await listOffsets(cluster, queries, this.#consumer.settings)).map((one) => {
+      if (one.error !== undefined) throw one.error
+      return { topic: one.topic, partition: one.partition, offset: one.offset }
+    })
+    return [
+      ...found.filter(({ offset }) => offset >= 0),
+      ...(await this.#firstOffsets(
+        found.filter(({ offset }) => offset < 0),
+        'latest',
+      )),
+    ]
+  }
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((a, b) => a + b, 0)
+}

@@ -1,0 +1,95 @@
+/**
+ * The folder of one process: STATE_DIR/APPLICATION/process-N, with the first N that no running process has locked. So processes on one
+ * machine need no settings of their own, and a restarted process finds the files that its predecessor has left.
+ *
+ *   lock           locked by the kernel until the process ends
+ *   process.json   the note for the successor
+ *   1_0.sqlite     a task's stores; global.sqlite has the global tables
+ */
+import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+
+import { codeOf, type Database, openDatabase, SQLITE, stateError } from './sqlite.ts'
+
+export interface ProcessNote {
+  readonly changelogs?: readonly string[]
+  /** After a crash, the successor ends this process's transaction and membership, so nobody waits for their timeouts. */
+  readonly processId?: string
+  readonly memberId?: string
+}
+
+const MAX_PROCESSES = 256
+
+export class StateFolder {
+  readonly path: string
+  readonly formerNote: ProcessNote
+  readonly #lock: Database
+
+  constructor(stateDir: string, applicationId: string) {
+    const parent = path.join(stateDir, applicationId)
+    try {
+      ;[this.path, this.#lock] = claim(parent)
+    } catch (error) {
+      throw stateError(`The stores of ${applicationId}`, parent, error)
+    }
+    try {
+      this.formerNote = {
+        ...(JSON.parse(readFileSync(path.join(this.path, 'process.json'), 'utf8')) as ProcessNote),
+      }
+    } catch {
+      this.formerNote = {}
+    }
+  }
+
+  fileOf(task: string): string {
+    return path.join(this.path, `${task}.sqlite`)
+  }
+
+  /** The tasks that have a file. */
+  tasks(): string[] {
+    try {
+      // Somebody may have deleted the folder.
+      mkdirSync(this.path, { recursive: true, mode: 0o700 })
+      return readdirSync(this.path).flatMap((name) => /^(\d+_\d+)\.sqlite$/.exec(name)?.[1] ?? [])
+    } catch {
+      return []
+    }
+  }
+
+  leaveNote(note: ProcessNote): void {
+    try {
+      writeFileSync(path.join(this.path, 'process.json'), JSON.stringify(note))
+    } catch {
+      // The successor works without the note. A store reports the full disk.
+    }
+  }
+
+  close(): void {
+    this.#lock.close()
+  }
+}
+
+function claim(parent: string): [string, Database] {
+  for (let number = 1; number <= MAX_PROCESSES; number++) {
+    const folder = path.join(parent, `process-${number}`)
+    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    const lock = lockOf(path.join(folder, 'lock'))
+    if (lock !== undefined) return [folder, lock]
+  }
+  throw new Error(`${MAX_PROCESSES} processes use it, or its file system gives no locks.`)
+}
+
+/** Node has no call for a lock, but SQLite takes one on an empty file. */
+function lockOf(file: string): Database | undefined {
+  const database = openDatabase(file)
+  try {
+    database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
+    return database
+  } catch (error) {
+    database.close()
+    if (codeOf(error) === SQLITE.BUSY) return undefined
+    if (codeOf(error) !== SQLITE.NOT_A_DATABASE) throw error
+    truncateSync(file)
+    return lockOf(file)
+  }
+}
