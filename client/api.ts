@@ -25,6 +25,8 @@ export { CommitFailedError } from './consumer/group/offsets.ts'
 export { NoPositionError } from './consumer/start-offsets.ts'
 export {
   type Assignor,
+  type Share,
+  type Subscriber,
   cooperativeStickyAssignor,
   rangeAssignor,
   roundRobinAssignor,
@@ -61,6 +63,7 @@ export {
   isConsumerGroup,
   describeGroup,
   deleteGroup,
+  removeGroupMembers,
   listGroupOffsets,
   alterGroupOffsets,
   deleteGroupOffsets,
@@ -68,6 +71,8 @@ export {
   type GroupDescription,
   type GroupMember,
   type GroupOffset,
+  type MemberToRemove,
+  type MemberResult,
 } from './admin/groups.ts'
 export { describeLogDirs, alterReplicaLogDirs, type LogDir, type StoredReplica } from './admin/log-dirs.ts'
 export {

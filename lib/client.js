@@ -2562,6 +2562,9 @@ var init_properties2 = __esm({
           (await Promise.resolve().then(() => (init_config_providers(), config_providers_exports))).resolveReferences(this.#values, environment);
         return this;
       }
+      keys() {
+        return [...this.#values.keys()];
+      }
       text(key) {
         const { value, problem } = this.#values.get(key) ?? {};
         if (problem !== void 0) throw new ConfigError(`The value of ${key} cannot be resolved: ${problem}`);
@@ -2703,6 +2706,7 @@ __export(api_exports, {
   producerOptionsOf: () => producerOptionsOf,
   rangeAssignor: () => rangeAssignor,
   readClientProperties: () => readClientProperties,
+  removeGroupMembers: () => removeGroupMembers,
   removeVoter: () => removeVoter,
   renewToken: () => renewToken,
   roundRobin: () => roundRobin,
@@ -6441,14 +6445,15 @@ var Transactions = class {
     this.state = "open";
     this.number += 1;
   }
-  async sendOffsets(offsets, member) {
+  async sendOffsets(offsets, group) {
     this.expect("open");
     if (offsets.length === 0) return;
+    const member = "mayCommitAgain" in group ? group : { groupMetadata: () => group, mayCommitAgain: () => false };
     await this.#step(async () => {
       if (this.#failure !== void 0) throw this.#failure;
       this.#hasBegun = true;
       try {
-        if (this.#version === 1) await this.#addGroup(member.groupId);
+        if (this.#version === 1) await this.#addGroup(member.groupMetadata().groupId);
         await this.#commitOffsets(offsets, member);
       } catch (error) {
         this.fail(error);
@@ -6558,18 +6563,26 @@ var Transactions = class {
     });
   }
   #commitOffsets(offsets, member) {
-    const { groupId, generationId = -1, memberId = "", groupInstanceId = null } = member;
+    const { groupId } = member.groupMetadata();
     const topics = byTopic(offsets, ({ partition, offset, leaderEpoch = -1, metadata = "" }) => ({
       partitionIndex: partition,
       committedOffset: offset,
       committedLeaderEpoch: leaderEpoch,
       committedMetadata: metadata
     }));
-    const request = { ...this.#signature(), groupId, generationId, memberId, groupInstanceId, topics };
+    const signature = this.#signature();
     const versions = this.#version === 2 ? { minVersion: 5 } : { maxVersion: 4 };
     const commit = async (coordinator) => {
+      const sentAs = member.groupMetadata();
+      const { generationId = -1, memberId = "", groupInstanceId = null } = sentAs;
+      const request = { ...signature, groupId, generationId, memberId, groupInstanceId, topics };
       const response = await coordinator.request(TxnOffsetCommit, request, versions);
-      checkAll(response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode: errorCode2 }) => errorCode2)));
+      try {
+        checkAll(response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode: errorCode2 }) => errorCode2)));
+      } catch (error) {
+        if (!member.mayCommitAgain(error, sentAs)) throw error;
+        throw new KafkaError("COORDINATOR_LOAD_IN_PROGRESS", `Group ${groupId} is rebalancing.`);
+      }
     };
     return this.#ask("TxnOffsetCommit", commit, "group", groupId);
   }
@@ -6777,7 +6790,10 @@ var Producer = class {
   async begin() {
     return this.#transactional().begin();
   }
-  /** Makes a group's offsets part of the transaction. */
+  /**
+   * Makes a group's offsets part of the transaction. With the Consumer itself as `group`, a rebalance that leaves it its partitions fails
+   * no transaction. Do not poll meanwhile.
+   */
   async sendOffsets(offsets, group) {
     return this.#transactional().sendOffsets(offsets, group);
   }
@@ -6872,6 +6888,24 @@ function aborted(signal) {
     else signal.addEventListener("abort", () => resolve(), { once: true });
   });
 }
+
+// client/passing-errors.ts
+init_node_20();
+var REBALANCE = [
+  "ILLEGAL_GENERATION",
+  "UNKNOWN_MEMBER_ID",
+  "REBALANCE_IN_PROGRESS",
+  "STALE_MEMBER_EPOCH",
+  "FENCED_MEMBER_EPOCH"
+];
+var LOST_TRANSACTION = [
+  "TRANSACTION_ABORTABLE",
+  "INVALID_TXN_STATE",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "UNKNOWN_PRODUCER_ID",
+  "OUT_OF_ORDER_SEQUENCE_NUMBER"
+];
+var FENCED = ["PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH"];
 
 // client/stop-signal.ts
 init_node_20();
@@ -8479,6 +8513,10 @@ var ClassicMember = class extends Member {
     if (hasGrown || String(topics) !== String(this.#topics)) this.#mustJoin = true;
     this.#joinBell.ring();
   }
+  joinAgain() {
+    this.#mustJoin = true;
+    this.#joinBell.ring();
+  }
   mayCommitAgain(error, sentAs) {
     if (error.error !== "FENCED_INSTANCE_ID" && (this.#isJoining || sentAs !== this.identity)) return true;
     this.#onRefusal(error);
@@ -9775,6 +9813,17 @@ var Consumer = class {
     this.#needGroup("groupMetadata", { whileClosing: true });
     return this.#member?.identity ?? outsider(this.#background);
   }
+  /** For the producer's `sendOffsets`: the group has refused offsets, but the member still has its partitions. */
+  mayCommitAgain(error, sentAs) {
+    if (this.#member === void 0 || this.#ownership.isLost || !isOneOf(error, ...REBALANCE)) return false;
+    return this.#member.mayCommitAgain(error, sentAs);
+  }
+  /** Joins a classic group again at the next poll, so that its assignor runs with new `userData`. */
+  enforceRebalance() {
+    if (!(this.#member instanceof ClassicMember))
+      throw new RangeError("enforceRebalance needs a subscription with the group protocol classic.");
+    this.#member.joinAgain();
+  }
   /**
    * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
    * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.
@@ -9893,20 +9942,6 @@ var MAX_STEP_BYTES = 8 * 1024 * 1024;
 var MAX_STEP_RECORDS = 1e4;
 var TRANSACTION_TIMEOUT_MS = 1e4;
 var GIVE_UP_AFTER_MS = 6e5;
-var REBALANCE = [
-  "ILLEGAL_GENERATION",
-  "UNKNOWN_MEMBER_ID",
-  "REBALANCE_IN_PROGRESS",
-  "STALE_MEMBER_EPOCH",
-  "FENCED_MEMBER_EPOCH"
-];
-var LOST_TRANSACTION = [
-  "TRANSACTION_ABORTABLE",
-  "INVALID_TXN_STATE",
-  "INVALID_PRODUCER_ID_MAPPING",
-  "UNKNOWN_PRODUCER_ID",
-  "OUT_OF_ORDER_SEQUENCE_NUMBER"
-];
 var REFUSED_RESULT = [
   "MESSAGE_TOO_LARGE",
   "RECORD_LIST_TOO_LARGE",
@@ -9914,7 +9949,6 @@ var REFUSED_RESULT = [
   "INVALID_TIMESTAMP",
   "INVALID_TOPIC_EXCEPTION"
 ];
-var FENCED = ["PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH"];
 async function transform(cluster, options, handler) {
   checkCluster(cluster, "transform");
   const checked2 = checkedOptions(RULES4, options, cluster.settings.onWarning);
@@ -10974,6 +11008,7 @@ async function forEachKey(keys, call) {
 
 // client/admin/groups.ts
 var WITH_TOPIC_NAMES = { maxVersion: 9 };
+var WITH_SEVERAL_MEMBERS = { minVersion: 3 };
 async function listGroups(cluster, options = {}) {
   const groups = await askAllBrokers(cluster, "ListGroups", options, async (broker) => {
     return checked(await broker.request(ListGroups, { statesFilter: [], typesFilter: [] })).groups;
@@ -11064,6 +11099,19 @@ function readAssignment(bytes) {
 function deleteGroup(cluster, groupId, options = {}) {
   return askCoordinator2(cluster, "DeleteGroups", ["group", groupId], options, async (coordinator) => {
     checked((await coordinator.request(DeleteGroups, { groupsNames: [groupId] })).results[0]);
+  });
+}
+async function removeGroupMembers(cluster, groupId, members, options = {}) {
+  if (members.length === 0) return [];
+  const leaving = members.map(({ memberId = "", groupInstanceId = null }) => ({ memberId, groupInstanceId }));
+  return askCoordinator2(cluster, "LeaveGroup", ["group", groupId], options, async (coordinator) => {
+    const request = { groupId, memberId: "", members: leaving };
+    const response = await coordinator.request(LeaveGroup, request, WITH_SEVERAL_MEMBERS);
+    if (errorOf(response)?.error !== "UNKNOWN_MEMBER_ID") checked(response);
+    return leaving.map((member, index) => {
+      const error = errorOf(response.members[index] ?? response);
+      return { ...member, ...error && { error } };
+    });
   });
 }
 function listGroupOffsets(cluster, groupId, options = {}) {
@@ -12394,6 +12442,7 @@ async function alterPasswords(cluster, name, changes, options = {}) {
   producerOptionsOf,
   rangeAssignor,
   readClientProperties,
+  removeGroupMembers,
   removeVoter,
   renewToken,
   roundRobin,

@@ -2,6 +2,7 @@
 import { ConsumerGroupDescribe } from '../../common/protocol/apis/consumer-group-describe.ts'
 import { DeleteGroups } from '../../common/protocol/apis/delete-groups.ts'
 import { DescribeGroups } from '../../common/protocol/apis/describe-groups.ts'
+import { LeaveGroup } from '../../common/protocol/apis/leave-group.ts'
 import { ListGroups } from '../../common/protocol/apis/list-groups.ts'
 import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
 import { OffsetDelete } from '../../common/protocol/apis/offset-delete.ts'
@@ -54,10 +55,21 @@ export interface GroupOffset extends TopicPartition {
   readonly metadata: string
 }
 
+/** Names a member. A static member needs only its `groupInstanceId`. */
+export interface MemberToRemove {
+  readonly memberId?: string
+  readonly groupInstanceId?: string | null
+}
+
+export interface MemberResult extends Required<MemberToRemove> {
+  readonly error?: KafkaError
+}
+
 type Described = Omit<GroupDescription, 'coordinator'>
 
 /** Later versions of OffsetFetch and OffsetCommit name topics by id. */
 const WITH_TOPIC_NAMES = { maxVersion: 9 }
+const WITH_SEVERAL_MEMBERS = { minVersion: 3 }
 
 export async function listGroups(cluster: Cluster, options: RetryOptions = {}): Promise<GroupListing[]> {
   const groups = await askAllBrokers(cluster, 'ListGroups', options, async (broker) => {
@@ -164,6 +176,30 @@ export function readAssignment(bytes: Buffer): TopicPartition[] {
 export function deleteGroup(cluster: Cluster, groupId: string, options: RetryOptions = {}): Promise<void> {
   return askCoordinator(cluster, 'DeleteGroups', ['group', groupId], options, async (coordinator) => {
     checked((await coordinator.request(DeleteGroups, { groupsNames: [groupId] })).results[0]!)
+  })
+}
+
+/**
+ * Removes members before their sessions end, and returns a result for each one. A member that the group lacks has the error
+ * UNKNOWN_MEMBER_ID. A member that still runs joins again.
+ */
+export async function removeGroupMembers(
+  cluster: Cluster,
+  groupId: string,
+  members: readonly MemberToRemove[],
+  options: RetryOptions = {},
+): Promise<MemberResult[]> {
+  if (members.length === 0) return []
+  const leaving = members.map(({ memberId = '', groupInstanceId = null }) => ({ memberId, groupInstanceId }))
+  return askCoordinator(cluster, 'LeaveGroup', ['group', groupId], options, async (coordinator) => {
+    const request = { groupId, memberId: '', members: leaving }
+    const response = await coordinator.request(LeaveGroup, request, WITH_SEVERAL_MEMBERS)
+    // For a group that does not exist, a broker may give this error once for all members.
+    if (errorOf(response)?.error !== 'UNKNOWN_MEMBER_ID') checked(response)
+    return leaving.map((member, index) => {
+      const error = errorOf(response.members[index] ?? response)
+      return { ...member, ...(error && { error }) }
+    })
   })
 }
 

@@ -9,6 +9,7 @@ export declare class ClientProperties {
      * reference that cannot be resolved throws a ConfigError when its key is read.
      */
     resolve(environment: Environment): Promise<this>;
+    keys(): string[];
     text(key: string): string | undefined;
     /** The entries between commas. */
     list(key: string): string[] | undefined;

@@ -1,3 +1,4 @@
+import { KafkaError } from '../../common/protocol/errors.js';
 import type { Cluster, RetryOptions, TopicPartition } from '../cluster.js';
 import { type PartitionResult } from './leaders.js';
 export interface GroupListing {
@@ -39,6 +40,14 @@ export interface GroupOffset extends TopicPartition {
     readonly leaderEpoch: number | null;
     readonly metadata: string;
 }
+/** Names a member. A static member needs only its `groupInstanceId`. */
+export interface MemberToRemove {
+    readonly memberId?: string;
+    readonly groupInstanceId?: string | null;
+}
+export interface MemberResult extends Required<MemberToRemove> {
+    readonly error?: KafkaError;
+}
 export declare function listGroups(cluster: Cluster, options?: RetryOptions): Promise<GroupListing[]>;
 export declare function isConsumerGroup({ protocolType }: GroupListing): boolean;
 /** If the group does not exist, the call fails with GROUP_ID_NOT_FOUND. Brokers before Kafka 4.0 give the state `Dead` instead. */
@@ -47,6 +56,11 @@ export declare function describeGroup(cluster: Cluster, groupId: string, options
 export declare function readAssignment(bytes: Buffer): TopicPartition[];
 /** Deletes a group with its offsets. It fails with NON_EMPTY_GROUP while the group has members. */
 export declare function deleteGroup(cluster: Cluster, groupId: string, options?: RetryOptions): Promise<void>;
+/**
+ * Removes members before their sessions end, and returns a result for each one. A member that the group lacks has the error
+ * UNKNOWN_MEMBER_ID. A member that still runs joins again.
+ */
+export declare function removeGroupMembers(cluster: Cluster, groupId: string, members: readonly MemberToRemove[], options?: RetryOptions): Promise<MemberResult[]>;
 /** Returns all offsets that the group has committed. A group that does not exist has none. */
 export declare function listGroupOffsets(cluster: Cluster, groupId: string, options?: RetryOptions): Promise<GroupOffset[]>;
 /** Commits offsets for a group without members, and creates the group if necessary. Returns a result for each partition. */

@@ -1,3 +1,4 @@
+import { KafkaError } from '../../common/protocol/errors.js';
 import { type Cluster, type RetryOptions, type TopicPartition } from '../cluster.js';
 import { type StopOptions } from '../stop-signal.js';
 import { type GroupMetadata } from './group/member.js';
@@ -85,6 +86,10 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     committed(partitions?: readonly TopicPartition[]): Promise<Required<PartitionOffset>[]>;
     /** For the producer's `sendOffsets`. */
     groupMetadata(): GroupMetadata;
+    /** For the producer's `sendOffsets`: the group has refused offsets, but the member still has its partitions. */
+    mayCommitAgain(error: KafkaError, sentAs: GroupMetadata): boolean;
+    /** Joins a classic group again at the next poll, so that its assignor runs with new `userData`. */
+    enforceRebalance(): void;
     /**
      * Waits for the handler of `run`, commits the handled records if `autoCommit` is on, and leaves the group. It rejects if the
      * commit fails. The cluster stays open. Inside the handler, it resolves at once, and `run` reports the outcome.

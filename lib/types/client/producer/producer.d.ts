@@ -2,7 +2,7 @@ import { type Cluster } from '../cluster.js';
 import { type ProducerOptions, type Settings } from './options.js';
 import { type Delivery, type DeliveryCallback, type ProducerRecord } from './record.js';
 import { type SenderCounts } from './sender.js';
-import { type GroupMember, type OffsetToCommit, type TransactionState } from './transactions.js';
+import { type GroupMember, type LiveMember, type OffsetToCommit, type TransactionState } from './transactions.js';
 export { type ProducerOptions, producerOptionsOf } from './options.js';
 export type { Delivery, DeliveryCallback, ProducerRecord } from './record.js';
 export interface ProducerMetrics extends Readonly<SenderCounts> {
@@ -53,8 +53,11 @@ export declare class Producer {
      */
     init(): Promise<void>;
     begin(): Promise<void>;
-    /** Makes a group's offsets part of the transaction. */
-    sendOffsets(offsets: readonly OffsetToCommit[], group: GroupMember): Promise<void>;
+    /**
+     * Makes a group's offsets part of the transaction. With the Consumer itself as `group`, a rebalance that leaves it its partitions fails
+     * no transaction. Do not poll meanwhile.
+     */
+    sendOffsets(offsets: readonly OffsetToCommit[], group: GroupMember | LiveMember): Promise<void>;
     /** Flushes and commits. It rejects if any record of the transaction has failed; see `transactionState` then. */
     commit(): Promise<void>;
     /** Records that are not delivered yet fail. */

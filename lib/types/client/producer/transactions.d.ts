@@ -18,6 +18,11 @@ export interface GroupMember {
     readonly memberId?: string | undefined;
     readonly groupInstanceId?: string | null | undefined;
 }
+/** A Consumer. Unlike its metadata, it can give its next generation if a rebalance ends while the offsets are on their way. */
+export interface LiveMember {
+    groupMetadata(): GroupMember;
+    mayCommitAgain(error: KafkaError, sentAs: GroupMember): boolean;
+}
 export declare class Transactions implements Session {
     #private;
     state: TransactionState;
@@ -35,7 +40,7 @@ export declare class Transactions implements Session {
     fail(error: KafkaError): void;
     init(): Promise<void>;
     begin(): Promise<void>;
-    sendOffsets(offsets: readonly OffsetToCommit[], member: GroupMember): Promise<void>;
+    sendOffsets(offsets: readonly OffsetToCommit[], group: GroupMember | LiveMember): Promise<void>;
     /** `flush` resolves when all records are settled. */
     commit(flush: () => Promise<void>): Promise<void>;
     /** `landed` resolves when no batch is in flight. */
