@@ -1,4 +1,5 @@
 /** What applications get from `brokerkit/streams`. After a change, run `npm run generate`. */
+export * from './dsl/api.ts'
 export type { Duration } from './duration.ts'
 export { type Place, StreamsError } from './errors.ts'
 export { type ClusterStoreView, KafkaStreams, type StreamsStatus } from './kafka-streams.ts'

@@ -55,7 +55,10 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   'console/api': ['diagnosis'],
   'console/page': ['console/api', 'diagnosis'],
   console: ['console/api', 'client', 'diagnosis'],
+  // lib/streams.js loads the built client, so that an application has one class KafkaError.
+  streams: ['client'],
   cli: [
+    'streams',
     'broker/config',
     'broker/storage/**',
     'broker/metadata',
@@ -144,6 +147,7 @@ const FOLDERS = [
   'packaging',
   'provision',
   'stacks',
+  'streams',
   'testing',
 ]
 
@@ -167,6 +171,7 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
     'broker/metadata/drivers/embedded-database.ts',
     'broker/storage/directories/directory-lock.ts',
     'console/history/',
+    'streams/state/sqlite.ts',
   ],
   cdktf: ['stacks/'],
   '@cdktf/provider-aws': ['stacks/'],

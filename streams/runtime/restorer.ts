@@ -132,8 +132,12 @@ export class Restorer {
       } catch (error) {
         if (!(error instanceof NoPositionError)) throw error
         const feed = this.#feeds.get(nameOf(error))
-        if (feed !== undefined)
-          this.#startOver(feed, `Topic ${feed.topic} does not have offset ${feed.offset} now.`)
+        if (feed === undefined) continue
+        this.#startOver(feed, `Topic ${feed.topic} does not have offset ${feed.offset} now.`)
+        if (feed.goal === undefined) continue
+        // A truncated changelog may never reach its former end.
+        feed.goal = undefined
+        await this.aim([feed])
       }
   }
 

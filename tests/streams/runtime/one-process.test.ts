@@ -1,0 +1,202 @@
+import { createPartitions, describeConfigs, EARLIEST, listOffsets } from '../../../client/api.ts'
+import { StreamsBuilder } from '../../../streams/api.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+import { Scene, tasksOf } from './scene.ts'
+
+const scene = new Scene()
+const numbers = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index))
+
+test.each(['exactly_once_v2', 'at_least_once'] as const)(
+  '%s: counts go on after a restart, with the files and without them',
+  async (guarantee) => {
+    const tally = await scene.tally()
+    const restored = []
+    for (const stateDir of [scene.stateDir, scene.stateDir, scene.newPath('empty')]) {
+      const streams = await scene.start({ 'processing.guarantee': guarantee, 'state.dir': stateDir })
+      restored.push(scene.takeRestored())
+      await tally.writeRandom(200)
+      await tally.counted()
+      expect(streams.store('counts').get('w1')).toBe(tally.written.get('w1'))
+      expect([...streams.store('counts').all()]).toHaveLength(50)
+      await streams.close()
+      expect(streams.status()).toMatchObject({ state: 'closed', processed: 800, cacheBytes: 0 })
+    }
+    expect(tally.latest).toEqual(tally.written)
+    // Each of the two changelogs may end with the marker of a transaction.
+    expect(restored[1]).toBeLessThanOrEqual(2)
+    expect(restored[2]).toBeGreaterThanOrEqual(100)
+    expect(scene.warnings).toEqual([])
+  },
+)
+
+test('close commits the updates that a table still holds', async () => {
+  const tally = await scene.tally(1)
+  const streams = await scene.start({
+    'processing.guarantee': 'at_least_once',
+    'commit.interval.ms': 600_000,
+  })
+  await tally.write('a a a')
+  await waitUntil(() => streams.store('counts').get('a') === 3, 'the store has the count')
+  await streams.close()
+  await tally.counted()
+  expect(tally.seen.get('a')).toEqual([3])
+})
+
+test('more keys than the memory holds are all counted, and the cache stays within its limit', async () => {
+  const tally = await scene.tally()
+  await tally.writeRandom(2000, 3000)
+  const streams = await scene.start({ 'statestore.cache.max.bytes': 100_000 })
+  await tally.counted()
+  expect(tally.latest).toEqual(tally.written)
+  expect(streams.status().cacheBytes).toBeLessThan(100_000)
+})
+
+test('changelogs are compacted, and repartition topics lose their processed records', async () => {
+  const tally = await scene.tally(1)
+  await scene.start({ 'repartition.purge.interval.ms': 20, 'topic.segment.ms': 60_000 })
+  await tally.write('a b c')
+  const query = { topic: `${scene.name}-counts-repartition`, partition: 0, timestamp: EARLIEST }
+  await waitUntil(
+    async () => (await listOffsets(scene.cluster, [query])).some((one) => !one.error && one.offset >= 3),
+    'the records are deleted',
+  )
+  const [changelog] = await describeConfigs(scene.cluster, [
+    { type: 'topic', name: `${scene.name}-counts-changelog` },
+  ])
+  expect(Object.fromEntries(changelog!.entries.map(({ name, value }) => [name, value]))).toMatchObject({
+    'cleanup.policy': 'compact',
+    'segment.ms': '60000',
+  })
+})
+
+test('a join takes the backlogs of its inputs in the order of their timestamps', async () => {
+  const [prices, orders, out] = [
+    await scene.topic('prices'),
+    await scene.topic('orders'),
+    await scene.topic('out'),
+  ]
+  await scene.write(
+    orders,
+    numbers(3000).map((value, index) => ({ key: 'k', value, timestamp: 2 * index + 1 })),
+  )
+  await scene.write(
+    prices,
+    numbers(3000).map((value, index) => ({ key: 'k', value: value.padEnd(500), timestamp: 2 * index })),
+  )
+  const builder = new StreamsBuilder()
+  builder
+    .stream(orders)
+    .leftJoin(builder.table(prices, { store: 'prices' }), (_, price) => String(price).trim())
+    .to(out)
+  await scene.start({ 'max.partition.fetch.bytes': 1000 }, builder.build())
+  expect(await scene.values(out, 3000)).toEqual(numbers(3000))
+})
+
+test('a global table is loaded before the first record, and follows its topic', async () => {
+  const [names, ids, out] = [
+    await scene.topic('names', 3),
+    await scene.topic('ids'),
+    await scene.topic('out'),
+  ]
+  await scene.write(
+    names,
+    numbers(3000).map((key) => ({ key, value: `name ${key}` })),
+  )
+  await scene.write(ids, [{ value: '2999' }, { value: '7' }])
+  const builder = new StreamsBuilder()
+  builder
+    .stream(ids)
+    .leftJoin(builder.globalTable(names, { store: 'names' }), (_, name) => String(name), { by: (id) => id })
+    .to(out)
+  const streams = await scene.start({}, builder.build())
+  expect(await scene.values(out, 2)).toEqual(['name 2999', 'name 7'])
+  await scene.write(names, [{ key: '7', value: null }])
+  await waitUntil(() => streams.store('names').get('7') === undefined, 'the key is deleted')
+})
+
+test('mapAsync keeps the order, and a stop in the middle loses and repeats nothing', async () => {
+  const [input, out] = [await scene.topic('in'), await scene.topic('out')]
+  await scene.write(
+    input,
+    numbers(2000).map((value) => ({ value })),
+  )
+  const builder = new StreamsBuilder()
+  builder
+    .stream(input)
+    .mapAsync((value) => new Promise<string>((resolve) => setTimeout(resolve, Number(value) % 5, value)))
+    .to(out)
+  const first = await scene.start({}, builder.build())
+  await waitUntil(() => first.status().processed > 0, 'it has begun')
+  await first.close()
+  expect(first.status().processed).toBeLessThan(2000)
+  await scene.start({}, builder.build())
+  expect(await scene.values(out, 2000)).toEqual(numbers(2000))
+})
+
+test('a window that has closed stays closed in the next process', async () => {
+  const [input, out] = [await scene.topic('in'), await scene.topic('out')]
+  const builder = new StreamsBuilder()
+  builder
+    .stream(input)
+    .groupByKey()
+    .window({ size: 10 })
+    .count('windows')
+    .final({ name: 'final' })
+    .toStream()
+    .mapValues((count, { start }) => `${start}: ${count}`)
+    .to(out)
+  const write = (...times: number[]) =>
+    scene.write(
+      input,
+      times.map((timestamp) => ({ key: 'k', value: '', timestamp })),
+    )
+  const first = await scene.start({}, builder.build())
+  await write(1, 2, 11)
+  await scene.read(out, 1)
+  await first.close()
+  const second = await scene.start({ 'state.dir': scene.newPath('empty') }, builder.build())
+  await write(3, 12, 13, 21)
+  expect(await scene.values(out, 2)).toEqual(['0: 2', '10: 3'])
+  expect(second.status().badRecords.late).toBe(1)
+  expect(await second.query('windows').windows('k', { from: 20 })).toMatchObject([
+    { start: 20, end: 30, value: 1 },
+  ])
+})
+
+test('a scheduled call commits its records without any input', async () => {
+  const builder = new StreamsBuilder()
+  const out = await scene.topic('out')
+  builder
+    .stream(await scene.topic('in'))
+    .process(({ schedule, forward }) => {
+      schedule(10, 'wall', () => forward({ key: null, value: 'tick' }))
+      return () => {}
+    })
+    .to(out)
+  await scene.start({}, builder.build())
+  expect((await scene.values(out, 10))[9]).toBe('tick')
+})
+
+test('a topology without stores takes up new partitions', async () => {
+  const [a, b, out] = [await scene.topic('a'), await scene.topic('b', 2), await scene.topic('out')]
+  const builder = new StreamsBuilder()
+  builder.stream([a, b]).to(out)
+  const streams = await scene.start({ 'metadata.max.age.ms': 50 }, builder.build())
+  await createPartitions(scene.cluster, [{ name: a, count: 3 }])
+  await scene.write(
+    a,
+    [1, 2].map((partition) => ({ partition, value: `a${partition}` })),
+  )
+  await scene.write(b, [{ partition: 1, value: 'b1' }])
+  expect((await scene.values(out, 3)).sort()).toEqual(['a1', 'a2', 'b1'])
+  expect(tasksOf(streams)).toEqual(['0_0', '0_1', '0_2'])
+})
+
+test('a start at the latest offset counts for the next process too', async () => {
+  const tally = await scene.tally(1)
+  await tally.write('old')
+  await (await scene.start({ 'auto.offset.reset': 'latest' })).close()
+  await tally.write('new')
+  await scene.start({ 'auto.offset.reset': 'latest' })
+  expect(await scene.values(`${scene.name}.counts`, 1)).toEqual(['new 1'])
+})

@@ -1,0 +1,50 @@
+import { ClientProperties } from '../../../client/api.ts'
+import { settingsOf } from '../../../streams/runtime/settings.ts'
+import { wordCount } from './word-count.ts'
+
+const read = (config: object) =>
+  settingsOf({ 'application.id': 'app', 'bootstrap.servers': 'broker:9092', ...config }, wordCount('app'))
+
+test.each([
+  [
+    { 'processing.guarantees': 'exactly_once_v2' },
+    'no setting processing.guarantees. Write processing.guarantee.',
+  ],
+  [{ processingGuarantee: 'exactly_once_v2' }, 'Write processing.guarantee.'],
+  [{ onerror: 'skip' }, 'Write onError.'],
+  [{ 'processing.guarantee': 'exactly_once' }, 'one of at_least_once, exactly_once_v2'],
+  [{ 'application.id': '../up' }, 'application.id is "../up"'],
+  [{ 'bootstrap.servers': undefined }, 'bootstrap.servers is missing'],
+  [{ 'commit.interval.ms': '5s' }, 'It must be a whole number'],
+  [{ 'producer.acks': 0 }, 'cannot work with acks=0'],
+  [
+    { 'processing.guarantee': 'exactly_once_v2', 'transaction.timeout.ms': 50 },
+    'must be above commit.interval.ms',
+  ],
+])('%j is refused', async (config, message) => {
+  await expect(read(config)).rejects.toThrow(message)
+})
+
+test('a key replaces the key of a file, and a prefix replaces the plain key', async () => {
+  const properties = new ClientProperties({
+    'application.id': 'file',
+    'num.standby.replicas': 2,
+    'consumer.max.poll.records': 7,
+  })
+  expect(await read({ properties, 'max.poll.records': 9 })).toMatchObject({
+    applicationId: 'app',
+    standbys: 2,
+    consumer: { maxPollRecords: 7 },
+  })
+})
+
+test('a key of Java without an effect gets a warning with what to do instead', async () => {
+  const warnings: string[] = []
+  await read({
+    'num.stream.threads': 4,
+    'ssl.key.password': 'x',
+    'linger.ms': 5,
+    onWarning: (text: string) => warnings.push(text),
+  })
+  expect(warnings).toEqual(['The setting num.stream.threads has no effect. Start more processes instead.'])
+})
