@@ -1,5 +1,8 @@
 /** How keys and values become bytes. A serde never sees null: null is a record without a key, or a tombstone. */
-import { Buffer } from 'node:buffer'
+import { Buffer, isUtf8 } from 'node:buffer'
+import { inspect, types } from 'node:util'
+
+import { type Duration, msOf } from './duration.ts'
 
 export interface Serde<T> {
   /** A string is written as UTF-8. */
@@ -7,5 +10,240 @@ export interface Serde<T> {
   decode(bytes: Buffer): T
 }
 
-export const text: Serde<string> = { encode: (value) => value, decode: (bytes) => bytes.toString() }
-export const bytes: Serde<Buffer> = { encode: (value) => value, decode: (given) => Buffer.from(given) }
+export type Encoder = Pick<Serde<unknown>, 'encode'>
+
+/** A time window excludes its end. A session ends with its last record. */
+export interface Windowed<K> {
+  readonly key: K
+  readonly start: number
+  readonly end: number
+}
+
+/** A short form of a value, for messages. */
+export function shown(value: unknown): string {
+  return inspect(value, { depth: 1, maxArrayLength: 5, maxStringLength: 60, breakLength: Infinity })
+}
+
+function refuse(serde: string, wanted: string, value: unknown): never {
+  throw new TypeError(`The serde ${serde} needs ${wanted}, but got ${shown(value)}.`)
+}
+
+function utf8Of(given: Buffer, serde: string): string {
+  const decoded = given.toString()
+  return decoded.includes('\uFFFD') && !isUtf8(given) ? refuse(serde, 'UTF-8', given) : decoded
+}
+
+function sized(given: Buffer, length: number, serde: string): Buffer {
+  return given.length === length ? given : refuse(serde, `${length} bytes`, given)
+}
+
+export const text: Serde<string> = {
+  encode: (value) => (typeof value === 'string' ? value : refuse('text', 'a string', value)),
+  decode: (given) => utf8Of(given, 'text'),
+}
+
+export const bytes: Serde<Buffer> = {
+  encode: (value) => (types.isUint8Array(value) ? value : refuse('bytes', 'a Buffer', value)),
+  decode: (given) => Buffer.from(given),
+}
+
+const SAFE_INTEGER = 'a whole number between -(2^53 - 1) and 2^53 - 1'
+
+/** Java's Long, as a number. */
+export const long: Serde<number> = {
+  encode(value) {
+    if (!Number.isSafeInteger(value)) refuse('long', SAFE_INTEGER, value)
+    const encoded = Buffer.allocUnsafe(8)
+    encoded.writeInt32BE(Math.floor(value / 2 ** 32))
+    encoded.writeUInt32BE(value >>> 0, 4)
+    return encoded
+  },
+  decode(given) {
+    const value = sized(given, 8, 'long').readInt32BE() * 2 ** 32 + given.readUInt32BE(4)
+    return Number.isSafeInteger(value) ? value : refuse('long', SAFE_INTEGER, given.readBigInt64BE())
+  },
+}
+
+/** Java's Integer. */
+export const int: Serde<number> = {
+  encode(value) {
+    if (typeof value !== 'number' || (value | 0) !== value) refuse('int', 'a whole number of 32 bits', value)
+    const encoded = Buffer.allocUnsafe(4)
+    encoded.writeInt32BE(value)
+    return encoded
+  },
+  decode: (given) => sized(given, 4, 'int').readInt32BE(),
+}
+
+/** Java's Double. */
+export const double: Serde<number> = {
+  encode(value) {
+    if (typeof value !== 'number') refuse('double', 'a number', value)
+    const encoded = Buffer.allocUnsafe(8)
+    encoded.writeDoubleBE(value)
+    return encoded
+  },
+  decode: (given) => sized(given, 8, 'double').readDoubleBE(),
+}
+
+/** Throws if JSON would lose a part of the value. With `mustReturn`, the value must also come back with its class. */
+function checkJson(value: unknown, mustReturn: boolean): void {
+  if (value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value))
+    return
+  if (Array.isArray(value)) {
+    for (const item of value) checkJson(item, mustReturn)
+    return
+  }
+  if (!mustReturn && typeof value === 'object' && 'toJSON' in value) return
+  const isObject = Object.prototype.toString.call(value) === '[object Object]'
+  if (!isObject || (mustReturn && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) !== null))
+    throw new TypeError(
+      `JSON cannot keep ${shown(value)}. Use plain objects, arrays and finite numbers, or give this step your own serde.`,
+    )
+  for (const field of Object.values(value as object)) if (field !== undefined) checkJson(field, mustReturn)
+}
+
+function sortFields(_name: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+function jsonOf(value: unknown, isKey: boolean, mustReturn = false): string {
+  // This call comes first, because it finds cycles.
+  const written = JSON.stringify(value)
+  checkJson(value, mustReturn)
+  return isKey && typeof value === 'object' ? JSON.stringify(value, sortFields) : written
+}
+
+function parseJson(given: Buffer): unknown {
+  const written = utf8Of(given, 'json')
+  try {
+    return JSON.parse(written)
+  } catch {
+    return refuse('json', 'JSON', written)
+  }
+}
+
+const keyForms = new WeakMap<Encoder, Serde<unknown>>()
+
+function withKeyForm(formOf: (isKey: boolean) => Serde<unknown>): Serde<unknown> {
+  const serde = formOf(false)
+  keyForms.set(serde, formOf(true))
+  return serde
+}
+
+/** The form of a serde for keys. It sorts the fields of JSON objects, so that equal keys have equal bytes. */
+export function forKeys<T>(serde: Serde<T>): Serde<T> {
+  return (keyForms.get(serde) as Serde<T> | undefined) ?? serde
+}
+
+/** `check` sees each value that is read. It returns true or false, or it is a parser that returns the value or throws. */
+export function json<T = unknown>(check: (value: unknown) => value is T): Serde<T>
+export function json<T = unknown>(check?: (value: unknown) => T | boolean): Serde<T>
+export function json(check: (value: unknown) => unknown = () => true): Serde<unknown> {
+  if (typeof check !== 'function' || types.isAsyncFunction(check))
+    refuse('json', 'a synchronous function as its check', check)
+  function decode(given: Buffer): unknown {
+    const value = parseJson(given)
+    const result = check(value)
+    if (result === true) return value
+    if (result === false || (result === null && value !== null))
+      refuse('json', 'a value that passes its check', value)
+    if (typeof result === typeof value && !types.isPromise(result)) return result
+    return refuse('json', 'true, false or the value from its check', result)
+  }
+  return withKeyForm((isKey) => ({ encode: (value) => jsonOf(value, isKey), decode }))
+}
+
+/** UTF-8 never has this byte. */
+const JSON_MARK = 0xff
+
+/** The default of stores and repartition topics. A string is UTF-8, and anything else is JSON behind a mark. */
+export const internal = withKeyForm((isKey) => ({
+  encode(value) {
+    if (typeof value === 'string') return value
+    const encoded = Buffer.from(` ${jsonOf(value, isKey, true)}`)
+    encoded[0] = JSON_MARK
+    return encoded
+  },
+  decode: (given) => (given[0] === JSON_MARK ? parseJson(given.subarray(1)) : utf8Of(given, 'text')),
+}))
+
+export const internalKey = forKeys(internal)
+
+/** The default of output topics. Strings and bytes stay as they are, and anything else is JSON. So '1' is read back as 1. */
+export const textOrJson = withKeyForm((isKey) => ({
+  encode: (value) => (typeof value === 'string' || types.isUint8Array(value) ? value : jsonOf(value, isKey)),
+  decode(given) {
+    if (!isUtf8(given)) return Buffer.from(given)
+    const written = given.toString()
+    try {
+      const value: unknown = JSON.parse(written)
+      return typeof value === 'string' || value === null ? written : value
+    } catch {
+      return written
+    }
+  },
+}))
+
+/** The key, then the end if it is a session, then the start. */
+class WindowedSerde<K> implements Serde<Windowed<K>> {
+  readonly inner: Serde<K>
+  /** Sessions have no size. */
+  readonly sizeMs: number | undefined
+
+  constructor(inner: Serde<K>, sizeMs: number | undefined) {
+    if (!isSerde(inner)) refuse('of windows', 'the serde of the key', inner)
+    this.inner = forKeys(inner)
+    this.sizeMs = sizeMs
+  }
+
+  encode(window: Windowed<K>): Buffer {
+    const { key, start, end } = window
+    const times = this.sizeMs === undefined ? [end, start] : [start]
+    if (key === undefined || key === null || !times.every(Number.isSafeInteger))
+      refuse('of windows', '{ key, start, end }', window)
+    return Buffer.concat(
+      [this.inner.encode(key), ...times.map((time) => long.encode(time))].map((part) => Buffer.from(part)),
+    )
+  }
+
+  decode(given: Buffer): Windowed<K> {
+    const keyLength = given.length - (this.sizeMs === undefined ? 16 : 8)
+    if (keyLength < 0) refuse('of windows', 'a key with the times of its window', given)
+    const start = long.decode(given.subarray(-8))
+    const end = this.sizeMs === undefined ? long.decode(given.subarray(-16, -8)) : start + this.sizeMs
+    return { key: this.inner.decode(given.subarray(0, keyLength)), start, end }
+  }
+}
+
+/** Java's TimeWindowedSerde. The bytes have only the start, so the size gives the end. */
+export function timeWindowed<K>(key: Serde<K>, size: Duration): Serde<Windowed<K>> {
+  return new WindowedSerde(key, msOf(size, "The window's size", 1))
+}
+
+/** Java's SessionWindowedSerde. */
+export function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
+  return new WindowedSerde(key, undefined)
+}
+
+export function isSerde(given: unknown): given is Serde<unknown> {
+  const { encode, decode } = Object(given) as Record<string, unknown>
+  return typeof encode === 'function' && typeof decode === 'function'
+}
+
+/** Replaces the internal default, which other programs cannot read. */
+export function forOutput(serde: Serde<unknown>): Serde<unknown> {
+  if (serde instanceof WindowedSerde) return new WindowedSerde(forOutput(serde.inner), serde.sizeMs)
+  if (serde === internalKey) return forKeys(textOrJson)
+  return serde === internal ? textOrJson : serde
+}
+
+export function withoutWindow(inner: Encoder): Encoder {
+  return { encode: (window) => inner.encode((window as Windowed<unknown>).key) }
+}
+
+/** Gives the bytes that choose a key's partition. All windows of a key share one partition. */
+export function placementOf(key: Encoder): Encoder {
+  return key instanceof WindowedSerde ? withoutWindow(key.inner) : key
+}

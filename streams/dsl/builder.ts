@@ -1,0 +1,91 @@
+/** Where a topology starts: the topics that it reads. */
+import { type Flow, read, type Settings } from '../operators/flow.ts'
+import { type Table, tableOf } from '../operators/tables.ts'
+import { synchronous } from '../operators/user-functions.ts'
+import type { Serde } from '../serdes.ts'
+import { checkTime } from '../stores/typed-stores.ts'
+import { checkName, Graph } from '../topology/graph.ts'
+import type { StreamRecord, Topology } from '../topology/plan.ts'
+import { type Named, SERDES, settingsOf } from './options.ts'
+import { KStream, makeStream } from './stream.ts'
+import { GlobalKTable, KTable } from './table.ts'
+
+export interface SourceOptions<K, V> extends Named {
+  /** Default: `text`. */
+  readonly key?: Serde<K>
+  /** Default: `text`. */
+  readonly value?: Serde<V>
+  /** Gives a record's time in milliseconds. A record whose value is null keeps the timestamp that it has in Kafka. */
+  readonly timestamp?: NoInfer<(value: NonNullable<V>, key: K, record: StreamRecord<K, V>) => number>
+}
+
+export interface TableOptions<K, V> extends SourceOptions<K, V> {
+  /** The name of the store, for queries. */
+  readonly store?: string
+}
+
+export class StreamsBuilder {
+  readonly #graph = new Graph()
+
+  /** Functions get null for a missing key or value. If the topic has tombstones, say so: `stream<string, string | null>(topic)`. */
+  stream<K = string | null, V = string>(
+    topics: string | readonly string[],
+    options?: SourceOptions<K, V>,
+  ): KStream<NoInfer<K>, NoInfer<V>> {
+    return new KStream(
+      this.#read('stream', [topics].flat(), settingsOf('stream', options, [...SERDES, 'timestamp'])),
+    )
+  }
+
+  table<K = string, V = string>(topic: string, options?: TableOptions<K, V>): KTable<NoInfer<K>, NoInfer<V>> {
+    return new KTable(this.#table('table', topic, options), makeStream)
+  }
+
+  globalTable<K = string, V = string>(
+    topic: string,
+    options?: TableOptions<K, V>,
+  ): GlobalKTable<NoInfer<K>, NoInfer<V>> {
+    const table = this.#table('globalTable', topic, options)
+    this.#graph.makeGlobal(table.flow.sources[0]!)
+    // A view gives the table its store.
+    table.view()
+    return new GlobalKTable(table)
+  }
+
+  build(): Topology {
+    return this.#graph.build()
+  }
+
+  #table(method: string, topic: string, options: object | undefined): Table {
+    const settings = settingsOf(method, options, [...SERDES, 'timestamp', 'store'])
+    const store = this.#graph.storeName(topic, settings.store)
+    const flow = this.#read(method, [topic], {
+      ...settings,
+      name: settings.name && `${settings.name}-source`,
+    })
+    return tableOf(flow, this.#graph.name('KTABLE-SOURCE', settings.name), store)
+  }
+
+  #read(
+    method: string,
+    topics: readonly string[],
+    settings: Settings & { readonly timestamp?: unknown },
+  ): Flow {
+    if (topics.length === 0) throw new TypeError(`${method}() needs at least one topic.`)
+    const plans = topics.map((topic) => ({
+      name: checkName(topic, `The topic of ${method}()`),
+      isRepartition: false,
+    }))
+    const timeOf = settings.timestamp === undefined ? undefined : synchronous('timestamp', settings.timestamp)
+    const timestamp =
+      timeOf &&
+      ((record: StreamRecord) =>
+        record.value === null
+          ? record.timestamp
+          : checkTime(timeOf(record.value, record.key, record), 'The result of timestamp()'))
+    return read(this.#graph, this.#graph.name('KSTREAM-SOURCE', settings.name), plans, {
+      ...settings,
+      timestamp,
+    })
+  }
+}

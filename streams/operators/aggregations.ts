@@ -1,0 +1,169 @@
+/** Folds the records of a stream into a table: by key, by time window, or by session. */
+import type { Packed } from '../packed.ts'
+import { type Serde, sessionWindowed, timeWindowed, withoutWindow } from '../serdes.ts'
+import {
+  keyValueLayout,
+  type Layout,
+  RetainedRows,
+  sessionLayout,
+  type StoreSpec,
+  type TimedLayout,
+  windowLayout,
+  windowRowKey,
+} from '../stores/layouts.ts'
+import type { NodeContext, StreamRecord } from '../topology/plan.ts'
+import { type Flow, isPlaced, repartition, type Settings, step } from './flow.ts'
+import { type Table, TableStore, TableWriter } from './tables.ts'
+
+type Combine = (sum: unknown, value: unknown, key: unknown) => unknown
+
+export interface Fold {
+  readonly kind: 'AGGREGATE' | 'REDUCE'
+  /** The serde of the sum, unless the user gives one. Without it, the sum has the serde of the values. */
+  readonly serde?: Serde<unknown>
+  readonly initial: () => unknown
+  readonly add: Combine
+  /** Only for sessions. */
+  readonly merge?: Combine
+  /** Only for tables. */
+  readonly subtract?: Combine
+}
+
+export interface Grouping {
+  readonly flow: Flow
+  /** Names the repartition topic. */
+  readonly name: string | undefined
+}
+
+/** Decides which rows a record changes. */
+export interface Slicing<L extends Layout = Layout> {
+  readonly windows?: { readonly closesAfterMs: number; serdeOf(key: Serde<unknown>): Serde<unknown> }
+  layoutOf(spec: StoreSpec): L
+  start(context: NodeContext, layout: L, writer: TableWriter, fold: Fold): (record: StreamRecord) => void
+}
+
+export function aggregate(
+  { flow, name: groupName }: Grouping,
+  slicing: Slicing,
+  fold: Fold,
+  settings: Settings,
+): Table {
+  const { key = flow.key, value = fold.serde ?? flow.value } = settings
+  const layout = slicing.layoutOf({
+    ...flow.graph.storeName(`KSTREAM-${fold.kind}`, settings.store),
+    key,
+    value,
+  })
+  flow.graph.declare(layout)
+  const name = flow.graph.name(`KSTREAM-${fold.kind}`, settings.name)
+  const placed = isPlaced(flow) ? flow : repartition(flow, groupName ?? layout.name)
+  const store = new TableStore(layout)
+  const sums = step(
+    placed,
+    name,
+    (context) => slicing.start(context, layout, new TableWriter(context, store), fold),
+    [layout],
+  )
+  const { windows } = slicing
+  if (windows === undefined) return store.tableOf({ ...sums, key, value })
+  return store.tableOf(
+    { ...sums, key: windows.serdeOf(key), value, placedBy: sums.placedBy.map(withoutWindow) },
+    windows.closesAfterMs,
+  )
+}
+
+function addToRow(
+  rowKey: Packed,
+  record: StreamRecord,
+  { values }: Layout,
+  writer: TableWriter,
+  fold: Fold,
+): void {
+  const row = writer.rows.get(rowKey)
+  const sum = fold.add(
+    row === undefined ? fold.initial() : values.unpack(row.value),
+    record.value,
+    record.key,
+  )
+  writer.put(rowKey, values.packNullable(sum), Math.max(record.timestamp, row?.timestamp ?? 0), record)
+}
+
+export const byKey: Slicing = {
+  layoutOf: keyValueLayout,
+  start: (context, layout, writer, fold) => (record) => {
+    if (record.key === null || record.value === null) context.drop('null')
+    else addToRow(layout.keys.pack(record.key), record, layout, writer, fold)
+  },
+}
+
+export function byWindow(
+  sizeMs: number,
+  advanceMs: number,
+  graceMs: number,
+  retentionMs: number,
+): Slicing<TimedLayout> {
+  return {
+    windows: { closesAfterMs: graceMs, serdeOf: (key) => timeWindowed(key, sizeMs) },
+    layoutOf: (spec) => windowLayout(spec, sizeMs, retentionMs),
+    start(context, layout, writer, fold) {
+      const retained = new RetainedRows(context, layout)
+      const observed = context.mark(`${layout.name}:time`)
+      return (record) => {
+        if (record.key === null) return context.drop('null')
+        const { timestamp } = record
+        const key = layout.keys.pack(record.key)
+        observed.value = Math.max(observed.value, timestamp)
+        const firstMs = Math.max(0, Math.floor((timestamp - sizeMs) / advanceMs) + 1) * advanceMs
+        const isOpen = (startMs: number) => startMs + sizeMs + graceMs > observed.value
+        if (!isOpen(firstMs)) context.drop('late')
+        for (let startMs = firstMs; startMs <= timestamp; startMs += advanceMs)
+          if (isOpen(startMs)) addToRow(windowRowKey(key, startMs), record, layout, writer, fold)
+        return retained.advance(timestamp - (timestamp % advanceMs))
+      }
+    },
+  }
+}
+
+export function bySession(gapMs: number, graceMs: number, retentionMs: number): Slicing<TimedLayout> {
+  const closesAfterMs = gapMs + graceMs
+  return {
+    windows: { closesAfterMs, serdeOf: sessionWindowed },
+    // The store must still have the sessions that have closed in this millisecond.
+    layoutOf: (spec) => sessionLayout(spec, retentionMs + 1),
+    start(context, layout, writer, fold) {
+      const retained = new RetainedRows(context, layout)
+      const observed = context.mark(`${layout.name}:time`)
+      return (record) => {
+        const { key, timestamp } = record
+        if (key === null) return context.drop('null')
+        // A closed session has given its final result, so it never grows again.
+        const firstOpenEndMs = observed.value - closesAfterMs + 1
+        const near = [
+          ...retained.find(
+            layout.keys.pack(key),
+            Math.max(timestamp - gapMs, firstOpenEndMs),
+            timestamp + gapMs,
+          ),
+        ]
+        const session = { key, start: timestamp, end: timestamp }
+        let sum = fold.initial()
+        for (const row of near) {
+          const { start, end } = layout.keyOf(row.key)
+          session.start = Math.min(session.start, start)
+          session.end = Math.max(session.end, end)
+          sum = fold.merge!(sum, layout.values.unpack(row.value), key)
+        }
+        const rowKey = layout.rowKeyOf(session)
+        // Java also starts a session that closes at once. Here it must not replace a closed one.
+        const isJustInTime = session.end === firstOpenEndMs - 1 && writer.rows.get(rowKey) === undefined
+        if (session.end < firstOpenEndMs && !isJustInTime) return context.drop('late')
+        // The user's function and serde may throw, so they run before any row is deleted.
+        const packed = layout.values.packNullable(fold.add(sum, record.value, key))
+        if (session.start < session.end) for (const row of near) writer.put(row.key, null, timestamp, record)
+        writer.put(rowKey, packed, timestamp, record)
+        observed.value = Math.max(observed.value, timestamp)
+        return retained.advance(session.end)
+      }
+    },
+  }
+}

@@ -1,0 +1,108 @@
+/** Groups the rows of a table by a new key. A change takes its former value out of one group, and adds its new value to another. */
+import { pack, unpack } from '../packed.ts'
+import { internalKey, type Serde } from '../serdes.ts'
+import { keyValueLayout } from '../stores/layouts.ts'
+import type { Fold, Grouping } from './aggregations.ts'
+import { type Mapper, type Operator, recordOf, type Settings, step, throughTopic } from './flow.ts'
+import { type Change, type Table, TableStore, TableWriter } from './tables.ts'
+
+const NO_GROUP = { key: null, value: null }
+
+export function regroup(
+  table: Table,
+  keyOf: Mapper,
+  valueOf: Mapper,
+  { name, key = internalKey, value = table.flow.value }: Settings,
+): Grouping {
+  if (table.isSelfJoined)
+    throw new TypeError(
+      'groupBy() would count rows twice, because both sides of a join before it come from one table. Give that join the option store.',
+    )
+  table.sendFormer(true)
+  function memberOf(row: unknown, rowKey: unknown): { key: unknown; value: unknown } {
+    const member = row === null ? NO_GROUP : { key: keyOf(row, rowKey), value: valueOf(row, rowKey) }
+    return member.key === null || member.value === null ? NO_GROUP : member
+  }
+  const flow = step(table.flow, table.flow.graph.name('KTABLE-SELECT', name), (context) => (record) => {
+    const change = record.value as Change
+    const [joins, leaves] = [memberOf(change.value, record.key), memberOf(change.former, record.key)]
+    const send = (group: unknown, value: unknown, former: unknown) =>
+      context.forward(recordOf(group, { value, former }, record.timestamp, record.headers))
+    const stays =
+      joins !== NO_GROUP &&
+      leaves !== NO_GROUP &&
+      pack(key.encode(joins.key)) === pack(key.encode(leaves.key))
+    if (leaves !== NO_GROUP && !stays) send(leaves.key, null, leaves.value)
+    if (joins !== NO_GROUP) send(joins.key, joins.value, stays ? leaves.value : null)
+    else if (change.value !== null) context.drop('null')
+  })
+  return { flow: { ...flow, key, value }, name }
+}
+
+export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold, settings: Settings): Table {
+  const { graph } = flow
+  const { key = flow.key, value = fold.serde ?? flow.value } = settings
+  const layout = keyValueLayout({ ...graph.storeName('KTABLE-AGGREGATE', settings.store), key, value })
+  graph.declare(layout)
+  const placed = throughTopic(
+    { ...flow, value: changeSerde(flow.value) },
+    {
+      topic: `${groupName ?? layout.name}-repartition`,
+      sink: graph.name('KSTREAM-SINK', settings.name, '-sink'),
+      source: graph.name('KSTREAM-SOURCE', settings.name, '-source'),
+    },
+  )
+  const store = new TableStore(layout)
+  const operator: Operator = (context) => {
+    const writer = new TableWriter(context, store)
+    return (record) => {
+      const change = record.value as Change
+      const rowKey = layout.keys.pack(record.key)
+      const row = writer.rows.get(rowKey)
+      let sum = layout.values.unpackNullable(row?.value)
+      if (change.former !== null && sum !== null) sum = fold.subtract!(sum, change.former, record.key)
+      if (change.value !== null) sum = fold.add(sum ?? fold.initial(), change.value, record.key)
+      writer.put(
+        rowKey,
+        layout.values.packNullable(sum),
+        Math.max(record.timestamp, row?.timestamp ?? 0),
+        record,
+      )
+    }
+  }
+  return store.tableOf({
+    ...step(placed, graph.name(`KTABLE-${fold.kind}`, settings.name), operator, [layout]),
+    key,
+    value,
+  })
+}
+
+/** The last byte says what comes before it. 0: the former value. 1: the new value. 2: the new value's length as a varint, and both. */
+function changeSerde(inner: Serde<unknown>): Serde<Change> {
+  const packed = (value: unknown) => pack(inner.encode(value))
+  return {
+    encode({ value, former }) {
+      if (value === null) return unpack(`${packed(former)}\x00`)
+      const first = packed(value)
+      return unpack(
+        former === null ? `${first}\x01` : `${varint(first.length * 2)}${first}${packed(former)}\x02`,
+      )
+    },
+    decode(bytes) {
+      const [body, form] = [bytes.subarray(0, -1), bytes.at(-1)]
+      if (form === 0) return { value: null, former: inner.decode(body) }
+      if (form === 1) return { value: inner.decode(body), former: null }
+      const start = body.findIndex((byte) => byte < 128) + 1
+      const end = start + body.subarray(0, start).reduceRight((sum, byte) => sum * 128 + (byte & 127), 0) / 2
+      if (form !== 2 || start === 0 || end > body.length)
+        throw new TypeError('The record is not a change of a table.')
+      return { value: inner.decode(body.subarray(start, end)), former: inner.decode(body.subarray(end)) }
+    },
+  }
+}
+
+function varint(value: number): string {
+  return value < 128
+    ? String.fromCharCode(value)
+    : String.fromCharCode((value & 127) | 128) + varint(value >>> 7)
+}

@@ -1,0 +1,220 @@
+/**
+ * A table is a flow of changes, and a way to look up a key. As in Java, a table gets a store only if the user names one or a later step
+ * needs one. The changelogs of an application follow from that.
+ */
+import type { Packed } from '../packed.ts'
+import { keyValueLayout, type Layout } from '../stores/layouts.ts'
+import type { Header, NodeContext, Rows, StorePlan, StreamRecord } from '../topology/plan.ts'
+import { type Flow, type Mapper, type Operator, recordOf, type Settings, step, withValue } from './flow.ts'
+
+/** The value of a record between two steps of a table. null means that the key has no row. */
+export interface Change {
+  readonly value: unknown
+  /** Always null until a later step calls `sendFormer`. */
+  readonly former: unknown
+}
+
+export interface Found {
+  readonly value: unknown
+  readonly timestamp: number
+}
+
+export const NOT_FOUND: Found = { value: null, timestamp: -1 }
+
+export interface View {
+  readonly stores: readonly StorePlan[]
+  open(context: NodeContext): (key: unknown) => Found
+}
+
+export interface Table {
+  readonly flow: Flow
+  /** How long a window stays open after its end. Only a table of windows has it. */
+  readonly closesAfterMs?: number | undefined
+  /** True behind a join whose sides read the same store. Both sides change at once there, so the former values are wrong. */
+  readonly isSelfJoined?: boolean | undefined
+  view(): View
+  /** Asks for former values, and returns whether they will come. With `mayAddStore` they always do. */
+  sendFormer(mayAddStore: boolean): boolean
+  /** Stops the stores behind the view from holding updates, so that the view is never ahead of the changes. */
+  sendAtOnce(): void
+}
+
+/** The store of a table, and what later steps have asked of it. */
+export class TableStore {
+  readonly layout: Layout
+  sendsFormer = false
+  mayHold = true
+
+  constructor(layout: Layout) {
+    this.layout = layout
+  }
+
+  /** `flow` comes from the node that writes the store. */
+  tableOf(flow: Flow, closesAfterMs?: number): Table {
+    return {
+      flow,
+      closesAfterMs,
+      view: () => viewOf(this.layout),
+      sendFormer: () => (this.sendsFormer = true),
+      sendAtOnce: () => void (this.mayHold = false),
+    }
+  }
+}
+
+export function viewOf(layout: Layout): View {
+  return {
+    stores: [layout],
+    open(context) {
+      const rows = context.rows(layout.name)
+      return (key) => {
+        const row = rows.get(layout.rowKeyOf(key))
+        return row === undefined
+          ? NOT_FOUND
+          : { value: layout.values.unpack(row.value), timestamp: layout.timestampOf?.(key) ?? row.timestamp }
+      }
+    },
+  }
+}
+
+/** Writes a table's rows in one task, and forwards the changes. It decodes them from the rows, so a function may change a value in place. */
+export class TableWriter {
+  readonly rows: Rows
+  readonly #store: TableStore
+  readonly #context: NodeContext
+  readonly #isHeld: boolean
+
+  constructor(context: NodeContext, store: TableStore) {
+    this.rows = context.rows(store.layout.name)
+    this.#store = store
+    this.#context = context
+    this.#isHeld =
+      store.mayHold &&
+      this.rows.hold(({ key, row, former, timestamp, headers }) =>
+        this.#forward(key, row?.value ?? null, former?.value, row?.timestamp ?? timestamp, headers),
+      )
+  }
+
+  put(key: Packed, value: Packed | null, timestamp: number, cause: StreamRecord): void {
+    if (this.#isHeld) return this.rows.put(key, value, timestamp, cause)
+    const former = value === null || this.#store.sendsFormer ? this.rows.get(key)?.value : undefined
+    if (value === null && former === undefined) return undefined
+    this.rows.put(key, value, timestamp)
+    return this.#forward(key, value, former, value === null ? cause.timestamp : timestamp, cause.headers)
+  }
+
+  #forward(
+    rowKey: Packed,
+    value: Packed | null,
+    former: Packed | undefined,
+    timestamp: number,
+    headers: readonly Header[],
+  ): void {
+    const { layout, sendsFormer } = this.#store
+    const key = layout.keyOf(rowKey)
+    const change = {
+      value: layout.values.unpackNullable(value),
+      former: sendsFormer ? layout.values.unpackNullable(former) : null,
+    }
+    this.#context.forward(recordOf(key, change, layout.timestampOf?.(key) ?? timestamp, headers))
+  }
+}
+
+function storing(store: TableStore, valueOf: Mapper): Operator {
+  const { keys, values } = store.layout
+  return (context) => {
+    const writer = new TableWriter(context, store)
+    return (record) =>
+      writer.put(
+        keys.pack(record.key),
+        values.packNullable(valueOf(record.value, record.key)),
+        record.timestamp,
+        record,
+      )
+  }
+}
+
+/** Treats each record as the new row of its key. */
+export function tableOf(from: Flow, name: string, storeName: Pick<StorePlan, 'name' | 'isNamed'>): Table {
+  const store = new TableStore(keyValueLayout({ ...storeName, key: from.key, value: from.value }))
+  const isStored = (): boolean => flow.node.stores.size > 0
+  const flow = step(from, name, (context) => {
+    const update = isStored()
+      ? storing(store, (value) => value)(context)
+      : (record: StreamRecord) => context.forward(withValue(record, { value: record.value, former: null }))
+    return (record) => (record.key === null ? context.drop('null') : update(record))
+  })
+  const table = store.tableOf(flow)
+  function stored(): Table {
+    flow.graph.connect(flow.node, store.layout)
+    return table
+  }
+  if (storeName.isNamed) return stored()
+  return {
+    ...table,
+    view: () => stored().view(),
+    sendFormer: (mayAddStore) => (mayAddStore || isStored()) && stored().sendFormer(true),
+  }
+}
+
+/** Keeps the results of `valueOf` for each change in a store that the user has named. */
+export function storedTable(
+  from: Flow | [Flow, Flow],
+  name: string,
+  storeName: string,
+  valueOf: Mapper,
+  closesAfterMs: number | undefined,
+): Table {
+  const { key, value } = [from].flat()[0]!
+  const store = new TableStore(keyValueLayout({ name: storeName, isNamed: true, key, value }))
+  const operator = storing(store, (change, key) => valueOf((change as Change).value, key))
+  return store.tableOf(step(from, name, operator, [store.layout]), closesAfterMs)
+}
+
+/** filter and mapValues. `to` returns null to leave a row out. */
+export function derive(parent: Table, kind: 'FILTER' | 'MAPVALUES', to: Mapper, settings: Settings): Table {
+  const { key = parent.flow.key, value = parent.flow.value, store } = settings
+  const from = { ...parent.flow, key, value }
+  const name = from.graph.name(`KTABLE-${kind}`, settings.name)
+  const valueOf: Mapper = (value, key) => (value === null ? null : to(value, key))
+  let sendsFormer = kind === 'FILTER' && parent.sendFormer(false)
+  if (store !== undefined) return storedTable(from, name, store, valueOf, parent.closesAfterMs)
+  const savesTombstones = kind === 'FILTER' && !parent.isSelfJoined
+  return {
+    ...parent,
+    flow: step(from, name, ({ forward }) => (record) => {
+      const change = record.value as Change
+      const value = valueOf(change.value, record.key)
+      const former = sendsFormer ? valueOf(change.former, record.key) : null
+      if (savesTombstones && sendsFormer && value === null && former === null) return
+      forward(withValue(record, { value, former }))
+    }),
+    sendFormer: (mayAddStore) => (sendsFormer ||= parent.sendFormer(mayAddStore)),
+    view() {
+      const view = parent.view()
+      return {
+        stores: view.stores,
+        open(context) {
+          const find = view.open(context)
+          return (key) => {
+            const found = find(key)
+            return foundOf(valueOf(found.value, key), found.timestamp)
+          }
+        },
+      }
+    },
+  }
+}
+
+export function foundOf(value: unknown, timestamp: number): Found {
+  return value === null ? NOT_FOUND : { value, timestamp }
+}
+
+export function streamOf({ flow }: Table, name: string | undefined): Flow {
+  return step(
+    flow,
+    flow.graph.name('KTABLE-TOSTREAM', name),
+    ({ forward }) =>
+      (record) =>
+        forward(withValue(record, (record.value as Change).value)),
+  )
+}

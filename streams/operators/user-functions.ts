@@ -1,0 +1,52 @@
+/** Guards around the functions that users give to steps. A promise or a forgotten `return` must not become a record. */
+import { types } from 'node:util'
+
+import { StreamsError } from '../errors.ts'
+import { shown } from '../serdes.ts'
+
+export type UserFunction = (...values: unknown[]) => unknown
+
+const USE_MAP_ASYNC = 'This step cannot wait. Do the waiting in mapAsync().'
+
+export function checkFunction(method: string, given: unknown): UserFunction {
+  if (typeof given !== 'function')
+    throw new TypeError(`${method}() needs a function, but got ${shown(given)}.`)
+  return given as UserFunction
+}
+
+function checkSynchronous(method: string, given: unknown): UserFunction {
+  if (types.isAsyncFunction(given)) throw new TypeError(`${method}() got an async function. ${USE_MAP_ASYNC}`)
+  return checkFunction(method, given)
+}
+
+/** A promise is a fault of the program and not of one record, so `onError` does not skip it. */
+function refusePromise(method: string, result: unknown): unknown {
+  if (
+    typeof result !== 'object' ||
+    result === null ||
+    !('then' in result) ||
+    typeof result.then !== 'function'
+  )
+    return result
+  // An unhandled rejection would end the process before the message appears.
+  if (types.isPromise(result)) result.catch(() => {})
+  throw new StreamsError(`The function of ${method}() gave a promise. ${USE_MAP_ASYNC}`)
+}
+
+export function checkResult(method: string, result: unknown): unknown {
+  if (result === undefined)
+    throw new TypeError(`The function of ${method}() gave undefined. Return a value, or null for none.`)
+  return refusePromise(method, result)
+}
+
+/** For a test or an action, which may return undefined. */
+export function synchronous(method: string, given: unknown, self?: unknown): UserFunction {
+  const call = checkSynchronous(method, given)
+  return (...values) => refusePromise(method, call.apply(self, values))
+}
+
+/** For a function that must return a key or a value. */
+export function returning(method: string, given: unknown): UserFunction {
+  const call = checkSynchronous(method, given)
+  return (...values) => checkResult(method, call(...values))
+}
