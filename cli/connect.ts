@@ -53,6 +53,8 @@ interface OfTool {
   readonly overrides?: Pairs
   /** Like `--zookeeper`, but every other source of brokers wins. */
   readonly zookeeper?: string
+  /** Without any source of brokers, the tool asks localhost:9092. */
+  readonly orLocalhost?: true
 }
 
 export function wantsJson<Name extends string>(given: Given<Name | 'output'>): boolean {
@@ -69,7 +71,7 @@ export function wantsJson<Name extends string>(given: Given<Name | 'output'>): b
 export async function clientProperties(
   given: Given,
   terminal: Terminal,
-  { defaults = [], overrides = [], zookeeper }: OfTool = {},
+  { defaults = [], overrides = [], zookeeper, orLocalhost }: OfTool = {},
 ): Promise<ClientProperties> {
   const [name, file] = [given.text('cluster'), given.text('command-config')]
   const settings = new Map([
@@ -87,6 +89,7 @@ export async function clientProperties(
   if (bootstrap !== undefined) settings.set('bootstrap.servers', bootstrap)
   const server = terminal.streams.env[SERVER_PROPERTIES]
   const beside = server ? await (await import('./own-broker.ts')).settingsBeside(server, settings) : []
+  if (orLocalhost && !settings.has('bootstrap.servers')) settings.set('bootstrap.servers', 'localhost:9092')
   return new ClientProperties([...settings, ...beside]).resolve(terminal.streams.env)
 }
 

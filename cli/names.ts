@@ -21,7 +21,6 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
     "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell.",
   'kafka-share-consumer-perf-test': NO_SHARE_GROUPS,
   'kafka-share-groups': NO_SHARE_GROUPS,
-  'kafka-streams-application-reset': "it has no Kafka Streams. Use Apache Kafka's own script.",
   'kafka-streams-groups':
     'its brokers have no streams groups. Streams applications use consumer groups here: kafka-consumer-groups',
   'kafka-verifiable-share-consumer': NO_SHARE_GROUPS,
@@ -41,6 +40,7 @@ const TOOLS_BY_CLASS: ReadonlyMap<string | undefined, string> = new Map([
   ['EndToEndLatency', 'kafka-e2e-latency'],
   ['GetOffsetShell', 'kafka-get-offsets'],
   ['ProducerPerformance', 'kafka-producer-perf-test'],
+  ['StreamsResetter', 'kafka-streams-application-reset'],
   ['TopicCommand', 'kafka-topics'],
 ])
 

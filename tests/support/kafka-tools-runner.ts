@@ -30,6 +30,7 @@ export const CLASSES = {
   'kafka-client-metrics': 'org.apache.kafka.tools.ClientMetricsCommand',
   'kafka-consumer-perf-test': 'org.apache.kafka.tools.ConsumerPerformance',
   'kafka-e2e-latency': 'org.apache.kafka.tools.EndToEndLatency',
+  'kafka-streams-application-reset': 'org.apache.kafka.tools.StreamsResetter',
 } as const
 
 export type KafkaTool = keyof typeof CLASSES

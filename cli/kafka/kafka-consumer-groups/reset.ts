@@ -2,15 +2,14 @@
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { alterGroupOffsets, describeGroup, listGroupOffsets } from '../../../client/admin/groups.ts'
 import { partitionName } from '../../../client/admin/leaders.ts'
-import { EARLIEST, LATEST, listOffsets } from '../../../client/admin/offsets.ts'
-import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
-import { errorOf } from '../../../client/errors.ts'
-import { javaClassOf, messageOf, ToolError, UsageError } from '../../failures.ts'
+import type { TopicPartition } from '../../../client/cluster.ts'
+import { messageOf, UsageError } from '../../failures.ts'
 import { readInput } from '../../files.ts'
-import { distinctPartitions, inPartitionHashOrder, partitionsOf } from '../../partitions.ts'
+import { distinctPartitions, inPartitionHashOrder } from '../../partitions.ts'
 import { type Column, tableLines } from '../../text/columns.ts'
 import { fromCsv, type NewOffset, toCsv } from './offsets-csv.ts'
 import { SCENARIOS, topicsOf } from './options.ts'
+import { allPartitions, offsetsAt, type Position, positionsOf } from './positions.ts'
 import {
   carried,
   checkConsumerGroup,
@@ -20,13 +19,6 @@ import {
   throwCarriedTwice,
 } from './session.ts'
 import { parseDateTime, parseDuration } from './times.ts'
-
-/** A partition with its first offset, its end, and the group's offset. */
-interface Position extends TopicPartition {
-  readonly start: number
-  readonly end: number
-  readonly committed: number | undefined
-}
 
 /** Returns the wanted offset of each partition, in the same order. It may lie outside of the log. */
 type Scenario = (positions: readonly Position[]) => number[] | Promise<number[]>
@@ -117,18 +109,6 @@ function planFromOptions(session: Session): (groupId: string) => Promise<NewOffs
   }
 }
 
-/** Fails if a topic does not exist, or if the user may not see it. */
-async function allPartitions(cluster: Cluster, names: readonly string[]): Promise<TopicPartition[]> {
-  const { topics } = await cluster.metadata(names)
-  const failed = topics.find(({ errorCode }) => errorCode !== 0)
-  if (failed !== undefined) throw uncarried(errorOf(failed), `The topic is ${failed.name}.`)
-  return topics.flatMap(partitionsOf)
-}
-
-function uncarried(error: unknown, advice?: string): ToolError {
-  return new ToolError(messageOf(error), javaClassOf(error), advice)
-}
-
 function scenarioOf(session: Session): Scenario {
   const { given } = session
   const [offset, shift] = [given.integer('to-offset'), given.integer('shift-by')]
@@ -167,18 +147,6 @@ function atTime({ given, cluster, terminal, json }: Session, timeMs: number): Sc
   }
 }
 
-async function offsetsAt(
-  cluster: Cluster,
-  partitions: readonly TopicPartition[],
-  timestamp: number,
-): Promise<number[]> {
-  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }))
-  const results = await listOffsets(cluster, queries)
-  return results.map((result) =>
-    result.error === undefined ? result.offset : throwCarriedTwice(result.error),
-  )
-}
-
 async function newOffsets(
   session: Session,
   groupId: string,
@@ -192,33 +160,6 @@ async function newOffsets(
     topic: position.topic,
     partition: position.partition,
     offset: session.given.has('to-current') ? wanted[index]! : withinLog(session, position, wanted[index]!),
-  }))
-}
-
-async function positionsOf(
-  cluster: Cluster,
-  groupId: string,
-  partitions: readonly TopicPartition[],
-): Promise<Position[]> {
-  await allPartitions(cluster, [...new Set(partitions.map(({ topic }) => topic))]).catch(throwCarriedTwice)
-  const missing = partitions.filter(({ topic, partition }) => !cluster.topic(topic)?.partitions[partition])
-  const leaderless = partitions.filter((partition) => cluster.leaderOf(partition) === undefined)
-  const those = (some: TopicPartition[]): string => `The partitions "${some.map(partitionName).join()}"`
-  if (missing.length > 0)
-    throw uncarried(new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `${those(missing)} do not exist`))
-  if (leaderless.length > 0)
-    throw uncarried(new KafkaError('LEADER_NOT_AVAILABLE', `${those(leaderless)} have no leader`))
-
-  const offsets = await listGroupOffsets(cluster, groupId).catch(throwCarriedTwice)
-  const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
-  const starts = await offsetsAt(cluster, partitions, EARLIEST)
-  const ends = await offsetsAt(cluster, partitions, LATEST)
-  return partitions.map(({ topic, partition }, index) => ({
-    topic,
-    partition,
-    start: starts[index]!,
-    end: ends[index]!,
-    committed: committed.get(partitionName({ topic, partition })),
   }))
 }
 

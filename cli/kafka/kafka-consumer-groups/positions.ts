@@ -1,0 +1,68 @@
+/** Finds where partitions start and end, and where a group stands in them. */
+import { KafkaError } from '../../../common/protocol/errors.ts'
+import { listGroupOffsets } from '../../../client/admin/groups.ts'
+import { partitionName } from '../../../client/admin/leaders.ts'
+import { EARLIEST, LATEST, listOffsets } from '../../../client/admin/offsets.ts'
+import type { Cluster, TopicPartition } from '../../../client/cluster.ts'
+import { errorOf } from '../../../client/errors.ts'
+import { javaClassOf, messageOf, ToolError } from '../../failures.ts'
+import { partitionsOf } from '../../partitions.ts'
+import { throwCarriedTwice } from './session.ts'
+
+/** A partition with its first offset, its end, and the group's offset. */
+export interface Position extends TopicPartition {
+  readonly start: number
+  readonly end: number
+  readonly committed: number | undefined
+}
+
+/** Fails if a topic does not exist, or if the user may not see it. */
+export async function allPartitions(cluster: Cluster, names: readonly string[]): Promise<TopicPartition[]> {
+  const { topics } = await cluster.metadata(names)
+  const failed = topics.find(({ errorCode }) => errorCode !== 0)
+  if (failed !== undefined) throw uncarried(errorOf(failed), `The topic is ${failed.name}.`)
+  return topics.flatMap(partitionsOf)
+}
+
+function uncarried(error: unknown, advice?: string): ToolError {
+  return new ToolError(messageOf(error), javaClassOf(error), advice)
+}
+
+export async function offsetsAt(
+  cluster: Cluster,
+  partitions: readonly TopicPartition[],
+  timestamp: number,
+): Promise<number[]> {
+  const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }))
+  const results = await listOffsets(cluster, queries)
+  return results.map((result) =>
+    result.error === undefined ? result.offset : throwCarriedTwice(result.error),
+  )
+}
+
+export async function positionsOf(
+  cluster: Cluster,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+): Promise<Position[]> {
+  await allPartitions(cluster, [...new Set(partitions.map(({ topic }) => topic))]).catch(throwCarriedTwice)
+  const missing = partitions.filter(({ topic, partition }) => !cluster.topic(topic)?.partitions[partition])
+  const leaderless = partitions.filter((partition) => cluster.leaderOf(partition) === undefined)
+  const those = (some: TopicPartition[]): string => `The partitions "${some.map(partitionName).join()}"`
+  if (missing.length > 0)
+    throw uncarried(new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `${those(missing)} do not exist`))
+  if (leaderless.length > 0)
+    throw uncarried(new KafkaError('LEADER_NOT_AVAILABLE', `${those(leaderless)} have no leader`))
+
+  const offsets = await listGroupOffsets(cluster, groupId).catch(throwCarriedTwice)
+  const committed = new Map(offsets.map((one) => [partitionName(one), one.offset]))
+  const starts = await offsetsAt(cluster, partitions, EARLIEST)
+  const ends = await offsetsAt(cluster, partitions, LATEST)
+  return partitions.map(({ topic, partition }, index) => ({
+    topic,
+    partition,
+    start: starts[index]!,
+    end: ends[index]!,
+    committed: committed.get(partitionName({ topic, partition })),
+  }))
+}
