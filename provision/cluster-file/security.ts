@@ -23,6 +23,8 @@ export interface UserSettings {
   readonly groups?: readonly string[]
   /** Transactional ids. */
   readonly transactions?: readonly string[]
+  /** The ids of Streams applications. They cannot be prefixes. */
+  readonly streams?: readonly string[]
   readonly admin?: boolean
   /** By default, password. */
   readonly login?: Login
@@ -109,6 +111,7 @@ type Report = (path: ValuePath, message: string) => void
 /** Checks the rules that a schema cannot express. */
 export function checkSecurity(file: Checked, report: Report): void {
   checkUsers(file, report)
+  checkApplications(file, report)
   checkTopics(file, report)
   const { security, listeners, oauth, broker, tls } = file
   for (const [field, value] of Object.entries({ ...tls })) {
@@ -153,6 +156,21 @@ function checkUsers({ users = {}, listeners, oauth }: Checked, report: Report): 
       report(
         ['users', name, 'login'],
         'brokers cannot check tokens yet; add at the top: oauth: { issuer: …, audience: …, jwksUrl: … }',
+      )
+    }
+  }
+}
+
+/** The rights of the application `shop` cover the topics of `shop-v2`. The reset tool spares them only if its user sees that group. */
+function checkApplications({ users = {} }: Checked, report: Report): void {
+  const allIds = Object.values(users).flatMap(({ streams = [] }) => streams)
+  for (const [name, { streams = [] }] of Object.entries(users)) {
+    for (const id of streams) {
+      const covered = allIds.find((other) => other.startsWith(`${id}-`) && !streams.includes(other))
+      if (covered === undefined) continue
+      report(
+        ['users', name, 'streams'],
+        `the rights on the topics ${id}-* would let ${name} read and delete the state of the application ${covered}. Rename one application, or add ${covered} to this list`,
       )
     }
   }

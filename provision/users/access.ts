@@ -27,6 +27,9 @@ export interface Verdict {
   readonly explanation: readonly string[]
 }
 
+/** An application's id may have dashes too, so the first word is only the shortest id that fits. */
+const INTERNAL_TOPIC = /^([^-]+)-.+-(?:changelog|repartition)$/
+
 export async function explainAccess(
   cluster: Pick<UserCluster, 'file' | 'properties' | 'image'>,
   question: Question,
@@ -72,6 +75,16 @@ function cureFor(file: UsersFile, question: Question): string[] {
     list === undefined
       ? [`In ${fileName}, only an administrator has this right, together with all others.`]
       : []
+  const applicationId = INTERNAL_TOPIC.exec(name)?.[1]
+  if (applicationId !== undefined && allows({ streams: [applicationId] })) {
+    const how =
+      listed === undefined
+        ? `npm run provision -- add-user ${quote(user)} --streams ID`
+        : `write streams: [ID] into the entry of ${user} in ${file.path}, and run npm run provision`
+    const advice = `The name looks like an internal topic of a Streams application. Give the user its application.id: ${how}`
+    if (list === undefined) return [advice]
+    warning.push(advice)
+  }
   if (listed === undefined) {
     const option = list === undefined ? '--admin' : `--${list} ${quote(name)}`
     return [

@@ -1,6 +1,7 @@
 /** Turns a user's entry in cluster.yaml into Kafka's ACLs, and ACLs into words. The functions are pure. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../../common/protocol/acl-codes.ts'
+import { streamsRights } from '../../common/security/streams-rights.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { inLine } from '../operator/printable.ts'
 
@@ -22,16 +23,15 @@ export function withGroup(name: string, user: UserSettings): UserSettings {
 }
 
 export function wantedAcls(name: string, user: UserSettings): Acl[] {
+  const toUser = { principal: `User:${name}`, host: '*', permission: 'allow' } as const
   const allow = (operation: Acl['operation'], resourceType: ResourceType, pattern: string): Acl => {
     const isPrefix = pattern !== '*' && pattern.endsWith('*')
     return {
       resourceType,
       resourceName: isPrefix ? pattern.slice(0, -1) : pattern,
       patternType: isPrefix ? 'prefixed' : 'literal',
-      principal: `User:${name}`,
-      host: '*',
       operation,
-      permission: 'allow',
+      ...toUser,
     }
   }
   if (user.admin === true) {
@@ -39,9 +39,12 @@ export function wantedAcls(name: string, user: UserSettings): Acl[] {
     return types.map((type) => allow('all', type, type === 'Cluster' ? CLUSTER_NAME : '*'))
   }
   const lists = withGroup(name, user)
-  return GRANTS.flatMap(({ list, operation, type }) =>
+  const acls = GRANTS.flatMap(({ list, operation, type }) =>
     (lists[list] ?? []).map((pattern) => allow(operation, type, pattern)),
   )
+  for (const right of (user.streams ?? []).flatMap(streamsRights)) acls.push({ ...right, ...toUser })
+  // An application's rights may also be in another list.
+  return [...new Map(acls.map((acl) => [`${acl.operation} ${scopeText(acl)}`, acl])).values()]
 }
 
 /** The cluster's ACLs by user. The user `*` stands for all users. */

@@ -73,7 +73,7 @@ interface PasswordOptions extends Wishes {
   readonly passwordStdin?: true
 }
 
-const ENTRY_FIELDS = ['write', 'read', 'groups', 'transactions', 'admin', 'login'] as const
+const ENTRY_FIELDS = ['write', 'read', 'groups', 'transactions', 'streams', 'admin', 'login'] as const
 
 export const addUser = userVerb<UserSettings & PasswordOptions>({
   name: 'add-user',
@@ -92,6 +92,7 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
       "consumer groups that the user may join (default with --read: the user's name)",
     ),
     listOption('--transactions <ids>', 'transactional ids that the user may use'),
+    listOption('--streams <ids>', 'Streams applications that the user may run and reset'),
     new Option('--admin', 'the user may do everything'),
     new Option('--login <kind>', 'how the user logs in, if not by password').choices(LOGINS),
     passwordOption(),

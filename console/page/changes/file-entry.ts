@@ -1,4 +1,5 @@
 /** Turns the ACLs of a user into the user's entry in cluster.yaml. It is the reverse of provision/users/rights.ts. */
+import { streamsRights } from '../../../common/security/streams-rights.ts'
 import type { Rule } from '../../api/access.ts'
 
 const LISTS = new Map([
@@ -17,7 +18,11 @@ export function fileEntryOf(user: string, rules: readonly Rule[]): string | null
   )
   if (new Set(whole.map(({ resourceType }) => resourceType)).size === 6) return entry('admin: true')
   const lists = new Map([...LISTS.values()].map((list) => [list, new Set<string>()]))
-  for (const { operation, resourceType, resourceName, patternType, host } of allowed) {
+  const applications = applicationsIn(allowed)
+  lists.set('streams', new Set([...applications.keys()].map(scalar)))
+  const ofApplications = new Set([...applications.values()].flat())
+  const others = allowed.filter((rule) => !ofApplications.has(rule))
+  for (const { operation, resourceType, resourceName, patternType, host } of others) {
     const list = lists.get(LISTS.get(`${operation} ${resourceType}`) ?? '')
     if (list === undefined || host !== '*' || (patternType === 'literal' && /.\*$/s.test(resourceName)))
       return null
@@ -28,6 +33,19 @@ export function fileEntryOf(user: string, rules: readonly Rule[]): string | null
     ([list, { size }]) => size > 0 || (list === 'groups' && lists.get('read')!.size > 0),
   )
   return entry(fields.map(([list, names]) => `${list}: [${[...names].join(', ')}]`).join(', '))
+}
+
+/** The Streams applications that have all their rights, each with its rules. */
+function applicationsIn(rules: readonly Rule[]): Map<string, Rule[]> {
+  const keyOf = (rule: Pick<Rule, 'operation' | 'resourceType' | 'patternType' | 'resourceName'>): string =>
+    `${rule.operation} ${rule.resourceType} ${rule.patternType} ${rule.resourceName}`
+  const byKey = new Map(rules.filter(({ host }) => host === '*').map((rule) => [keyOf(rule), rule]))
+  const applications = new Map<string, Rule[]>()
+  for (const { resourceName: id } of rules) {
+    const found = streamsRights(id).map((right) => byKey.get(keyOf(right)))
+    if (/^[\w.-]+$/.test(id) && found.every((rule) => rule !== undefined)) applications.set(id, found)
+  }
+  return applications
 }
 
 function scalar(text: string): string {

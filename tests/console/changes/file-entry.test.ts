@@ -8,6 +8,8 @@ test.each<UserSettings>([
   { admin: true },
   { write: ['orders', 'null', '007'], read: ['pay-*'], transactions: ['*'] },
   { read: ['orders'], groups: [] },
+  { read: ['orders'], streams: ['shop', 'shop-v2'] },
+  { read: ['orders'], streams: ['billing'] },
   { groups: ['a: "b", #c'] },
 ])('provisioning makes the same ACLs from the entry for %j', (user) => {
   const acls = wantedAcls('shop', user)

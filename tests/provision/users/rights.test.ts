@@ -44,6 +44,23 @@ test('the file decides what its users are allowed, and leaves all other rules', 
   ])
 })
 
+test('streams grants each right of an application once', () => {
+  const file = fileOf('users: { shop: { read: [orders], streams: [shop] } }')
+  expect(differencesFrom(file, undefined, true).map(({ after }) => after)).toEqual([
+    'read Topic:orders, read Group:shop, write TransactionalId:shop-*, read Topic:shop-*, write Topic:shop-*, create Topic:shop-*, delete Topic:shop-*, describeConfigs Topic:shop-*',
+  ])
+})
+
+test("an application's id is no prefix, and does not cover the application of another user", () => {
+  expect(() => fileOf('users: { a: { streams: ["shop*"] } }')).toThrow('without *')
+  expect(() => fileOf('users: { a: { streams: [shop] }, b: { streams: [shop-v2] } }')).toThrow(
+    'would let a read and delete the state of the application shop-v2',
+  )
+  expect(() =>
+    fileOf('users: { a: { streams: [shop, shop-v2] }, b: { streams: [shop-v2, shopping] } }'),
+  ).not.toThrow()
+})
+
 test('names that a client has chosen neither hide nor add lines in the plan', () => {
   const name = 'x\u001B[8m\nnothing to do'
   const image = imageWith([writes(name, 'orders'), writes('shop', name)])
@@ -134,6 +151,11 @@ test.each<[Partial<Question>, boolean, string]>([
   [{ operation: 'read' }, false, 'the cluster does not have that yet'],
   [{ operation: 'read', type: 'Group', name: 'g' }, false, 'groups: [shop, g]'],
   [{ operation: 'delete' }, false, 'only an administrator'],
+  [
+    { operation: 'create', name: 'shop-counts-changelog' },
+    false,
+    'write streams: [ID] into the entry of shop',
+  ],
   [{ user: 'constructor' }, false, 'add-user constructor --write orders'],
   [{ user: 'root' }, true, 'super.users'],
 ])('access answers %j with %s and a reason', async (asked, allowed, reason) => {
