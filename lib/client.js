@@ -3,7 +3,6 @@
 if (!process.getBuiltinModule)
   throw new Error(`brokerkit/client needs Node 20.18, 22.9 or newer, and this is Node ${process.versions.node}.`);
 var libraryFile = typeof __filename === "string" ? __filename : process.argv[1];
-"use strict";
 var __create = Object.create;
 var __defProp = Object.defineProperty;
 var __getOwnPropDesc = Object.getOwnPropertyDescriptor;
@@ -2630,9 +2629,9 @@ var require_node_async_hooks = __commonJS({
   }
 });
 
-// client/api.ts
-var api_exports = {};
-__export(api_exports, {
+// <stdin>
+var stdin_exports = {};
+__export(stdin_exports, {
   ANY_NAME: () => ANY_NAME,
   ClientProperties: () => ClientProperties,
   ClosedError: () => ClosedError,
@@ -2653,6 +2652,7 @@ __export(api_exports, {
   NoPositionError: () => NoPositionError,
   Producer: () => Producer,
   RESOURCE_TYPES: () => RESOURCE_TYPES,
+  STOP_TIMEOUT_MS: () => STOP_TIMEOUT_MS,
   TlsError: () => TlsError,
   abortTransaction: () => abortTransaction,
   addVoter: () => addVoter,
@@ -2714,9 +2714,13 @@ __export(api_exports, {
   salted: () => salted,
   transform: () => transform,
   unregisterBroker: () => unregisterBroker,
-  updateFeatures: () => updateFeatures
+  updateFeatures: () => updateFeatures,
+  withStop: () => withStop
 });
-module.exports = __toCommonJS(api_exports);
+module.exports = __toCommonJS(stdin_exports);
+init_node_20();
+
+// client/api.ts
 init_node_20();
 init_config_error();
 init_errors();
@@ -12389,6 +12393,7 @@ async function alterPasswords(cluster, name, changes, options = {}) {
   NoPositionError,
   Producer,
   RESOURCE_TYPES,
+  STOP_TIMEOUT_MS,
   TlsError,
   abortTransaction,
   addVoter,
@@ -12450,6 +12455,7 @@ async function alterPasswords(cluster, name, changes, options = {}) {
   salted,
   transform,
   unregisterBroker,
-  updateFeatures
+  updateFeatures,
+  withStop
 });
 module.exports = Object.assign({}, module.exports);

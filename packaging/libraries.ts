@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 
-import { build, type Plugin } from 'esbuild'
+import { build, type BuildOptions, type Plugin } from 'esbuild'
 import { execa } from 'execa'
 
 const ROOT = path.resolve(import.meta.dirname, '..')
@@ -14,7 +14,7 @@ const ROOT = path.resolve(import.meta.dirname, '..')
 const bannerOf = (name: string): string => `// npm run generate writes this file from ${name}/api.ts.
 "use strict";
 if (!process.getBuiltinModule)
-  throw new Error(\`brokerkit/${name} needs Node 20.18, 22.9 or newer, and this is Node \${process.versions.node}.\`);
+  throw new Error(\`brokerkit/${name} needs Node ${name === 'streams' ? '22.13' : '20.18, 22.9'} or newer, and this is Node \${process.versions.node}.\`);
 var libraryFile = typeof __filename === "string" ? __filename : process.argv[1];`
 
 /** An application that is bundled as an ES module has no `require`. */
@@ -28,18 +28,40 @@ const builtinsWithoutRequire: Plugin = {
   },
 }
 
+/** Streams and the client must share one listener for SIGTERM. So the built client also has these values, without declarations. */
+const CLIENT_ENTRY = `export * from './client/api.ts'
+export { STOP_TIMEOUT_MS, withStop } from './client/stop-signal.ts'`
+
+/** Other files of the client may be copied into a library only if they have no classes and no state. */
+const builtClient: Plugin = {
+  name: 'built client',
+  setup(bundler) {
+    bundler.onResolve({ filter: /\/client\/(api|stop-signal)\.ts$/ }, () => ({
+      path: './client.js',
+      external: true,
+    }))
+    bundler.onResolve({ filter: /\/(client\/errors|protocol\/errors|config-error)\.ts$/ }, () => ({
+      errors: [{ text: 'This import would copy a class of errors. Import client/api.ts instead.' }],
+    }))
+  },
+}
+
 /** The text of each file, by its path. */
 export async function libraries(): Promise<Record<string, string>> {
   return {
     'lib/package.json': '{ "type": "commonjs" }\n',
-    'lib/client.js': await bundleOf('client'),
+    'lib/client.js': await bundleOf('client', {
+      entryPoints: [],
+      stdin: { contents: CLIENT_ENTRY, resolveDir: ROOT },
+    }),
+    'lib/streams.js': await bundleOf('streams', { plugins: [builtinsWithoutRequire, builtClient] }),
     'lib/testing.js': await bundleOf('testing'),
-    ...(await declarationsOf(['client/api.d.ts', 'testing/api.d.ts'])),
+    ...(await declarationsOf(['client/api.d.ts', 'streams/api.d.ts', 'testing/api.d.ts'])),
   }
 }
 
 /** One CommonJS file serves `import` and `require`, so an application never has two classes `KafkaError`. */
-async function bundleOf(name: string): Promise<string> {
+async function bundleOf(name: string, options: Omit<BuildOptions, 'write'> = {}): Promise<string> {
   const { outputFiles } = await build({
     absWorkingDir: ROOT,
     entryPoints: [`${name}/api.ts`],
@@ -54,6 +76,7 @@ async function bundleOf(name: string): Promise<string> {
     banner: { js: bannerOf(name) },
     // A test can replace plain properties, but not esbuild's getters.
     footer: { js: 'module.exports = Object.assign({}, module.exports);' },
+    ...options,
   })
   return outputFiles[0]!.text
 }

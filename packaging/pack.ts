@@ -31,7 +31,8 @@ async function prepareWhole(): Promise<string> {
 
 /** The libraries alone have no commands, and bring no Node. The package has the same name, so imports stay the same. */
 function prepareLibraries(): string {
-  for (const name of ['lib', 'LICENSE', 'docs/client.md']) cpSync(name, `dist/${name}`, { recursive: true })
+  for (const name of ['lib', 'LICENSE', 'docs/client.md', 'docs/streams.md'])
+    cpSync(name, `dist/${name}`, { recursive: true })
   const { name, version, license, exports, typesVersions, dependencies } = manifest
   writeJson('dist/package.json', {
     name,
@@ -39,6 +40,7 @@ function prepareLibraries(): string {
     license,
     exports: {
       './client': { ...exports['./client'], default: './lib/client.js' },
+      './streams': exports['./streams'],
       // It only says what to install.
       './testing': exports['./testing'],
       './package.json': './package.json',
@@ -55,7 +57,7 @@ function writeJson(file: string, content: object): void {
 
 const command = new Command('npm run package --')
   .description('Makes a tarball to install. Other options go to npm pack, such as --pack-destination FOLDER.')
-  .option('--libraries', 'only brokerkit/client, without commands and without Node')
+  .option('--libraries', 'only brokerkit/client and brokerkit/streams, without commands and without Node')
   .allowUnknownOption()
   .allowExcessArguments()
   .parse()

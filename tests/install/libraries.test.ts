@@ -1,4 +1,4 @@
-/** `brokerkit/client` and `brokerkit/testing` work with the tools that applications use. */
+/** `brokerkit/client`, `brokerkit/streams` and `brokerkit/testing` work with the tools that applications use. */
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
@@ -20,9 +20,11 @@ const NODE_20 = path.join(older, 'node_modules', NODE_PACKAGE, 'bin/node')
 const TSC = { 5: path.join(older, 'node_modules/.bin/tsc'), 7: path.join(ROOT, 'node_modules/.bin/tsc') }
 const ESBUILD = path.join(ROOT, 'node_modules/.bin/esbuild')
 const JEST = path.join(ROOT, 'node_modules/jest/bin/jest.js')
+const VITEST = path.join(older, 'node_modules/vitest/vitest.mjs')
 /** Newer versions of vitest and vite do not run on Node 20.18. */
 const OLDER_TOOLS = [`${NODE_PACKAGE}@20.18.0`, 'typescript@5.9.3', 'vitest@3.2.4', 'vite@6.4.1']
 const RECORD = 'from the library'
+const SUMS = '3,7'
 const leaf = await (await testAuthority()).issue('broker', { addresses: ['127.0.0.1'] })
 const SECURITY = JSON.stringify({
   'security.protocol': 'SASL_SSL',
@@ -60,10 +62,16 @@ function useProject(source: () => Promise<string> | string) {
     mkdirSync(cwd)
     write('package.json', '{}')
     await installIn({ cwd }, await source())
-    for (const ending of ['ts', 'mts'])
-      cpSync(path.join(import.meta.dirname, 'application.ts'), path.join(cwd, `application.${ending}`))
-    await run(ESBUILD, 'application.ts', '--format=cjs', '--outfile=application.cjs')
-    await run(ESBUILD, 'application.ts', '--outfile=application.mjs')
+    for (const name of ['application', 'streams-application']) {
+      for (const ending of ['ts', 'mts'])
+        cpSync(path.join(import.meta.dirname, `${name}.ts`), path.join(cwd, `${name}.${ending}`))
+      await run(ESBUILD, `${name}.ts`, '--format=cjs', `--outfile=${name}.cjs`)
+      await run(ESBUILD, `${name}.ts`, `--outfile=${name}.mjs`)
+    }
+    write(
+      'both.mjs',
+      "import './main.mjs'\nimport { sums } from './streams-application.mjs'\nsums().then(console.log)",
+    )
     write('main.mjs', `import { roundTrip } from './application.mjs'\n${call()}.then(console.log)`)
   })
   return { cwd, run, write }
@@ -89,14 +97,14 @@ describe('from a git URL', () => {
     const file = newPath(name)
     await run(
       ESBUILD,
-      'main.mjs',
+      'both.mjs',
       '--bundle',
       '--minify',
       '--platform=node',
       `--format=${format}`,
       `--outfile=${file}`,
     )
-    expect(await run(process.execPath, file)).toBe(RECORD)
+    expect((await run(process.execPath, file)).split('\n').sort()).toEqual([SUMS, RECORD])
   })
 
   test.each([
@@ -122,12 +130,32 @@ describe('from a git URL', () => {
         ...options,
         ...types,
         'application.mts',
+        'streams-application.mts',
         'typed.ts',
         'wrong.ts',
       )
       expect(stdout).toMatch(/^wrong\.ts.*Type 'string' is not assignable to type 'number'\.$/)
     },
   )
+
+  test.each([
+    [
+      'jest',
+      'cjs',
+      "const { sums } = require('./streams-application.cjs')",
+      [JEST, '--json', '--cacheDirectory=cache'],
+    ],
+    [
+      'vitest',
+      'mjs',
+      "import { sums } from './streams-application.mjs'",
+      [VITEST, 'run', '--globals', '--reporter=json'],
+    ],
+  ])('the test driver of Streams runs under %s', async (_, ending, line, command) => {
+    const file = `streams.test.${ending}`
+    write(file, `${line}\ntest('works', async () => expect(await sums()).toBe('${SUMS}'), 120000)`)
+    expect(JSON.parse(await run(process.execPath, ...command, file))).toMatchObject({ numPassedTests: 1 })
+  })
 
   describe('test brokers on Node 20', () => {
     beforeAll(() => {
@@ -184,6 +212,12 @@ describe('from the tarball of the libraries', () => {
   test('brokerkit/testing says what to install', async () => {
     const start = run(NODE_20, '--eval', "require('brokerkit/testing').startBroker()")
     await expect(start).rejects.toThrow(/only in the whole package.*npm install/)
+  })
+
+  test('brokerkit/streams runs, and says that Node 20 is too old', async () => {
+    const sums = "require('./streams-application.cjs').sums().then(console.log)"
+    expect(await run(process.execPath, '--eval', sums)).toBe(SUMS)
+    await expect(run(NODE_20, '--eval', sums)).rejects.toThrow('needs Node 22.13 or newer')
   })
 
   test('it runs on Node 20, and says that zstd needs a newer one', async () => {

@@ -9,3 +9,9 @@ export function writePageExamples(project: string): void {
   for (const [, name, code] of page.matchAll(/```js\n\/\/ (\S+)\n(.*?)```/gs))
     writeFileSync(path.join(project, name!), code!)
 }
+
+/** The programs of docs/streams.md. The first needs a cluster. The others check themselves. */
+export function streamsExamples(): string[] {
+  const page = readFileSync(path.join(ROOT, 'docs/streams.md'), 'utf8')
+  return Array.from(page.matchAll(/^```js\n(.*?)^```/gms), ([, code]) => code!)
+}

@@ -1,0 +1,5919 @@
+// npm run generate writes this file from streams/api.ts.
+"use strict";
+if (!process.getBuiltinModule)
+  throw new Error(`brokerkit/streams needs Node 22.13 or newer, and this is Node ${process.versions.node}.`);
+var libraryFile = typeof __filename === "string" ? __filename : process.argv[1];
+"use strict";
+var __create = Object.create;
+var __defProp = Object.defineProperty;
+var __getOwnPropDesc = Object.getOwnPropertyDescriptor;
+var __getOwnPropNames = Object.getOwnPropertyNames;
+var __getProtoOf = Object.getPrototypeOf;
+var __hasOwnProp = Object.prototype.hasOwnProperty;
+var __esm = (fn, res, err) => function __init() {
+  if (err) throw err[0];
+  try {
+    return fn && (res = (0, fn[__getOwnPropNames(fn)[0]])(fn = 0)), res;
+  } catch (e) {
+    throw err = [e], e;
+  }
+};
+var __commonJS = (cb, mod) => function __require() {
+  try {
+    return mod || (0, cb[__getOwnPropNames(cb)[0]])((mod = { exports: {} }).exports, mod), mod.exports;
+  } catch (e) {
+    throw mod = 0, e;
+  }
+};
+var __export = (target, all) => {
+  for (var name in all)
+    __defProp(target, name, { get: all[name], enumerable: true });
+};
+var __copyProps = (to, from, except, desc) => {
+  if (from && typeof from === "object" || typeof from === "function") {
+    for (let key of __getOwnPropNames(from))
+      if (!__hasOwnProp.call(to, key) && key !== except)
+        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });
+  }
+  return to;
+};
+var __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(
+  // If the importer is in node compatibility mode or this is not an ESM
+  // file that has been converted to a CommonJS file using a Babel-
+  // compatible transform (i.e. "__esModule" has not been set), then set
+  // "default" to the CommonJS "module.exports" for node compatibility.
+  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,
+  mod
+));
+var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
+
+// packaging/node-20.ts
+function groupBy(items, keyOf) {
+  const groups = /* @__PURE__ */ new Map();
+  let index = 0;
+  for (const item of items) {
+    const key = keyOf(item, index++);
+    const group = groups.get(key);
+    if (group === void 0) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return groups;
+}
+function withResolvers() {
+  const resolvers = {};
+  resolvers.promise = new Promise((resolve, reject) => Object.assign(resolvers, { resolve, reject }));
+  return resolvers;
+}
+var init_node_20 = __esm({
+  "packaging/node-20.ts"() {
+    "use strict";
+  }
+});
+
+// builtin:node:buffer
+var require_node_buffer = __commonJS({
+  "builtin:node:buffer"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:buffer");
+  }
+});
+
+// builtin:node:util
+var require_node_util = __commonJS({
+  "builtin:node:util"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:util");
+  }
+});
+
+// builtin:node:crypto
+var require_node_crypto = __commonJS({
+  "builtin:node:crypto"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:crypto");
+  }
+});
+
+// builtin:node:timers/promises
+var require_promises = __commonJS({
+  "builtin:node:timers/promises"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:timers/promises");
+  }
+});
+
+// builtin:node:events
+var require_node_events = __commonJS({
+  "builtin:node:events"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:events");
+  }
+});
+
+// builtin:node:os
+var require_node_os = __commonJS({
+  "builtin:node:os"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:os");
+  }
+});
+
+// builtin:node:path
+var require_node_path = __commonJS({
+  "builtin:node:path"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:path");
+  }
+});
+
+// builtin:node:fs
+var require_node_fs = __commonJS({
+  "builtin:node:fs"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:fs");
+  }
+});
+
+// builtin:node:zlib
+var require_node_zlib = __commonJS({
+  "builtin:node:zlib"(exports2, module2) {
+    init_node_20();
+    module2.exports = process.getBuiltinModule("node:zlib");
+  }
+});
+
+// streams/api.ts
+var api_exports = {};
+__export(api_exports, {
+  KafkaStreams: () => KafkaStreams,
+  StoreUnavailableError: () => StoreUnavailableError,
+  StreamsBuilder: () => StreamsBuilder,
+  StreamsError: () => StreamsError,
+  TestDriver: () => TestDriver,
+  bytes: () => bytes,
+  double: () => double,
+  int: () => int,
+  json: () => json,
+  keyValueStore: () => keyValueStore,
+  long: () => long,
+  sessionStore: () => sessionStore,
+  sessionWindowed: () => sessionWindowed,
+  text: () => text,
+  timeWindowed: () => timeWindowed,
+  timerStore: () => timerStore,
+  windowStore: () => windowStore
+});
+module.exports = __toCommonJS(api_exports);
+init_node_20();
+
+// streams/dsl/api.ts
+init_node_20();
+
+// streams/serdes.ts
+init_node_20();
+var import_node_buffer = __toESM(require_node_buffer(), 1);
+var import_node_util2 = __toESM(require_node_util(), 1);
+
+// streams/duration.ts
+init_node_20();
+var import_node_util = __toESM(require_node_util(), 1);
+var UNITS_MS = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
+function msOf(duration, what, minMs = 0) {
+  const [, amount, unit] = /^(\d+(?:\.\d+)?) ?(ms|s|m|h|d)$/.exec(String(duration)) ?? [];
+  const ms = typeof duration === "number" ? duration : Math.round(Number(amount) * UNITS_MS[unit]);
+  if (Number.isSafeInteger(ms) && ms >= minMs) return ms;
+  throw new RangeError(
+    `${what} is ${(0, import_node_util.inspect)(duration)}. It must be at least ${minMs} ms: a whole number of milliseconds, or a text such as '500ms', '10s', '5m', '1h' or '7d'.`
+  );
+}
+
+// streams/serdes.ts
+function shown(value) {
+  return (0, import_node_util2.inspect)(value, { depth: 1, maxArrayLength: 5, maxStringLength: 60, breakLength: Infinity });
+}
+function refuse(serde, wanted, value) {
+  throw new TypeError(`The serde ${serde} needs ${wanted}, but got ${shown(value)}.`);
+}
+function utf8Of(given, serde) {
+  const decoded2 = given.toString();
+  return decoded2.includes("\uFFFD") && !(0, import_node_buffer.isUtf8)(given) ? refuse(serde, "UTF-8", given) : decoded2;
+}
+function sized(given, length, serde) {
+  return given.length === length ? given : refuse(serde, `${length} bytes`, given);
+}
+var text = {
+  encode: (value) => typeof value === "string" ? value : refuse("text", "a string", value),
+  decode: (given) => utf8Of(given, "text")
+};
+var bytes = {
+  encode: (value) => import_node_util2.types.isUint8Array(value) ? value : refuse("bytes", "a Buffer", value),
+  decode: (given) => import_node_buffer.Buffer.from(given)
+};
+var SAFE_INTEGER = "a whole number between -(2^53 - 1) and 2^53 - 1";
+var long = {
+  encode(value) {
+    if (!Number.isSafeInteger(value)) refuse("long", SAFE_INTEGER, value);
+    const encoded = import_node_buffer.Buffer.allocUnsafe(8);
+    encoded.writeInt32BE(Math.floor(value / 2 ** 32));
+    encoded.writeUInt32BE(value >>> 0, 4);
+    return encoded;
+  },
+  decode(given) {
+    const value = sized(given, 8, "long").readInt32BE() * 2 ** 32 + given.readUInt32BE(4);
+    return Number.isSafeInteger(value) ? value : refuse("long", SAFE_INTEGER, given.readBigInt64BE());
+  }
+};
+var int = {
+  encode(value) {
+    if (typeof value !== "number" || (value | 0) !== value) refuse("int", "a whole number of 32 bits", value);
+    const encoded = import_node_buffer.Buffer.allocUnsafe(4);
+    encoded.writeInt32BE(value);
+    return encoded;
+  },
+  decode: (given) => sized(given, 4, "int").readInt32BE()
+};
+var double = {
+  encode(value) {
+    if (typeof value !== "number") refuse("double", "a number", value);
+    const encoded = import_node_buffer.Buffer.allocUnsafe(8);
+    encoded.writeDoubleBE(value);
+    return encoded;
+  },
+  decode: (given) => sized(given, 8, "double").readDoubleBE()
+};
+function checkJson(value, mustReturn) {
+  if (value === null || typeof value === "string" || typeof value === "boolean" || Number.isFinite(value))
+    return;
+  if (Array.isArray(value)) {
+    for (const item of value) checkJson(item, mustReturn);
+    return;
+  }
+  if (!mustReturn && typeof value === "object" && "toJSON" in value) return;
+  const isObject = Object.prototype.toString.call(value) === "[object Object]";
+  if (!isObject || mustReturn && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) !== null)
+    throw new TypeError(
+      `JSON cannot keep ${shown(value)}. Use plain objects, arrays and finite numbers, or give this step your own serde.`
+    );
+  for (const field of Object.values(value)) if (field !== void 0) checkJson(field, mustReturn);
+}
+function sortFields(_name, value) {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => a < b ? -1 : 1));
+}
+function jsonOf(value, isKey, mustReturn = false) {
+  const written = JSON.stringify(value);
+  checkJson(value, mustReturn);
+  return isKey && typeof value === "object" ? JSON.stringify(value, sortFields) : written;
+}
+function parseJson(given) {
+  const written = utf8Of(given, "json");
+  try {
+    return JSON.parse(written);
+  } catch {
+    return refuse("json", "JSON", written);
+  }
+}
+var keyForms = /* @__PURE__ */ new WeakMap();
+function withKeyForm(formOf) {
+  const serde = formOf(false);
+  keyForms.set(serde, formOf(true));
+  return serde;
+}
+function forKeys(serde) {
+  return keyForms.get(serde) ?? serde;
+}
+function json(check = () => true) {
+  if (typeof check !== "function" || import_node_util2.types.isAsyncFunction(check))
+    refuse("json", "a synchronous function as its check", check);
+  function decode2(given) {
+    const value = parseJson(given);
+    const result = check(value);
+    if (result === true) return value;
+    if (result === false || result === null && value !== null)
+      refuse("json", "a value that passes its check", value);
+    if (typeof result === typeof value && !import_node_util2.types.isPromise(result)) return result;
+    return refuse("json", "true, false or the value from its check", result);
+  }
+  return withKeyForm((isKey) => ({ encode: (value) => jsonOf(value, isKey), decode: decode2 }));
+}
+var JSON_MARK = 255;
+var internal = withKeyForm((isKey) => ({
+  encode(value) {
+    if (typeof value === "string") return value;
+    const encoded = import_node_buffer.Buffer.from(` ${jsonOf(value, isKey, true)}`);
+    encoded[0] = JSON_MARK;
+    return encoded;
+  },
+  decode: (given) => given[0] === JSON_MARK ? parseJson(given.subarray(1)) : utf8Of(given, "text")
+}));
+var internalKey = forKeys(internal);
+var textOrJson = withKeyForm((isKey) => ({
+  encode: (value) => typeof value === "string" || import_node_util2.types.isUint8Array(value) ? value : jsonOf(value, isKey),
+  decode(given) {
+    if (!(0, import_node_buffer.isUtf8)(given)) return import_node_buffer.Buffer.from(given);
+    const written = given.toString();
+    try {
+      const value = JSON.parse(written);
+      return typeof value === "string" || value === null ? written : value;
+    } catch {
+      return written;
+    }
+  }
+}));
+var WindowedSerde = class {
+  inner;
+  /** Sessions have no size. */
+  sizeMs;
+  constructor(inner, sizeMs) {
+    if (!isSerde(inner)) refuse("of windows", "the serde of the key", inner);
+    this.inner = forKeys(inner);
+    this.sizeMs = sizeMs;
+  }
+  encode(window) {
+    const { key, start: start2, end } = window;
+    const times = this.sizeMs === void 0 ? [end, start2] : [start2];
+    if (key === void 0 || key === null || !times.every(Number.isSafeInteger))
+      refuse("of windows", "{ key, start, end }", window);
+    return import_node_buffer.Buffer.concat(
+      [this.inner.encode(key), ...times.map((time) => long.encode(time))].map((part) => import_node_buffer.Buffer.from(part))
+    );
+  }
+  decode(given) {
+    const keyLength = given.length - (this.sizeMs === void 0 ? 16 : 8);
+    if (keyLength < 0) refuse("of windows", "a key with the times of its window", given);
+    const start2 = long.decode(given.subarray(-8));
+    const end = this.sizeMs === void 0 ? long.decode(given.subarray(-16, -8)) : start2 + this.sizeMs;
+    return { key: this.inner.decode(given.subarray(0, keyLength)), start: start2, end };
+  }
+};
+function timeWindowed(key, size) {
+  return new WindowedSerde(key, msOf(size, "The window's size", 1));
+}
+function sessionWindowed(key) {
+  return new WindowedSerde(key, void 0);
+}
+function isSerde(given) {
+  const { encode: encode2, decode: decode2 } = Object(given);
+  return typeof encode2 === "function" && typeof decode2 === "function";
+}
+function forOutput(serde) {
+  if (serde instanceof WindowedSerde) return new WindowedSerde(forOutput(serde.inner), serde.sizeMs);
+  if (serde === internalKey) return forKeys(textOrJson);
+  return serde === internal ? textOrJson : serde;
+}
+function withoutWindow(inner) {
+  return { encode: (window) => inner.encode(window.key) };
+}
+function placementOf(key) {
+  return key instanceof WindowedSerde ? withoutWindow(key.inner) : key;
+}
+
+// streams/dsl/builder.ts
+init_node_20();
+
+// streams/operators/flow.ts
+init_node_20();
+var import_api = require("./client.js");
+function recordOf(key, value, timestamp, headers) {
+  return { key, value, timestamp, headers };
+}
+function withValue(record, value) {
+  return recordOf(record.key, value, record.timestamp, record.headers);
+}
+var passOn = ({ forward }) => (record) => forward(record);
+function withSerdes(flow, { key = flow.key, value = flow.value }) {
+  return { ...flow, key, value };
+}
+function read(graph, name, topics, { key = text, value = text, timestamp }) {
+  const node = graph.add({ kind: "source", name, topics, key, value, timestamp });
+  return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] };
+}
+function step(from, name, operator, stores) {
+  const parents = [from].flat();
+  const { graph, key, value } = parents[0];
+  const all = (partsOf) => [...new Set(parents.flatMap(partsOf))];
+  return {
+    graph,
+    node: graph.add(
+      { kind: "processor", name, start: (context) => ({ process: operator(context) }) },
+      parents.map(({ node }) => node),
+      stores
+    ),
+    key,
+    value,
+    sources: all(({ sources }) => sources),
+    placedBy: parents.every(isPlaced) ? all(({ placedBy }) => placedBy) : [],
+    gates: all(({ gates }) => gates)
+  };
+}
+function isPlaced({ placedBy }) {
+  return placedBy.length > 0;
+}
+function addSink({ graph, node, key, value }, name, topic, placement) {
+  const partition = (record, count) => record.key === null ? void 0 : (0, import_api.partitionOfKey)(placement.encode(record.key), count);
+  graph.add({ kind: "sink", name, topic, key, value, partition: placement === key ? void 0 : partition }, [
+    node
+  ]);
+}
+function write(flow, topic, { name, key = forOutput(flow.key), value = forOutput(flow.value) }) {
+  addSink({ ...flow, key, value }, flow.graph.name("KSTREAM-SINK", name), topic, placementOf(key));
+}
+var passages = /* @__PURE__ */ new WeakMap();
+function throughTopic(flow, { topic, sink, source, filter: filter2, partitions, placement = flow.key }) {
+  const known = passages.get(flow.node) ?? /* @__PURE__ */ new Map();
+  if (known.has(topic)) return known.get(topic);
+  const gate = { keepsNullKeys: false };
+  const dropNullKeys = (context) => (record) => record.key !== null || gate.keepsNullKeys ? context.forward(record) : context.drop("null");
+  const plan = { name: topic, isRepartition: true, partitions };
+  addSink(filter2 === void 0 ? flow : step(flow, filter2, dropNullKeys), sink, plan, placement);
+  const behind = {
+    ...read(flow.graph, source, [plan], { key: flow.key, value: flow.value }),
+    placedBy: [placement],
+    gates: [...flow.gates, gate]
+  };
+  passages.set(flow.node, known.set(topic, behind));
+  return behind;
+}
+function repartition(flow, base, { partitions, placement } = {}) {
+  const topic = base.replace(/(-repartition)?$/, "-repartition");
+  const given = /^KSTREAM.*-\d{10}$/.test(base) ? void 0 : topic;
+  const sink = flow.graph.name("KSTREAM-SINK", given, "-sink");
+  const filter2 = flow.graph.name("KSTREAM-FILTER", given, "-filter");
+  const source = flow.graph.name("KSTREAM-SOURCE", given, "-source");
+  return throughTopic(flow, { topic, sink, filter: filter2, source, partitions, placement });
+}
+
+// streams/operators/tables.ts
+init_node_20();
+
+// streams/stores/layouts.ts
+init_node_20();
+
+// streams/stores/fields.ts
+init_node_20();
+
+// streams/errors.ts
+init_node_20();
+var StreamsError = class extends Error {
+  name = "StreamsError";
+  constructor(message, { place, ...options } = {}) {
+    super(message, options);
+    if (place !== void 0)
+      this.place = { topic: place.topic, partition: place.partition, offset: place.offset };
+  }
+};
+function placeText({ topic, partition, offset }) {
+  return `topic ${topic}, partition ${partition}, offset ${offset}`;
+}
+function reasonOf(error) {
+  const { message = error } = Object(error);
+  return String(message).replace(/[^.!?]$/, "$&.");
+}
+
+// streams/packed.ts
+init_node_20();
+var import_node_buffer2 = __toESM(require_node_buffer(), 1);
+var SHORT = 13;
+function pack(bytes2) {
+  if (typeof bytes2 === "string") return isShortAscii(bytes2) ? bytes2 : import_node_buffer2.Buffer.from(bytes2).toString("latin1");
+  return import_node_buffer2.Buffer.prototype.latin1Slice.call(bytes2, 0, bytes2.length);
+}
+function unpack(packed) {
+  if (packed.length >= SHORT) return import_node_buffer2.Buffer.from(packed, "latin1");
+  const bytes2 = import_node_buffer2.Buffer.allocUnsafe(packed.length);
+  for (let at = 0; at < packed.length; at++) bytes2[at] = packed.charCodeAt(at);
+  return bytes2;
+}
+function isShortAscii(text2) {
+  if (text2.length >= SHORT) return false;
+  for (let at = 0; at < text2.length; at++) if (text2.charCodeAt(at) > 127) return false;
+  return true;
+}
+
+// streams/stores/fields.ts
+var LAST_MS = Number.MAX_SAFE_INTEGER;
+function int32(value) {
+  return String.fromCharCode(value >>> 24, value >>> 16 & 255, value >>> 8 & 255, value & 255);
+}
+function int64(value) {
+  return int32(Math.floor(value / 2 ** 32)) + int32(value);
+}
+function timeBound(ms) {
+  return int64(Math.min(Math.max(ms, 0), LAST_MS));
+}
+function withLength(bytes2) {
+  return bytes2 === null ? int32(-1) : int32(bytes2.length) + bytes2;
+}
+function int32At(bytes2, at) {
+  return bytes2.charCodeAt(at) << 24 | bytes2.charCodeAt(at + 1) << 16 | bytes2.charCodeAt(at + 2) << 8 | bytes2.charCodeAt(at + 3);
+}
+function int64At(bytes2, at) {
+  return int32At(bytes2, at) * 2 ** 32 + (int32At(bytes2, at + 4) >>> 0);
+}
+function timeAt(store, bytes2, at) {
+  const ms = int64At(bytes2, at);
+  if (at >= 0 && at + 8 <= bytes2.length && Number.isSafeInteger(ms)) return ms;
+  throw unreadable(store, new RangeError("The row has no valid time."));
+}
+function unreadable(store, cause) {
+  return new StreamsError(
+    `A row of the store ${store} does not decode. ${reasonOf(cause)} If the topology or a serde has changed, undo that, rename the store, or reset the application.`,
+    { cause }
+  );
+}
+var FieldReader = class {
+  #store;
+  #bytes;
+  #at = 0;
+  constructor(store, bytes2) {
+    this.#store = store;
+    this.#bytes = bytes2;
+  }
+  take(length) {
+    if (length < 0 || this.#at + length > this.#bytes.length)
+      throw unreadable(this.#store, new RangeError("The row is too short."));
+    return this.#bytes.slice(this.#at, this.#at += length);
+  }
+  int32() {
+    return int32At(this.take(4), 0);
+  }
+  int64() {
+    return int64At(this.take(8), 0);
+  }
+  nullable(length = this.int32()) {
+    return length === -1 ? null : this.take(length);
+  }
+};
+var Codec = class {
+  serde;
+  #store;
+  #isLong;
+  constructor(store, serde) {
+    this.serde = serde;
+    this.#store = store;
+    this.#isLong = serde === long;
+  }
+  pack(value) {
+    if (this.#isLong && Number.isSafeInteger(value)) return int64(value);
+    if (value === void 0 || value === null)
+      throw new TypeError(`The store ${this.#store} got ${shown(value)} as a key or a value.`);
+    const encoded = this.serde.encode(value);
+    if (typeof encoded === "string" || ArrayBuffer.isView(encoded)) return pack(encoded);
+    throw new TypeError(
+      `A serde of the store ${this.#store} returned ${shown(encoded)}. It must return a Buffer or a string.`
+    );
+  }
+  packNullable(value) {
+    return value === null ? null : this.pack(value);
+  }
+  unpack(bytes2) {
+    if (this.#isLong && bytes2.length === 8) {
+      const value = int64At(bytes2, 0);
+      if (Number.isSafeInteger(value)) return value;
+    }
+    try {
+      return this.serde.decode(unpack(bytes2));
+    } catch (error) {
+      throw unreadable(this.#store, error);
+    }
+  }
+  unpackNullable(bytes2) {
+    return bytes2 === null || bytes2 === void 0 ? null : this.unpack(bytes2);
+  }
+};
+
+// streams/stores/layouts.ts
+function basicsOf({ name, isNamed, key, value }) {
+  return { name, isNamed, keys: new Codec(name, key), values: new Codec(name, value) };
+}
+function keyValueLayout(spec) {
+  const basics = basicsOf(spec);
+  const { keys, values } = basics;
+  return {
+    ...basics,
+    shape: "keys and values",
+    rowKeyOf: (key) => keys.pack(key),
+    keyOf: (rowKey) => keys.unpack(rowKey),
+    query: {
+      hasWindows: false,
+      key: spec.key,
+      rowsOf: (rows, key) => [rows.get(key)].filter((row) => row !== void 0),
+      entryOf: ({ key, value, timestamp }) => ({
+        key: keys.unpack(key),
+        value: values.unpack(value),
+        timestamp
+      })
+    }
+  };
+}
+function windowRowKey(key, startMs, sequence = 0) {
+  return key + int64(startMs) + int32(sequence);
+}
+function windowLayout(spec, sizeMs, retentionMs) {
+  const basics = basicsOf(spec);
+  const { name, keys, values } = basics;
+  const startOf = (rowKey) => timeAt(name, rowKey, rowKey.length - 12);
+  function keyOf(rowKey) {
+    const start2 = startOf(rowKey);
+    return { key: keys.unpack(rowKey.slice(0, -12)), start: start2, end: start2 + sizeMs };
+  }
+  return {
+    ...basics,
+    shape: `windows of ${sizeMs} ms`,
+    retentionMs,
+    timeOf: ({ key }) => startOf(key),
+    rowKeyOf: ({ key, start: start2 }) => windowRowKey(keys.pack(key), start2),
+    keyOf,
+    query: {
+      hasWindows: true,
+      key: spec.key,
+      *rowsOf(rows, key, fromMs, toMs) {
+        if (toMs < Math.max(fromMs, 0)) return;
+        for (const row of rows.range(key + timeBound(fromMs), key + timeBound(toMs) + int32(-1)))
+          if (row.key.length === key.length + 12) yield row;
+      },
+      entryOf: ({ key, value, timestamp }) => ({ ...keyOf(key), value: values.unpack(value), timestamp })
+    }
+  };
+}
+function sessionLayout(spec, retentionMs) {
+  const basics = basicsOf(spec);
+  const { name, keys, values } = basics;
+  const startOf = (rowKey) => timeAt(name, rowKey, rowKey.length - 8);
+  const endOf = (rowKey) => timeAt(name, rowKey, rowKey.length - 16);
+  const keyOf = (rowKey) => ({
+    key: keys.unpack(rowKey.slice(0, -16)),
+    start: startOf(rowKey),
+    end: endOf(rowKey)
+  });
+  return {
+    ...basics,
+    shape: "sessions",
+    retentionMs,
+    timeOf: ({ key }) => endOf(key),
+    rowKeyOf: ({ key, start: start2, end }) => keys.pack(key) + int64(end) + int64(start2),
+    keyOf,
+    timestampOf: ({ end }) => end,
+    query: {
+      hasWindows: true,
+      key: spec.key,
+      *rowsOf(rows, key, fromMs, toMs) {
+        for (const row of rows.range(key + timeBound(fromMs), key + int64(LAST_MS) + int64(LAST_MS)))
+          if (row.key.length === key.length + 16 && startOf(row.key) <= toMs) yield row;
+      },
+      entryOf: ({ key, value }) => ({ ...keyOf(key), value: values.unpack(value), timestamp: endOf(key) })
+    }
+  };
+}
+var RetainedRows = class {
+  rows;
+  #layout;
+  #latest;
+  constructor(context, layout) {
+    this.rows = context.rows(layout.name);
+    this.#layout = layout;
+    this.#latest = context.mark(`${layout.name}:latest`);
+    this.rows.expire(this.oldestMs);
+  }
+  get oldestMs() {
+    return this.#latest.value - this.#layout.retentionMs + 1;
+  }
+  advance(timeMs) {
+    if (timeMs <= this.#latest.value) return;
+    this.#latest.value = timeMs;
+    this.rows.expire(this.oldestMs);
+  }
+  find(key, fromMs, toMs) {
+    return this.#layout.query.rowsOf(this.rows, key, Math.max(fromMs, this.oldestMs), toMs);
+  }
+};
+
+// streams/operators/tables.ts
+var NOT_FOUND = { value: null, timestamp: -1 };
+var TableStore = class {
+  layout;
+  sendsFormer = false;
+  mayHold = true;
+  constructor(layout) {
+    this.layout = layout;
+  }
+  /** `flow` comes from the node that writes the store. */
+  tableOf(flow, closesAfterMs) {
+    return {
+      flow,
+      closesAfterMs,
+      view: () => viewOf(this.layout),
+      sendFormer: () => this.sendsFormer = true,
+      sendAtOnce: () => void (this.mayHold = false)
+    };
+  }
+};
+function viewOf(layout) {
+  return {
+    stores: [layout],
+    open(context) {
+      const rows = context.rows(layout.name);
+      return (key) => {
+        const row = rows.get(layout.rowKeyOf(key));
+        return row === void 0 ? NOT_FOUND : { value: layout.values.unpack(row.value), timestamp: layout.timestampOf?.(key) ?? row.timestamp };
+      };
+    }
+  };
+}
+var TableWriter = class {
+  rows;
+  #store;
+  #context;
+  #isHeld;
+  constructor(context, store) {
+    this.rows = context.rows(store.layout.name);
+    this.#store = store;
+    this.#context = context;
+    this.#isHeld = store.mayHold && this.rows.hold(
+      ({ key, row, former, timestamp, headers }) => this.#forward(key, row?.value ?? null, former?.value, row?.timestamp ?? timestamp, headers)
+    );
+  }
+  put(key, value, timestamp, cause) {
+    if (this.#isHeld) return this.rows.put(key, value, timestamp, cause);
+    const former = value === null || this.#store.sendsFormer ? this.rows.get(key)?.value : void 0;
+    if (value === null && former === void 0) return void 0;
+    this.rows.put(key, value, timestamp);
+    return this.#forward(key, value, former, value === null ? cause.timestamp : timestamp, cause.headers);
+  }
+  #forward(rowKey, value, former, timestamp, headers) {
+    const { layout, sendsFormer } = this.#store;
+    const key = layout.keyOf(rowKey);
+    const change = {
+      value: layout.values.unpackNullable(value),
+      former: sendsFormer ? layout.values.unpackNullable(former) : null
+    };
+    this.#context.forward(recordOf(key, change, layout.timestampOf?.(key) ?? timestamp, headers));
+  }
+};
+function storing(store, valueOf) {
+  const { keys, values } = store.layout;
+  return (context) => {
+    const writer = new TableWriter(context, store);
+    return (record) => writer.put(
+      keys.pack(record.key),
+      values.packNullable(valueOf(record.value, record.key)),
+      record.timestamp,
+      record
+    );
+  };
+}
+function tableOf(from, name, storeName) {
+  const store = new TableStore(keyValueLayout({ ...storeName, key: from.key, value: from.value }));
+  const isStored = () => flow.node.stores.size > 0;
+  const flow = step(from, name, (context) => {
+    const update = isStored() ? storing(store, (value) => value)(context) : (record) => context.forward(withValue(record, { value: record.value, former: null }));
+    return (record) => record.key === null ? context.drop("null") : update(record);
+  });
+  const table = store.tableOf(flow);
+  function stored() {
+    flow.graph.connect(flow.node, store.layout);
+    return table;
+  }
+  if (storeName.isNamed) return stored();
+  return {
+    ...table,
+    view: () => stored().view(),
+    sendFormer: (mayAddStore) => (mayAddStore || isStored()) && stored().sendFormer(true)
+  };
+}
+function storedTable(from, name, storeName, valueOf, closesAfterMs) {
+  const { key, value } = [from].flat()[0];
+  const store = new TableStore(keyValueLayout({ name: storeName, isNamed: true, key, value }));
+  const operator = storing(store, (change, key2) => valueOf(change.value, key2));
+  return store.tableOf(step(from, name, operator, [store.layout]), closesAfterMs);
+}
+function derive(parent, kind, to, settings) {
+  const { key = parent.flow.key, value = parent.flow.value, store } = settings;
+  const from = { ...parent.flow, key, value };
+  const name = from.graph.name(`KTABLE-${kind}`, settings.name);
+  const valueOf = (value2, key2) => value2 === null ? null : to(value2, key2);
+  let sendsFormer = kind === "FILTER" && parent.sendFormer(false);
+  if (store !== void 0) return storedTable(from, name, store, valueOf, parent.closesAfterMs);
+  const savesTombstones = kind === "FILTER" && !parent.isSelfJoined;
+  return {
+    ...parent,
+    flow: step(from, name, ({ forward }) => (record) => {
+      const change = record.value;
+      const value2 = valueOf(change.value, record.key);
+      const former = sendsFormer ? valueOf(change.former, record.key) : null;
+      if (savesTombstones && sendsFormer && value2 === null && former === null) return;
+      forward(withValue(record, { value: value2, former }));
+    }),
+    sendFormer: (mayAddStore) => sendsFormer ||= parent.sendFormer(mayAddStore),
+    view() {
+      const view = parent.view();
+      return {
+        stores: view.stores,
+        open(context) {
+          const find = view.open(context);
+          return (key2) => {
+            const found = find(key2);
+            return foundOf(valueOf(found.value, key2), found.timestamp);
+          };
+        }
+      };
+    }
+  };
+}
+function foundOf(value, timestamp) {
+  return value === null ? NOT_FOUND : { value, timestamp };
+}
+function streamOf({ flow }, name) {
+  return step(
+    flow,
+    flow.graph.name("KTABLE-TOSTREAM", name),
+    ({ forward }) => (record) => forward(withValue(record, record.value.value))
+  );
+}
+
+// streams/operators/user-functions.ts
+init_node_20();
+var import_node_util3 = __toESM(require_node_util(), 1);
+var USE_MAP_ASYNC = "This step cannot wait. Do the waiting in mapAsync().";
+function checkFunction(method, given) {
+  if (typeof given !== "function")
+    throw new TypeError(`${method}() needs a function, but got ${shown(given)}.`);
+  return given;
+}
+function checkSynchronous(method, given) {
+  if (import_node_util3.types.isAsyncFunction(given)) throw new TypeError(`${method}() got an async function. ${USE_MAP_ASYNC}`);
+  return checkFunction(method, given);
+}
+function refusePromise(method, result) {
+  if (typeof result !== "object" || result === null || !("then" in result) || typeof result.then !== "function")
+    return result;
+  if (import_node_util3.types.isPromise(result)) result.catch(() => {
+  });
+  throw new StreamsError(`The function of ${method}() gave a promise. ${USE_MAP_ASYNC}`);
+}
+function checkResult(method, result) {
+  if (result === void 0)
+    throw new TypeError(`The function of ${method}() gave undefined. Return a value, or null for none.`);
+  return refusePromise(method, result);
+}
+function synchronous(method, given, self) {
+  const call = checkSynchronous(method, given);
+  return (...values) => refusePromise(method, call.apply(self, values));
+}
+function returning(method, given) {
+  const call = checkSynchronous(method, given);
+  return (...values) => checkResult(method, call(...values));
+}
+
+// streams/stores/typed-stores.ts
+init_node_20();
+function checkTime(ms, what) {
+  if (typeof ms === "number" && Number.isSafeInteger(ms) && ms >= 0) return ms;
+  throw new RangeError(`${what} is ${shown(ms)}. It must be a whole number of milliseconds since 1970.`);
+}
+function* entriesOf({ query }, rows) {
+  for (const row of rows) yield query.entryOf(row);
+}
+function openKeyValueStore(layout, context, timestamp) {
+  const { keys, values } = layout;
+  const rows = context.rows(layout.name);
+  const bound = (key) => key === void 0 ? void 0 : keys.pack(key);
+  const put = (key, value) => rows.put(keys.pack(key), values.packNullable(value), timestamp());
+  return {
+    get: (key) => values.unpackNullable(rows.get(keys.pack(key))?.value) ?? void 0,
+    put,
+    delete: (key) => put(key, null),
+    range: (from, to) => entriesOf(layout, rows.range(bound(from), bound(to))),
+    all: () => entriesOf(layout, rows.range())
+  };
+}
+function openSessionStore(layout, context, timestamp) {
+  const { name, keys, values } = layout;
+  const retained = new RetainedRows(context, layout);
+  function rowKeyOf(window) {
+    if (checkTime(window.start, `A start in the store ${name}`) > checkTime(window.end, `An end in the store ${name}`))
+      throw new RangeError(`The session ${shown(window)} of the store ${name} ends before it starts.`);
+    return layout.rowKeyOf(window);
+  }
+  function put(window, value) {
+    const rowKey = rowKeyOf(window);
+    if (window.end >= retained.oldestMs) retained.rows.put(rowKey, values.packNullable(value), timestamp());
+    else if (value !== null) context.drop("late");
+    retained.advance(window.end);
+  }
+  return {
+    get(window) {
+      const row = retained.rows.get(rowKeyOf(window));
+      return row === void 0 || window.end < retained.oldestMs ? void 0 : values.unpack(row.value);
+    },
+    put,
+    delete: (window) => put(window, null),
+    fetch(key, fromMs = 0, toMs = LAST_MS) {
+      if (Number.isNaN(Math.min(fromMs, toMs)))
+        throw new RangeError(
+          `fetch() of the store ${name} needs times in milliseconds, but got ${shown([fromMs, toMs])}.`
+        );
+      return entriesOf(layout, retained.find(keys.pack(key), fromMs, toMs));
+    },
+    all: () => entriesOf(layout, retained.rows.between(retained.oldestMs, LAST_MS))
+  };
+}
+function openWindowStore(layout, context, timestamp) {
+  const store = openSessionStore(layout, context, timestamp);
+  return {
+    ...store,
+    get: (key, start2) => store.get({ key, start: start2, end: start2 }),
+    put: (key, value, start2) => store.put({ key, start: start2, end: start2 }, value),
+    delete: (key, start2) => store.delete({ key, start: start2, end: start2 })
+  };
+}
+
+// streams/topology/graph.ts
+init_node_20();
+
+// streams/topology/describe.ts
+init_node_20();
+function describe(groups) {
+  const parts = groups.map(({ id, nodes, isGlobal }) => {
+    const lines = entriesOf2(nodes).map((entry) => `    ${textOf(entry)}
+`).join("");
+    return isGlobal ? `  Sub-topology: ${id} for global store (will not generate tasks)
+${lines}` : `  Sub-topology: ${id}
+${lines}
+`;
+  });
+  return `Topologies:
+ ${parts.join("")}`;
+}
+function textOf({ node: { plan, stores }, before, after }) {
+  const list = (named) => inHashOrder(
+    named.map(({ name }) => name),
+    String
+  ).join(", ");
+  const [to, from] = [`
+      --> ${after.names}`, `
+      <-- ${before.names}`];
+  if (plan.kind === "source") return `Source: ${plan.name} (topics: [${list(plan.topics)}])${to}`;
+  if (plan.kind !== "sink") return `Processor: ${plan.name} (stores: [${list([...stores])}])${to}${from}`;
+  return `Sink: ${plan.name} (${typeof plan.topic === "function" ? "extractor class: function" : `topic: ${plan.topic.name}`})${from}`;
+}
+function entriesOf2(nodes) {
+  const entries = inHashOrder(nodes, ({ plan }) => plan.name).map((node) => ({
+    node,
+    before: new Neighbours(),
+    after: new Neighbours(),
+    weight: 1
+  }));
+  function grow(entry, weight) {
+    entry.weight += weight;
+    for (const parent of entry.before.entries) grow(parent, weight);
+  }
+  for (const entry of entries)
+    for (const parentNode of entry.node.parents) {
+      const parent = entries.find(({ node }) => node === parentNode);
+      entry.before.add(parent);
+      parent.after.add(entry);
+      grow(parent, entry.weight);
+    }
+  return entries.sort(heavierFirst);
+}
+function heavierFirst(a, b) {
+  return b.weight - a.weight || (a.node.plan.name < b.node.plan.name ? -1 : 1);
+}
+var Neighbours = class {
+  entries = [];
+  #first;
+  add(entry) {
+    this.#first ??= entry;
+    let [low, high] = [0, this.entries.length];
+    let middle = high === 2 ? this.entries.indexOf(this.#first) : high >> 1;
+    for (; low < high; middle = low + high >> 1)
+      if (heavierFirst(entry, this.entries[middle]) < 0) high = middle;
+      else low = middle + 1;
+    this.entries.splice(low, 0, entry);
+  }
+  get names() {
+    return this.entries.map(({ node }) => node.plan.name).join(", ") || "none";
+  }
+};
+function inHashOrder(items, nameOf3) {
+  let buckets = 16;
+  while (items.length > buckets * 0.75) buckets *= 2;
+  function bucketOf(item) {
+    let hash = 0;
+    for (const character of nameOf3(item)) hash = hash * 31 + character.charCodeAt(0) | 0;
+    return (hash ^ hash >>> 16) & buckets - 1;
+  }
+  return items.toSorted((a, b) => bucketOf(a) - bucketOf(b));
+}
+
+// streams/topology/graph.ts
+function checkName(name, what) {
+  if (typeof name === "string" && /^(?!\.\.?$)[\w.-]{1,249}$/.test(name)) return name;
+  throw new TypeError(
+    `${what} is ${shown(name)}. It must have 1 to 249 letters, digits, dots, dashes or underscores.`
+  );
+}
+var Graph = class {
+  #nodes = /* @__PURE__ */ new Map();
+  #stores = /* @__PURE__ */ new Map();
+  #topics = /* @__PURE__ */ new Set();
+  #joinedSources = [];
+  #globalSources = /* @__PURE__ */ new Set();
+  #nextNumber = 0;
+  #isBuilt = false;
+  /** As in Java, a step uses up its number even if the user has named it. */
+  name(prefix, given, suffix = "") {
+    const number = String(this.#nextNumber++).padStart(10, "0");
+    return given === void 0 ? `${prefix}-${number}` : given + suffix;
+  }
+  /** A store that the user has named takes no number. */
+  storeName(prefix, given) {
+    return { name: given ?? this.name(`${prefix}-STATE-STORE`), isNamed: given !== void 0 };
+  }
+  add(plan, parents = [], stores = []) {
+    if (this.#isBuilt)
+      throw new TypeError("The topology is already built. Add all steps before you call build().");
+    if (this.#nodes.has(plan.name))
+      throw new TypeError(`Two steps have the name ${plan.name}. Rename one of them.`);
+    for (const parent of parents) this.checkOwn(parent);
+    for (const { name, isRepartition } of plan.kind === "source" ? plan.topics : []) {
+      const remedy = isRepartition ? "Give each step its own name." : "Read it once, and use that stream or table in both places.";
+      if (this.#topics.has(name)) throw new TypeError(`The topology reads the topic ${name} twice. ${remedy}`);
+      this.#topics.add(name);
+    }
+    const node = { plan, parents, children: [], stores: /* @__PURE__ */ new Set() };
+    for (const store of stores) this.connect(node, store);
+    for (const parent of parents) parent.children.push(plan.name);
+    this.#nodes.set(plan.name, node);
+    return node;
+  }
+  checkOwn(node) {
+    if (this.#nodes.get(node.plan.name) !== node)
+      throw new TypeError("The two sides come from different builders. Use one StreamsBuilder for both.");
+  }
+  declare(store) {
+    const name = store.name.replaceAll(".", "_");
+    if ((this.#stores.get(name) ?? store) !== store)
+      throw new TypeError(`Two stores have the name ${store.name}. Rename one of them.`);
+    this.#stores.set(name, store);
+  }
+  connect(node, store) {
+    this.declare(store);
+    node.stores.add(store);
+  }
+  uses(store) {
+    return [...this.#stores.values()].includes(store);
+  }
+  copartition(sources) {
+    this.#joinedSources.push([...new Set(sources)]);
+  }
+  makeGlobal(source) {
+    this.#globalSources.add(source);
+  }
+  build() {
+    if (this.#nodes.size === 0)
+      throw new TypeError("The topology reads no topic. Call stream() or table() before build().");
+    this.#isBuilt = true;
+    const groups = groupsOf([...this.#nodes.values()]).map((nodes, id) => ({
+      id,
+      nodes,
+      isGlobal: this.#globalSources.has(nodes[0])
+    }));
+    return {
+      subtopologies: groups.filter(({ isGlobal }) => !isGlobal).map(({ id, nodes }) => this.#subtopology(id, nodes)),
+      globalTables: groups.filter(({ isGlobal }) => isGlobal).map(({ nodes }) => {
+        const source = nodes[0].plan;
+        return { source: { ...source, key: exact(source.key), children: [] }, store: storesOf(nodes)[0] };
+      }),
+      describe: () => describe(groups)
+    };
+  }
+  #subtopology(id, nodes) {
+    const topicsOf = (sources) => sources.flatMap(({ plan }) => plan.topics);
+    const hasRepartition = (sources) => topicsOf(sources).some(({ isRepartition }) => isRepartition);
+    const joins = this.#joinedSources.filter(([source]) => nodes.includes(source));
+    const meetOurKeys = joins.filter(hasRepartition).flat().filter((source) => !hasRepartition([source]));
+    function planOf(node) {
+      const { plan, children } = node;
+      if (plan.kind === "sink") return plan;
+      return plan.kind === "source" && meetOurKeys.includes(node) ? { ...plan, children, key: exact(plan.key) } : { ...plan, children };
+    }
+    return { id, nodes: nodes.map(planOf), stores: storesOf(nodes), copartitioned: joins.map(topicsOf) };
+  }
+};
+function storesOf(nodes) {
+  return [...new Set(nodes.flatMap(({ stores }) => [...stores]))];
+}
+function groupsOf(nodes) {
+  const links = /* @__PURE__ */ new Map();
+  const rootOf = (part) => links.has(part) ? rootOf(links.get(part)) : part;
+  for (const node of nodes)
+    for (const neighbour of [...node.parents, ...node.stores])
+      if (rootOf(node) !== rootOf(neighbour)) links.set(rootOf(node), rootOf(neighbour));
+  return [...groupBy(nodes, rootOf).values()];
+}
+function exact(serde) {
+  if (serde === text) return serde;
+  return {
+    encode: (key) => serde.encode(key),
+    decode(bytes2) {
+      const key = serde.decode(bytes2);
+      if (key === null) return key;
+      const [theirs, ours] = [pack(bytes2), pack(serde.encode(key))];
+      if (theirs === ours) return key;
+      throw new TypeError(
+        `The key is ${shown(theirs)} in the topic, but its serde writes ${shown(ours)}, so a join would miss it. Use a key serde that writes the same bytes as the topic's producer.`
+      );
+    }
+  };
+}
+
+// streams/dsl/options.ts
+init_node_20();
+
+// common/properties/nearest-key.ts
+init_node_20();
+var MAX_EDITS = 2;
+function nearestKey(key, known) {
+  const ranked = known.filter((candidate) => Math.abs(candidate.length - key.length) <= MAX_EDITS).map((candidate) => ({ candidate, edits: editDistance(key, candidate) })).filter(({ edits }) => edits <= MAX_EDITS).toSorted((a, b) => a.edits - b.edits);
+  return ranked[0]?.candidate;
+}
+function editDistance(from, to) {
+  let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
+  for (let row = 1; row <= from.length; row += 1) {
+    const current = [row];
+    for (let column = 1; column <= to.length; column += 1) {
+      const replaced = previous[column - 1] + (to[column - 1] === from[row - 1] ? 0 : 1);
+      current.push(Math.min(replaced, previous[column] + 1, current[column - 1] + 1));
+    }
+    previous = current;
+  }
+  return previous[to.length];
+}
+
+// streams/dsl/options.ts
+var SERDES = ["name", "key", "value"];
+function settingsOf(method, given, known) {
+  if (given !== void 0 && (typeof given !== "object" || given === null || Array.isArray(given) || isSerde(given)))
+    throw new TypeError(
+      `The options of ${method}() must be an object with some of { ${known.join(", ")} }, but are ${shown(given)}.`
+    );
+  const entries = Object.entries(given ?? {}).filter(([, value]) => value !== void 0);
+  const checked = entries.map(([option, value]) => {
+    const what = `The option ${option} of ${method}()`;
+    if (!known.includes(option)) {
+      const nearest = nearestKey(option, known);
+      throw new TypeError(
+        `${method}() has no option ${option}. ${nearest === void 0 ? `It has ${known.join(", ")}.` : `Did you mean ${nearest}?`}`
+      );
+    }
+    if (option === "name" || option === "store") return [option, checkName(value, what)];
+    if (!["key", "value", "otherValue"].includes(option)) return [option, value];
+    if (!isSerde(value))
+      throw new TypeError(`${what} is ${shown(value)}. It must be a serde, such as text, long or json().`);
+    return [option, option === "key" ? forKeys(value) : value];
+  });
+  return Object.fromEntries(checked);
+}
+function nameOf(method, given) {
+  return settingsOf(method, given, ["name"]).name;
+}
+function storeSettingsOf(method, given) {
+  return settingsOf(method, typeof given === "string" ? { store: given } : given, [
+    "store",
+    ...SERDES
+  ]);
+}
+function checkCount(count, what) {
+  if (Number.isSafeInteger(count) && count > 0) return count;
+  throw new RangeError(`${what} is ${shown(count)}. It must be a whole number above 0.`);
+}
+
+// streams/dsl/stream.ts
+init_node_20();
+
+// streams/operators/processor.ts
+init_node_20();
+var import_node_util4 = __toESM(require_node_util(), 1);
+
+// streams/stores/due-rows.ts
+init_node_20();
+var DueRows = class {
+  #rows;
+  #timeOf;
+  /** No row is due before this time. */
+  #earliestMs = 0;
+  /** The earliest time among the rows that were put since the last scan began. */
+  #addedMs = Infinity;
+  constructor(context, { name, timeOf: timeOf2 }) {
+    this.#rows = context.rows(name);
+    this.#timeOf = timeOf2;
+  }
+  get(key) {
+    return this.#rows.get(key);
+  }
+  put(row) {
+    this.#rows.put(row.key, row.value, row.timestamp);
+    this.#addedMs = Math.min(this.#addedMs, this.#timeOf(row));
+  }
+  delete(key, timestamp) {
+    if (this.#rows.get(key) !== void 0) this.#rows.put(key, null, timestamp);
+  }
+  /** Deletes each row that is due by `untilMs`, and gives it to `take`, earliest first. `take` may put and delete rows. */
+  drain(untilMs, take) {
+    while ((this.#earliestMs = Math.min(this.#earliestMs, this.#addedMs)) <= untilMs) {
+      this.#addedMs = Infinity;
+      this.#earliestMs = this.#scan(untilMs, take);
+    }
+  }
+  /** Returns the time at which the next scan starts. */
+  #scan(untilMs, take) {
+    for (const row of this.#rows.between(this.#earliestMs, LAST_MS)) {
+      const dueMs = this.#timeOf(row);
+      if (dueMs >= this.#addedMs) return this.#earliestMs;
+      if (dueMs > untilMs) return dueMs;
+      this.#earliestMs = dueMs;
+      this.#rows.put(row.key, null, untilMs);
+      take(row);
+    }
+    return Infinity;
+  }
+};
+
+// streams/operators/processor.ts
+var WALL_TICK_MS = 100;
+function checkClock(clock) {
+  if (clock === "stream" || clock === "wall") return clock;
+  throw new TypeError(`The clock is ${shown(clock)}. It must be 'stream' or 'wall'.`);
+}
+function isHeader(header) {
+  const { key, value } = Object(header);
+  return typeof key === "string" && (value === null || ArrayBuffer.isView(value));
+}
+var ProcessorStep = class {
+  #context;
+  #method;
+  #definitions;
+  /** Each function fires the due timers of its definition. */
+  #timers = /* @__PURE__ */ new Map();
+  #process;
+  close;
+  /** The record, timer or scheduled call in hand. A scheduled call has undefined as its key. */
+  #inHand;
+  #isStarting = true;
+  constructor(context, method, start2, definitions) {
+    this.#context = context;
+    this.#method = method;
+    this.#definitions = definitions;
+    const started = start2(this.#userContext());
+    this.#isStarting = false;
+    const { process: process2, close } = typeof started === "function" ? { process: started } : Object(started);
+    if (typeof process2 !== "function")
+      throw new StreamsError(
+        `The function of ${method}() must return the handler for records: ${method}((context) => (value, key) => { ... }).`
+      );
+    this.#process = synchronous(method, process2, started);
+    this.close = synchronous("close", close ?? (() => {
+    }), started);
+    const idle = definitions.find((definition) => "clock" in definition && !this.#timers.has(definition));
+    if (idle !== void 0)
+      throw new StreamsError(
+        `The timers of ${idle.plan.name} would never fire. Call context.timers() when the processor starts.`
+      );
+  }
+  /** Due timers fire first, because the record could otherwise replace a timer whose time has passed. */
+  process(record) {
+    try {
+      this.#fireTimers();
+    } finally {
+      this.#handle(record, () => this.#process(record.value, record.key, record));
+    }
+    this.#fireTimers();
+  }
+  #fireTimers() {
+    for (const fire of this.#timers.values()) fire();
+  }
+  #handle(record, call) {
+    const outer = this.#inHand;
+    this.#inHand = record;
+    try {
+      call();
+    } finally {
+      this.#inHand = outer;
+    }
+  }
+  #userContext() {
+    const context = this.#context;
+    return {
+      taskId: context.taskId,
+      now: (clock) => context.now(checkClock(clock)),
+      place: () => context.place(),
+      store: (definition) => this.#declared(definition, "store").open(context, () => this.#timestamp()),
+      timers: (definition, onTimer) => this.#openTimers(this.#declared(definition, "timers"), synchronous("timers", onTimer)),
+      schedule: (interval, clock, given) => {
+        const [intervalMs, checked, call] = [
+          msOf(interval, "The interval", 1),
+          checkClock(clock),
+          synchronous("schedule", given)
+        ];
+        return context.schedule(
+          intervalMs,
+          checked,
+          (nowMs) => this.#handle(recordOf(void 0, null, nowMs, []), () => call(nowMs))
+        );
+      },
+      forward: (given, details) => {
+        if (this.#method === "processValues") return this.#forward(this.#inHand?.key, given, details);
+        const record = Object(given);
+        if (record.key === void 0 || record.value === void 0)
+          throw new TypeError(`forward() needs { key, value }, but got ${shown(given)}.`);
+        return this.#forward(record.key, record.value, record);
+      }
+    };
+  }
+  #declared(definition, method) {
+    const name = Object(definition).plan?.name ?? shown(definition);
+    if (!this.#definitions.includes(definition))
+      throw new StreamsError(
+        `The store ${name} is not among the definitions in the option stores of ${this.#method}().`
+      );
+    const right = "clock" in definition ? "timers" : "store";
+    if (method !== right) throw new StreamsError(`Open ${name} with context.${right}().`);
+    return definition;
+  }
+  /** The timestamp of a change in a store. */
+  #timestamp() {
+    return this.#isStarting ? Math.max(0, this.#context.now("stream")) : this.#current("change a store").timestamp;
+  }
+  #current(action) {
+    if (this.#inHand !== void 0) return this.#inHand;
+    throw new StreamsError(
+      `A processor can ${action} only while it handles a record, a timer or a scheduled call. Use mapAsync() to wait for I/O.`
+    );
+  }
+  #forward(key, value, details = {}) {
+    const current = this.#current("forward");
+    const { timestamp = current.timestamp, headers = current.headers } = details;
+    if (key === void 0)
+      throw new StreamsError(
+        "A scheduled call of processValues() has no key to forward. Use timers, or process()."
+      );
+    if (typeof details !== "object")
+      throw new TypeError("forward() of processValues() takes the value first, and no key.");
+    if (headers !== current.headers && !(Array.isArray(headers) && headers.every(isHeader)))
+      throw new TypeError(
+        `The headers are ${shown(headers)}. They must be a list of { key: string, value: Buffer or null }.`
+      );
+    this.#context.forward(
+      recordOf(key, checkResult(this.#method, value), checkTime(timestamp, "The timestamp"), headers)
+    );
+  }
+  #openTimers(definition, onTimer) {
+    const { plan, clock, keys } = definition;
+    if (this.#timers.has(definition))
+      throw new StreamsError(
+        `The timers of ${plan.name} are already open. Call context.timers() only when the processor starts.`
+      );
+    const rows = new DueRows(this.#context, plan);
+    let firing;
+    const fireOne = (row) => {
+      const [key, atMs] = [keys.unpack(row.key), plan.timeOf(row)];
+      firing = row;
+      try {
+        this.#handle(recordOf(key, null, atMs, []), () => onTimer(key, atMs));
+      } finally {
+        firing = void 0;
+      }
+    };
+    const fire = () => rows.drain(this.#context.now(clock), fireOne);
+    this.#timers.set(definition, fire);
+    this.#context.schedule(clock === "wall" ? WALL_TICK_MS : 1, clock, fire);
+    return {
+      set: (key, atMs) => {
+        const row = {
+          key: keys.pack(key),
+          value: int64(checkTime(atMs, "The timer's time")),
+          timestamp: this.#timestamp()
+        };
+        if (row.key === firing?.key && row.value <= firing.value)
+          throw new RangeError(
+            `The timer of ${shown(key)} would fire without end. Set it to a time after ${plan.timeOf(firing)}.`
+          );
+        if (this.#method === "processValues" && !(0, import_node_util4.isDeepStrictEqual)(key, this.#inHand?.key))
+          throw new StreamsError(
+            "processValues() can set a timer only for the key in hand. Use process() for other keys."
+          );
+        rows.put(row);
+      },
+      get(key) {
+        const row = rows.get(keys.pack(key));
+        return row && plan.timeOf(row);
+      },
+      cancel: (key) => rows.delete(keys.pack(key), this.#timestamp())
+    };
+  }
+};
+
+// streams/operators/stateless.ts
+init_node_20();
+function filter(test) {
+  return ({ forward }) => (record) => {
+    if (test(record.value, record.key)) forward(record);
+  };
+}
+function peek(look) {
+  return ({ forward }) => (record) => {
+    look(record.value, record.key);
+    forward(record);
+  };
+}
+function mapValues(to) {
+  return ({ forward }) => (record) => forward(withValue(record, to(record.value, record.key)));
+}
+function selectKey(to) {
+  return ({ forward }) => ({ key, value, timestamp, headers }) => forward(recordOf(to(value, key), value, timestamp, headers));
+}
+function map(to) {
+  return ({ forward }) => (record) => forward(withPair("map", record, to(record.value, record.key)));
+}
+function flatMapValues(to) {
+  return ({ forward }) => (record) => {
+    for (const value of listOf("flatMapValues", to(record.value, record.key)))
+      forward(withValue(record, checkResult("flatMapValues", value)));
+  };
+}
+function flatMap(to) {
+  return ({ forward }) => (record) => {
+    for (const pair of listOf("flatMap", to(record.value, record.key)))
+      forward(withPair("flatMap", record, pair));
+  };
+}
+function branch(branches) {
+  return ({ forward }) => (record) => {
+    const chosen = branches.find(({ test }) => test(record.value, record.key));
+    if (chosen !== void 0) forward(record, chosen.child);
+  };
+}
+function withPair(method, { timestamp, headers }, pair) {
+  const { key, value } = Object(checkResult(method, pair));
+  if (key === void 0 || value === void 0)
+    throw new TypeError(`The function of ${method}() must give { key, value }, but gave ${shown(pair)}.`);
+  return recordOf(checkResult(method, key), checkResult(method, value), timestamp, headers);
+}
+function listOf(method, list) {
+  if (typeof list === "object" && list !== null && Symbol.iterator in list && !ArrayBuffer.isView(list))
+    return list;
+  throw new TypeError(
+    `The function of ${method}() must return a list, such as [] or [one], but returned ${shown(list)}.`
+  );
+}
+
+// streams/operators/stream-join.ts
+init_node_20();
+
+// streams/operators/join-sides.ts
+init_node_20();
+function placeBeside(flow, other, { name = flow.node.plan.name, key, value = flow.value }) {
+  if (isPlaced(flow)) return { ...flow, key: key ?? flow.key, value };
+  return repartition(
+    { ...flow, key: key ?? (flow.key === internalKey ? other.key : flow.key), value },
+    name,
+    { placement: other.placedBy[0] }
+  );
+}
+function keepNullKeys({ gates }) {
+  for (const gate of gates) gate.keepsNullKeys = true;
+}
+function copartition(left, right) {
+  left.graph.checkOwn(right.node);
+  const sources = [...left.sources, ...right.sources];
+  left.graph.copartition(sources);
+  const encoders = [.../* @__PURE__ */ new Set([...left.placedBy, ...right.placedBy])];
+  if (encoders.length === 1) return () => {
+  };
+  const topics = sources.flatMap(
+    ({ plan }) => plan.kind === "source" ? plan.topics.map(({ name }) => name) : []
+  );
+  return (key) => {
+    const forms = encoders.map((encoder) => bytesOf(encoder, key));
+    if (forms.some((form) => form !== forms[0]))
+      throw new StreamsError(
+        `The key serdes of ${topics.join(" and ")} do not write the same bytes for the key ${shown(key)}, so the sides of their join would miss each other. Give both sides one key serde, or call repartition({ key }) on one side.`
+      );
+  };
+}
+function bytesOf(encoder, key) {
+  try {
+    return pack(encoder.encode(key));
+  } catch {
+    return void 0;
+  }
+}
+
+// streams/operators/stream-join.ts
+function joinStreams(first, second, kind, joiner, settings) {
+  const { graph } = first;
+  const { name, store, beforeMs, afterMs, graceMs } = settings;
+  const leftFlow = placeBeside(first, second, { ...settings, name: name && `${name}-left` });
+  const rightFlow = placeBeside(second, leftFlow, {
+    name: name && `${name}-right`,
+    key: settings.key,
+    value: settings.otherValue
+  });
+  const [keepsLeft, keepsRight] = [kind !== "join", kind === "outerJoin"];
+  if (keepsLeft) [leftFlow, rightFlow].forEach(keepNullKeys);
+  const leftKeeper = graph.name("KSTREAM-WINDOWED", name, "-this-windowed");
+  const rightKeeper = graph.name("KSTREAM-WINDOWED", name, "-other-windowed");
+  const leftNumbered = graph.name(keepsRight ? "KSTREAM-OUTERTHIS" : "KSTREAM-JOINTHIS");
+  const rightNumbered = graph.name(keepsLeft ? "KSTREAM-OUTEROTHER" : "KSTREAM-JOINOTHER");
+  const storeName = (numbered, suffix) => ({
+    name: `${store === void 0 ? numbered : store + suffix}-store`,
+    isNamed: store !== void 0
+  });
+  function partsOf({ value }, numbered, suffix) {
+    const layout = windowLayout(
+      { ...storeName(numbered, suffix), key: leftFlow.key, value },
+      beforeMs + afterMs,
+      Math.max(1, beforeMs + afterMs + graceMs)
+    );
+    return {
+      name: name === void 0 ? numbered : name + suffix,
+      layout,
+      store: { ...layout, shape: "records of a join", query: void 0 }
+    };
+  }
+  const left = {
+    ...partsOf(leftFlow, leftNumbered, keepsRight ? "-outer-this-join" : "-this-join"),
+    tag: "",
+    reachMs: afterMs,
+    standsAlone: keepsLeft,
+    pair: (own, other) => [own, other]
+  };
+  const right = {
+    ...partsOf(rightFlow, rightNumbered, keepsLeft ? "-outer-other-join" : "-other-join"),
+    tag: "\0",
+    reachMs: beforeMs,
+    standsAlone: keepsRight,
+    pair: (own, other) => [other, own]
+  };
+  const lonelyStore = {
+    ...storeName(
+      `KSTREAM-OUTERSHARED-${leftNumbered.slice(-10)}`,
+      keepsRight ? "-outer-shared-join" : "-left-shared-join"
+    ),
+    shape: `records without a partner from ${beforeMs} ms before to ${afterMs} ms after`,
+    timeOf: ({ key }) => timeAt(lonelyStore.name, key, 0) + (key[8] === left.tag ? left : right).reachMs
+  };
+  const join = {
+    left,
+    right,
+    graceMs,
+    lonelyStore: keepsLeft ? lonelyStore : void 0,
+    checkKey: copartition(leftFlow, rightFlow)
+  };
+  const shared = keepsLeft ? [lonelyStore] : [];
+  const keptLeft = step(leftFlow, leftKeeper, keep(left), [left.store]);
+  const keptRight = step(rightFlow, rightKeeper, keep(right), [right.store]);
+  const sides = [
+    step(keptLeft, left.name, match(join, left, right), [right.store, ...shared]),
+    step(keptRight, right.name, match(join, right, left), [left.store, ...shared])
+  ];
+  const combine = mapValues((pair, key) => joiner(...pair, key));
+  return { ...step(sides, graph.name("KSTREAM-MERGE", name, "-merge"), combine), value: internal };
+}
+function keep({ layout }) {
+  return (context) => {
+    const retained = new RetainedRows(context, layout);
+    const sequence = context.mark(`${layout.name}:seq`);
+    return (record) => {
+      const value = layout.values.packNullable(record.value);
+      context.forward(record);
+      if (record.key === null) return;
+      const key = layout.keys.pack(record.key);
+      let rowKey;
+      do
+        rowKey = windowRowKey(key, record.timestamp, ++sequence.value + 1 & 2147483647);
+      while (retained.rows.get(rowKey) !== void 0);
+      if (value === null) return;
+      if (record.timestamp < retained.oldestMs) context.drop("late");
+      retained.rows.put(rowKey, value, record.timestamp);
+      retained.advance(record.timestamp);
+    };
+  };
+}
+function match(join, own, other) {
+  return (context) => {
+    const partners = new RetainedRows(context, other.layout);
+    const observed = context.mark(`${join.left.store.name}:time`);
+    const lonely = join.lonelyStore && LonelyRecords.of(context, join, join.lonelyStore);
+    const emitAlone = (record) => context.forward(withValue(record, own.pair(record.value, null)));
+    function findPartners(record) {
+      const { timestamp } = record;
+      join.checkKey(record.key);
+      const key = own.layout.keys.pack(record.key);
+      if (timestamp === observed.value) lonely?.emitClosed(context, record);
+      let isAlone = own.standsAlone;
+      for (const row of partners.find(key, timestamp - other.reachMs, timestamp + own.reachMs)) {
+        const partnerMs = other.layout.timeOf(row);
+        isAlone = false;
+        if (other.standsAlone) lonely.delete(other, key, partnerMs);
+        const value = own.pair(record.value, other.layout.values.unpack(row.value));
+        context.forward(recordOf(record.key, value, Math.max(timestamp, partnerMs), record.headers));
+      }
+      if (!isAlone) return;
+      if (timestamp + own.reachMs < observed.value) emitAlone(record);
+      else lonely.add(own, key, record);
+    }
+    return (record) => {
+      observed.value = Math.max(observed.value, record.timestamp);
+      if (record.value === null || record.key === null && !own.standsAlone) context.drop("null");
+      else if (record.key === null) emitAlone(record);
+      else findPartners(record);
+    };
+  };
+}
+var LonelyRecords = class _LonelyRecords {
+  static #byRows = /* @__PURE__ */ new WeakMap();
+  #join;
+  #name;
+  #rows;
+  /** The two sides in a task share one object. The left side starts first, and the right side takes the object over. */
+  static of(context, join, store) {
+    const rows = context.rows(store.name);
+    const lonely = this.#byRows.get(rows) ?? new _LonelyRecords(context, join, store);
+    if (!this.#byRows.delete(rows)) this.#byRows.set(rows, lonely);
+    return lonely;
+  }
+  constructor(context, join, store) {
+    this.#join = join;
+    this.#name = store.name;
+    this.#rows = new DueRows(context, store);
+  }
+  add({ tag, layout }, key, { value, timestamp }) {
+    const rowKey = int64(timestamp) + tag + key;
+    const items = [...this.#itemsOf(this.#rows.get(rowKey)), tag + layout.values.pack(value)];
+    this.#rows.put({
+      key: rowKey,
+      value: `${int32(items.length)}${items.map(withLength).join("")}`,
+      timestamp
+    });
+  }
+  delete({ tag }, key, timestamp) {
+    this.#rows.delete(int64(timestamp) + tag + key, timestamp);
+  }
+  /** Gives the results of the windows that this record has closed, in the order in which they close. */
+  emitClosed({ forward }, { timestamp, headers }) {
+    const { left, right, graceMs } = this.#join;
+    this.#rows.drain(timestamp - graceMs - 1, (row) => {
+      const { layout, pair } = row.key[8] === left.tag ? left : right;
+      const key = layout.keys.unpack(row.key.slice(9));
+      for (const item of this.#itemsOf(row))
+        forward(
+          recordOf(
+            key,
+            pair(layout.values.unpack(item.slice(1)), null),
+            timeAt(this.#name, row.key, 0),
+            headers
+          )
+        );
+    });
+  }
+  *#itemsOf(row) {
+    if (row === void 0) return;
+    const reader = new FieldReader(this.#name, row.value.slice(1));
+    for (let left = reader.int32(); left > 0; left--) yield reader.take(reader.int32());
+  }
+};
+
+// streams/operators/table-joins.ts
+init_node_20();
+function lookUp(view, kind, keyOf, joiner) {
+  return (context) => {
+    const find = view.open(context);
+    return (record) => {
+      const key = record.value === null ? null : keyOf(record.value, record.key);
+      const row = key === null ? null : find(key).value;
+      if (record.value === null || key === null && kind === "join") context.drop("null");
+      else if (row !== null || kind !== "join")
+        context.forward(withValue(record, joiner(record.value, row, record.key)));
+    };
+  };
+}
+function joinTable(stream, table, kind, joiner, settings) {
+  const placed = placeBeside(stream, table.flow, settings);
+  if (kind !== "join") keepNullKeys(placed);
+  const checkKey = copartition(placed, table.flow);
+  function keyOf(_value, key) {
+    if (key !== null) checkKey(key);
+    return key;
+  }
+  const view = table.view();
+  const name = stream.graph.name(kind === "join" ? "KSTREAM-JOIN" : "KSTREAM-LEFTJOIN", settings.name);
+  return { ...step(placed, name, lookUp(view, kind, keyOf, joiner), view.stores), value: internal };
+}
+function joinGlobalTable(stream, table, kind, joiner, keyOf, name) {
+  stream.graph.checkOwn(table.flow.node);
+  if (kind !== "join") keepNullKeys(stream);
+  return {
+    ...step(stream, stream.graph.name("KSTREAM-LEFTJOIN", name), lookUp(table.view(), kind, keyOf, joiner)),
+    value: internal
+  };
+}
+function joinTables(left, right, kind, joiner, settings) {
+  const { graph } = left.flow;
+  const { key = left.flow.key, value = internal } = settings;
+  const name = graph.name("KTABLE-MERGE", settings.name);
+  const checkKey = copartition(left.flow, right.flow);
+  const [keepsLeft, keepsRight] = [kind !== "join", kind === "outerJoin"];
+  if (keepsLeft) left.sendFormer(true);
+  if (keepsRight) right.sendFormer(true);
+  const [leftView, rightView] = [left.view(), right.view()];
+  let sendsFormer = false;
+  const join = (a, b, key2) => (a === null ? b !== null && keepsRight : b !== null || keepsLeft) ? joiner(a, b, key2) : null;
+  function side(own, name2, other, standsAlone, join2) {
+    const operator = (context) => {
+      const find = other.open(context);
+      return ({ key: key2, value: change, timestamp, headers }) => {
+        checkKey(key2);
+        const { value: value2, former } = change;
+        const found = find(key2);
+        const mayHaveResult = standsAlone && (value2 !== null || former !== null || own.isSelfJoined);
+        if (found.value === null && !mayHaveResult && !sharesStore) return;
+        const joined = {
+          value: join2(value2, found.value, key2),
+          former: sendsFormer ? join2(former, find(key2).value, key2) : null
+        };
+        context.forward(recordOf(key2, joined, Math.max(timestamp, found.timestamp), headers));
+      };
+    };
+    return { ...step(own.flow, name2, operator, other.stores), key, value };
+  }
+  const sharesStore = leftView.stores.some((store) => rightView.stores.includes(store));
+  left.sendAtOnce();
+  right.sendAtOnce();
+  const sides = [
+    side(left, graph.name("KTABLE-JOINTHIS", settings.name, "-join-this"), rightView, keepsLeft, join),
+    side(
+      right,
+      graph.name("KTABLE-JOINOTHER", settings.name, "-join-other"),
+      leftView,
+      keepsRight,
+      (b, a, key2) => join(a, b, key2)
+    )
+  ];
+  const closesAfterMs = left.closesAfterMs === void 0 || right.closesAfterMs === void 0 ? void 0 : Math.max(left.closesAfterMs, right.closesAfterMs);
+  if (settings.store !== void 0)
+    return storedTable(sides, name, settings.store, (joined) => joined, closesAfterMs);
+  return {
+    flow: step(sides, name, passOn),
+    closesAfterMs,
+    isSelfJoined: sharesStore || left.isSelfJoined || right.isSelfJoined,
+    sendFormer: () => sendsFormer = left.sendFormer(true) && right.sendFormer(true),
+    sendAtOnce() {
+    },
+    view: () => ({
+      stores: [...leftView.stores, ...rightView.stores],
+      open(context) {
+        const [findLeft, findRight] = [leftView.open(context), rightView.open(context)];
+        return (key2) => {
+          const [a, b] = [findLeft(key2), findRight(key2)];
+          return foundOf(join(a.value, b.value, key2), Math.max(a.timestamp, b.timestamp));
+        };
+      }
+    })
+  };
+}
+
+// streams/dsl/grouped-stream.ts
+init_node_20();
+
+// streams/operators/aggregations.ts
+init_node_20();
+function aggregate({ flow, name: groupName }, slicing, fold, settings) {
+  const { key = flow.key, value = fold.serde ?? flow.value } = settings;
+  const layout = slicing.layoutOf({
+    ...flow.graph.storeName(`KSTREAM-${fold.kind}`, settings.store),
+    key,
+    value
+  });
+  flow.graph.declare(layout);
+  const name = flow.graph.name(`KSTREAM-${fold.kind}`, settings.name);
+  const placed = isPlaced(flow) ? flow : repartition(flow, groupName ?? layout.name);
+  const store = new TableStore(layout);
+  const sums = step(
+    placed,
+    name,
+    (context) => slicing.start(context, layout, new TableWriter(context, store), fold),
+    [layout]
+  );
+  const { windows } = slicing;
+  if (windows === void 0) return store.tableOf({ ...sums, key, value });
+  return store.tableOf(
+    { ...sums, key: windows.serdeOf(key), value, placedBy: sums.placedBy.map(withoutWindow) },
+    windows.closesAfterMs
+  );
+}
+function addToRow(rowKey, record, { values }, writer, fold) {
+  const row = writer.rows.get(rowKey);
+  const sum2 = fold.add(
+    row === void 0 ? fold.initial() : values.unpack(row.value),
+    record.value,
+    record.key
+  );
+  writer.put(rowKey, values.packNullable(sum2), Math.max(record.timestamp, row?.timestamp ?? 0), record);
+}
+var byKey = {
+  layoutOf: keyValueLayout,
+  start: (context, layout, writer, fold) => (record) => {
+    if (record.key === null || record.value === null) context.drop("null");
+    else addToRow(layout.keys.pack(record.key), record, layout, writer, fold);
+  }
+};
+function byWindow(sizeMs, advanceMs, graceMs, retentionMs) {
+  return {
+    windows: { closesAfterMs: graceMs, serdeOf: (key) => timeWindowed(key, sizeMs) },
+    layoutOf: (spec) => windowLayout(spec, sizeMs, retentionMs),
+    start(context, layout, writer, fold) {
+      const retained = new RetainedRows(context, layout);
+      const observed = context.mark(`${layout.name}:time`);
+      return (record) => {
+        if (record.key === null) return context.drop("null");
+        const { timestamp } = record;
+        const key = layout.keys.pack(record.key);
+        observed.value = Math.max(observed.value, timestamp);
+        const firstMs = Math.max(0, Math.floor((timestamp - sizeMs) / advanceMs) + 1) * advanceMs;
+        const isOpen = (startMs) => startMs + sizeMs + graceMs > observed.value;
+        if (!isOpen(firstMs)) context.drop("late");
+        for (let startMs = firstMs; startMs <= timestamp; startMs += advanceMs)
+          if (isOpen(startMs)) addToRow(windowRowKey(key, startMs), record, layout, writer, fold);
+        return retained.advance(timestamp - timestamp % advanceMs);
+      };
+    }
+  };
+}
+function bySession(gapMs, graceMs, retentionMs) {
+  const closesAfterMs = gapMs + graceMs;
+  return {
+    windows: { closesAfterMs, serdeOf: sessionWindowed },
+    // The store must still have the sessions that have closed in this millisecond.
+    layoutOf: (spec) => sessionLayout(spec, retentionMs + 1),
+    start(context, layout, writer, fold) {
+      const retained = new RetainedRows(context, layout);
+      const observed = context.mark(`${layout.name}:time`);
+      return (record) => {
+        const { key, timestamp } = record;
+        if (key === null) return context.drop("null");
+        const firstOpenEndMs = observed.value - closesAfterMs + 1;
+        const near = [
+          ...retained.find(
+            layout.keys.pack(key),
+            Math.max(timestamp - gapMs, firstOpenEndMs),
+            timestamp + gapMs
+          )
+        ];
+        const session = { key, start: timestamp, end: timestamp };
+        let sum2 = fold.initial();
+        for (const row of near) {
+          const { start: start2, end } = layout.keyOf(row.key);
+          session.start = Math.min(session.start, start2);
+          session.end = Math.max(session.end, end);
+          sum2 = fold.merge(sum2, layout.values.unpack(row.value), key);
+        }
+        const rowKey = layout.rowKeyOf(session);
+        const isJustInTime = session.end === firstOpenEndMs - 1 && writer.rows.get(rowKey) === void 0;
+        if (session.end < firstOpenEndMs && !isJustInTime) return context.drop("late");
+        const packed = layout.values.packNullable(fold.add(sum2, record.value, key));
+        if (session.start < session.end) for (const row of near) writer.put(row.key, null, timestamp, record);
+        writer.put(rowKey, packed, timestamp, record);
+        observed.value = Math.max(observed.value, timestamp);
+        return retained.advance(session.end);
+      };
+    }
+  };
+}
+
+// streams/dsl/folds.ts
+init_node_20();
+var COUNT = {
+  kind: "AGGREGATE",
+  serde: long,
+  initial: () => 0,
+  add: (count) => count + 1,
+  subtract: (count) => count - 1,
+  merge: (count, other) => count + other
+};
+function reducerOf(given) {
+  const reduce = returning("reduce", given);
+  return (sum2, value) => sum2 === null ? value : reduce(sum2, value);
+}
+function reducing(given) {
+  const add = reducerOf(given);
+  return { kind: "REDUCE", initial: () => null, add, merge: add };
+}
+function aggregating(initial, add) {
+  return {
+    kind: "AGGREGATE",
+    serde: internal,
+    initial: returning("aggregate", initial),
+    add: returning("aggregate", add)
+  };
+}
+
+// streams/dsl/table.ts
+init_node_20();
+
+// streams/operators/final-results.ts
+init_node_20();
+var SAME_AS_FIRST = -2;
+var NOWHERE = { topic: "", partition: -1, offset: -1 };
+function finalResults(parent, given) {
+  const { flow, closesAfterMs } = parent;
+  if (closesAfterMs === void 0)
+    throw new TypeError(
+      "final() needs a table of windows. Call window() or session() before the aggregation."
+    );
+  parent.sendFormer(true);
+  const name = given ?? flow.graph.name("KTABLE-SUPPRESS");
+  const store = {
+    ...flow.graph.storeName("KTABLE-SUPPRESS", given && `${given}-store`),
+    shape: "final results",
+    timeOf: ({ value }) => timeAt(store.name, value, value.length - 8),
+    changelogHeaders: [{ key: "v", value: unpack("") }]
+  };
+  const [keys, values] = [new Codec(store.name, flow.key), new Codec(store.name, flow.value)];
+  const operator = (context) => {
+    const waiting = new DueRows(context, store);
+    const observed = context.mark(`${store.name}:time`);
+    function emit(row) {
+      const { value, timestamp, headers } = decode(store.name, row.value);
+      if (value !== null)
+        context.forward(
+          recordOf(keys.unpack(row.key), { value: values.unpack(value), former: null }, timestamp, headers)
+        );
+    }
+    return ({ key: window, value: change, timestamp, headers }) => {
+      const key = keys.pack(window);
+      const [value, former] = [
+        values.packNullable(change.value),
+        values.packNullable(change.former)
+      ];
+      const row = waiting.get(key);
+      const first = row === void 0 ? former : decode(store.name, row.value).first;
+      const fields = encode({ timestamp, headers, first, former, value }, context.place() ?? NOWHERE);
+      waiting.put({ key, value: fields + int64(window.end), timestamp });
+      observed.value = Math.max(observed.value, timestamp);
+      waiting.drain(observed.value - closesAfterMs, emit);
+    };
+  };
+  return {
+    ...parent,
+    isSelfJoined: false,
+    flow: step(flow, name, operator, [store]),
+    view() {
+      parent.sendAtOnce();
+      const view = parent.view();
+      return {
+        stores: [store, ...view.stores],
+        open(context) {
+          const [waiting, find] = [context.rows(store.name), view.open(context)];
+          return (key) => waiting.get(keys.pack(key)) === void 0 ? find(key) : NOT_FOUND;
+        }
+      };
+    }
+  };
+}
+function encode({ timestamp, headers, first, former, value }, { topic, partition, offset }) {
+  return [
+    int64(timestamp),
+    int64(offset),
+    withLength(topic),
+    int32(partition),
+    int32(headers.length),
+    ...headers.map((header) => withLength(pack(header.key)) + withLength(header.value && pack(header.value))),
+    withLength(first),
+    former !== null && former === first ? int32(SAME_AS_FIRST) : withLength(former),
+    withLength(value)
+  ].join("");
+}
+function decode(store, bytes2) {
+  const reader = new FieldReader(store, bytes2);
+  const timestamp = reader.int64();
+  reader.int64();
+  reader.nullable();
+  reader.int32();
+  const headers = [];
+  for (let left = reader.int32(); left > 0; left--) {
+    const [key, value] = [reader.take(reader.int32()), reader.nullable()];
+    headers.push({ key: unpack(key).toString(), value: value === null ? null : unpack(value) });
+  }
+  const first = reader.nullable();
+  const length = reader.int32();
+  const former = length === SAME_AS_FIRST ? first : reader.nullable(length);
+  return { timestamp, headers, first, former, value: reader.nullable() };
+}
+
+// streams/operators/regrouping.ts
+init_node_20();
+var NO_GROUP = { key: null, value: null };
+function regroup(table, keyOf, valueOf, { name, key = internalKey, value = table.flow.value }) {
+  if (table.isSelfJoined)
+    throw new TypeError(
+      "groupBy() would count rows twice, because both sides of a join before it come from one table. Give that join the option store."
+    );
+  table.sendFormer(true);
+  function memberOf(row, rowKey) {
+    const member = row === null ? NO_GROUP : { key: keyOf(row, rowKey), value: valueOf(row, rowKey) };
+    return member.key === null || member.value === null ? NO_GROUP : member;
+  }
+  const flow = step(table.flow, table.flow.graph.name("KTABLE-SELECT", name), (context) => (record) => {
+    const change = record.value;
+    const [joins, leaves] = [memberOf(change.value, record.key), memberOf(change.former, record.key)];
+    const send = (group, value2, former) => context.forward(recordOf(group, { value: value2, former }, record.timestamp, record.headers));
+    const stays = joins !== NO_GROUP && leaves !== NO_GROUP && pack(key.encode(joins.key)) === pack(key.encode(leaves.key));
+    if (leaves !== NO_GROUP && !stays) send(leaves.key, null, leaves.value);
+    if (joins !== NO_GROUP) send(joins.key, joins.value, stays ? leaves.value : null);
+    else if (change.value !== null) context.drop("null");
+  });
+  return { flow: { ...flow, key, value }, name };
+}
+function aggregateChanges({ flow, name: groupName }, fold, settings) {
+  const { graph } = flow;
+  const { key = flow.key, value = fold.serde ?? flow.value } = settings;
+  const layout = keyValueLayout({ ...graph.storeName("KTABLE-AGGREGATE", settings.store), key, value });
+  graph.declare(layout);
+  const placed = throughTopic(
+    { ...flow, value: changeSerde(flow.value) },
+    {
+      topic: `${groupName ?? layout.name}-repartition`,
+      sink: graph.name("KSTREAM-SINK", settings.name, "-sink"),
+      source: graph.name("KSTREAM-SOURCE", settings.name, "-source")
+    }
+  );
+  const store = new TableStore(layout);
+  const operator = (context) => {
+    const writer = new TableWriter(context, store);
+    return (record) => {
+      const change = record.value;
+      const rowKey = layout.keys.pack(record.key);
+      const row = writer.rows.get(rowKey);
+      let sum2 = layout.values.unpackNullable(row?.value);
+      if (change.former !== null && sum2 !== null) sum2 = fold.subtract(sum2, change.former, record.key);
+      if (change.value !== null) sum2 = fold.add(sum2 ?? fold.initial(), change.value, record.key);
+      writer.put(
+        rowKey,
+        layout.values.packNullable(sum2),
+        Math.max(record.timestamp, row?.timestamp ?? 0),
+        record
+      );
+    };
+  };
+  return store.tableOf({
+    ...step(placed, graph.name(`KTABLE-${fold.kind}`, settings.name), operator, [layout]),
+    key,
+    value
+  });
+}
+function changeSerde(inner) {
+  const packed = (value) => pack(inner.encode(value));
+  return {
+    encode({ value, former }) {
+      if (value === null) return unpack(`${packed(former)}\0`);
+      const first = packed(value);
+      return unpack(
+        former === null ? `${first}` : `${varint(first.length * 2)}${first}${packed(former)}`
+      );
+    },
+    decode(bytes2) {
+      const [body, form] = [bytes2.subarray(0, -1), bytes2.at(-1)];
+      if (form === 0) return { value: null, former: inner.decode(body) };
+      if (form === 1) return { value: inner.decode(body), former: null };
+      const start2 = body.findIndex((byte) => byte < 128) + 1;
+      const end = start2 + body.subarray(0, start2).reduceRight((sum2, byte) => sum2 * 128 + (byte & 127), 0) / 2;
+      if (form !== 2 || start2 === 0 || end > body.length)
+        throw new TypeError("The record is not a change of a table.");
+      return { value: inner.decode(body.subarray(start2, end)), former: inner.decode(body.subarray(end)) };
+    }
+  };
+}
+function varint(value) {
+  return value < 128 ? String.fromCharCode(value) : String.fromCharCode(value & 127 | 128) + varint(value >>> 7);
+}
+
+// streams/dsl/table.ts
+function joinerOf(kind, given) {
+  return given === void 0 ? (left, right) => [left, right] : returning(kind, given);
+}
+var KTable = class _KTable {
+  #table;
+  #makeStream;
+  constructor(table, makeStream2) {
+    this.#table = table;
+    this.#makeStream = makeStream2;
+  }
+  static partsOf(table) {
+    return table.#table;
+  }
+  filter(given, options) {
+    const test = synchronous("filter", given);
+    return this.#next(
+      derive(
+        this.#table,
+        "FILTER",
+        (value, key) => test(value, key) ? value : null,
+        storeSettingsOf("filter", options)
+      )
+    );
+  }
+  /** Without a store, the function runs again for each look-up and each former value. */
+  mapValues(to, options) {
+    return this.#next(
+      derive(this.#table, "MAPVALUES", returning("mapValues", to), {
+        value: internal,
+        ...storeSettingsOf("mapValues", options)
+      })
+    );
+  }
+  /** Each update is a record. A deleted key has null as its value. */
+  toStream(options) {
+    return this.#makeStream(streamOf(this.#table, nameOf("toStream", options)));
+  }
+  /** Gives one result for each window, when a later record closes it. It is Java's `suppress(untilWindowCloses(unbounded()))`. */
+  final(options) {
+    return this.#next(finalResults(this.#table, nameOf("final", options)));
+  }
+  /** A row whose new key is null is in no group. `select` chooses the value that goes to the group. */
+  groupBy(keyOf, options) {
+    const { select, ...settings } = settingsOf("groupBy", options, [
+      ...SERDES,
+      "select"
+    ]);
+    const valueOf = select === void 0 ? (value) => value : returning("groupBy", select);
+    const grouping = regroup(this.#table, returning("groupBy", keyOf), valueOf, {
+      value: select === void 0 ? void 0 : internal,
+      ...settings
+    });
+    return new KGroupedTable(grouping, this.#makeStream);
+  }
+  /** Has the keys that both tables have. Without a function, each value is a pair. */
+  join(other, joiner, options) {
+    return this.#join("join", other, joiner, options);
+  }
+  /** Has the keys of this table. */
+  leftJoin(other, joiner, options) {
+    return this.#join("leftJoin", other, joiner, options);
+  }
+  /** Has the keys of either table. */
+  outerJoin(other, joiner, options) {
+    return this.#join("outerJoin", other, joiner, options);
+  }
+  #join(kind, other, joiner, options) {
+    if (!(other instanceof _KTable))
+      throw new TypeError(`${kind}() of a table needs another table, but got ${shown(other)}.`);
+    return this.#next(
+      joinTables(this.#table, other.#table, kind, joinerOf(kind, joiner), storeSettingsOf(kind, options))
+    );
+  }
+  #next(table) {
+    return new _KTable(table, this.#makeStream);
+  }
+};
+var KGroupedTable = class {
+  #grouping;
+  #makeStream;
+  constructor(grouping, makeStream2) {
+    this.#grouping = grouping;
+    this.#makeStream = makeStream2;
+  }
+  count(options) {
+    return this.#fold("count", COUNT, options);
+  }
+  reduce(add, subtract, options) {
+    return this.#fold("reduce", { ...reducing(add), subtract: reducerOf(subtract) }, options);
+  }
+  aggregate(initial, add, subtract, options) {
+    return this.#fold(
+      "aggregate",
+      { ...aggregating(initial, add), subtract: returning("aggregate", subtract) },
+      options
+    );
+  }
+  #fold(method, fold, options) {
+    return new KTable(
+      aggregateChanges(this.#grouping, fold, storeSettingsOf(method, options)),
+      this.#makeStream
+    );
+  }
+};
+var GlobalKTable = class {
+  #table;
+  constructor(table) {
+    this.#table = table;
+  }
+  static partsOf(table) {
+    return table.#table;
+  }
+};
+
+// streams/dsl/grouped-stream.ts
+var Groups = class {
+  grouping;
+  makeStream;
+  #slicing;
+  constructor(grouping, makeStream2, slicing = byKey) {
+    this.grouping = grouping;
+    this.makeStream = makeStream2;
+    this.#slicing = slicing;
+  }
+  /** The counts have the serde `long`. */
+  count(options) {
+    return this.fold("count", COUNT, options);
+  }
+  /** The first value of a group is its first sum. */
+  reduce(add, options) {
+    return this.fold("reduce", reducing(add), options);
+  }
+  fold(method, fold, options) {
+    return new KTable(
+      aggregate(this.grouping, this.#slicing, fold, storeSettingsOf(method, options)),
+      this.makeStream
+    );
+  }
+};
+var FixedGroups = class extends Groups {
+  aggregate(initial, add, options) {
+    return this.fold("aggregate", aggregating(initial, add), options);
+  }
+};
+var SessionWindowedKStream = class extends Groups {
+  aggregate(initial, add, merge, options) {
+    if (typeof merge !== "function")
+      throw new TypeError(
+        "aggregate() of sessions needs a third function, which merges the sums of two sessions."
+      );
+    return this.fold(
+      "aggregate",
+      { ...aggregating(initial, add), merge: returning("aggregate", merge) },
+      options
+    );
+  }
+};
+var KGroupedStream = class extends FixedGroups {
+  /** Tumbling or hopping windows. They are aligned to the start of 1970, UTC. */
+  window(options) {
+    const {
+      size,
+      advance = size,
+      ...lateness
+    } = settingsOf("window", options, ["size", "advance", "grace", "retention"]);
+    const [sizeMs, advanceMs] = [
+      msOf(size, "The window's size", 1),
+      msOf(advance, "The window's advance", 1)
+    ];
+    if (advanceMs > sizeMs)
+      throw new RangeError(
+        "The window's advance is larger than its size, so some records would be in no window."
+      );
+    return new FixedGroups(
+      this.grouping,
+      this.makeStream,
+      byWindow(sizeMs, advanceMs, ...latenessOf(lateness, sizeMs))
+    );
+  }
+  session(options) {
+    const { gap, ...lateness } = settingsOf("session", options, ["gap", "grace", "retention"]);
+    const gapMs = msOf(gap, "The session's gap", 1);
+    return new SessionWindowedKStream(
+      this.grouping,
+      this.makeStream,
+      bySession(gapMs, ...latenessOf(lateness, gapMs))
+    );
+  }
+};
+function latenessOf({ grace = 0, retention }, spanMs) {
+  const graceMs = msOf(grace, "The grace");
+  return [graceMs, msOf(retention ?? spanMs + graceMs, "The retention", spanMs + graceMs)];
+}
+
+// streams/dsl/stream.ts
+var NEW_KEY = { key: internalKey, placedBy: [] };
+var NEW_VALUE = { value: internal };
+var NEW_RECORD = { ...NEW_KEY, ...NEW_VALUE };
+var MAX_TIMEOUT_MS = 2 ** 31 - 1;
+var makeStream = (flow) => new KStream(flow);
+var KStream = class _KStream {
+  #flow;
+  constructor(flow) {
+    this.#flow = flow;
+  }
+  filter(test, options) {
+    return this.#next("FILTER", nameOf("filter", options), filter(synchronous("filter", test)));
+  }
+  mapValues(to, options) {
+    return this.#next(
+      "MAPVALUES",
+      nameOf("mapValues", options),
+      mapValues(returning("mapValues", to)),
+      NEW_VALUE
+    );
+  }
+  flatMapValues(to, options) {
+    return this.#next(
+      "FLATMAPVALUES",
+      nameOf("flatMapValues", options),
+      flatMapValues(synchronous("flatMapValues", to)),
+      NEW_VALUE
+    );
+  }
+  /** After a new key, the next aggregation or join goes through a repartition topic. */
+  selectKey(to, options) {
+    return this.#next(
+      "KEY-SELECT",
+      nameOf("selectKey", options),
+      selectKey(returning("selectKey", to)),
+      NEW_KEY
+    );
+  }
+  map(to, options) {
+    return this.#next("MAP", nameOf("map", options), map(synchronous("map", to)), NEW_RECORD);
+  }
+  flatMap(to, options) {
+    return this.#next(
+      "FLATMAP",
+      nameOf("flatMap", options),
+      flatMap(synchronous("flatMap", to)),
+      NEW_RECORD
+    );
+  }
+  /** `mapValues` for a function that waits. The records keep their order. As the last step, it needs no result. */
+  mapAsync(to, options) {
+    const {
+      name,
+      concurrency = 16,
+      timeout = "30s"
+    } = settingsOf("mapAsync", options, ["name", "concurrency", "timeout"]);
+    const call = checkFunction("mapAsync", to);
+    const { graph } = this.#flow;
+    const node = graph.add(
+      {
+        kind: "async",
+        name: graph.name("KSTREAM-MAPVALUES", name),
+        concurrency: checkCount(concurrency, "The concurrency of mapAsync()"),
+        timeoutMs: Math.min(msOf(timeout, "The timeout of mapAsync()", 1), MAX_TIMEOUT_MS),
+        async map({ value, key }, signal) {
+          const result = await call(value, key, signal);
+          return node.children.length === 0 ? null : checkResult("mapAsync", result);
+        }
+      },
+      [this.#flow.node]
+    );
+    return new _KStream({ ...this.#flow, ...NEW_VALUE, node });
+  }
+  peek(look, options) {
+    return this.#next("PEEK", nameOf("peek", options), peek(synchronous("peek", look)));
+  }
+  forEach(act, options) {
+    this.#next("FOREACH", nameOf("forEach", options), peek(synchronous("forEach", act)));
+  }
+  /** The result keeps a serde only if both streams have it. */
+  merge(other, options) {
+    if (!(other instanceof _KStream) || other.#flow === this.#flow)
+      throw new TypeError("merge() needs another stream.");
+    const [a, b] = [this.#flow, other.#flow];
+    const merged2 = step([a, b], a.graph.name("KSTREAM-MERGE", nameOf("merge", options)), passOn);
+    return new _KStream({
+      ...merged2,
+      key: a.key === b.key ? a.key : internalKey,
+      value: a.value === b.value ? a.value : internal
+    });
+  }
+  split(tests, options) {
+    const { name, rest = true } = settingsOf("split", options, ["name", "rest"]);
+    if (typeof tests !== "object" || tests === null || Array.isArray(tests))
+      throw new TypeError(
+        `split() needs a test for each branch, such as { large: (value) => value > 9 }, but got ${shown(tests)}.`
+      );
+    if (rest && "rest" in tests)
+      throw new TypeError("split() adds the branch rest by itself. Give your branch another name.");
+    const { graph } = this.#flow;
+    const parent = graph.name("KSTREAM-BRANCH", name);
+    const branches = Object.entries(rest ? { ...tests, rest: () => true } : tests).map(([label, test]) => ({
+      label,
+      child: graph.name(parent, parent, checkName(label, "The name of a branch")),
+      test: synchronous("split", test)
+    }));
+    const flow = step(this.#flow, parent, branch(branches));
+    return Object.fromEntries(
+      branches.map(({ label, child }) => [label, new _KStream(step(flow, child, passOn))])
+    );
+  }
+  /** Sends the records through a repartition topic now. As in Java, it drops records without a key. */
+  repartition(options) {
+    const { partitions, ...settings } = settingsOf("repartition", options, [...SERDES, "partitions"]);
+    if (partitions !== void 0) checkCount(partitions, "The number of partitions");
+    return new _KStream(
+      repartition(
+        withSerdes(this.#flow, settings),
+        settings.name ?? this.#flow.graph.name("KSTREAM-REPARTITION"),
+        { partitions }
+      )
+    );
+  }
+  to(topic, options) {
+    const choose = typeof topic === "function" && synchronous("to", topic);
+    const target = choose ? ({ value, key }) => checkName(choose(value, key), "The topic of to()") : { name: checkName(topic, "The topic of to()"), isRepartition: false };
+    write(this.#flow, target, settingsOf("to", options, SERDES));
+  }
+  /** Each record replaces the value of its key, and null deletes the key. */
+  toTable(options) {
+    const settings = storeSettingsOf("toTable", options);
+    const flow = withSerdes(this.#flow, settings);
+    const name = flow.graph.name("KSTREAM-TOTABLE", settings.name);
+    const store = flow.graph.storeName("KSTREAM-TOTABLE", settings.store);
+    return new KTable(tableOf(isPlaced(flow) ? flow : repartition(flow, name), name, store), makeStream);
+  }
+  groupByKey(options) {
+    const settings = settingsOf("groupByKey", options, SERDES);
+    return new KGroupedStream({ flow: withSerdes(this.#flow, settings), name: settings.name }, makeStream);
+  }
+  groupBy(keyOf, options) {
+    const { name } = settingsOf("groupBy", options, SERDES);
+    return this.#next(
+      "KEY-SELECT",
+      name,
+      selectKey(returning("groupBy", keyOf)),
+      NEW_KEY
+    ).groupByKey(options);
+  }
+  join(other, joiner, options) {
+    return this.#join("join", other, joiner, options);
+  }
+  leftJoin(other, joiner, options) {
+    return this.#join("leftJoin", other, joiner, options);
+  }
+  /** Also gives a result for each record of either stream that has no partner when its window closes. */
+  outerJoin(stream, joiner, options) {
+    return this.#join("outerJoin", stream, joiner, options);
+  }
+  /** `start` runs once for each task, and returns the handler for its records. `G` and `R` are the types that it forwards. */
+  process(start2, options) {
+    return new _KStream({ ...this.#process("process", "KSTREAM-PROCESSOR", start2, options), ...NEW_RECORD });
+  }
+  /** Like `process`, but the records keep their keys, so later steps need no repartition topic. */
+  processValues(start2, options) {
+    return new _KStream({
+      ...this.#process("processValues", "KSTREAM-PROCESSVALUES", start2, options),
+      ...NEW_VALUE
+    });
+  }
+  #next(kind, name, operator, changes) {
+    return new _KStream({
+      ...step(this.#flow, this.#flow.graph.name(`KSTREAM-${kind}`, name), operator),
+      ...changes
+    });
+  }
+  #join(kind, other, given, options) {
+    const joiner = joinerOf(kind, given);
+    if (other instanceof _KStream)
+      return new _KStream(
+        joinStreams(this.#flow, other.#flow, kind, joiner, streamJoinSettingsOf(kind, options))
+      );
+    if (kind === "outerJoin")
+      throw new TypeError("outerJoin() of a stream needs another stream. With a table, use leftJoin().");
+    if (other instanceof KTable)
+      return new _KStream(
+        joinTable(this.#flow, KTable.partsOf(other), kind, joiner, settingsOf(kind, options, SERDES))
+      );
+    if (!(other instanceof GlobalKTable))
+      throw new TypeError(`${kind}() needs a stream or a table, but got ${shown(other)}.`);
+    const { name, by = (_value, key) => key } = settingsOf(kind, options, [
+      "name",
+      "by"
+    ]);
+    return new _KStream(
+      joinGlobalTable(this.#flow, GlobalKTable.partsOf(other), kind, joiner, returning(kind, by), name)
+    );
+  }
+  #process(method, prefix, given, options) {
+    const { graph, node } = this.#flow;
+    const { name = graph.name(prefix), stores = [] } = settingsOf(method, options, ["name", "stores"]);
+    if (!isDefinitions(stores))
+      throw new TypeError(
+        `The option stores of ${method}() is ${shown(stores)}. It must be a list such as [keyValueStore('seen')].`
+      );
+    const taken = stores.find((store) => "clock" in store && graph.uses(store.plan));
+    if (taken !== void 0)
+      throw new TypeError(
+        `Two processors use the timers of ${taken.plan.name}. Give each its own timerStore().`
+      );
+    const userStart = synchronous(method, given);
+    const start2 = (context) => new ProcessorStep(context, method, userStart, stores);
+    return {
+      ...this.#flow,
+      node: graph.add(
+        { kind: "processor", name, start: start2 },
+        [node],
+        stores.map(({ plan }) => plan)
+      )
+    };
+  }
+};
+function isDefinitions(given) {
+  return Array.isArray(given) && given.every((store) => "plan" in Object(store));
+}
+function streamJoinSettingsOf(kind, options) {
+  const {
+    within,
+    grace = 0,
+    ...settings
+  } = settingsOf(kind, options, ["within", "grace", "store", ...SERDES, "otherValue"]);
+  const { before, after } = typeof within === "object" ? settingsOf(kind, within, ["before", "after"]) : { before: within, after: within };
+  const what = (part) => `The option within${typeof within === "object" ? part : ""} of ${kind}()`;
+  return {
+    ...settings,
+    beforeMs: msOf(before, what(".before")),
+    afterMs: msOf(after, what(".after")),
+    graceMs: msOf(grace, "The grace")
+  };
+}
+
+// streams/dsl/builder.ts
+var StreamsBuilder = class {
+  #graph = new Graph();
+  /** Functions get null for a missing key or value. If the topic has tombstones, say so: `stream<string, string | null>(topic)`. */
+  stream(topics, options) {
+    return new KStream(
+      this.#read("stream", [topics].flat(), settingsOf("stream", options, [...SERDES, "timestamp"]))
+    );
+  }
+  table(topic, options) {
+    return new KTable(this.#table("table", topic, options), makeStream);
+  }
+  globalTable(topic, options) {
+    const table = this.#table("globalTable", topic, options);
+    this.#graph.makeGlobal(table.flow.sources[0]);
+    table.view();
+    return new GlobalKTable(table);
+  }
+  build() {
+    return this.#graph.build();
+  }
+  #table(method, topic, options) {
+    const settings = settingsOf(method, options, [...SERDES, "timestamp", "store"]);
+    const store = this.#graph.storeName(topic, settings.store);
+    const flow = this.#read(method, [topic], {
+      ...settings,
+      name: settings.name && `${settings.name}-source`
+    });
+    return tableOf(flow, this.#graph.name("KTABLE-SOURCE", settings.name), store);
+  }
+  #read(method, topics, settings) {
+    if (topics.length === 0) throw new TypeError(`${method}() needs at least one topic.`);
+    const plans = topics.map((topic) => ({
+      name: checkName(topic, `The topic of ${method}()`),
+      isRepartition: false
+    }));
+    const timeOf2 = settings.timestamp === void 0 ? void 0 : synchronous("timestamp", settings.timestamp);
+    const timestamp = timeOf2 && ((record) => record.value === null ? record.timestamp : checkTime(timeOf2(record.value, record.key, record), "The result of timestamp()"));
+    return read(this.#graph, this.#graph.name("KSTREAM-SOURCE", settings.name), plans, {
+      ...settings,
+      timestamp
+    });
+  }
+};
+
+// streams/dsl/store-definitions.ts
+init_node_20();
+function specOf(method, name, options, known) {
+  const { key = internalKey, value = internal } = settingsOf(method, options, ["key", ...known]);
+  return { name: checkName(name, "The name of a store"), isNamed: true, key, value };
+}
+function keyValueStore(name, options) {
+  const plan = keyValueLayout(specOf("keyValueStore", name, options, ["value"]));
+  return { plan, open: (context, timestamp) => openKeyValueStore(plan, context, timestamp) };
+}
+function windowStore(name, options) {
+  const spec = specOf("windowStore", name, options, ["value", "size", "retention"]);
+  const sizeMs = msOf(options?.size, "The window's size", 1);
+  const plan = windowLayout(spec, sizeMs, msOf(options.retention, "The retention", sizeMs));
+  return { plan, open: (context, timestamp) => openWindowStore(plan, context, timestamp) };
+}
+function sessionStore(name, options) {
+  const plan = sessionLayout(
+    specOf("sessionStore", name, options, ["value", "retention"]),
+    msOf(options?.retention, "The retention", 1)
+  );
+  return { plan, open: (context, timestamp) => openSessionStore(plan, context, timestamp) };
+}
+function timerStore(name, options) {
+  const layout = keyValueLayout({ ...specOf("timerStore", name, options, ["clock"]), value: long });
+  return {
+    plan: { ...layout, shape: "timers", timeOf: ({ value }) => layout.values.unpack(value) },
+    clock: checkClock(options?.clock),
+    keys: layout.keys
+  };
+}
+
+// streams/kafka-streams.ts
+init_node_20();
+var import_node_crypto2 = __toESM(require_node_crypto(), 1);
+var import_api12 = require("./client.js");
+var import_stop_signal = require("./client.js");
+
+// streams/runtime/failures.ts
+init_node_20();
+var import_api2 = require("./client.js");
+
+// client/passing-errors.ts
+init_node_20();
+var REBALANCE = [
+  "ILLEGAL_GENERATION",
+  "UNKNOWN_MEMBER_ID",
+  "REBALANCE_IN_PROGRESS",
+  "STALE_MEMBER_EPOCH",
+  "FENCED_MEMBER_EPOCH"
+];
+var LOST_TRANSACTION = [
+  "TRANSACTION_ABORTABLE",
+  "INVALID_TXN_STATE",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "UNKNOWN_PRODUCER_ID",
+  "OUT_OF_ORDER_SEQUENCE_NUMBER"
+];
+var FENCED = ["PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH"];
+
+// streams/state/sqlite.ts
+init_node_20();
+var SQLITE = { BUSY: 5, CORRUPT: 11, FULL: 13, NOT_A_DATABASE: 26 };
+var DamagedStateError = class extends StreamsError {
+  file;
+  constructor(what, file, cause) {
+    super(`${what} is damaged in ${file}: ${reasonOf(cause)}`, { cause });
+    this.file = file;
+  }
+};
+function openDatabase(file) {
+  const sqlite = process.getBuiltinModule("node:sqlite");
+  if (sqlite !== void 0) return new sqlite.DatabaseSync(file);
+  throw new StreamsError(
+    `brokerkit/streams needs Node 22.13 or newer for node:sqlite, and this is Node ${process.versions.node}.`
+  );
+}
+function codeOf(error) {
+  return (error.errcode ?? 0) & 255;
+}
+function stateError(what, file, cause) {
+  if (cause instanceof StreamsError) return cause;
+  const code = codeOf(cause);
+  if (code === SQLITE.CORRUPT || code === SQLITE.NOT_A_DATABASE)
+    return new DamagedStateError(what, file, cause);
+  const problem = code === SQLITE.FULL || cause.code === "ENOSPC" ? "The disk is full. Free some space" : `${reasonOf(cause)} Check the free space and the owner of that folder`;
+  return new StreamsError(
+    `${what} cannot be kept in ${file}: ${problem}, or choose another state.dir. Then start again. Kafka has all committed state.`,
+    { cause }
+  );
+}
+
+// streams/runtime/failures.ts
+var PASSING = [...REBALANCE, ...LOST_TRANSACTION, ...FENCED];
+function passes(error) {
+  if (!(error instanceof import_api2.KafkaError)) return error instanceof DamagedStateError;
+  return PASSING.includes(error.error) || error.retriable && error.error !== "CORRUPT_MESSAGE";
+}
+function explained(error, applicationId) {
+  const message = error instanceof import_api2.KafkaError ? messageOf(error, applicationId) : void 0;
+  return message === void 0 ? error : new StreamsError(message, { cause: error });
+}
+function messageOf(error, applicationId) {
+  if (error instanceof import_api2.NoPositionError)
+    return `${error.text.replace(/ Seek to .*/, "")} Records were deleted before the application had read them, or the topic was made again. To go on without them, set auto.offset.reset to earliest.`;
+  if (error.error === "INCONSISTENT_GROUP_PROTOCOL")
+    return `Group ${applicationId} has members of another kind, such as Java's Kafka Streams. Stop them first, or choose another application.id. A stopped Java process stays in the group for its session.timeout.ms, 45 s by default.`;
+  if (error.error.endsWith("AUTHORIZATION_FAILED"))
+    return `${reasonOf(error)} The user needs rights for its inputs and outputs, for group ${applicationId}, and for the topics and transactional ids ${applicationId}-*. In brokerkit's cluster.yaml, give it read, write and streams: [${applicationId}].`;
+  if (FENCED.includes(error.error))
+    return `Kafka has aborted the transaction (${error.error}). This process was cut off or too slow. If its steps are slow, raise transaction.timeout.ms.`;
+  return void 0;
+}
+
+// streams/runtime/queries.ts
+init_node_20();
+var import_promises = __toESM(require_promises(), 1);
+var import_api3 = require("./client.js");
+
+// streams/state/store-view.ts
+init_node_20();
+function boundsOf({ from = 0, to = Infinity } = {}) {
+  const bounds = [from, to].map((time) => Math.min(Math.max(0, Math.floor(time)), Number.MAX_SAFE_INTEGER));
+  if (!bounds.some(Number.isNaN)) return bounds;
+  throw new RangeError(`The range is from ${from} to ${to}. Both must be milliseconds since the epoch.`);
+}
+function storesOf2({ subtopologies, globalTables }) {
+  return [...subtopologies.flatMap(({ stores }) => stores), ...globalTables.map(({ store }) => store)];
+}
+function queryOf(topology, name) {
+  const stores = storesOf2(topology).filter(({ query: query2 }) => query2 !== void 0);
+  const query = stores.find((store) => store.name === name)?.query;
+  if (query !== void 0) return query;
+  const names = stores.map((store) => store.name).join(", ");
+  throw new RangeError(`The topology has no store ${name}. It has ${names || "no store to query"}.`);
+}
+function viewOf2(name, query, partitions) {
+  const find = (key, range) => {
+    const packed = pack(query.key.encode(key));
+    for (const rows of partitions(packed)) {
+      const found = Array.from(query.rowsOf(rows, packed, ...boundsOf(range)), (row) => query.entryOf(row));
+      if (found.length > 0) return found;
+    }
+    return [];
+  };
+  return {
+    get(key) {
+      checkKind(name, query, false);
+      return find(key)[0]?.value;
+    },
+    windows(key, range) {
+      checkKind(name, query, true);
+      return find(key, range);
+    },
+    *all() {
+      for (const rows of partitions())
+        for (const row of rows.range()) yield query.entryOf(row);
+    }
+  };
+}
+function checkKind(name, { hasWindows }, wantsWindows) {
+  if (hasWindows !== wantsWindows)
+    throw new TypeError(
+      `Store ${name} has ${hasWindows ? "windows. Call windows" : "no windows. Call get"}(key).`
+    );
+}
+
+// streams/topology/plan.ts
+init_node_20();
+function topicName(applicationId, { name, isRepartition }) {
+  return isRepartition ? `${applicationId}-${name}` : name;
+}
+function changelogName(applicationId, { name }) {
+  return `${applicationId}-${name}-changelog`;
+}
+function sourcesOf({ nodes }) {
+  return nodes.flatMap((node) => node.kind === "source" ? node.topics : []);
+}
+function sinksOf({ nodes }) {
+  return nodes.flatMap((node) => node.kind === "sink" && typeof node.topic === "object" ? node.topic : []);
+}
+function checkTopology(topology) {
+  if (Array.isArray(topology?.subtopologies)) return topology;
+  throw new TypeError("The first argument must be a topology. Write builder.build().");
+}
+
+// streams/runtime/queries.ts
+var StoreUnavailableError = class extends Error {
+  name = "StoreUnavailableError";
+};
+var GLOBAL = "global";
+var MAX_ROWS = 1e4;
+var TIMEOUT_MS = 5e3;
+var Queries = class {
+  #around;
+  #worker;
+  constructor(around, worker) {
+    this.#around = around;
+    this.#worker = worker;
+  }
+  /** The parts of the store in this process that may have the key. Throws at the end if another part may have it. */
+  *localParts(store, key) {
+    const tasks = this.#tasksOf(store, key);
+    for (const task of tasks) {
+      const rows = this.#rowsOf(store, task);
+      if (rows !== void 0) yield rows;
+    }
+    const needed = key === void 0 ? tasks.filter((task) => this.#isOwn(task)) : tasks.slice(0, 1);
+    const lacking = needed.find((task) => this.#rowsOf(store, task) === void 0);
+    if (lacking !== void 0) throw this.#unavailable(store, lacking);
+  }
+  localRows({ store, key, fromMs, toMs }, task) {
+    const query = queryOf(this.#around.topology, store);
+    const rows = this.#rowsOf(store, task);
+    if (rows === void 0) throw this.#unavailable(store, task);
+    const found = [];
+    for (const row of query.rowsOf(rows, key, fromMs, toMs))
+      if (found.push(row) > MAX_ROWS)
+        throw new RangeError(
+          `The key has more than ${MAX_ROWS} windows in store ${store}. Ask for a shorter time.`
+        );
+    return found;
+  }
+  async rows(question) {
+    const [likely, ...others] = this.#tasksOf(question.store, question.key);
+    const rows = await this.#ask(question, likely);
+    return rows.length > 0 ? rows : (await Promise.all(others.map((task) => this.#ask(question, task)))).flat();
+  }
+  /** The task of the key's hash comes first. Other producers may hash differently, so it is the only one just behind a repartition. */
+  #tasksOf(name, key) {
+    const { topology, topics, settings } = this.#around;
+    for (const plan of topology.subtopologies) {
+      const store = plan.stores.find((one) => one.name === name);
+      if (store === void 0) continue;
+      const count = topics.countOf(changelogName(settings.applicationId, store));
+      const first = key === void 0 ? 0 : (0, import_api3.partitionOfKey)(unpack(key), count);
+      const isSure = key !== void 0 && sourcesOf(plan).every(({ isRepartition }) => isRepartition);
+      return Array.from({ length: isSure ? 1 : count }, (_, index) => `${plan.id}_${(first + index) % count}`);
+    }
+    return [GLOBAL];
+  }
+  async #ask(question, task) {
+    for (const endMs = performance.now() + TIMEOUT_MS; ; await (0, import_promises.setTimeout)(100))
+      try {
+        return this.#isOwn(task) || this.#rowsOf(question.store, task) ? this.localRows(question, task) : await this.#askOwner(question, task);
+      } catch (error) {
+        if (!(error instanceof StoreUnavailableError) || performance.now() > endMs) throw error;
+      }
+  }
+  async #askOwner({ store, key, fromMs, toMs }, task) {
+    const { settings } = this.#around;
+    const { address, processId } = this.#ownerOf(task);
+    const subject = `Another process has task ${task} of store ${store}`;
+    if (address === void 0) throw new RangeError(`${subject}. Give each process a query.listener.`);
+    const search = new URLSearchParams({
+      processId,
+      task,
+      from: String(fromMs),
+      to: String(toMs),
+      key: unpack(key).toString("base64url")
+    });
+    const { status, answer: answer2 } = await fetch(`http://${address}/rows/${store}?${search.toString()}`, {
+      headers: settings.query.token ? { authorization: `Bearer ${settings.query.token}` } : {},
+      redirect: "error",
+      signal: AbortSignal.timeout(TIMEOUT_MS)
+    }).then(async (response) => ({ status: response.status, answer: await response.json() })).catch((error) => ({ status: 503, answer: { message: reasonOf(error.cause ?? error) } }));
+    if (status === 200) return answer2;
+    throw new (status === 503 ? StoreUnavailableError : RangeError)(
+      `${subject}, and the query at ${address} has failed: ${reasonOf(answer2)}`
+    );
+  }
+  #rowsOf(store, task) {
+    const { tasks } = this.#worker;
+    return (task === GLOBAL ? tasks?.globals : tasks?.stateOf(task))?.store(store);
+  }
+  #ownerOf(task) {
+    return this.#worker.peers.find(({ active }) => active.includes(task));
+  }
+  /** A task without a known owner may come to this process. */
+  #isOwn(task) {
+    const { processId } = this.#around;
+    return (this.#ownerOf(task)?.processId ?? processId) === processId;
+  }
+  #unavailable(store, task) {
+    return new StoreUnavailableError(
+      this.#isOwn(task) ? `Store ${store} is restoring or moving (task ${task}). Try again soon.` : `Another process has task ${task} of store ${store}. streams.query('${store}') asks the right process.`
+    );
+  }
+};
+
+// streams/runtime/query-server.ts
+init_node_20();
+var import_node_buffer3 = __toESM(require_node_buffer(), 1);
+var import_node_crypto = __toESM(require_node_crypto(), 1);
+var import_node_events = __toESM(require_node_events(), 1);
+var import_node_os = __toESM(require_node_os(), 1);
+var import_api4 = require("./client.js");
+var LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/i;
+var MAX_CONNECTIONS = 1e3;
+async function serveQueries(around, application) {
+  const { listener, token, advertised } = around.settings.query;
+  if (listener === void 0) return void 0;
+  const [, host, port] = /^([\w.-]+|\[[\da-f:]+\]):(\d+)$/i.exec(listener) ?? [];
+  if (host === void 0)
+    throw new import_api4.ConfigError(`query.listener is "${listener}". It must be HOST:PORT, such as 127.0.0.1:7070.`);
+  if (!token && !LOOPBACK.test(host))
+    throw new import_api4.ConfigError(
+      `query.listener is ${listener}, so other machines could read all stores. Set query.token, or listen on 127.0.0.1.`
+    );
+  const server = process.getBuiltinModule("node:http").createServer((request, response) => {
+    const send = ([status, body]) => {
+      const json2 = JSON.stringify(body);
+      response.writeHead(status, { "content-type": "application/json", "x-content-type-options": "nosniff" }).end(`${json2}
+`);
+    };
+    answer(request, around, application).then(send).catch((error) => send([statusOf(error), { message: reasonOf(error) }]));
+  });
+  server.maxConnections = MAX_CONNECTIONS;
+  try {
+    await (0, import_node_events.once)(server.listen(Number(port), host.replaceAll(/[[\]]/g, "")), "listening");
+  } catch (error) {
+    throw new import_api4.ConfigError(
+      `query.listener ${listener} cannot be opened: ${reasonOf(error)} Each process needs its own port. Port 0 takes a free one.`
+    );
+  }
+  server.on(
+    "error",
+    (error) => around.settings.warn(`query.listener cannot take a connection: ${reasonOf(error)}`)
+  );
+  const name = host === "0.0.0.0" || host === "[::]" ? import_node_os.default.hostname() : host;
+  return {
+    address: advertised ?? `${name}:${server.address().port}`,
+    close: () => server.close().closeAllConnections()
+  };
+}
+async function answer({ method, url, headers }, around, application) {
+  const { token } = around.settings.query;
+  if (token && !(0, import_node_crypto.timingSafeEqual)(digestOf(headers.authorization ?? ""), digestOf(`Bearer ${token}`)))
+    return [401, { message: "Send the query.token in the header Authorization: Bearer TOKEN." }];
+  if (!token && !LOOPBACK.test(headers.host ?? ""))
+    return [403, { message: "Without a query.token, ask for localhost or 127.0.0.1." }];
+  const [path3, search] = url.split("?");
+  const parameters = new URLSearchParams(search);
+  const [, route, store = "", ...key] = method === "GET" ? path3.split("/").map(decodeURIComponent) : [];
+  const question = {
+    store,
+    fromMs: timeOf(parameters, "from") ?? 0,
+    toMs: timeOf(parameters, "to") ?? Number.MAX_SAFE_INTEGER
+  };
+  if (route === "status") return [application.status().state === "running" ? 200 : 503, application.status()];
+  if (route === "rows") {
+    if (parameters.get("processId") !== around.processId)
+      throw new StoreUnavailableError("Another process listens there now.");
+    const bytes2 = import_node_buffer3.Buffer.from(parameters.get("key") ?? "", "base64url");
+    return [
+      200,
+      application.queries().localRows({ ...question, key: pack(bytes2) }, String(parameters.get("task")))
+    ];
+  }
+  if (route !== "stores" || key.length === 0)
+    return [404, { message: "Ask for GET /status or GET /stores/NAME/KEY." }];
+  const query = queryOf(around.topology, store);
+  for (const packed of readingsOf(key.join("/"), query)) {
+    const entries = (await application.queries().rows({ ...question, key: packed })).map(
+      (row) => query.entryOf(row)
+    );
+    if (entries.length > 0) return [200, query.hasWindows ? entries : entries[0]];
+  }
+  return query.hasWindows ? [200, []] : [404, { message: `Store ${store} does not have this key.` }];
+}
+function readingsOf(text2, { key }) {
+  return [() => text2, () => JSON.parse(text2)].flatMap((read2) => {
+    try {
+      return pack(key.encode(read2()));
+    } catch {
+      return [];
+    }
+  });
+}
+function timeOf(parameters, name) {
+  const text2 = parameters.get(name);
+  if (text2 === null) return void 0;
+  if (/^\d+$/.test(text2) && Number.isSafeInteger(Number(text2))) return Number(text2);
+  throw new RangeError(`${name} is "${text2}". It must be milliseconds since the epoch.`);
+}
+function statusOf(error) {
+  if (error instanceof StoreUnavailableError) return 503;
+  return error instanceof RangeError || error instanceof URIError ? 400 : 500;
+}
+function digestOf(text2) {
+  return (0, import_node_crypto.createHash)("sha256").update(text2).digest();
+}
+
+// streams/runtime/settings.ts
+init_node_20();
+var import_node_os2 = __toESM(require_node_os(), 1);
+var import_node_path = __toESM(require_node_path(), 1);
+var import_api5 = require("./client.js");
+
+// streams/state/memory.ts
+init_node_20();
+var DEFAULT_MEMORY_BYTES = 32 * 1024 * 1024;
+var SHARE_OF_PAGES = 0.25;
+var OVERDRAFT = 1.1;
+var Memory = class {
+  /** What the caches have. */
+  usedBytes = 0;
+  #cacheBytes;
+  #pageBytes;
+  #users = /* @__PURE__ */ new Set();
+  constructor(limitBytes) {
+    this.#pageBytes = limitBytes * SHARE_OF_PAGES;
+    this.#cacheBytes = (limitBytes - this.#pageBytes) / OVERDRAFT;
+  }
+  get isFull() {
+    return this.usedBytes > this.#cacheBytes;
+  }
+  get isOverdrawn() {
+    return this.usedBytes > this.#cacheBytes * OVERDRAFT;
+  }
+  add(user) {
+    this.#users.add(user);
+    for (const one of this.#users) one.limitPages(this.#pageBytes / this.#users.size);
+  }
+  remove(user) {
+    this.#users.delete(user);
+  }
+  shed() {
+    for (const user of this.#users) user.shed();
+  }
+};
+
+// streams/runtime/settings.ts
+var MiB = 1024 * 1024;
+var DAY_MS = 864e5;
+var TRANSACTION_TIMEOUT_MS = 1e4;
+var MIN_MEMORY_BYTES = 64 * 1024;
+var OPTIONS = ["properties", "onError", "onWarning", "onRestore"];
+var READ_ON_DEMAND = /^(ssl|sasl|config\.providers|compression)\b/;
+var INSTEAD = [
+  [/^num\.stream\.threads$/, "Start more processes instead."],
+  [/serde/, "Give serdes to the steps of the topology instead."],
+  [/timestamp\.extractor/, "Give a timestamp function to stream or table instead."],
+  [/exception\.handler|dead\.letter/, "Use onError instead."]
+];
+var Prefixed = class extends import_api5.ClientProperties {
+  #read;
+  #prefixes;
+  constructor(read2, ...prefixes) {
+    super([]);
+    this.#read = read2;
+    this.#prefixes = [...prefixes, ""];
+  }
+  text(key) {
+    return this.#prefixes.map((prefix) => this.#read(prefix + key)).find((text2) => text2 !== void 0);
+  }
+};
+async function settingsOf2(config, topology) {
+  const { properties, onError = "stop", onWarning, onRestore, ...keys } = config;
+  const given = [new import_api5.ClientProperties(keys), ...properties ? [properties] : []];
+  for (const one of given) await one.resolve(process.env);
+  const known = /* @__PURE__ */ new Set();
+  const read2 = (key) => known.add(key) && (given[0].text(key) ?? given[1]?.text(key));
+  const own = new Prefixed(read2);
+  const names = given.flatMap((one) => one.keys());
+  const applicationId = own.text("application.id") ?? "";
+  const say = (message) => void process.stderr.write(`${applicationId}: ${message}
+`);
+  const warn = onWarning ?? say;
+  const isExactlyOnce = own.choice("processing.guarantee", ["at_least_once", "exactly_once_v2"]) === "exactly_once_v2";
+  const commitIntervalMs = own.integer("commit.interval.ms") ?? (isExactlyOnce ? 100 : 1e3);
+  const cacheBytes = own.integer("statestore.cache.max.bytes") ?? own.integer("cache.max.bytes.buffering");
+  own.choice("topology.optimization", ["none"]);
+  const settings = {
+    applicationId,
+    isExactlyOnce,
+    commitIntervalMs,
+    holdsUpdates: cacheBytes !== 0,
+    memoryBytes: Math.max(MIN_MEMORY_BYTES, cacheBytes || DEFAULT_MEMORY_BYTES),
+    stateDir: import_node_path.default.resolve(own.text("state.dir") || defaultStateDir()),
+    cleanupDelayMs: own.integer("state.cleanup.delay.ms") ?? 6e5,
+    standbys: own.integer("num.standby.replicas") ?? 0,
+    acceptableLag: own.integer("acceptable.recovery.lag") ?? 1e4,
+    maxIdleMs: own.integer("max.task.idle.ms", -1) ?? 0,
+    giveUpMs: own.integer("task.timeout.ms") ?? 6e5,
+    purgeIntervalMs: own.integer("repartition.purge.interval.ms") ?? 3e4,
+    replicationFactor: own.integer("replication.factor", -1),
+    extraRetentionMs: own.integer("windowstore.changelog.additional.retention.ms") ?? DAY_MS,
+    topicConfigs: Object.fromEntries(
+      names.filter((name) => name.startsWith("topic.")).map((name) => [name.slice("topic.".length), own.text(name)])
+    ),
+    query: {
+      listener: own.text("query.listener"),
+      token: own.text("query.token"),
+      advertised: own.text("application.server")
+    },
+    cluster: { clientId: applicationId, ...await (0, import_api5.clusterOptionsOf)(own), onWarning: warn },
+    consumer: consumerOf(new Prefixed(read2, "main.consumer.", "consumer."), isExactlyOnce),
+    producer: producerOf(new Prefixed(read2, "producer."), commitIntervalMs + asyncTimeoutsMs(topology)),
+    onError,
+    warn,
+    onRestore: onRestore ?? ((progress) => void (progress.elapsedMs >= 1e3 && say(progressText(progress))))
+  };
+  for (const name of names)
+    if (!known.has(name) && !READ_ON_DEMAND.test(name)) warn(unknownKey(name, [...known, ...OPTIONS]));
+  if (!/^[\w-][\w.-]{0,199}$/.test(applicationId))
+    throw new import_api5.ConfigError(
+      `application.id is "${applicationId}". It must have 1 to 200 letters, digits, dots, dashes or underscores.`
+    );
+  if (settings.cluster.bootstrap.length === 0)
+    throw new import_api5.ConfigError("bootstrap.servers is missing. Name a broker, such as 'localhost:9092'.");
+  if (isExactlyOnce && settings.producer.transactionTimeoutMs <= commitIntervalMs)
+    throw new import_api5.ConfigError(
+      `transaction.timeout.ms is ${settings.producer.transactionTimeoutMs}. It must be above commit.interval.ms, which is ${commitIntervalMs}.`
+    );
+  return settings;
+}
+function consumerOf(properties, isExactlyOnce) {
+  return {
+    sessionTimeoutMs: 1e4,
+    heartbeatIntervalMs: 500,
+    // A partition that is resumed waits for the end of the fetch that is under way.
+    fetchMaxWaitMs: 100,
+    maxBufferedBytes: 16 * MiB,
+    autoOffsetReset: "none",
+    ...(0, import_api5.consumerOptionsOf)(properties),
+    ...isExactlyOnce && { readCommitted: true },
+    groupProtocol: "classic",
+    autoCommit: false
+  };
+}
+function producerOf(properties, openMs) {
+  const { transactionalId: _, ...options } = (0, import_api5.producerOptionsOf)(properties);
+  if (options.acks === 0 || options.partitioner !== void 0 || options.ignoreKeys)
+    throw new import_api5.ConfigError(
+      "Streams cannot work with acks=0, partitioner.class or partitioner.ignore.keys. Remove that setting."
+    );
+  return {
+    bufferBytes: Math.max(8 * MiB, options.maxRequestBytes ?? 0),
+    transactionTimeoutMs: TRANSACTION_TIMEOUT_MS + openMs,
+    ...options
+  };
+}
+function asyncTimeoutsMs({ subtopologies }) {
+  return subtopologies.flatMap(({ nodes }) => nodes).reduce((sum2, node) => sum2 + (node.kind === "async" ? node.timeoutMs : 0), 0);
+}
+function defaultStateDir() {
+  return import_node_path.default.join(
+    process.env["XDG_STATE_HOME"] || import_node_path.default.join(import_node_os2.default.homedir(), ".local/state"),
+    "brokerkit/streams"
+  );
+}
+function unknownKey(name, known) {
+  const dotted = name.replaceAll(/(?<=[a-z])(?=[A-Z])|[_-]/g, ".").toLowerCase();
+  const meant = nearestKey(name, known) ?? nearestKey(dotted, known);
+  if (meant !== void 0) throw new import_api5.ConfigError(`Streams has no setting ${name}. Write ${meant}.`);
+  return `The setting ${name} has no effect. ${INSTEAD.find(([keys]) => keys.test(name))?.[1] ?? ""}`.trim();
+}
+function progressText({ store, partition, restored, total, elapsedMs }) {
+  const seconds = Math.round(elapsedMs / 1e3);
+  return restored === total ? `Store ${store}, partition ${partition}, is restored after ${seconds} s.` : `Restoring store ${store}, partition ${partition}: ${Math.floor(100 * restored / total)} % of ${total} offsets after ${seconds} s.`;
+}
+
+// streams/runtime/topics.ts
+init_node_20();
+var import_api6 = require("./client.js");
+
+// streams/tasks/offset-metadata.ts
+init_node_20();
+var import_node_buffer4 = __toESM(require_node_buffer(), 1);
+var VERSION = 2;
+function encodeMetadata({ timeMs, marks }) {
+  const bytes2 = import_node_buffer4.Buffer.alloc(marks.reduce((sum2, [name]) => sum2 + 12 + import_node_buffer4.Buffer.byteLength(name), 13));
+  let at = bytes2.writeBigInt64BE(BigInt(timeMs), bytes2.writeInt8(VERSION));
+  if (marks.length > 0) at = bytes2.writeInt32BE(marks.length, at);
+  for (const [name, value] of marks) {
+    at = bytes2.writeInt32BE(import_node_buffer4.Buffer.byteLength(name), at);
+    at = bytes2.writeBigInt64BE(BigInt(value), at + bytes2.write(name, at));
+  }
+  return bytes2.toString("base64", 0, at);
+}
+function decodeMetadata(text2) {
+  const bytes2 = import_node_buffer4.Buffer.from(text2, "base64");
+  if (bytes2.length < 9 || bytes2[0] !== 1 && bytes2[0] !== VERSION) return void 0;
+  const marks = [];
+  for (let at = 13; at + 12 <= bytes2.length; ) {
+    const end = at + 4 + bytes2.readUInt32BE(at);
+    if (end + 8 > bytes2.length) return void 0;
+    marks.push([bytes2.toString("utf8", at + 4, end), Number(bytes2.readBigInt64BE(end))]);
+    at = end + 8;
+  }
+  return { timeMs: Number(bytes2.readBigInt64BE(1)), marks };
+}
+
+// streams/runtime/partition-counts.ts
+init_node_20();
+function resetAdvice(applicationId) {
+  return `stop all processes and type: kafka-streams-application-reset --bootstrap-server HOST:PORT --application-id ${applicationId} --input-topics TOPICS`;
+}
+function partitionCounts({ subtopologies }, applicationId, existing) {
+  const nameOf3 = (topic) => topicName(applicationId, topic);
+  const counts = new Map(existing);
+  const tasksOf = (plan) => Math.max(...sourcesOf(plan).map((topic) => counts.get(nameOf3(topic)) ?? 1));
+  const sources = subtopologies.flatMap(sourcesOf);
+  const joins = merged(
+    subtopologies.flatMap(({ copartitioned }) => copartitioned.map((topics) => topics.map(nameOf3)))
+  );
+  const need = (topic, count, why) => {
+    if ((counts.get(topic) ?? count) !== count)
+      throw new StreamsError(
+        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. To compute the state again, ${resetAdvice(applicationId)}`
+      );
+    counts.set(topic, count);
+  };
+  for (const topic of sources)
+    if (topic.partitions !== void 0) need(nameOf3(topic), topic.partitions, "the topology says so");
+  for (const join of joins) {
+    const known = join.filter((topic) => counts.has(topic));
+    if (new Set(known.map((topic) => counts.get(topic))).size > 1)
+      throw new StreamsError(
+        `The topics of a join are not co-partitioned: ${known.map((topic) => `${topic} has ${counts.get(topic)} partitions`).join(", ")}. They need the same number. Call repartition() on a stream before its join.`
+      );
+    if (known.length > 0) for (const topic of join) counts.set(topic, counts.get(known[0]));
+  }
+  const open = sources.map(nameOf3).filter((topic) => !counts.has(topic));
+  for (const topic of open.flatMap(() => open)) {
+    const joined = joins.find((join) => join.includes(topic)) ?? [topic];
+    const writers = subtopologies.filter(
+      (plan) => sinksOf(plan).some((sink) => joined.includes(nameOf3(sink)))
+    );
+    for (const one of joined) counts.set(one, Math.max(...writers.map(tasksOf)));
+  }
+  for (const plan of subtopologies)
+    for (const store of plan.stores) {
+      const inputs = sourcesOf(plan).map(nameOf3).join(", ");
+      need(
+        changelogName(applicationId, store),
+        tasksOf(plan),
+        `the input of store ${store.name} (${inputs}) has that many now`
+      );
+    }
+  return counts;
+}
+function merged(lists) {
+  return lists.reduce((all, list) => {
+    const touched = all.filter((other) => other.some((topic) => list.includes(topic)));
+    return [...all.filter((other) => !touched.includes(other)), [.../* @__PURE__ */ new Set([...touched.flat(), ...list])]];
+  }, []);
+}
+
+// streams/runtime/topics.ts
+var [UNKNOWN_TOPIC, NOT_AUTHORIZED] = [3, 29];
+var DAY_MS2 = 864e5;
+var SPREAD_MS = 5e3;
+var Topics = class {
+  /** The topics that tasks read. */
+  sources;
+  repartitions;
+  changelogs;
+  #globals;
+  #outputs;
+  #cluster;
+  #topology;
+  #settings;
+  #ids = /* @__PURE__ */ new Map();
+  #counts = /* @__PURE__ */ new Map();
+  #tombstonesMs = /* @__PURE__ */ new Map();
+  constructor(cluster, topology, settings) {
+    const { applicationId, onError } = settings;
+    const { subtopologies, globalTables } = topology;
+    const sources = subtopologies.flatMap(sourcesOf);
+    this.#cluster = cluster;
+    this.#topology = topology;
+    this.#settings = settings;
+    this.sources = sources.map((topic) => topicName(applicationId, topic));
+    this.repartitions = this.sources.filter((_, index) => sources[index].isRepartition);
+    this.changelogs = new Map(
+      subtopologies.flatMap(
+        ({ stores }) => stores.map((store) => [changelogName(applicationId, store), store])
+      )
+    );
+    this.#globals = globalTables.map(({ source }) => source.topics[0].name);
+    const outputs = subtopologies.flatMap(sinksOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name);
+    this.#outputs = [...new Set(typeof onError === "object" ? [...outputs, onError.deadLetter] : outputs)];
+  }
+  idOf(topic) {
+    return this.#ids.get(topic);
+  }
+  countOf(topic) {
+    return this.#counts.get(topic);
+  }
+  /** How long compaction keeps the tombstones of a changelog or a global table. */
+  tombstonesMs(topic) {
+    return this.#tombstonesMs.get(topic) ?? DAY_MS2;
+  }
+  /** `formerChangelogs` are the changelogs that the last process in this state folder had. */
+  async prepare(formerChangelogs) {
+    const internal2 = [...this.repartitions, ...this.changelogs.keys()];
+    const inputs = [...this.sources, ...this.#globals].filter(
+      (topic) => !internal2.includes(topic) && !this.#outputs.includes(topic)
+    );
+    const createIt = (topic) => `Create it first: kafka-topics --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --create --topic ${topic}`;
+    await this.#need(inputs, (topic) => `The input topic ${topic} does not exist. ${createIt(topic)}`);
+    await this.#need(
+      this.#outputs,
+      (topic) => `The output topic ${topic} does not exist. ${createIt(topic)}`,
+      { create: true }
+    );
+    const missing = await this.#look(internal2);
+    const counts = partitionCounts(this.#topology, this.#settings.applicationId, this.#counts);
+    if (missing.length > 0) {
+      await this.#checkHistory(missing, internal2, formerChangelogs);
+      await this.#create(missing, counts);
+    }
+    const compacted = [...this.changelogs.keys(), ...this.#globals];
+    for (const { name, entries } of await (0, import_api6.describeConfigs)(
+      this.#cluster,
+      compacted.map((name2) => ({ type: "topic", name: name2 }))
+    )) {
+      const value = entries.find((entry) => entry.name === "delete.retention.ms")?.value;
+      if (value) this.#tombstonesMs.set(name, Number(value));
+    }
+  }
+  /** Kafka commits offsets by the topic's name. So a commit must not follow the deletion of its topic. */
+  async check() {
+    const before = String([...this.#counts.values()]);
+    await this.#need([.../* @__PURE__ */ new Set([...this.sources, ...this.changelogs.keys(), ...this.#globals])], deleted);
+    if (before !== String([...this.#counts.values()]))
+      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts);
+  }
+  async #need(topics, problem, { create = false } = {}) {
+    for (let waitedMs = 0; ; waitedMs += 100) {
+      const [missing] = await this.#look(topics, create);
+      if (missing === void 0) return;
+      if (waitedMs >= SPREAD_MS) throw new StreamsError(problem(missing));
+      await new Promise((resolve) => setTimeout(resolve, 100));
+    }
+  }
+  /** Returns the topics that do not exist. */
+  async #look(names, create = false) {
+    const { topics } = await this.#cluster.retry("Metadata", () => this.#cluster.refresh(names, { create }));
+    for (const { name, errorCode, topicId, partitions } of topics) {
+      if (errorCode === NOT_AUTHORIZED)
+        throw new import_api6.KafkaError(
+          "TOPIC_AUTHORIZATION_FAILED",
+          `Not authorized to ${create ? "use or create" : "use"} topic ${name}.`
+        );
+      if (errorCode === UNKNOWN_TOPIC || partitions.length === 0) continue;
+      if ((this.#ids.get(name) ?? topicId) !== topicId) throw new StreamsError(deleted(name));
+      this.#ids.set(name, topicId);
+      this.#counts.set(name, Math.max(partitions.length, this.#counts.get(name) ?? 0));
+    }
+    return topics.filter(({ partitions }) => partitions.length === 0).map(({ name }) => name);
+  }
+  /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
+  async #checkHistory(missing, internal2, formerChangelogs) {
+    const { applicationId, warn } = this.#settings;
+    const offsets = await (0, import_api6.listGroupOffsets)(this.#cluster, applicationId);
+    const hasHistory = offsets.some(
+      ({ topic, metadata }) => this.sources.includes(topic) && (decodeMetadata(metadata)?.timeMs ?? -1) >= 0
+    );
+    if (!hasHistory) return;
+    const again = `To compute the state again, ${resetAdvice(applicationId)}`;
+    const lost = missing.find((topic) => formerChangelogs.includes(topic));
+    if (lost !== void 0)
+      throw new StreamsError(
+        `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost).name}. To go on with an empty store, give the store a new name. ${again}`
+      );
+    const unused = (await this.#ownTopics()).filter((topic) => !internal2.includes(topic));
+    const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? []);
+    if (unused.length > 0)
+      throw new StreamsError(
+        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep the state, give the steps the names that these topics have. To drop it, delete these topics. ${again}`
+      );
+    for (const store of stores)
+      warn(
+        `Store ${store} is new and starts empty. It gets only the records that the application has not read yet.`
+      );
+  }
+  /** The topics of application shop-v2 look like topics of application shop. */
+  async #ownTopics() {
+    const prefix = `${this.#settings.applicationId}-`;
+    const others = (await (0, import_api6.listGroups)(this.#cluster)).map(({ groupId }) => `${groupId}-`).filter((other) => other.length > prefix.length);
+    return (await (0, import_api6.listTopics)(this.#cluster)).map(({ name }) => name).filter(
+      (name) => name.startsWith(prefix) && /-(changelog|repartition)$/.test(name) && !this.#ids.has(name)
+    ).filter((name) => !others.some((other) => name.startsWith(other)));
+  }
+  async #create(names, counts) {
+    const { replicationFactor, topicConfigs, warn } = this.#settings;
+    const topics = names.map((name) => ({
+      name,
+      partitions: counts.get(name),
+      replicationFactor,
+      configs: { "message.timestamp.type": "CreateTime", ...this.#configsOf(name), ...topicConfigs }
+    }));
+    for (const { name, error } of await (0, import_api6.createTopics)(this.#cluster, topics))
+      if (error !== void 0 && error.error !== "TOPIC_ALREADY_EXISTS")
+        throw new import_api6.KafkaError(error.error, `The internal topic ${name} cannot be created: ${error.text}`);
+    await this.#need(names, deleted);
+    const unnamed = names.flatMap((name) => this.changelogs.get(name) ?? []).filter(({ isNamed }) => !isNamed);
+    if (unnamed.length > 0)
+      warn(
+        `The number in store ${unnamed.map(({ name }) => name).join(", ")} changes when you add a step. Give each store a name.`
+      );
+  }
+  #configsOf(topic) {
+    const store = this.changelogs.get(topic);
+    if (store === void 0)
+      return { "cleanup.policy": "delete", "retention.ms": "-1", "segment.bytes": "52428800" };
+    const compacted = { "cleanup.policy": "compact", "delete.retention.ms": String(7 * DAY_MS2) };
+    if (store.retentionMs === void 0) return compacted;
+    return {
+      ...compacted,
+      "cleanup.policy": "compact,delete",
+      "retention.ms": String(store.retentionMs + this.#settings.extraRetentionMs)
+    };
+  }
+};
+function deleted(topic) {
+  return `Topic ${topic} was deleted while the application ran. Start the application again.`;
+}
+
+// streams/runtime/worker.ts
+init_node_20();
+var import_node_os3 = __toESM(require_node_os(), 1);
+var import_promises2 = __toESM(require_promises(), 1);
+var import_api11 = require("./client.js");
+
+// streams/state/state-file.ts
+init_node_20();
+var import_node_fs = __toESM(require_node_fs(), 1);
+var import_node_zlib = __toESM(require_node_zlib(), 1);
+var FORMAT = 1;
+var MAX_IDLE_LOG_BYTES = 16 * 1024 * 1024;
+function deleteStateFile(path3) {
+  for (const ending of ["-wal", ""]) (0, import_node_fs.rmSync)(path3 + ending, { force: true });
+}
+var StateFile = class {
+  path;
+  tables;
+  #what;
+  #database;
+  /** `owner` is for messages, such as "task 1_0". */
+  constructor(path3, owner, stores) {
+    this.path = path3;
+    this.#what = `Store ${stores.map(({ name }) => name).join(" or ")} of ${owner}`;
+    const database = this.#database = this.#guarded(() => openDatabase(path3));
+    try {
+      this.tables = this.#guarded(() => {
+        this.#prepare();
+        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path3));
+      });
+    } catch (error) {
+      database.close();
+      throw error;
+    }
+  }
+  limitPages(bytes2) {
+    this.#guarded(() => this.#database.exec(`PRAGMA cache_size = -${Math.ceil(bytes2 / 1024)}`));
+  }
+  commit() {
+    for (const table of this.tables) table.savePosition();
+    this.#guarded(() => this.#database.exec("COMMIT; BEGIN"));
+  }
+  /** Drops what is not committed. */
+  close() {
+    this.#database.close();
+  }
+  #prepare() {
+    const database = this.#database;
+    database.exec(`
+      PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+      PRAGMA journal_size_limit = ${MAX_IDLE_LOG_BYTES}; BEGIN`);
+    const format = Number(database.prepare("PRAGMA user_version").get()["user_version"]);
+    if (format > FORMAT)
+      throw new StreamsError(
+        `A newer brokerkit has written ${this.path}. Use that version, or delete the file to restore it from Kafka.`
+      );
+    if (format === 0)
+      database.exec(`
+        CREATE TABLE stores (id INTEGER PRIMARY KEY, name TEXT UNIQUE, shape TEXT, position TEXT);
+        PRAGMA user_version = ${FORMAT}`);
+  }
+  #guarded(use) {
+    try {
+      return use();
+    } catch (error) {
+      throw stateError(this.#what, this.path, error);
+    }
+  }
+};
+var Table = class {
+  plan;
+  /** Begins a message. */
+  what;
+  position;
+  /** The shape in which the rows were written. */
+  shape;
+  #path;
+  #id;
+  #database;
+  #statements = /* @__PURE__ */ new Map();
+  constructor(database, plan, what, path3) {
+    this.plan = plan;
+    this.what = what;
+    this.#path = path3;
+    this.#database = database;
+    this.#run(
+      "INSERT OR IGNORE INTO stores VALUES (NULL, ?, ?, ?)",
+      plan.name,
+      plan.shape,
+      JSON.stringify(start())
+    );
+    const stored = this.#statement("SELECT * FROM stores WHERE name = ?").get(plan.name);
+    const id = this.#id = Number(stored["id"]);
+    this.shape = String(stored["shape"]);
+    try {
+      this.position = JSON.parse(String(stored["position"]));
+    } catch (error) {
+      throw new DamagedStateError(what, path3, error);
+    }
+    this.#run(
+      "CREATE TABLE IF NOT EXISTS $rows (key BLOB PRIMARY KEY, value, timestamp INT, checksum INT, time INT) WITHOUT ROWID"
+    );
+    if (plan.timeOf !== void 0) this.#run(`CREATE INDEX IF NOT EXISTS times_${id} ON $rows (time)`);
+  }
+  get(key) {
+    return this.#select("key = ?", blobOf(key))[0];
+  }
+  /** The first rows from this key on. */
+  byKey(from, to, count) {
+    return to === void 0 ? this.#select(`key >= ? ORDER BY key LIMIT ${count}`, blobOf(from)) : this.#select(`key BETWEEN ? AND ? ORDER BY key LIMIT ${count}`, blobOf(from), blobOf(to));
+  }
+  /** The first rows from this time and key on. */
+  byTime(fromMs, from, toMs, count) {
+    return this.#select(
+      `(time, key) >= (?, ?) AND time <= ? ORDER BY time, key LIMIT ${count}`,
+      fromMs,
+      blobOf(from),
+      toMs
+    );
+  }
+  write(change) {
+    const key = blobOf(change.key);
+    if (change.value === null) return this.#run("DELETE FROM $rows WHERE key = ?", key);
+    const { timestamp } = change;
+    const value = blobOf(change.value);
+    const time = this.plan.timeOf?.(change) ?? null;
+    this.#run(
+      "REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)",
+      key,
+      value,
+      timestamp,
+      checksumOf(key, value, timestamp),
+      time
+    );
+  }
+  deleteBefore(timeMs) {
+    this.#run("DELETE FROM $rows WHERE time < ?", timeMs);
+  }
+  clear() {
+    this.#run("DELETE FROM $rows");
+    this.position = { ...this.position, ...start() };
+    this.shape = this.plan.shape;
+  }
+  savePosition() {
+    this.#run(
+      "UPDATE stores SET shape = ?, position = ? WHERE id = ?",
+      this.shape,
+      JSON.stringify(this.position),
+      this.#id
+    );
+  }
+  #select(where, ...values) {
+    try {
+      const rows = this.#statement(where, "SELECT key, value, timestamp, checksum FROM $rows WHERE ").all(
+        ...values
+      );
+      return rows.map((row) => this.#checked(row));
+    } catch (error) {
+      throw stateError(this.what, this.#path, error);
+    }
+  }
+  /** SQLite notices damage to its tree, but not to the bytes of a row. */
+  #checked({ key, value, timestamp, checksum }) {
+    if (ArrayBuffer.isView(key) && ArrayBuffer.isView(value) && checksum === checksumOf(key, value, timestamp))
+      return { key: pack(key), value: pack(value), timestamp };
+    throw new DamagedStateError(this.what, this.#path, "A row has a wrong checksum.");
+  }
+  #run(sql, ...values) {
+    try {
+      this.#statement(sql).run(...values);
+    } catch (error) {
+      throw stateError(this.what, this.#path, error);
+    }
+  }
+  #statement(sql, beginning = "") {
+    let statement = this.#statements.get(sql);
+    if (statement === void 0) {
+      statement = this.#database.prepare((beginning + sql).replace("$rows", `rows_${this.#id}`));
+      this.#statements.set(sql, statement);
+    }
+    return statement;
+  }
+};
+function start() {
+  return { offsets: {}, currentAtMs: Date.now() };
+}
+var EMPTY = new Uint8Array(new ArrayBuffer(1), 0, 0);
+function blobOf(packed) {
+  return packed === "" ? EMPTY : unpack(packed);
+}
+function checksumOf(key, value, timestamp) {
+  return import_node_zlib.default.crc32(value.length > 0 ? value : EMPTY, import_node_zlib.default.crc32(key.length > 0 ? key : EMPTY, timestamp >>> 0)) | 0;
+}
+
+// streams/runtime/assignor.ts
+init_node_20();
+var import_node_buffer5 = __toESM(require_node_buffer(), 1);
+
+// streams/runtime/assignment.ts
+init_node_20();
+function assignTasks(groups, candidates, { standbys, acceptableLag }) {
+  const hands = candidates.map((one) => ({ ...one, active: [], warmups: [], standbys: [], targets: 0 }));
+  const owners = new Map(hands.flatMap((hand) => hand.owned.map((task) => [task, hand])));
+  for (const { tasks } of best(groups, ({ hasState }) => [hasState]))
+    for (const [task, target] of targetsOf(tasks, hands, owners)) {
+      const end = Math.max(...hands.map((hand) => offsetOf(hand, task)));
+      const close = hands.filter((hand) => isWarm(hand, task) || end - offsetOf(hand, task) <= acceptableLag);
+      const runner = best(close, (hand) => [
+        hand === target,
+        hand === owners.get(task),
+        -hand.active.length
+      ])[0];
+      runner.active.push(task);
+      if (runner !== target) target.warmups.push(task);
+    }
+  addStandbys(
+    groups.flatMap(({ tasks, hasState }) => hasState ? tasks : []),
+    hands,
+    standbys
+  );
+  return hands.map(({ active, warmups, standbys: standbys2 }) => ({ active, warmups, standbys: standbys2 }));
+}
+function targetsOf(tasks, hands, owners) {
+  const targets = new Map(tasks.flatMap((task) => owners.has(task) ? [[task, owners.get(task)]] : []));
+  const owned = (hand) => tasks.filter((task) => owners.get(task) === hand).length;
+  const copied = (hand) => tasks.filter((task) => offsetOf(hand, task) > 0).length;
+  const room = /* @__PURE__ */ new Map();
+  for (const [rank, hand] of best(hands, (one) => [-one.targets, owned(one), copied(one)]).entries()) {
+    const quota = Math.floor(tasks.length / hands.length) + (rank < tasks.length % hands.length ? 1 : 0);
+    hand.targets += quota;
+    room.set(hand, quota - owned(hand));
+  }
+  const moves = hands.filter((hand) => room.get(hand) > 0).flatMap((hand) => tasks.map((task) => ({ hand, task })));
+  for (const { hand, task } of best(moves, (move) => [
+    isWarm(move.hand, move.task),
+    offsetOf(move.hand, move.task)
+  ])) {
+    const giver = targets.get(task);
+    if (room.get(hand) === 0 || giver !== void 0 && room.get(giver) >= 0) continue;
+    if (giver !== void 0) room.set(giver, room.get(giver) + 1);
+    room.set(hand, room.get(hand) - 1);
+    targets.set(task, hand);
+  }
+  return targets;
+}
+function addStandbys(tasks, hands, wanted) {
+  const count = Math.min(wanted, hands.length - 1);
+  const fairShare = Math.ceil(tasks.length * count / hands.length);
+  for (const task of tasks)
+    for (const holders = hands.filter(({ active }) => active.includes(task)); holders.length <= count; ) {
+      const [next] = best(
+        hands.filter((hand) => !holders.includes(hand)),
+        (hand) => [
+          holders.every(({ host }) => host !== hand.host),
+          hand.standbys.length < fairShare,
+          isWarm(hand, task),
+          offsetOf(hand, task),
+          -hand.standbys.length
+        ]
+      );
+      next.standbys.push(task);
+      holders.push(next);
+    }
+}
+function offsetOf({ copies }, task) {
+  return copies[task]?.offset ?? 0;
+}
+function isWarm({ copies }, task) {
+  return copies[task]?.isWarm ?? false;
+}
+function best(items, scoresOf) {
+  return items.map((item) => ({ item, scores: scoresOf(item).map(Number) })).sort((a, b) => b.scores.reduce((order, score, index) => order || score - a.scores[index], 0)).map(({ item }) => item);
+}
+
+// streams/runtime/assignor.ts
+function assignorOf(topology, settings, presence, onOutcome) {
+  const layout = topology.subtopologies.map((plan) => ({
+    id: plan.id,
+    topics: sourcesOf(plan).map((topic) => topicName(settings.applicationId, topic)).sort(),
+    stores: plan.stores.map(({ name, shape }) => `${name} (${shape})`).sort()
+  }));
+  let joins = 0;
+  return {
+    name: "brokerkit-streams",
+    isCooperative: true,
+    // The coordinator starts no rebalance for a member whose data are the same as before.
+    userData: () => bytesOf2({ ...presence(), layout, join: joins += 1 }),
+    assign: (members, counts) => sharesOf(members, counts, settings),
+    onShare: ({ userData }) => onOutcome(userData?.length ? JSON.parse(userData.toString()) : { peers: [] })
+  };
+}
+function sharesOf(subscribers, counts, rules) {
+  const all = subscribers.map((one) => ({
+    ...one,
+    ...JSON.parse(String(one.userData))
+  }));
+  const { layout } = all.find(({ owned }) => owned.length > 0) ?? all[0];
+  const members = all.filter((one) => JSON.stringify(one.layout) === JSON.stringify(layout));
+  const planOf = new Map(layout.flatMap(({ id, topics }) => topics.map((topic) => [topic, id])));
+  const taskOf = ({ topic, partition }) => `${planOf.get(topic)}_${partition}`;
+  const partitionsOf = (topics) => topics.flatMap(
+    (topic) => Array.from({ length: counts.get(topic) ?? 0 }, (_, partition) => ({ topic, partition }))
+  );
+  const duties = assignTasks(
+    layout.map(({ topics, stores }) => ({
+      tasks: [...new Set(partitionsOf(topics).map(taskOf))],
+      hasState: stores.length > 0
+    })),
+    members.map(({ host, copies, owned }) => ({ host, copies, owned: owned.map(taskOf) })),
+    rules
+  );
+  const byTask = groupBy(partitionsOf([...planOf.keys()]), taskOf);
+  const userData = bytesOf2({
+    peers: members.map(({ processId, address }, index) => ({ processId, address, ...duties[index] }))
+  });
+  return new Map(
+    all.map((one) => {
+      const partitions = duties[members.indexOf(one)]?.active.flatMap((task) => byTask.get(task));
+      return [
+        one.memberId,
+        partitions ? { partitions, userData } : { partitions: [], userData: bytesOf2({ refusal: difference(one.layout, layout) }) }
+      ];
+    })
+  );
+}
+function difference(own, others) {
+  const partsOf = (layout) => layout.flatMap(
+    ({ id, topics, stores }) => [...topics.map((topic) => `topic ${topic}`), ...stores.map((store) => `store ${store}`)].map(
+      (part) => `${part} in sub-topology ${id}`
+    )
+  );
+  const only = (subject, a, b) => {
+    const parts = partsOf(a).filter((part) => !partsOf(b).includes(part));
+    return parts.length === 0 ? "" : ` Only ${subject} ${parts.join(", ")}.`;
+  };
+  return `Other processes run this application with another topology.${only("this process has", own, others)}${only("they have", others, own)} Stop them first, or choose another application.id.`;
+}
+function bytesOf2(content) {
+  return import_node_buffer5.Buffer.from(JSON.stringify(content));
+}
+
+// streams/runtime/idle-files.ts
+init_node_20();
+var IdleFiles = class {
+  #around;
+  #sinceMs = /* @__PURE__ */ new Map();
+  constructor(around) {
+    this.#around = around;
+  }
+  /** Adds the idle files to the copies that are open. */
+  beside(open) {
+    return {
+      ...open,
+      ...Object.fromEntries(
+        this.#idle(open).map((id) => [id, { offset: this.#offsetOf(id), isWarm: false }])
+      )
+    };
+  }
+  sweep(open) {
+    const { settings, folder } = this.#around;
+    const nowMs = performance.now();
+    this.#sinceMs = new Map(this.#idle(open).map((id) => [id, this.#sinceMs.get(id) ?? nowMs]));
+    for (const [id, sinceMs] of this.#sinceMs) {
+      if (nowMs - sinceMs < settings.cleanupDelayMs) continue;
+      this.#sinceMs.delete(id);
+      try {
+        deleteStateFile(folder.fileOf(id));
+      } catch (error) {
+        settings.warn(`The unused file of task ${id} cannot be deleted: ${reasonOf(error)}`);
+      }
+    }
+  }
+  #idle(open) {
+    return this.#around.folder.tasks().filter((id) => open[id] === void 0);
+  }
+  #offsetOf(id) {
+    const { topology, topics, settings, folder } = this.#around;
+    const { stores = [] } = topology.subtopologies.find((plan) => id.startsWith(`${plan.id}_`)) ?? {};
+    try {
+      const file = new StateFile(folder.fileOf(id), `task ${id}`, stores);
+      file.close();
+      return file.tables.filter(
+        ({ position, plan }) => position.topicId === topics.idOf(changelogName(settings.applicationId, plan))
+      ).flatMap(({ position }) => Object.values(position.offsets)).reduce((a, b) => a + b, 0);
+    } catch {
+      return 0;
+    }
+  }
+};
+
+// streams/runtime/shift.ts
+init_node_20();
+var import_api10 = require("./client.js");
+
+// streams/runtime/restorer.ts
+init_node_20();
+var import_api7 = require("./client.js");
+
+// streams/tasks/restore.ts
+init_node_20();
+
+// streams/tasks/input.ts
+init_node_20();
+var import_node_util5 = __toESM(require_node_util(), 1);
+var Input = class {
+  topic;
+  partition;
+  source;
+  /** The latest timestamp among the processed records. */
+  timeMs = -1;
+  #onFailure;
+  #records = [];
+  #first = 0;
+  #head;
+  constructor(topic, partition, source, onFailure) {
+    this.topic = topic;
+    this.partition = partition;
+    this.source = source;
+    this.#onFailure = onFailure;
+  }
+  get length() {
+    return this.#records.length - this.#first;
+  }
+  /** The first record that waits. */
+  get first() {
+    return this.length === 0 ? void 0 : this.#records[this.#first];
+  }
+  add(record) {
+    this.#records.push(record);
+  }
+  /** Decodes the first record. It passes over a bad record if the user has chosen that. */
+  head() {
+    while (this.#head === void 0 && this.length > 0) {
+      this.#head = decoded(this.source, this.first, this.#onFailure);
+      if (this.#head === void 0) this.shift();
+    }
+    return this.#head;
+  }
+  shift() {
+    const record = this.#records[this.#first++];
+    this.#head = void 0;
+    if (this.#first > 4 * this.length) {
+      this.#records = this.#records.slice(this.#first);
+      this.#first = 0;
+    }
+    return record;
+  }
+};
+function decoded(source, input, onFailure) {
+  let what = "The key does not decode";
+  try {
+    const key = input.key === null ? null : source.key.decode(input.key);
+    what = "The value does not decode";
+    const value = input.value === null ? null : source.value.decode(input.value);
+    what = "The record has no valid timestamp";
+    const record = { key, value, timestamp: input.timestamp, headers: input.headers };
+    if (source.timestamp !== void 0) record.timestamp = source.timestamp(record);
+    if (Number.isSafeInteger(record.timestamp) && record.timestamp >= 0) return record;
+    throw new RangeError(`${(0, import_node_util5.inspect)(record.timestamp)} is no whole number of milliseconds since the epoch.`);
+  } catch (error) {
+    onFailure({ what, error, place: input, content: input });
+    return void 0;
+  }
+}
+
+// streams/tasks/restore.ts
+function restore(store, record, timestamp = record.timestamp) {
+  try {
+    if (record.key !== null) store.restore(pack(record.key), record.value && pack(record.value), timestamp);
+  } catch (cause) {
+    const { what, plan } = store.table;
+    throw new StreamsError(
+      `${what} has ${plan.shape}, and the record at ${placeText(record)} has another form: ${reasonOf(cause)} If the topology has changed, give the store a new name.`,
+      { cause, place: record }
+    );
+  }
+}
+function restoreGlobal(store, source, record, badRecords) {
+  if (record.key === null) return badRecords.drop("null", source.name, record);
+  const checked = decoded(source, record, (failure) => badRecords.fail(failure));
+  if (checked !== void 0) restore(store, record, checked.timestamp);
+}
+
+// streams/runtime/restorer.ts
+var Feed = class {
+  store;
+  topic;
+  partition;
+  /** Only for a global table. */
+  source;
+  /** Set while a task waits for the store. */
+  goal;
+  /** By the latest fetch. */
+  lag = Infinity;
+  /** Compaction may have removed tombstones that the store has not seen. */
+  isOutdated = false;
+  constructor(store, topic, partition, source) {
+    this.store = store;
+    this.topic = topic;
+    this.partition = partition;
+    this.source = source;
+  }
+  get offset() {
+    return this.store.table.position.offsets[this.partition] ?? 0;
+  }
+  get isRestored() {
+    return this.goal !== void 0 && this.offset >= this.goal.end;
+  }
+};
+var REPORT_MS = 1e3;
+var Restorer = class {
+  #around;
+  #alarm;
+  #consumer;
+  #feeds = /* @__PURE__ */ new Map();
+  constructor(around, alarm) {
+    const { groupId: _group, groupInstanceId: _instance, ...options } = around.settings.consumer;
+    this.#around = around;
+    this.#alarm = alarm;
+    this.#consumer = new import_api7.Consumer(around.cluster, {
+      ...options,
+      readCommitted: true,
+      autoOffsetReset: "none",
+      maxPollRecords: 1e3
+    });
+    this.#run().catch(alarm.fail);
+  }
+  follow(feeds) {
+    const { topics, settings } = this.#around;
+    for (const feed of feeds) {
+      const { table } = feed.store;
+      const topicId = topics.idOf(feed.topic);
+      if (table.position.topicId !== topicId) this.#startOver(feed, `Topic ${feed.topic} was made again.`);
+      if (table.shape !== table.plan.shape && feed.offset > 0)
+        throw new StreamsError(
+          `The topology has changed. ${table.what} has ${table.shape}, and the topology wants ${table.plan.shape}. To start it empty, give it a new name. To compute the state again, ${resetAdvice(settings.applicationId)}`
+        );
+      table.shape = table.plan.shape;
+      table.position.topicId = topicId;
+      feed.isOutdated = Date.now() - table.position.currentAtMs > topics.tombstonesMs(feed.topic);
+      feed.goal = void 0;
+      this.#feeds.set(nameOf2(feed), feed);
+    }
+    this.#assign(feeds);
+  }
+  unfollow(feeds) {
+    for (const feed of feeds) this.#feeds.delete(nameOf2(feed));
+    this.#assign([]);
+  }
+  /**
+   * Makes the present end of each changelog its goal. That is the high watermark, because committed records may lie behind the open
+   * transaction of an earlier owner.
+   */
+  async aim(feeds) {
+    if (feeds.length === 0) return;
+    const offsets = feeds.map(({ offset }) => offset);
+    const ends = await (0, import_api7.listOffsets)(
+      this.#around.cluster,
+      feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api7.LATEST }))
+    );
+    for (const [index, feed] of feeds.entries()) {
+      const end = ends[index];
+      if (end.error !== void 0) throw end.error;
+      if (this.#feeds.get(nameOf2(feed)) !== feed) continue;
+      if (Math.min(offsets[index], feed.offset) > end.offset)
+        this.#startOver(feed, `Topic ${feed.topic} has lost its latest records.`);
+      const sinceMs = performance.now();
+      const goal = Math.max(end.offset, feed.goal?.end ?? 0);
+      feed.goal = {
+        from: feed.offset,
+        end: goal,
+        sinceMs,
+        reportMs: feed.offset < goal ? sinceMs + REPORT_MS : Infinity
+      };
+    }
+  }
+  close() {
+    this.#feeds.clear();
+    this.#consumer.close().catch(() => {
+    });
+  }
+  /** Ends with the ClosedError of its consumer. */
+  async #run() {
+    for (; ; )
+      try {
+        this.#apply(await this.#consumer.poll({ timeoutMs: REPORT_MS / 4 }));
+        this.#advance();
+      } catch (error) {
+        if (!(error instanceof import_api7.NoPositionError)) throw error;
+        const feed = this.#feeds.get(nameOf2(error));
+        if (feed === void 0) continue;
+        this.#startOver(feed, `Topic ${feed.topic} does not have offset ${feed.offset} now.`);
+        if (feed.goal === void 0) continue;
+        feed.goal = void 0;
+        await this.aim([feed]);
+      }
+  }
+  #apply(records) {
+    const { memory, badRecords } = this.#around;
+    const outdated = /* @__PURE__ */ new Set();
+    let feed;
+    for (const record of records) {
+      if (feed?.topic !== record.topic || feed.partition !== record.partition)
+        feed = this.#feeds.get(nameOf2(record));
+      if (feed === void 0) continue;
+      if (feed.isOutdated) outdated.add(feed);
+      else if (feed.source === void 0) restore(feed.store, record);
+      else restoreGlobal(feed.store, feed.source, record, badRecords);
+    }
+    for (const one of outdated)
+      this.#startOver(one, `The file is older than the delete.retention.ms of topic ${one.topic}.`);
+    if (records.length > 0 && memory.isFull) memory.shed();
+  }
+  /** Positions also pass markers, aborted records and the gaps of compaction. */
+  #advance() {
+    const nowMs = performance.now();
+    for (const position of this.#consumer.positions()) {
+      const feed = this.#feeds.get(nameOf2(position));
+      if (feed === void 0) continue;
+      const { table } = feed.store;
+      if (feed.isOutdated && position.offset > feed.offset + 1) {
+        this.#startOver(feed, `The file is older than the delete.retention.ms of topic ${feed.topic}.`);
+        return;
+      }
+      table.position.offsets[feed.partition] = position.offset;
+      feed.lag = this.#consumer.lag(feed) ?? Infinity;
+      if (feed.lag === 0) {
+        feed.isOutdated = false;
+        table.position.currentAtMs = Date.now();
+      }
+      this.#report(feed, nowMs);
+    }
+  }
+  #report({ goal, isRestored, offset, store, partition }, nowMs) {
+    if (goal === void 0 || goal.reportMs === Infinity || nowMs < goal.reportMs && !isRestored) return;
+    goal.reportMs = isRestored ? Infinity : nowMs + REPORT_MS;
+    if (isRestored) this.#alarm.wake();
+    this.#around.settings.onRestore({
+      store: store.table.plan.name,
+      partition,
+      restored: Math.min(offset, goal.end) - goal.from,
+      total: goal.end - goal.from,
+      elapsedMs: Math.round(nowMs - goal.sinceMs)
+    });
+  }
+  #startOver({ store }, why) {
+    if (Object.values(store.table.position.offsets).some((offset) => offset > 0))
+      this.#around.settings.warn(`${store.table.what} is restored from the beginning. ${why}`);
+    store.drop();
+    store.table.clear();
+    const feeds = [...this.#feeds.values()].filter((feed) => feed.store === store);
+    for (const feed of feeds) {
+      feed.isOutdated = false;
+      feed.lag = Infinity;
+      if (feed.goal !== void 0) feed.goal.from = 0;
+    }
+    this.#assign(feeds);
+  }
+  #assign(moved) {
+    this.#consumer.assign(Array.from(this.#feeds.values(), ({ topic, partition }) => ({ topic, partition })));
+    for (const feed of moved) this.#consumer.seek(feed, feed.offset || "earliest");
+  }
+};
+function nameOf2({ topic, partition }) {
+  return `${topic}-${partition}`;
+}
+
+// streams/runtime/task-set.ts
+init_node_20();
+var import_api8 = require("./client.js");
+
+// streams/state/task-state.ts
+init_node_20();
+
+// streams/state/row-store.ts
+init_node_20();
+var Entry = class {
+  key;
+  value;
+  timestamp;
+  isUnsaved = false;
+  /** Orders the updates that wait for a flush. 0 if none waits. */
+  sequence = 0;
+  held = void 0;
+  constructor(key, row) {
+    this.key = key;
+    this.value = row === void 0 ? null : row.value;
+    this.timestamp = row === void 0 ? -1 : row.timestamp;
+  }
+};
+var ENTRY_BYTES = 200;
+var HELD_BYTES = 180;
+var HEADER_BYTES = 160;
+var [FIRST_PAGE_ROWS, MAX_PAGE_ROWS] = [4, 256];
+var NO_HEADERS = Object.freeze([]);
+var RowStore = class {
+  table;
+  #memory;
+  #entries = /* @__PURE__ */ new Map();
+  #unflushed = [];
+  #unsaved = [];
+  #updates = 0;
+  #expiredBeforeMs = -Infinity;
+  #owner;
+  #listener;
+  constructor(table, memory) {
+    this.table = table;
+    this.#memory = memory;
+  }
+  get isFlushed() {
+    return this.#unflushed.length === 0;
+  }
+  belongTo(owner) {
+    this.#owner = owner;
+    this.#listener = void 0;
+  }
+  get(key) {
+    const entry = this.#entries.get(key);
+    const row = entry === void 0 ? this.table.get(key) : rowOf(entry);
+    if (entry === void 0 && !this.#memory.isFull) this.#add(key, row);
+    return row !== void 0 && this.#isAlive(row) ? row : void 0;
+  }
+  range(from = "", to) {
+    return this.#scan(
+      (last, count) => this.table.byKey(last === void 0 ? from : `${last.key}\0`, to, count)
+    );
+  }
+  between(fromMs, toMs) {
+    const { table } = this;
+    return this.#scan(
+      (last, count) => last === void 0 ? table.byTime(Math.max(fromMs, this.#expiredBeforeMs), "", toMs, count) : table.byTime(table.plan.timeOf(last), `${last.key}\0`, toMs, count)
+    );
+  }
+  put(key, value, timestamp, cause) {
+    const owner = this.#owner;
+    if (owner === void 0)
+      throw new TypeError(`${this.table.what} is read-only here. Only its running task may change it.`);
+    owner.admit(this, key.length + (value?.length ?? 0));
+    const isHeld = this.#listener !== void 0;
+    const entry = this.#entries.get(key) ?? this.#add(key, isHeld ? this.table.get(key) : void 0);
+    if (isHeld) this.#hold(entry, cause?.timestamp ?? timestamp, cause?.headers ?? NO_HEADERS, owner.place());
+    if (entry.sequence === 0) this.#unflushed.push(entry);
+    this.#change(entry, value, timestamp);
+    entry.sequence = this.#updates;
+    if (isHeld || !this.#memory.isOverdrawn) return;
+    this.flush();
+    this.shed();
+  }
+  /** Takes a record of the changelog. */
+  restore(key, value, timestamp) {
+    const { timeOf: timeOf2, retentionMs } = this.table.plan;
+    const timeMs = value === null ? void 0 : timeOf2?.({ key, value, timestamp });
+    if (timeMs !== void 0 && retentionMs !== void 0) this.expire(timeMs - retentionMs);
+    this.#change(this.#entries.get(key) ?? this.#add(key), value, timestamp);
+  }
+  expire(beforeMs) {
+    if (beforeMs > this.#expiredBeforeMs) this.#expiredBeforeMs = beforeMs;
+  }
+  hold(listener) {
+    if (this.#owner?.holdsUpdates) this.#listener = listener;
+    return this.#listener !== void 0;
+  }
+  flush() {
+    if (this.isFlushed) return;
+    const entries = this.#unflushed.sort((a, b) => a.sequence - b.sequence);
+    this.#unflushed = [];
+    this.#owner.log(this, entries);
+    for (const entry of entries) entry.sequence = 0;
+    for (const entry of entries) {
+      const { key, held } = entry;
+      if (held === void 0) continue;
+      entry.held = void 0;
+      this.#memory.usedBytes -= bytesOfHeld(held);
+      const { former, timestamp, headers } = held;
+      if (entry.value === null && former === void 0) continue;
+      const place = held.topic === void 0 ? void 0 : held;
+      this.#owner.passOn(
+        this,
+        this.#listener,
+        { key, row: rowOf(entry), former, timestamp, headers },
+        place
+      );
+    }
+  }
+  /** Brings the table up to date. */
+  save() {
+    this.#saveChanges();
+    if (this.#expiredBeforeMs > -Infinity) this.table.deleteBefore(this.#expiredBeforeMs);
+  }
+  /** Keeps only the updates that wait for a flush. */
+  shed() {
+    this.#saveChanges();
+    this.#keepOnly(this.#unflushed);
+  }
+  /** Forgets the cache with all its updates. */
+  drop() {
+    this.#keepOnly([]);
+    this.#unflushed = [];
+    this.#unsaved = [];
+    this.#expiredBeforeMs = -Infinity;
+  }
+  #keepOnly(kept) {
+    for (const entry of this.#entries.values()) this.#memory.usedBytes -= bytesOf3(entry);
+    this.#entries.clear();
+    for (const entry of kept) this.#keep(entry);
+  }
+  #add(key, row) {
+    return this.#keep(new Entry(key, row));
+  }
+  #keep(entry) {
+    this.#entries.set(entry.key, entry);
+    this.#memory.usedBytes += bytesOf3(entry);
+    return entry;
+  }
+  #change(entry, value, timestamp) {
+    this.#memory.usedBytes += (value?.length ?? 0) - (entry.value?.length ?? 0);
+    this.#updates += 1;
+    entry.value = value;
+    entry.timestamp = timestamp;
+    if (!entry.isUnsaved) this.#unsaved.push(entry);
+    entry.isUnsaved = true;
+  }
+  #hold(entry, timestamp, headers, place) {
+    if (entry.held !== void 0) this.#memory.usedBytes -= bytesOfHeld(entry.held);
+    const held = entry.held ??= {
+      former: rowOf(entry),
+      timestamp,
+      headers,
+      topic: "",
+      partition: 0,
+      offset: 0
+    };
+    held.timestamp = timestamp;
+    held.headers = headers.length === 0 ? NO_HEADERS : headers.map(copyOf);
+    held.topic = place?.topic;
+    held.partition = place?.partition ?? 0;
+    held.offset = place?.offset ?? 0;
+    this.#memory.usedBytes += bytesOfHeld(held);
+  }
+  /** In the order of the keys, SQLite visits each page once. */
+  #saveChanges() {
+    if (this.#unsaved.length === 0) return;
+    for (const entry of this.#unsaved.sort((a, b) => a.key < b.key ? -1 : 1)) {
+      this.table.write(entry);
+      entry.isUnsaved = false;
+    }
+    this.#unsaved = [];
+  }
+  /** A row that has changed since its page was read comes as it is now. */
+  *#scan(pageAfter) {
+    let last;
+    for (let count = FIRST_PAGE_ROWS; ; count = Math.min(4 * count, MAX_PAGE_ROWS)) {
+      this.#saveChanges();
+      const updates = this.#updates;
+      const page = pageAfter(last, count);
+      for (last of page) {
+        const row = updates === this.#updates ? last : this.get(last.key);
+        if (row !== void 0 && this.#isAlive(row)) yield row;
+      }
+      if (page.length < count) return;
+    }
+  }
+  #isAlive(row) {
+    return this.#expiredBeforeMs === -Infinity || this.table.plan.timeOf(row) >= this.#expiredBeforeMs;
+  }
+};
+function rowOf({ key, value, timestamp }) {
+  return value === null ? void 0 : { key, value, timestamp };
+}
+function bytesOf3({ key, value, held }) {
+  return ENTRY_BYTES + key.length + (value?.length ?? 0) + (held === void 0 ? 0 : bytesOfHeld(held));
+}
+function bytesOfHeld({ former, headers }) {
+  const bytes2 = HELD_BYTES + (former?.value.length ?? 0);
+  if (headers.length === 0) return bytes2;
+  return headers.reduce(
+    (sum2, { key, value }) => sum2 + HEADER_BYTES + key.length + (value?.length ?? 0),
+    bytes2
+  );
+}
+function copyOf({ key, value }) {
+  return { key, value: value && Buffer.from(value) };
+}
+
+// streams/state/task-state.ts
+var TaskState = class {
+  stores;
+  #memory;
+  /** A task without stores has no file. */
+  #file;
+  /** `owner` is for messages, such as "task 1_0". */
+  constructor(path3, owner, plans, memory) {
+    this.#memory = memory;
+    this.#file = plans.length === 0 ? void 0 : new StateFile(path3, owner, plans);
+    this.stores = this.#file?.tables.map((table) => new RowStore(table, memory)) ?? [];
+    if (this.#file !== void 0) memory.add(this);
+  }
+  store(name) {
+    return this.stores.find(({ table }) => table.plan.name === name);
+  }
+  limitPages(bytes2) {
+    this.#file?.limitPages(bytes2);
+  }
+  shed() {
+    for (const store of this.stores) store.shed();
+  }
+  /** Call it only while Kafka has committed every update. */
+  checkpoint() {
+    for (const store of this.stores) store.save();
+    this.#file?.commit();
+  }
+  /** The file goes back to its last checkpoint. */
+  close() {
+    for (const store of this.stores) store.drop();
+    this.#memory.remove(this);
+    this.#file?.close();
+  }
+};
+
+// streams/tasks/task.ts
+init_node_20();
+var import_node_buffer6 = __toESM(require_node_buffer(), 1);
+
+// streams/tasks/async-calls.ts
+init_node_20();
+var AsyncCalls = class {
+  node;
+  #onEnd;
+  /** The first `concurrency` calls have begun. One input record may have added more. */
+  #calls = [];
+  #running = /* @__PURE__ */ new Set();
+  constructor(node, onEnd) {
+    this.node = node;
+    this.#onEnd = onEnd;
+  }
+  get isEmpty() {
+    return this.#calls.length === 0;
+  }
+  get isFull() {
+    return this.#calls.length >= this.node.concurrency;
+  }
+  add(record, origin) {
+    const call = { record, origin };
+    if (this.#calls.push(call) <= this.node.concurrency) void this.#run(call);
+  }
+  /** Returns the first call if it has ended. */
+  take() {
+    if (this.#calls[0]?.outcome === void 0) return void 0;
+    const next = this.#calls[this.node.concurrency];
+    if (next !== void 0) void this.#run(next);
+    return this.#calls.shift();
+  }
+  close() {
+    for (const stop of this.#running) stop.abort(new Error("The task has stopped."));
+  }
+  async #run(call) {
+    const { timeoutMs } = this.node;
+    const stop = new AbortController();
+    const timer = setTimeout(
+      () => stop.abort(new Error(`The call has not ended within its timeout of ${timeoutMs} ms.`)),
+      timeoutMs
+    );
+    this.#running.add(stop);
+    call.outcome = await new Promise((resolve, reject) => {
+      stop.signal.addEventListener("abort", () => reject(stop.signal.reason));
+      Promise.resolve(this.node.map(call.record, stop.signal)).then(resolve, reject);
+    }).then(
+      (value) => ({ value }),
+      (error) => ({ error })
+    );
+    clearTimeout(timer);
+    this.#running.delete(stop);
+    this.#onEnd();
+  }
+};
+
+// streams/tasks/schedules.ts
+init_node_20();
+var Schedules = class {
+  /** No call is due before this time. */
+  dueMs = Infinity;
+  #all = /* @__PURE__ */ new Set();
+  /** Returns the function that cancels the calls. */
+  add(dueMs, intervalMs, call) {
+    const schedule = { dueMs, intervalMs, call };
+    this.#all.add(schedule);
+    this.dueMs = Math.min(this.dueMs, dueMs);
+    return () => void this.#all.delete(schedule);
+  }
+  run(nowMs) {
+    while (nowMs >= this.dueMs) {
+      let next;
+      for (const one of this.#all) if (next === void 0 || one.dueMs < next.dueMs) next = one;
+      this.dueMs = next?.dueMs ?? Infinity;
+      if (next === void 0 || nowMs < next.dueMs) return;
+      next.dueMs += (Math.floor((nowMs - next.dueMs) / next.intervalMs) + 1) * next.intervalMs;
+      next.call(nowMs);
+    }
+  }
+};
+
+// streams/tasks/task.ts
+var NOT_STARTED = { process() {
+} };
+var Task = class {
+  id;
+  inputs;
+  holdsUpdates;
+  #partition;
+  #state;
+  #host;
+  #nodes;
+  /** The source node of each input. */
+  #sources;
+  #asyncCalls = [];
+  #schedules = { stream: new Schedules(), wall: new Schedules() };
+  #marks = /* @__PURE__ */ new Map();
+  #streamTimeMs = -1;
+  #place;
+  #cause;
+  #isWorking = false;
+  /** A user's processor may catch what `forward` throws. The task fails nevertheless. */
+  #failure;
+  /** `committed` has the topics that have this partition, each with the metadata of its committed offset. */
+  constructor(plan, partition, committed, state, host) {
+    this.id = `${plan.id}_${partition}`;
+    this.holdsUpdates = host.holdsUpdates;
+    this.#partition = partition;
+    this.#state = state;
+    this.#host = host;
+    this.#nodes = new Map(
+      plan.nodes.map((node) => [node.name, { plan: node, children: [], step: NOT_STARTED }])
+    );
+    this.inputs = plan.nodes.filter((node) => node.kind === "source").flatMap(
+      (source) => source.topics.map((topic) => topicName(host.applicationId, topic)).filter((topic) => committed.has(topic)).map((topic) => new Input(topic, partition, source, (failure) => this.#report(failure)))
+    );
+    this.#sources = this.inputs.map(({ source }) => this.#nodes.get(source.name));
+    for (const input of this.inputs) this.#remember(input, committed.get(input.topic));
+    for (const store of state.stores) store.belongTo(this);
+    this.#work(() => this.#nodes.forEach((node) => this.#start(node)));
+  }
+  /** False while `mapAsync` has as many calls as it may have. */
+  get hasRoom() {
+    return this.#asyncCalls.length === 0 || !this.#asyncCalls.some(({ isFull }) => isFull);
+  }
+  /** Whether all results of the processed records have gone to the host. Only then may the host commit. */
+  get isSettled() {
+    return this.#asyncCalls.every(({ isEmpty }) => isEmpty) && this.#state.stores.every(({ isFlushed }) => isFlushed);
+  }
+  /** When the wall clock next has a call. */
+  get dueMs() {
+    return this.#schedules.wall.dueMs;
+  }
+  /** Processes the waiting record with the earliest timestamp. Returns false if none waits. */
+  processNext() {
+    const { inputs } = this;
+    let record;
+    let chosen = 0;
+    for (let index = 0; index < inputs.length; index++) {
+      const head = inputs[index].head();
+      if (head === void 0 || record !== void 0 && head.timestamp >= record.timestamp) continue;
+      record = head;
+      chosen = index;
+    }
+    if (record === void 0) return false;
+    const input = inputs[chosen];
+    if (record.timestamp > input.timeMs) input.timeMs = record.timestamp;
+    if (record.timestamp > this.#streamTimeMs) this.#streamTimeMs = record.timestamp;
+    this.#place = this.#cause = input.shift();
+    this.#isWorking = true;
+    this.#forward(this.#sources[chosen], record);
+    this.#schedules.stream.run(this.#streamTimeMs);
+    this.#endWork();
+    return true;
+  }
+  runWallClock() {
+    this.#work(() => this.#schedules.wall.run(this.#host.nowMs()));
+  }
+  /** Passes on the results that `mapAsync` has ready. */
+  takeResults() {
+    for (const calls of this.#asyncCalls) {
+      const node = this.#nodes.get(calls.node.name);
+      for (let call = calls.take(); call !== void 0; call = calls.take()) {
+        const { record, origin, outcome } = call;
+        this.#place = origin.place;
+        this.#cause = origin.cause;
+        this.#work(
+          () => "error" in outcome ? this.#fail(`Step ${node.plan.name}`, outcome.error) : this.#forward(node, { ...record, value: outcome.value ?? null })
+        );
+      }
+    }
+  }
+  /** Passes on the held updates, and writes the changelogs. An update may change a store that is flushed already. */
+  flush() {
+    const { stores } = this.#state;
+    while (stores.some(({ isFlushed }) => !isFlushed))
+      this.#work(() => stores.forEach((store) => store.flush()));
+  }
+  /** What to commit with the input's offset. */
+  metadataOf({ timeMs }) {
+    const marks = Array.from(this.#marks, ([name, { value }]) => [name, value]);
+    return encodeMetadata({ timeMs, marks: marks.filter(([, value]) => value >= 0) });
+  }
+  /** The state stays open. */
+  close(warn) {
+    this.#isWorking = false;
+    for (const calls of this.#asyncCalls) calls.close();
+    for (const store of this.#state.stores) store.belongTo(void 0);
+    for (const { plan, step: step2 } of this.#nodes.values())
+      try {
+        step2.close?.();
+      } catch (error) {
+        warn(`Step ${plan.name} of task ${this.id} has failed while it closed: ${reasonOf(error)}`);
+      }
+  }
+  place() {
+    return this.#place;
+  }
+  admit(store, sizeBytes) {
+    this.#needWork();
+    if (sizeBytes > this.#host.maxRecordBytes)
+      throw this.#tooLarge(`A row of store ${store.table.plan.name}`, sizeBytes);
+  }
+  log({ table }, changes) {
+    const topic = changelogName(this.#host.applicationId, table.plan);
+    const partition = this.#partition;
+    const last = changes.at(-1);
+    const advance = (_, delivery) => {
+      const { offsets } = table.position;
+      if (delivery !== void 0) offsets[partition] = Math.max(offsets[partition] ?? 0, delivery.offset + 1);
+    };
+    for (const change of changes) {
+      const value = change.value === null ? null : unpack(change.value);
+      const headers = value === null ? void 0 : table.plan.changelogHeaders;
+      const timestamp = Math.max(0, change.timestamp);
+      this.#host.write(
+        { topic, key: unpack(change.key), value, headers, partition, timestamp },
+        change === last ? advance : void 0
+      );
+    }
+  }
+  passOn(store, listener, update, place) {
+    this.#place = place;
+    this.#cause = update;
+    try {
+      listener(update);
+    } catch (error) {
+      this.#fail(`An update of store ${store.table.plan.name}`, error);
+    }
+  }
+  #remember(input, metadata) {
+    const { timeMs = -1, marks = [] } = decodeMetadata(metadata) ?? {};
+    input.timeMs = timeMs;
+    this.#streamTimeMs = Math.max(this.#streamTimeMs, timeMs);
+    for (const [name, value] of marks) this.#mark(name).value = Math.max(this.#mark(name).value, value);
+  }
+  #mark(name) {
+    return this.#marks.get(name) ?? this.#marks.set(name, { value: -1 }).get(name);
+  }
+  #start(node) {
+    const { plan } = node;
+    if (plan.kind === "sink") node.step = this.#sinkOf(plan);
+    else node.children = plan.children.map((name) => this.#nodes.get(name));
+    if (plan.kind === "async") {
+      const calls = new AsyncCalls(plan, () => this.#host.wake());
+      this.#asyncCalls.push(calls);
+      node.step = { process: (record) => calls.add(record, { place: this.#place, cause: this.#cause }) };
+    }
+    try {
+      if (plan.kind === "processor") node.step = plan.start(this.#contextOf(node));
+    } catch (cause) {
+      if (cause instanceof StreamsError) throw cause;
+      throw new StreamsError(`Step ${plan.name} of task ${this.id} cannot start: ${reasonOf(cause)}`, {
+        cause
+      });
+    }
+  }
+  #contextOf(node) {
+    const host = this.#host;
+    const { name } = node.plan;
+    return {
+      taskId: this.id,
+      forward: (record, child) => this.#forward(node, record, child),
+      rows: (store) => this.#state.store(store) ?? host.globals.store(store),
+      place: () => this.#place,
+      now: (clock) => clock === "stream" ? this.#streamTimeMs : host.nowMs(),
+      mark: (mark) => this.#mark(mark),
+      drop: (why) => host.badRecords.drop(why, name, this.#place),
+      schedule: (intervalMs, clock, call) => this.#schedules[clock].add(
+        clock === "stream" ? 0 : host.nowMs() + intervalMs,
+        intervalMs,
+        (nowMs) => {
+          this.#place = this.#cause = void 0;
+          try {
+            call(nowMs);
+          } catch (error) {
+            this.#fail(`Step ${name} of task ${this.id}`, error);
+          }
+        }
+      )
+    };
+  }
+  #forward({ children }, record, only) {
+    this.#needWork();
+    for (const { plan, step: step2 } of children) {
+      if (step2 === NOT_STARTED) throw new TypeError("A processor cannot forward a record while it starts.");
+      try {
+        if (only === void 0 || only === plan.name) step2.process(record);
+      } catch (error) {
+        this.#fail(`Step ${plan.name}`, error);
+      }
+    }
+  }
+  #sinkOf(sink) {
+    const host = this.#host;
+    const target = typeof sink.topic === "function" ? sink.topic : topicName(host.applicationId, sink.topic);
+    return {
+      process: (record) => {
+        const { key, value, headers, timestamp } = record;
+        const isFixed = typeof target === "string";
+        this.#write({
+          topic: isFixed ? target : target(record),
+          key: key === null || key === void 0 ? null : sink.key.encode(key),
+          value: value === null || value === void 0 ? null : sink.value.encode(value),
+          headers: headers.length === 0 ? void 0 : headers,
+          partition: isFixed ? sink.partition?.(record, host.partitionCount(target)) : void 0,
+          timestamp
+        });
+      }
+    };
+  }
+  /** The producer would refuse a large record too, but only once its input record is forgotten. */
+  #write(record) {
+    const { maxRecordBytes } = this.#host;
+    const { key, value, headers } = record;
+    if (headers !== void 0 || 3 * ((key?.length ?? 0) + (value?.length ?? 0)) > maxRecordBytes) {
+      const pairs = [record, ...headers ?? []];
+      const size = pairs.reduce(
+        (sum2, pair) => sum2 + import_node_buffer6.Buffer.byteLength(pair.key ?? "") + import_node_buffer6.Buffer.byteLength(pair.value ?? ""),
+        0
+      );
+      if (size > maxRecordBytes) throw this.#tooLarge(`A record for topic ${record.topic}`, size);
+    }
+    this.#host.write(record);
+  }
+  #tooLarge(what, sizeBytes) {
+    return new RangeError(
+      `${what} has ${sizeBytes} bytes, and may have ${this.#host.maxRecordBytes}. For more, raise max.request.size and the topic's max.message.bytes.`
+    );
+  }
+  #fail(subject, error) {
+    const cause = this.#cause;
+    const content = cause !== void 0 && "row" in cause ? {
+      key: unpack(cause.key),
+      value: cause.row ? unpack(cause.row.value) : null,
+      headers: cause.headers
+    } : cause;
+    this.#report({ what: `${subject} has failed`, error, place: this.#place, content });
+  }
+  #report(failure) {
+    try {
+      this.#host.badRecords.fail(failure, (letter) => this.#write(letter));
+    } catch (error) {
+      this.#failure ??= { error };
+      throw error;
+    }
+  }
+  #work(work) {
+    this.#isWorking = true;
+    work();
+    this.#endWork();
+  }
+  #endWork() {
+    this.#isWorking = false;
+    this.#place = this.#cause = void 0;
+    if (this.#failure !== void 0) throw this.#failure.error;
+  }
+  #needWork() {
+    if (!this.#isWorking)
+      throw new TypeError(
+        "A processor may forward records and change stores only until its call returns. To wait for something, use mapAsync."
+      );
+  }
+};
+
+// streams/runtime/running-task.ts
+init_node_20();
+var MAX_WAITING_RECORDS = 1e3;
+var RunningTask = class {
+  task;
+  #consumer;
+  #maxIdleMs;
+  #paused;
+  #emptySinceMs = /* @__PURE__ */ new Map();
+  /** The task's partitions are paused until now. */
+  constructor(task, consumer, maxIdleMs) {
+    this.task = task;
+    this.#consumer = consumer;
+    this.#maxIdleMs = maxIdleMs;
+    this.#paused = new Set(task.inputs);
+    this.regulate();
+  }
+  /** An empty input may still get an earlier record than the others have. So the task waits for it, as Java's does (KIP-695). */
+  get isReady() {
+    const { inputs, hasRoom } = this.task;
+    if (!hasRoom) return false;
+    if (inputs.length === 1) return inputs[0].length > 0;
+    let [hasRecords, mustWait] = [false, false];
+    for (const input of inputs)
+      if (input.head() !== void 0) {
+        hasRecords = true;
+        this.#emptySinceMs.delete(input);
+      }
+    if (!hasRecords) return false;
+    for (const input of inputs) if (input.length === 0 && this.#waitsFor(input)) mustWait = true;
+    return !mustWait;
+  }
+  regulate() {
+    for (const input of this.task.inputs)
+      if (input.length <= MAX_WAITING_RECORDS) {
+        if (this.#paused.delete(input)) this.#consumer.resume([input]);
+      } else if (!this.#paused.has(input)) {
+        this.#paused.add(input);
+        this.#consumer.pause([input]);
+      }
+  }
+  /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
+  offsets(positions) {
+    return this.task.inputs.flatMap((input) => {
+      const offset = input.first?.offset ?? positions.get(nameOf2(input));
+      const { topic, partition } = input;
+      return offset === void 0 ? [] : { topic, partition, offset, metadata: this.task.metadataOf(input) };
+    });
+  }
+  #waitsFor(input) {
+    if (this.#maxIdleMs < 0) return false;
+    if (this.#consumer.lag(input) !== 0) return true;
+    if (this.#maxIdleMs === 0) return false;
+    if (!this.#emptySinceMs.has(input)) this.#emptySinceMs.set(input, performance.now());
+    return performance.now() - this.#emptySinceMs.get(input) < this.#maxIdleMs;
+  }
+};
+
+// streams/runtime/task-set.ts
+var RECORD_OVERHEAD_BYTES = 512;
+var TaskSet = class {
+  running = [];
+  #around;
+  #consumer;
+  #alarm;
+  #host;
+  #restorer;
+  #plans;
+  #replicas = /* @__PURE__ */ new Map();
+  #globalFeeds = /* @__PURE__ */ new Map();
+  constructor(around, consumer, writer, alarm) {
+    const { settings, topology, topics, folder, memory, badRecords } = around;
+    const { applicationId, holdsUpdates } = settings;
+    this.#around = around;
+    this.#consumer = consumer;
+    this.#alarm = alarm;
+    this.#plans = new Map(
+      topology.subtopologies.flatMap(
+        (plan) => sourcesOf(plan).map((topic) => [topicName(applicationId, topic), plan])
+      )
+    );
+    this.#host = {
+      applicationId,
+      holdsUpdates,
+      badRecords,
+      maxRecordBytes: writer.producer.settings.maxRequestBytes - RECORD_OVERHEAD_BYTES,
+      globals: new TaskState(
+        folder.fileOf("global"),
+        "the global tables",
+        topology.globalTables.map(({ store }) => store),
+        memory
+      ),
+      nowMs: () => Date.now(),
+      partitionCount: (topic) => topics.countOf(topic),
+      write: writer.write,
+      wake: alarm.wake
+    };
+    this.#restorer = new Restorer(around, alarm);
+  }
+  /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
+  get globals() {
+    for (const { isRestored } of this.#globalFeeds.values()) if (!isRestored) return void 0;
+    return this.#host.globals;
+  }
+  get isRestoring() {
+    return this.globals === void 0 || [...this.#replicas.values()].some(({ duty }) => duty && !duty.running);
+  }
+  /** The stores of a running task. */
+  stateOf(id) {
+    const replica = this.#replicas.get(id);
+    return replica?.duty?.running && replica.state;
+  }
+  inputOf(partition) {
+    const { task } = this.#replicas.get(this.#taskOf(partition)).duty.running;
+    return task.inputs.find(({ topic }) => topic === partition.topic);
+  }
+  status() {
+    return Array.from(this.#replicas.values(), ({ id, duty, feeds }) => {
+      const lags = duty?.running?.task.inputs.map(
+        (input) => input.length + (this.#consumer.lag(input) ?? Infinity)
+      );
+      const lag = sum(lags ?? feeds.map((feed) => feed.lag));
+      return {
+        id,
+        state: duty ? duty.running ? "running" : "restoring" : "standby",
+        lag: lag < Infinity ? lag : void 0
+      };
+    });
+  }
+  copies() {
+    const copyOf2 = ({ duty, feeds }) => ({
+      offset: sum(feeds.map(({ offset }) => offset)),
+      isWarm: duty?.running !== void 0 || sum(feeds.map(({ lag }) => lag)) <= this.#around.settings.acceptableLag
+    });
+    return Object.fromEntries(Array.from(this.#replicas, ([id, replica]) => [id, copyOf2(replica)]));
+  }
+  /** Follows the partitions of global tables that it does not follow yet. */
+  followGlobals() {
+    const { topology, topics } = this.#around;
+    const feeds = topology.globalTables.flatMap(({ source, store }) => {
+      const [topic, rows] = [source.topics[0].name, this.#host.globals.store(store.name)];
+      return Array.from(
+        { length: topics.countOf(topic) },
+        (_, partition) => new Feed(rows, topic, partition, source)
+      );
+    }).filter((feed) => !this.#globalFeeds.has(nameOf2(feed)));
+    if (feeds.length === 0) return;
+    for (const feed of feeds) this.#globalFeeds.set(nameOf2(feed), feed);
+    this.#restorer.follow(feeds);
+    this.#restorer.aim(feeds).then(this.#alarm.wake, this.#alarm.fail);
+  }
+  /** Makes standbys of the tasks with these partitions. Commit first. */
+  stop(partitions) {
+    for (const replica of partitions.flatMap(
+      (partition) => this.#replicas.get(this.#taskOf(partition)) ?? []
+    )) {
+      const { running } = replica.duty ?? {};
+      replica.duty = void 0;
+      if (running === void 0) continue;
+      this.#consumer.pause(running.task.inputs);
+      this.running = this.running.filter((other) => other !== running);
+      running.task.close(this.#around.settings.warn);
+      for (const { table } of replica.state.stores) table.position.currentAtMs = Date.now();
+      this.#restorer.follow(replica.feeds);
+    }
+  }
+  /** Restores a task for each partition of the consumer, keeps `others` as standbys, and closes the rest. */
+  arrange(others) {
+    const owned = groupBy(this.#consumer.assignment(), (partition) => this.#taskOf(partition));
+    const wanted = /* @__PURE__ */ new Set([...owned.keys(), ...others]);
+    for (const { id, feeds, state } of this.#replicas.values()) {
+      if (wanted.has(id)) continue;
+      this.#restorer.unfollow(feeds);
+      state.checkpoint();
+      state.close();
+      this.#replicas.delete(id);
+    }
+    const replicas = [...wanted].map((id) => this.#replicas.get(id) ?? this.#open(id));
+    const fresh = replicas.filter(({ id, duty }) => duty === void 0 && owned.has(id));
+    const duties = fresh.map((replica) => replica.duty = { partitions: owned.get(replica.id) });
+    this.#findStarts(
+      duties,
+      fresh.flatMap(({ feeds }) => feeds)
+    ).then(this.#alarm.wake, this.#alarm.fail);
+  }
+  startRestored() {
+    for (const { plan, partition, state, feeds, duty } of this.#replicas.values()) {
+      if (duty?.starts === void 0 || duty.running || !feeds.every(({ isRestored }) => isRestored) || !this.globals)
+        continue;
+      this.#restorer.unfollow(feeds);
+      state.checkpoint();
+      for (const start2 of duty.starts) this.#consumer.seek(start2, start2.offset);
+      const committed = new Map(duty.starts.map(({ topic, metadata = "" }) => [topic, metadata]));
+      const task = new Task(plan, partition, committed, state, this.#host);
+      this.running.push(
+        duty.running = new RunningTask(task, this.#consumer, this.#around.settings.maxIdleMs)
+      );
+    }
+  }
+  /** Call it only while Kafka has committed every update. */
+  checkpoint() {
+    this.#host.globals.checkpoint();
+    for (const { state, duty } of this.#replicas.values()) {
+      if (duty?.running) for (const { table } of state.stores) table.position.currentAtMs = Date.now();
+      state.checkpoint();
+    }
+  }
+  /** The files go back to their last checkpoints. */
+  close() {
+    this.#restorer.close();
+    for (const { task } of this.running.splice(0)) task.close(this.#around.settings.warn);
+    for (const { state } of this.#replicas.values()) state.close();
+    this.#replicas.clear();
+    this.#host.globals.close();
+  }
+  #taskOf({ topic, partition }) {
+    return `${this.#plans.get(topic)?.id}_${partition}`;
+  }
+  #open(id) {
+    const { topology, folder, memory, settings } = this.#around;
+    const [planId, partition] = id.split("_").map(Number);
+    const plan = topology.subtopologies.find((one) => one.id === planId);
+    const state = new TaskState(folder.fileOf(id), `task ${id}`, plan.stores, memory);
+    const feeds = state.stores.map(
+      (store) => new Feed(store, changelogName(settings.applicationId, store.table.plan), partition)
+    );
+    const replica = { id, plan, partition, state, feeds };
+    this.#replicas.set(id, replica);
+    this.#restorer.follow(feeds);
+    return replica;
+  }
+  /** The offsets come first. Their call waits for a commit of the former owner, so the changelogs' ends include that commit. */
+  async #findStarts(duties, feeds) {
+    const partitions = duties.flatMap((duty) => duty.partitions);
+    const starts = new Map(
+      (await this.#consumer.committed(partitions)).map((one) => [nameOf2(one), one])
+    );
+    const [firsts] = await Promise.all([
+      this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf2(one)))),
+      this.#restorer.aim(feeds)
+    ]);
+    for (const first of firsts) starts.set(nameOf2(first), first);
+    for (const duty of duties) duty.starts = duty.partitions.map((one) => starts.get(nameOf2(one)));
+  }
+  /** Where partitions without a committed offset begin. */
+  async #firstOffsets(partitions, reset = this.#consumer.settings.autoOffsetReset) {
+    if (partitions.length === 0) return [];
+    const { cluster, topics } = this.#around;
+    const chosen = typeof reset === "object" ? Math.max(0, Date.now() - reset.agoMs) : reset === "latest" ? import_api8.LATEST : import_api8.EARLIEST;
+    const queries = partitions.map((one) => ({
+      ...one,
+      timestamp: topics.repartitions.includes(one.topic) ? import_api8.EARLIEST : chosen
+    }));
+    const found = (await (0, import_api8.listOffsets)(cluster, queries, this.#consumer.settings)).map((one) => {
+      if (one.error !== void 0) throw one.error;
+      return { topic: one.topic, partition: one.partition, offset: one.offset };
+    });
+    return [
+      ...found.filter(({ offset }) => offset >= 0),
+      ...await this.#firstOffsets(
+        found.filter(({ offset }) => offset < 0),
+        "latest"
+      )
+    ];
+  }
+};
+function sum(numbers) {
+  return numbers.reduce((a, b) => a + b, 0);
+}
+
+// streams/runtime/writer.ts
+init_node_20();
+var import_api9 = require("./client.js");
+function transactionalIdOf(applicationId, processId) {
+  return `${applicationId}-${processId}`;
+}
+var Writer = class {
+  /** Whether there are records since the last commit. */
+  hasWritten = false;
+  hasRoom = true;
+  producer;
+  #around;
+  #failure;
+  constructor(around) {
+    const { applicationId, isExactlyOnce, producer } = around.settings;
+    this.#around = around;
+    this.producer = new import_api9.Producer(around.cluster, {
+      ...producer,
+      ...isExactlyOnce && { transactionalId: transactionalIdOf(applicationId, around.processId) },
+      onFailure: (error, record) => this.#fail(error, record)
+    });
+  }
+  /** The first call also settles the transaction of the writer before this one. */
+  async begin() {
+    if (this.#around.settings.isExactlyOnce) await this.producer.begin();
+  }
+  write = (record, callback) => {
+    this.hasWritten = true;
+    if (this.#failure !== void 0) return;
+    try {
+      if (!this.producer.write(record, callback && this.#watched(record, callback))) this.hasRoom = false;
+    } catch (error) {
+      if (!(error instanceof import_api9.KafkaError)) throw error;
+      this.#failure = error;
+    }
+  };
+  async room() {
+    await this.#checked(this.producer.room());
+    this.hasRoom = true;
+  }
+  /** `offsets` must not be empty. Only offsets let the group refuse the transaction of a member that it has replaced. */
+  async commit(offsets, consumer) {
+    const { settings, topics } = this.#around;
+    const { producer } = this;
+    const sent = settings.isExactlyOnce ? producer.sendOffsets(offsets, consumer) : Promise.resolve();
+    await this.#checked(Promise.all([producer.flush(), sent.then(() => topics.check())]));
+    await (settings.isExactlyOnce ? producer.commit() : consumer.commit(offsets));
+    this.hasWritten = false;
+    await this.begin();
+  }
+  /** The failure of a record says more than the failure of its transaction. */
+  async #checked(work) {
+    await work.catch((error) => Promise.reject(this.#failure ?? error));
+    if (this.#failure !== void 0) throw this.#failure;
+  }
+  #watched(record, callback) {
+    return (error, delivery) => error === void 0 ? callback(error, delivery) : this.#fail(error, record);
+  }
+  #fail(error, { topic, partition }) {
+    const where = partition === void 0 ? `topic ${topic}` : `topic ${topic}, partition ${partition},`;
+    this.#failure ??= new import_api9.KafkaError(error.error, `A record for ${where} cannot be written: ${error.text}`);
+  }
+};
+
+// streams/runtime/shift.ts
+var TURN_MS = 10;
+var MAX_WAIT_MS = 100;
+var CHECKPOINT_MS = 5e3;
+var MAX_STRIDE_RECORDS = 32;
+var Shift = class {
+  tasks;
+  writer;
+  /** Whether it has committed a record. */
+  hasProgressed = false;
+  #around;
+  #consumer;
+  #bell = new AbortController();
+  #failure;
+  #committed = [];
+  #hasProcessed = false;
+  #commitAtMs = 0;
+  #checkpointAtMs = performance.now() + CHECKPOINT_MS;
+  #purgeAtMs;
+  #turn = 0;
+  constructor(around, consumer) {
+    this.#around = around;
+    this.#consumer = consumer;
+    this.#purgeAtMs = performance.now() + around.settings.purgeIntervalMs;
+    this.writer = new Writer(around);
+    this.tasks = new TaskSet(around, consumer, this.writer, this);
+  }
+  wake = () => this.#bell.abort(null);
+  fail = (error) => {
+    this.#failure ??= { error };
+    this.wake();
+  };
+  /** Polls, processes for a while, and commits if that is due. Returns the number of processed records. */
+  async step() {
+    const records = await this.#consumer.poll({ timeoutMs: this.#waitMs(), signal: this.#bell.signal });
+    this.#answerBell();
+    this.#hand(records);
+    const count = this.tasks.running.length;
+    this.tasks.startRestored();
+    if (this.tasks.running.length > count) this.#commitAtMs = 0;
+    const processed = this.tasks.globals === void 0 ? 0 : this.#process();
+    this.#hasProcessed ||= processed > 0;
+    for (const running of this.tasks.running) running.regulate();
+    if (!this.writer.hasRoom) await this.writer.room();
+    if (performance.now() >= this.#commitAtMs) await this.commit();
+    return processed;
+  }
+  async commit({ withFiles = false } = {}) {
+    const { tasks, writer } = this;
+    await this.#settle();
+    if (writer.hasWritten && this.#offsets().length === 0)
+      await this.#consumer.position(tasks.running[0].task.inputs[0]);
+    const offsets = this.#offsets();
+    if (writer.hasWritten || offsets.length > 0 && JSON.stringify(offsets) !== JSON.stringify(this.#committed)) {
+      const hasWork = writer.hasWritten || this.#hasProcessed;
+      await writer.commit(offsets, this.#consumer);
+      this.#committed = offsets;
+      this.hasProgressed ||= hasWork;
+    }
+    this.#throwFailure();
+    if (withFiles || performance.now() >= this.#checkpointAtMs) {
+      tasks.checkpoint();
+      this.#checkpointAtMs = performance.now() + CHECKPOINT_MS;
+    }
+    if (performance.now() >= this.#purgeAtMs) this.#purge(offsets);
+    this.#commitAtMs = performance.now() + this.#around.settings.commitIntervalMs;
+  }
+  #waitMs() {
+    const { running, globals } = this.tasks;
+    if (globals === void 0) return MAX_WAIT_MS;
+    if (running.some(({ isReady }) => isReady)) return 0;
+    const dueMs = Math.min(...running.map(({ task }) => task.dueMs)) - Date.now();
+    return Math.min(MAX_WAIT_MS, dueMs, Math.max(TURN_MS, this.#commitAtMs - performance.now()));
+  }
+  #hand(records) {
+    let input;
+    for (const record of records) {
+      if (input?.topic !== record.topic || input.partition !== record.partition)
+        input = this.tasks.inputOf(record);
+      input.add(record);
+    }
+  }
+  /** Tasks take turns. The clock costs as much as a fast record, so the strides between two looks at it grow. */
+  #process() {
+    const { running } = this.tasks;
+    const endMs = performance.now() + TURN_MS;
+    for (const { task } of running) {
+      task.takeResults();
+      if (task.dueMs <= Date.now()) task.runWallClock();
+    }
+    let processed = 0;
+    for (let left = running.length; left > 0; left--) {
+      const next = running[this.#turn = (this.#turn + 1) % running.length];
+      for (let stride = 1; next.isReady; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
+        for (let count = 0; count < stride && next.isReady && next.task.processNext(); count++) {
+          processed += 1;
+          if (this.#around.memory.isFull) this.#makeRoom();
+        }
+        if (!this.writer.hasRoom || performance.now() > endMs) return processed;
+      }
+    }
+    return processed;
+  }
+  #makeRoom() {
+    for (const { task } of this.tasks.running) task.flush();
+    this.#around.memory.shed();
+  }
+  /** Waits for the calls of `mapAsync`. A flush may cause further calls, and a result further updates. */
+  async #settle() {
+    for (; ; ) {
+      this.#answerBell();
+      for (const { task } of this.tasks.running) {
+        task.takeResults();
+        task.flush();
+      }
+      if (this.tasks.running.every(({ task }) => task.isSettled)) return;
+      const { signal } = this.#bell;
+      if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    }
+  }
+  #offsets() {
+    const positions = new Map(
+      this.#consumer.positions().map((position) => [nameOf2(position), position.offset])
+    );
+    return this.tasks.running.flatMap((running) => running.offsets(positions));
+  }
+  /** Repartition topics have no retention, so only this call frees their space. */
+  #purge(committed) {
+    const { cluster, topics, settings } = this.#around;
+    const read2 = committed.filter(({ topic }) => topics.repartitions.includes(topic));
+    if (read2.length === 0) return;
+    this.#purgeAtMs = Infinity;
+    void (0, import_api10.deleteRecords)(cluster, read2).catch(() => []).then((results) => {
+      const refused = results.find(({ error }) => error?.retriable === false);
+      if (refused)
+        settings.warn(
+          `Topic ${refused.topic} grows, because its processed records cannot be deleted: ${refused.error.message}`
+        );
+      this.#purgeAtMs = performance.now() + settings.purgeIntervalMs;
+    });
+  }
+  #answerBell() {
+    if (this.#bell.signal.aborted) this.#bell = new AbortController();
+    this.#throwFailure();
+  }
+  #throwFailure() {
+    if (this.#failure !== void 0) throw this.#failure.error;
+  }
+};
+
+// streams/runtime/worker.ts
+var CHORES_MS = 1e3;
+var MAX_BACKOFF_MS = 5e3;
+var COURTESY = { timeoutMs: 3e3 };
+var TAKE_OVER_MS = 6e4;
+var Worker = class {
+  /** All processes, by the latest rebalance. */
+  peers = [];
+  processed = 0;
+  #around;
+  #consumer;
+  #idleFiles;
+  #shift;
+  #isSubscribed = false;
+  #warmups = [];
+  #choresAtMs = 0;
+  #isChecking = false;
+  #refusedSinceMs;
+  /** `address` is where the process answers queries. */
+  constructor(around, address) {
+    const { cluster, settings, topology, processId } = around;
+    this.#around = around;
+    this.#idleFiles = new IdleFiles(around);
+    const assignor = assignorOf(
+      topology,
+      settings,
+      () => ({
+        processId,
+        address,
+        host: import_node_os3.default.hostname(),
+        copies: this.#idleFiles.beside(this.tasks?.copies() ?? {})
+      }),
+      (outcome) => this.#onOutcome(outcome)
+    );
+    this.#consumer = new import_api11.Consumer(cluster, {
+      ...settings.consumer,
+      groupId: settings.applicationId,
+      assignors: [assignor]
+    });
+  }
+  get tasks() {
+    return this.#shift?.tasks;
+  }
+  get state() {
+    const { tasks } = this;
+    if (tasks === void 0 || tasks.isRestoring) return "restoring";
+    if (this.#around.topics.sources.length === 0) return "running";
+    return this.#own?.active.every((id) => tasks.stateOf(id)) ? "running" : "joining";
+  }
+  get #own() {
+    return this.peers.find(({ processId }) => processId === this.#around.processId);
+  }
+  /** Works until `stop`, and then commits and leaves the group. */
+  async run(stop, afterStep) {
+    const { folder, settings, topics } = this.#around;
+    stop.addEventListener("abort", () => this.#shift?.wake());
+    try {
+      await this.#buryPredecessor();
+      for (let [failures, sinceMs] = [0, 0]; !stop.aborted; ) {
+        const beganMs = performance.now();
+        try {
+          await this.#work(stop, afterStep);
+        } catch (error) {
+          if (this.#shift?.hasProgressed || performance.now() - beganMs > settings.giveUpMs) failures = 0;
+          if (failures++ === 0) sinceMs = performance.now();
+          if (stop.aborted || !passes(error) || performance.now() - sinceMs >= settings.giveUpMs) throw error;
+          settings.warn(
+            `${reasonOf(explained(error, settings.applicationId))} The application goes on from its last commit in Kafka.`
+          );
+          await this.#endShift();
+          if (error instanceof DamagedStateError) deleteStateFile(error.file);
+          await (0, import_promises2.setTimeout)(Math.min(MAX_BACKOFF_MS, 25 * 2 ** failures), void 0, { signal: stop }).catch(
+            () => {
+            }
+          );
+        }
+      }
+      folder.leaveNote({ changelogs: [...topics.changelogs.keys()] });
+    } finally {
+      await this.#endShift();
+      await this.#consumer.close(COURTESY);
+    }
+  }
+  /** Ends the shift without a commit. */
+  interrupt(error) {
+    this.#shift?.fail(error);
+  }
+  async #work(stop, afterStep) {
+    const shift = this.#shift = new Shift(this.#around, this.#consumer);
+    shift.tasks.followGlobals();
+    await shift.writer.begin();
+    this.#arrange(shift);
+    while (!stop.aborted) {
+      if (!this.#isSubscribed && shift.tasks.globals !== void 0) this.#subscribe();
+      try {
+        this.processed += await shift.step();
+      } catch (error) {
+        if (!this.#waitsForTakeOver(error)) throw error;
+      }
+      if (performance.now() >= this.#choresAtMs) this.#doChores(shift);
+      afterStep();
+    }
+    await shift.commit({ withFiles: true });
+  }
+  async #endShift() {
+    const shift = this.#shift;
+    this.#shift = void 0;
+    this.#consumer.pause();
+    shift?.tasks.close();
+    await shift?.writer.producer.close(COURTESY).catch(() => {
+    });
+  }
+  #subscribe() {
+    const { topics, settings } = this.#around;
+    this.#isSubscribed = true;
+    if (topics.sources.length === 0) return;
+    this.#consumer.subscribe(topics.sources, {
+      onRevoked: (partitions) => this.#hand(partitions),
+      onAssigned: (partitions) => {
+        this.#consumer.pause(partitions);
+        return this.#hand(partitions, (shift) => this.#arrange(shift));
+      },
+      onLost: () => {
+        this.peers = [];
+        const why = `Group ${settings.applicationId} has gone on without this process. It was cut off, or blocked for longer than session.timeout.ms.`;
+        this.interrupt(new import_api11.KafkaError("UNKNOWN_MEMBER_ID", why));
+      }
+    });
+  }
+  /** A task that loses or gains a partition commits and stops. The other tasks go on. */
+  async #hand(partitions, then) {
+    const shift = this.#shift;
+    if (shift === void 0) return;
+    try {
+      await shift.commit();
+      shift.tasks.stop(partitions);
+      then?.(shift);
+      shift.wake();
+    } catch (error) {
+      shift.fail(error);
+    }
+  }
+  /** An active task is a standby until its former owner has given it up. */
+  #arrange({ tasks }) {
+    const { active = [], warmups = [], standbys = [] } = this.#own ?? {};
+    tasks.arrange([...active, ...warmups, ...standbys]);
+  }
+  #onOutcome(outcome) {
+    if ("refusal" in outcome) return this.interrupt(new StreamsError(outcome.refusal));
+    const { folder, processId, topics } = this.#around;
+    const stays = (peer) => outcome.peers.some((other) => other.processId === peer.processId);
+    if (this.peers.find(stays)?.processId === processId) {
+      for (const peer of this.peers) if (!stays(peer)) void this.#fence(peer.processId);
+    }
+    this.peers = outcome.peers;
+    this.#warmups = this.#own?.warmups ?? [];
+    folder.leaveNote({
+      changelogs: [...topics.changelogs.keys()],
+      processId,
+      memberId: this.#consumer.groupMetadata().memberId
+    });
+    if (this.#own === void 0) this.#consumer.enforceRebalance();
+  }
+  #doChores(shift) {
+    const copies = shift.tasks.copies();
+    this.#choresAtMs = performance.now() + CHORES_MS;
+    if (this.#warmups.some((id) => copies[id]?.isWarm)) {
+      this.#warmups = [];
+      this.#consumer.enforceRebalance();
+    }
+    if (this.state === "running") this.#idleFiles.sweep(copies);
+    shift.tasks.followGlobals();
+    if (this.#isChecking) return;
+    this.#isChecking = true;
+    void this.#around.topics.check().catch((error) => passes(error) || this.interrupt(error)).finally(() => this.#isChecking = false);
+  }
+  #waitsForTakeOver(error) {
+    if (!(error instanceof import_api11.KafkaError && error.error === "INCONSISTENT_GROUP_PROTOCOL")) return false;
+    const { warn, applicationId, giveUpMs } = this.#around.settings;
+    const limitMs = Math.min(TAKE_OVER_MS, giveUpMs);
+    if (this.#refusedSinceMs === void 0)
+      warn(`${reasonOf(explained(error, applicationId))} Waiting for up to ${limitMs / 1e3} s.`);
+    return performance.now() - (this.#refusedSinceMs ??= performance.now()) < limitMs;
+  }
+  /** This process has the folder's lock, so the process that has left the note is dead. */
+  async #buryPredecessor() {
+    const { cluster, settings, folder } = this.#around;
+    const { processId, memberId } = folder.formerNote;
+    if (processId !== void 0) await this.#fence(processId);
+    if (memberId && settings.consumer.groupInstanceId === void 0)
+      await (0, import_api11.removeGroupMembers)(cluster, settings.applicationId, [{ memberId }], COURTESY).catch(() => {
+      });
+  }
+  async #fence(processId) {
+    const { cluster, settings } = this.#around;
+    if (settings.isExactlyOnce)
+      await (0, import_api11.fenceProducer)(cluster, transactionalIdOf(settings.applicationId, processId), COURTESY).catch(
+        () => {
+        }
+      );
+  }
+};
+
+// streams/state/state-folder.ts
+init_node_20();
+var import_node_fs2 = __toESM(require_node_fs(), 1);
+var import_node_path2 = __toESM(require_node_path(), 1);
+var MAX_PROCESSES = 256;
+var StateFolder = class {
+  path;
+  formerNote;
+  #lock;
+  constructor(stateDir, applicationId) {
+    const parent = import_node_path2.default.join(stateDir, applicationId);
+    try {
+      ;
+      [this.path, this.#lock] = claim(parent);
+    } catch (error) {
+      throw stateError(`The stores of ${applicationId}`, parent, error);
+    }
+    try {
+      this.formerNote = {
+        ...JSON.parse((0, import_node_fs2.readFileSync)(import_node_path2.default.join(this.path, "process.json"), "utf8"))
+      };
+    } catch {
+      this.formerNote = {};
+    }
+  }
+  fileOf(task) {
+    return import_node_path2.default.join(this.path, `${task}.sqlite`);
+  }
+  /** The tasks that have a file. */
+  tasks() {
+    try {
+      (0, import_node_fs2.mkdirSync)(this.path, { recursive: true, mode: 448 });
+      return (0, import_node_fs2.readdirSync)(this.path).flatMap((name) => /^(\d+_\d+)\.sqlite$/.exec(name)?.[1] ?? []);
+    } catch {
+      return [];
+    }
+  }
+  leaveNote(note) {
+    try {
+      (0, import_node_fs2.writeFileSync)(import_node_path2.default.join(this.path, "process.json"), JSON.stringify(note));
+    } catch {
+    }
+  }
+  close() {
+    this.#lock.close();
+  }
+};
+function claim(parent) {
+  for (let number = 1; number <= MAX_PROCESSES; number++) {
+    const folder = import_node_path2.default.join(parent, `process-${number}`);
+    (0, import_node_fs2.mkdirSync)(folder, { recursive: true, mode: 448 });
+    const lock = lockOf(import_node_path2.default.join(folder, "lock"));
+    if (lock !== void 0) return [folder, lock];
+  }
+  throw new Error(`${MAX_PROCESSES} processes use it, or its file system gives no locks.`);
+}
+function lockOf(file) {
+  const database = openDatabase(file);
+  try {
+    database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
+    return database;
+  } catch (error) {
+    database.close();
+    if (codeOf(error) === SQLITE.BUSY) return void 0;
+    if (codeOf(error) !== SQLITE.NOT_A_DATABASE) throw error;
+    (0, import_node_fs2.truncateSync)(file);
+    return lockOf(file);
+  }
+}
+
+// streams/tasks/bad-records.ts
+init_node_20();
+var import_node_util6 = __toESM(require_node_util(), 1);
+var WARNINGS_A_MINUTE = 10;
+var MAX_REASON_CHARS = 1e3;
+var DROPS = {
+  late: "its window has closed. A longer grace takes such records",
+  null: "its key or value is null"
+};
+var BadRecords = class {
+  counts = { skipped: 0, deadLetters: 0, late: 0, null: 0 };
+  #onError;
+  #warn;
+  #warnings = /* @__PURE__ */ new Map();
+  #minuteEndsMs = 0;
+  constructor(onError, warn) {
+    if (onError !== "stop" && onError !== "skip" && !(typeof onError?.deadLetter === "string" && onError.deadLetter))
+      throw new RangeError(
+        `onError is ${(0, import_node_util6.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
+      );
+    this.#onError = onError;
+    this.#warn = warn;
+  }
+  /** Throws a StreamsError, unless the user has chosen to go on. Without `write`, a dead letter becomes a skip. */
+  fail({ what, error, place, content }, write2) {
+    if (error instanceof StreamsError) throw error;
+    const onError = this.#onError;
+    const reason = reasonOf(error).slice(0, MAX_REASON_CHARS);
+    const message = `${what} ${whereText(place)}: ${reason}`;
+    if (onError === "stop")
+      throw new StreamsError(
+        `${message} The next start goes on from the last commit. Mend the cause, or set onError to 'skip' or { deadLetter: 'TOPIC' }.`,
+        { cause: error, place }
+      );
+    if (onError === "skip" || write2 === void 0)
+      return this.#count("skipped", () => `${message} The record is skipped.`);
+    const facts = {
+      exception: error?.name ?? "Error",
+      message: `${what}: ${reason}`,
+      ...place && { topic: place.topic, partition: place.partition, offset: place.offset }
+    };
+    const added = Object.entries(facts).map(([name, fact]) => ({
+      key: `__streams.errors.${name}`,
+      value: String(fact)
+    }));
+    const { key = null, value = null, headers = [] } = content ?? {};
+    try {
+      write2({ topic: onError.deadLetter, key, value, headers: [...headers, ...added] });
+    } catch (cause) {
+      throw new StreamsError(`${message} Its dead letter cannot be written: ${reasonOf(cause)}`, {
+        cause,
+        place
+      });
+    }
+    this.#count("deadLetters", () => `${message} The record goes to topic ${onError.deadLetter}.`);
+  }
+  drop(why, node, place) {
+    this.#count(why, () => `Step ${node} leaves out a record ${whereText(place)}, because ${DROPS[why]}.`);
+  }
+  #count(kind, message) {
+    this.counts[kind] += 1;
+    if (Date.now() > this.#minuteEndsMs) {
+      this.#warnings.clear();
+      this.#minuteEndsMs = Date.now() + 6e4;
+    }
+    const warnings = (this.#warnings.get(kind) ?? 0) + 1;
+    this.#warnings.set(kind, warnings);
+    if (warnings < WARNINGS_A_MINUTE) this.#warn(message());
+    else if (warnings === WARNINGS_A_MINUTE)
+      this.#warn(
+        `${message()} That makes ${this.counts[kind]} such records. For a minute, further ones are only counted.`
+      );
+  }
+};
+function whereText(place) {
+  return place === void 0 ? "in a scheduled call" : `at ${placeText(place)}`;
+}
+
+// streams/kafka-streams.ts
+var OUTAGE_WARNING_MS = 3e4;
+var KafkaStreams = class {
+  #topology;
+  #config;
+  #stop = new AbortController();
+  #running = withResolvers();
+  #ended = withResolvers();
+  #phase = "new";
+  #around;
+  #worker;
+  #server;
+  #tooLate;
+  constructor(topology, config) {
+    this.#topology = checkTopology(topology);
+    this.#config = { ...config };
+  }
+  /** Resolves after `close`, and rejects at a failure. As with any promise, a rejection that nobody handles ends the process. */
+  get ended() {
+    return this.#ended.promise;
+  }
+  /** Runs until SIGTERM, SIGINT, `signal` or `close`, and then commits. It rejects at a failure. It may follow `start`. */
+  run({ signal, stopTimeoutMs } = {}) {
+    if (this.#phase === "new") this.#begin();
+    return (0, import_stop_signal.withStop)(
+      signal,
+      () => void this.close({ timeoutMs: stopTimeoutMs }).catch(() => {
+      }),
+      () => this.ended
+    );
+  }
+  /** Resolves when the tasks of this process are restored and run. A later failure rejects `ended`. */
+  async start() {
+    if (this.#phase !== "new") throw new RangeError("A KafkaStreams starts only once. Make a new one.");
+    this.#begin(this.#running.reject);
+    await this.#running.promise;
+  }
+  /** Commits, and leaves the group. It rejects if that fails, or takes longer than `timeoutMs` (30 s). */
+  async close({
+    timeoutMs = import_stop_signal.STOP_TIMEOUT_MS
+  } = {}) {
+    if (this.#phase === "new") this.#end();
+    if (this.#phase !== "started") return;
+    this.#stop.abort();
+    if (this.#worker === void 0) this.#around?.cluster.close();
+    const timer = setTimeout(
+      () => {
+        this.#tooLate = new StreamsError(
+          `The application could not commit within ${timeoutMs} ms. The next start goes on from the last commit.`
+        );
+        this.#worker?.interrupt(this.#tooLate);
+        this.#around?.cluster.close();
+      },
+      Math.min(timeoutMs, 2 ** 31 - 1)
+    );
+    await this.ended.finally(() => clearTimeout(timer));
+  }
+  status() {
+    return {
+      state: this.#phase === "started" ? this.#worker?.state ?? "joining" : this.#phase,
+      tasks: this.#worker?.tasks?.status() ?? [],
+      processed: this.#worker?.processed ?? 0,
+      badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#around?.badRecords.counts },
+      cacheBytes: this.#around?.memory.usedBytes ?? 0,
+      queryAddress: this.#server?.address
+    };
+  }
+  /** The part of a store that this process has. For a key of another process, it throws a StoreUnavailableError. */
+  store(name) {
+    return viewOf2(name, queryOf(this.#topology, name), (key) => this.#queries().localParts(name, key));
+  }
+  /** The whole store. With several processes, each needs a `query.listener`. */
+  query(store) {
+    const query = queryOf(this.#topology, store);
+    const find = async (key, range) => {
+      checkKind(store, query, range !== void 0);
+      const [fromMs, toMs] = boundsOf(range);
+      const rows = await this.#queries().rows({ store, key: pack(query.key.encode(key)), fromMs, toMs });
+      return rows.map((row) => query.entryOf(row));
+    };
+    return { get: async (key) => (await find(key))[0]?.value, windows: (key, range = {}) => find(key, range) };
+  }
+  #queries() {
+    if (this.#phase === "started" && this.#worker !== void 0)
+      return new Queries(this.#around, this.#worker);
+    throw new StoreUnavailableError(
+      `The application is ${this.status().state}. Stores answer between start() and close().`
+    );
+  }
+  /** `failStart` gets a failure that comes before the tasks run. That failure then counts as handled. */
+  #begin(failStart) {
+    let hasRun = false;
+    this.#phase = "started";
+    this.#live(() => {
+      hasRun ||= this.#worker.state === "running";
+      if (hasRun) this.#running.resolve();
+    }).then(
+      () => this.#end(),
+      (error) => {
+        this.#phase = "failed";
+        this.#ended.reject(error);
+        if (!hasRun && failStart !== void 0) this.ended.catch(failStart);
+      }
+    );
+  }
+  #end() {
+    this.#phase = "closed";
+    this.#running.resolve();
+    this.#ended.resolve();
+  }
+  async #live(afterStep) {
+    const topology = this.#topology;
+    const settings = await settingsOf2(this.#config, topology);
+    if (this.#stop.signal.aborted) return;
+    const cluster = new import_api12.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
+    const around = this.#around = {
+      processId: (0, import_node_crypto2.randomUUID)(),
+      topology,
+      settings,
+      cluster,
+      badRecords: new BadRecords(settings.onError, settings.warn),
+      topics: new Topics(cluster, topology, settings),
+      memory: new Memory(settings.memoryBytes),
+      folder: new StateFolder(settings.stateDir, settings.applicationId)
+    };
+    try {
+      this.#server = await serveQueries(around, {
+        queries: () => this.#queries(),
+        status: () => this.status()
+      });
+      await around.topics.prepare(around.folder.formerNote.changelogs ?? []);
+      this.#worker = new Worker(around, this.#server?.address);
+      await this.#worker.run(this.#stop.signal, afterStep);
+    } catch (error) {
+      if (this.#tooLate !== void 0 || !(error instanceof import_api12.ClosedError))
+        throw this.#tooLate ?? explained(error, settings.applicationId);
+    } finally {
+      this.#server?.close();
+      cluster.close();
+      around.folder.close();
+    }
+  }
+};
+function outageWarner({ warn }) {
+  let quietUntilMs = 0;
+  return ({ error, text: text2 }) => {
+    if (error !== "NETWORK_EXCEPTION" || performance.now() < quietUntilMs) return;
+    quietUntilMs = performance.now() + OUTAGE_WARNING_MS;
+    warn(`${text2} The application tries on.`);
+  };
+}
+
+// streams/test-driver.ts
+init_node_20();
+var import_node_buffer7 = __toESM(require_node_buffer(), 1);
+var MAX_RECORD_BYTES = 1024 * 1024;
+var MAX_RECORDS_IN_A_ROW = 1e6;
+var TestDriver = class {
+  #topology;
+  #host;
+  #warn;
+  #memory;
+  #sources = /* @__PURE__ */ new Map();
+  /** The committed records of each topic. */
+  #logs = /* @__PURE__ */ new Map();
+  #committed = /* @__PURE__ */ new Map();
+  #read = /* @__PURE__ */ new Map();
+  #uncommitted = [];
+  #states = [];
+  #tasks = [];
+  #nowMs;
+  #wake = () => {
+  };
+  #end;
+  constructor(topology, options = {}) {
+    const applicationId = options["application.id"] ?? "test";
+    const cacheBytes = Number(options["statestore.cache.max.bytes"] ?? DEFAULT_MEMORY_BYTES);
+    this.#topology = checkTopology(topology);
+    this.#nowMs = options.startAt ?? Date.now();
+    this.#warn = options.onWarning ?? ((message) => process.emitWarning(message));
+    this.#memory = new Memory(cacheBytes || DEFAULT_MEMORY_BYTES);
+    const { subtopologies, globalTables } = topology;
+    for (const node of [
+      ...subtopologies.flatMap(({ nodes }) => nodes),
+      ...globalTables.map(({ source }) => source)
+    ])
+      if (node.kind === "source")
+        for (const topic of node.topics) this.#sources.set(topicName(applicationId, topic), node);
+    this.#host = {
+      applicationId,
+      holdsUpdates: cacheBytes > 0,
+      maxRecordBytes: MAX_RECORD_BYTES,
+      badRecords: new BadRecords(options.onError ?? "stop", this.#warn),
+      globals: new TaskState(
+        ":memory:",
+        "the global tables",
+        globalTables.map(({ store }) => store),
+        this.#memory
+      ),
+      nowMs: () => this.#nowMs,
+      partitionCount: () => 1,
+      write: (record) => this.#uncommitted.push({ ...record, key: bytesOf4(record.key), value: bytesOf4(record.value) }),
+      wake: () => this.#wake()
+    };
+    this.#run(() => this.#startTasks());
+  }
+  /** The records that the topology has skipped or left out. */
+  get badRecords() {
+    return { ...this.#host.badRecords.counts };
+  }
+  input(topic, serdes = {}) {
+    const source = this.#sources.get(topic);
+    if (source === void 0)
+      throw new RangeError(
+        `The topology does not read topic ${topic}. It reads ${[...this.#sources.keys()].join(", ")}.`
+      );
+    const { key: keys = source.key, value: values = source.value } = serdes;
+    return {
+      pipe: (value, { key = null, at, headers } = {}) => {
+        const bytes2 = {
+          key: key === null ? null : keys.encode(key),
+          value: value === null ? null : values.encode(value)
+        };
+        this.#run(() => this.#append({ topic, ...bytes2, timestamp: at, headers }));
+      }
+    };
+  }
+  output(topic, serdes = {}) {
+    const { applicationId } = this.#host;
+    const sinks = this.#topology.subtopologies.flatMap(
+      ({ nodes }) => nodes.filter((node) => node.kind === "sink")
+    );
+    const sink = sinks.find((one) => typeof one.topic === "object" && topicName(applicationId, one.topic) === topic) ?? sinks.find((one) => typeof one.topic === "function");
+    const decode2 = (part, bytes2) => {
+      const serde = serdes[part] ?? sink?.[part] ?? text;
+      return bytes2 && ("decode" in serde ? serde : text).decode(bytes2);
+    };
+    return {
+      readAll: () => {
+        const records = this.#logOf(topic).slice(this.#read.get(topic));
+        this.#read.set(topic, this.#logOf(topic).length);
+        return records.map(({ key, value, timestamp, headers }) => ({
+          key: decode2("key", key),
+          value: decode2("value", value),
+          timestamp,
+          headers
+        }));
+      }
+    };
+  }
+  store(name) {
+    return viewOf2(name, queryOf(this.#topology, name), () => {
+      this.#needRunning();
+      return [this.#host.globals, ...this.#states].flatMap((state) => state.store(name) ?? []);
+    });
+  }
+  /** Moves the wall clock. Stream time, which closes windows, moves only with the timestamps of records. */
+  advance(duration) {
+    this.#nowMs += msOf(duration, "The duration");
+    this.#run(() => this.#tasks.forEach((task) => task.runWallClock()));
+  }
+  /** Resolves when all calls of `mapAsync` have ended, and their results are processed. */
+  async settled() {
+    for (this.#run(); !this.#tasks.every(({ isSettled }) => isSettled); this.#run())
+      await new Promise((resolve) => this.#wake = resolve);
+  }
+  /** The tasks lose their memory and their files. They restore their stores from the changelogs, and go on from the last commit. */
+  crash() {
+    if (this.#end === "failed") this.#end = void 0;
+    this.#run(() => {
+      this.#stopTasks();
+      this.#startTasks();
+    });
+  }
+  close() {
+    if (this.#end === "closed") return;
+    this.#end = "closed";
+    this.#stopTasks();
+    this.#host.globals.close();
+  }
+  #startTasks() {
+    const { applicationId } = this.#host;
+    for (const plan of this.#topology.subtopologies) {
+      const state = new TaskState(":memory:", `task ${plan.id}_0`, plan.stores, this.#memory);
+      this.#states.push(state);
+      for (const store of state.stores)
+        for (const record of this.#logOf(changelogName(applicationId, store.table.plan)))
+          restore(store, record);
+      const topics = sourcesOf(plan).map((topic) => topicName(applicationId, topic));
+      const metadata = new Map(topics.map((topic) => [topic, this.#committed.get(topic)?.metadata ?? ""]));
+      const task = new Task(plan, 0, metadata, state, this.#host);
+      this.#tasks.push(task);
+      for (const input of task.inputs)
+        for (const record of this.#logOf(input.topic).slice(this.#committed.get(input.topic)?.offset))
+          input.add(record);
+    }
+  }
+  #stopTasks() {
+    for (const task of this.#tasks.splice(0)) task.close(this.#warn);
+    for (const state of this.#states.splice(0)) state.close();
+    this.#uncommitted = [];
+  }
+  /** Runs `first`, and then all work that is ready. */
+  #run(first) {
+    this.#needRunning();
+    try {
+      first?.();
+      for (let count = 0; count < MAX_RECORDS_IN_A_ROW; count++) {
+        this.#commit();
+        const next = this.#nextTask();
+        if (next === void 0) return this.#commit();
+        next.processNext();
+      }
+      throw new RangeError(
+        `One record has caused ${MAX_RECORDS_IN_A_ROW} more. Does the topology write to its own input?`
+      );
+    } catch (error) {
+      this.#end = "failed";
+      throw error;
+    }
+  }
+  /** The task whose next record has the earliest timestamp. */
+  #nextTask() {
+    const timeOf2 = ({ inputs }) => Math.min(...inputs.map((input) => input.head()?.timestamp ?? Infinity));
+    return this.#tasks.filter((task) => task.hasRoom && timeOf2(task) < Infinity).sort((a, b) => timeOf2(a) - timeOf2(b))[0];
+  }
+  #commit() {
+    for (const task of this.#tasks) {
+      task.takeResults();
+      task.flush();
+    }
+    if (this.#memory.isFull) this.#memory.shed();
+    if (!this.#tasks.every(({ isSettled }) => isSettled)) return;
+    for (const task of this.#tasks)
+      for (const input of task.inputs) {
+        const offset = input.first?.offset ?? this.#logOf(input.topic).length;
+        this.#committed.set(input.topic, { offset, metadata: task.metadataOf(input) });
+      }
+    for (const record of this.#uncommitted.splice(0)) this.#append(record);
+  }
+  #append({ topic, key, value, timestamp = this.#nowMs, headers = [] }) {
+    const log = this.#logOf(topic);
+    const list = Array.isArray(headers) ? headers : Object.entries(headers).map(([key2, value2]) => ({ key: key2, value: value2 }));
+    const record = {
+      topic,
+      partition: 0,
+      offset: log.length,
+      key: bytesOf4(key),
+      value: bytesOf4(value),
+      timestamp,
+      headers: list.map((header) => ({ key: header.key, value: bytesOf4(header.value) }))
+    };
+    log.push(record);
+    for (const { inputs } of this.#tasks) inputs.find((input) => input.topic === topic)?.add(record);
+    for (const { source, store } of this.#topology.globalTables)
+      if (source === this.#sources.get(topic))
+        restoreGlobal(this.#host.globals.store(store.name), source, record, this.#host.badRecords);
+  }
+  #logOf(topic) {
+    return this.#logs.get(topic) ?? this.#logs.set(topic, []).get(topic);
+  }
+  #needRunning() {
+    if (this.#end === "closed") throw new RangeError("This TestDriver is closed.");
+    if (this.#end === "failed")
+      throw new RangeError(
+        "The topology has stopped at an error. crash() starts it again from the last commit."
+      );
+  }
+};
+function bytesOf4(bytes2) {
+  return bytes2 === null || bytes2 === void 0 ? null : import_node_buffer7.Buffer.from(bytes2);
+}
+// Annotate the CommonJS export names for ESM import in node:
+0 && (module.exports = {
+  KafkaStreams,
+  StoreUnavailableError,
+  StreamsBuilder,
+  StreamsError,
+  TestDriver,
+  bytes,
+  double,
+  int,
+  json,
+  keyValueStore,
+  long,
+  sessionStore,
+  sessionWindowed,
+  text,
+  timeWindowed,
+  timerStore,
+  windowStore
+});
+module.exports = Object.assign({}, module.exports);

@@ -1,0 +1,43 @@
+/** The options of steps: their types for TypeScript, and their checks for JavaScript. */
+import type { Buffer } from 'node:buffer';
+import type { Settings } from '../operators/flow.js';
+/** A serde that can write each `T`. */
+export interface SerdeFor<T> {
+    readonly encode: (value: NonNullable<T>) => Uint8Array | string;
+    readonly decode: (bytes: Buffer) => unknown;
+}
+export interface Named {
+    /** The name of the step in `describe()` and in messages. A repartition topic of the step is named after it. */
+    readonly name?: string;
+}
+export interface SerdeOptions<K, V> extends Named {
+    readonly key?: SerdeFor<K>;
+    readonly value?: SerdeFor<V>;
+}
+export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
+    /** The name of the store, for queries and for its changelog. */
+    readonly store?: string;
+}
+/** The name of the store, or all options. */
+export type Stored<K, V> = string | StoreOptions<K, V>;
+/** `T` with `never` for each part that JSON cannot keep. An interface has no index signature, so its fields are checked one by one. */
+type Plain<T> = unknown extends T ? T : T extends string | number | boolean | null | undefined ? T : T extends bigint | symbol | ((...values: never[]) => unknown) ? never : T extends readonly (infer Item)[] ? readonly Plain<Item>[] : {
+    [Field in keyof T]: Plain<T[Field]>;
+};
+/** Makes the option necessary if the default serde cannot write `T`. */
+export type Needs<Option extends string, T> = [T] extends [Plain<T>] ? unknown : {
+    readonly [Name in Option]: object;
+};
+/** The last argument of a step. It may be left out if no serde is needed. */
+export type Last<Options, Needed> = unknown extends Needed ? [options?: Options] : [options: Options & Needed];
+/** Fails to compile for a function whose result needs a serde. */
+export type IfPlain<T> = [T] extends [Plain<T>] ? unknown : 'This type needs a serde in the options.';
+/** Fails to compile for a function that returns a promise, or that may return nothing. */
+export type IfValue<T> = unknown extends T ? unknown : [Extract<T, PromiseLike<unknown> | void>] extends [never] ? unknown : 'Return a value or null. Only mapAsync() can wait.';
+export declare const SERDES: readonly ['name', 'key', 'value'];
+/** Refuses unknown options, bad names and bad serdes. The caller checks its other options. */
+export declare function settingsOf<Options extends object = object>(method: string, given: Options | undefined, known: readonly string[]): Settings & Partial<Omit<Options, keyof Settings>>;
+export declare function nameOf(method: string, given: Named | undefined): string | undefined;
+export declare function storeSettingsOf(method: string, given: unknown): Settings;
+export declare function checkCount(count: number, what: string): number;
+export {};

@@ -1,0 +1,18 @@
+/** Where a record is in Kafka. */
+export interface Place {
+    readonly topic: string;
+    readonly partition: number;
+    readonly offset: number;
+}
+/** A failure that needs a person. It ends the application, whatever `onError` says. */
+export declare class StreamsError extends Error {
+    readonly name = "StreamsError";
+    /** The input record that has caused the failure, if one has. */
+    readonly place?: Place;
+    constructor(message: string, { place, ...options }?: ErrorOptions & {
+        place?: Place | undefined;
+    });
+}
+export declare function placeText({ topic, partition, offset }: Place): string;
+/** The message of anything that was thrown, as a sentence. */
+export declare function reasonOf(error: unknown): string;

@@ -1,0 +1,7 @@
+export type UserFunction = (...values: unknown[]) => unknown;
+export declare function checkFunction(method: string, given: unknown): UserFunction;
+export declare function checkResult(method: string, result: unknown): unknown;
+/** For a test or an action, which may return undefined. */
+export declare function synchronous(method: string, given: unknown, self?: unknown): UserFunction;
+/** For a function that must return a key or a value. */
+export declare function returning(method: string, given: unknown): UserFunction;

@@ -1,0 +1,44 @@
+/**
+ * The tasks that this process has, with their stores.
+ *
+ *   standby ──the group gives its partitions──> restoring ──its stores reach the end──> running
+ *      ^─────────────────the group takes them──────┴───────────────────────────────────────┘
+ */
+import { type Consumer, type TopicPartition } from '../../client/api.js';
+import { TaskState } from '../state/task-state.js';
+import type { Input } from '../tasks/input.js';
+import type { Copy } from './assignment.js';
+import { RunningTask } from './running-task.js';
+import type { Alarm, Surroundings } from './surroundings.js';
+import type { Writer } from './writer.js';
+export interface TaskStatus {
+    /** The sub-topology and the partition, such as `1_0`. */
+    readonly id: string;
+    readonly state: 'running' | 'restoring' | 'standby';
+    /** The offsets that it has yet to read: of its inputs if it runs, or else of its changelogs. Undefined before the first fetch. */
+    readonly lag: number | undefined;
+}
+export declare class TaskSet {
+    #private;
+    running: RunningTask[];
+    constructor(around: Surroundings, consumer: Consumer, writer: Writer, alarm: Alarm);
+    /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
+    get globals(): TaskState | undefined;
+    get isRestoring(): boolean;
+    /** The stores of a running task. */
+    stateOf(id: string): TaskState | undefined;
+    inputOf(partition: TopicPartition): Input;
+    status(): TaskStatus[];
+    copies(): Record<string, Copy>;
+    /** Follows the partitions of global tables that it does not follow yet. */
+    followGlobals(): void;
+    /** Makes standbys of the tasks with these partitions. Commit first. */
+    stop(partitions: readonly TopicPartition[]): void;
+    /** Restores a task for each partition of the consumer, keeps `others` as standbys, and closes the rest. */
+    arrange(others: readonly string[]): void;
+    startRestored(): void;
+    /** Call it only while Kafka has committed every update. */
+    checkpoint(): void;
+    /** The files go back to their last checkpoints. */
+    close(): void;
+}

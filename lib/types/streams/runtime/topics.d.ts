@@ -1,0 +1,20 @@
+/** The topics of an application: it creates the internal ones, and notices when the topology or a topic has changed. */
+import { type Cluster } from '../../client/api.js';
+import { type StorePlan, type Topology } from '../topology/plan.js';
+import type { Settings } from './settings.js';
+export declare class Topics {
+    #private;
+    /** The topics that tasks read. */
+    readonly sources: readonly string[];
+    readonly repartitions: readonly string[];
+    readonly changelogs: ReadonlyMap<string, StorePlan>;
+    constructor(cluster: Cluster, topology: Topology, settings: Settings);
+    idOf(topic: string): string;
+    countOf(topic: string): number;
+    /** How long compaction keeps the tombstones of a changelog or a global table. */
+    tombstonesMs(topic: string): number;
+    /** `formerChangelogs` are the changelogs that the last process in this state folder had. */
+    prepare(formerChangelogs: readonly string[]): Promise<void>;
+    /** Kafka commits offsets by the topic's name. So a commit must not follow the deletion of its topic. */
+    check(): Promise<void>;
+}

@@ -1,0 +1,17 @@
+import { type Peer } from './assignor.js';
+import type { Surroundings } from './surroundings.js';
+import type { TaskSet } from './task-set.js';
+export declare class Worker {
+    #private;
+    /** All processes, by the latest rebalance. */
+    peers: readonly Peer[];
+    processed: number;
+    /** `address` is where the process answers queries. */
+    constructor(around: Surroundings, address: string | undefined);
+    get tasks(): TaskSet | undefined;
+    get state(): 'joining' | 'restoring' | 'running';
+    /** Works until `stop`, and then commits and leaves the group. */
+    run(stop: AbortSignal, afterStep: () => void): Promise<void>;
+    /** Ends the shift without a commit. */
+    interrupt(error: unknown): void;
+}

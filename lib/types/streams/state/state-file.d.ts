@@ -1,0 +1,48 @@
+import { type Packed } from '../packed.js';
+import type { Row, StorePlan } from '../topology/plan.js';
+import { type Database } from './sqlite.js';
+/** How far the rows of a store reach in its changelog. */
+export interface Position {
+    /** A topic that was made again has another id. */
+    topicId?: string;
+    /** The next offset of each partition. Only a global table has several. */
+    readonly offsets: Record<number, number>;
+    /** When the rows last lacked no tombstone. */
+    currentAtMs: number;
+}
+/** A value of null deletes the row. */
+export interface Change extends Omit<Row, 'value'> {
+    readonly value: Packed | null;
+}
+export declare function deleteStateFile(path: string): void;
+export declare class StateFile {
+    #private;
+    readonly path: string;
+    readonly tables: readonly Table[];
+    /** `owner` is for messages, such as "task 1_0". */
+    constructor(path: string, owner: string, stores: readonly StorePlan[]);
+    limitPages(bytes: number): void;
+    commit(): void;
+    /** Drops what is not committed. */
+    close(): void;
+}
+/** The rows of one store. */
+export declare class Table {
+    #private;
+    readonly plan: StorePlan;
+    /** Begins a message. */
+    readonly what: string;
+    position: Position;
+    /** The shape in which the rows were written. */
+    shape: string;
+    constructor(database: Database, plan: StorePlan, what: string, path: string);
+    get(key: Packed): Row | undefined;
+    /** The first rows from this key on. */
+    byKey(from: Packed, to: Packed | undefined, count: number): Row[];
+    /** The first rows from this time and key on. */
+    byTime(fromMs: number, from: Packed, toMs: number, count: number): Row[];
+    write(change: Change): void;
+    deleteBefore(timeMs: number): void;
+    clear(): void;
+    savePosition(): void;
+}

@@ -1,0 +1,44 @@
+/**
+ * The three kinds of stores, with the keys of Java's changelogs. A row's value is only the serde's bytes.
+ *
+ *     key-value   key
+ *     window      key, start (8 bytes), sequence (4 bytes; 0 except in joins)
+ *     session     key, end (8 bytes), start (8 bytes)
+ */
+import type { Packed } from '../packed.js';
+import type { Serde, Windowed } from '../serdes.js';
+import type { NodeContext, Row, Rows, StorePlan, StoreQuery } from '../topology/plan.js';
+import { Codec } from './fields.js';
+export interface StoreSpec {
+    readonly name: string;
+    readonly isNamed: boolean;
+    readonly key: Serde<unknown>;
+    readonly value: Serde<unknown>;
+}
+/** `K` is the whole key, with its window if it has one. */
+export interface Layout<K = unknown> extends StorePlan {
+    /** For the key without its window. */
+    readonly keys: Codec;
+    readonly values: Codec;
+    readonly query: StoreQuery;
+    rowKeyOf(key: K): Packed;
+    keyOf(rowKey: Packed): K;
+    /** Replaces the timestamp of a row in results. */
+    timestampOf?(key: K): number;
+}
+export interface TimedLayout extends Layout<Windowed<unknown>> {
+    readonly retentionMs: number;
+}
+export declare function keyValueLayout(spec: StoreSpec): Layout;
+export declare function windowRowKey(key: Packed, startMs: number, sequence?: number): Packed;
+export declare function windowLayout(spec: StoreSpec, sizeMs: number, retentionMs: number): TimedLayout;
+export declare function sessionLayout(spec: StoreSpec, retentionMs: number): TimedLayout;
+/** The rows of windows or sessions in one task. As in Java, the retention counts back from the latest time in the store. */
+export declare class RetainedRows {
+    #private;
+    readonly rows: Rows;
+    constructor(context: NodeContext, layout: TimedLayout);
+    get oldestMs(): number;
+    advance(timeMs: number): void;
+    find(key: Packed, fromMs: number, toMs: number): Iterable<Row>;
+}

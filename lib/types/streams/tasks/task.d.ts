@@ -1,0 +1,36 @@
+import { type Place } from '../errors.js';
+import type { RowStore, StoreOwner } from '../state/row-store.js';
+import type { Change } from '../state/state-file.js';
+import type { TaskState } from '../state/task-state.js';
+import { type HeldUpdate, type Subtopology } from '../topology/plan.js';
+import type { TaskHost } from './host.js';
+import { Input } from './input.js';
+export declare class Task implements StoreOwner {
+    #private;
+    readonly id: string;
+    readonly inputs: readonly Input[];
+    readonly holdsUpdates: boolean;
+    /** `committed` has the topics that have this partition, each with the metadata of its committed offset. */
+    constructor(plan: Subtopology, partition: number, committed: ReadonlyMap<string, string>, state: TaskState, host: TaskHost);
+    /** False while `mapAsync` has as many calls as it may have. */
+    get hasRoom(): boolean;
+    /** Whether all results of the processed records have gone to the host. Only then may the host commit. */
+    get isSettled(): boolean;
+    /** When the wall clock next has a call. */
+    get dueMs(): number;
+    /** Processes the waiting record with the earliest timestamp. Returns false if none waits. */
+    processNext(): boolean;
+    runWallClock(): void;
+    /** Passes on the results that `mapAsync` has ready. */
+    takeResults(): void;
+    /** Passes on the held updates, and writes the changelogs. An update may change a store that is flushed already. */
+    flush(): void;
+    /** What to commit with the input's offset. */
+    metadataOf({ timeMs }: Input): string;
+    /** The state stays open. */
+    close(warn: (message: string) => void): void;
+    place(): Place | undefined;
+    admit(store: RowStore, sizeBytes: number): void;
+    log({ table }: RowStore, changes: readonly Change[]): void;
+    passOn(store: RowStore, listener: (update: HeldUpdate) => void, update: HeldUpdate, place: Place | undefined): void;
+}

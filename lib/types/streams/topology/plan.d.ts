@@ -1,0 +1,182 @@
+/** What the DSL builds and what tasks run. A plan knows no application id and no number of partitions. */
+import type { Place } from '../errors.js';
+import type { Packed } from '../packed.js';
+import type { Serde } from '../serdes.js';
+export interface Topology {
+    /** In Java's order. */
+    readonly subtopologies: readonly Subtopology[];
+    readonly globalTables: readonly GlobalTablePlan[];
+    /** The text that Java prints for the same topology. */
+    describe(): string;
+}
+/** Each partition of its topics is one task. */
+export interface Subtopology {
+    readonly id: number;
+    /** A node comes before its children. */
+    readonly nodes: readonly TopologyNode[];
+    /** In the order in which they pass on their held updates. */
+    readonly stores: readonly StorePlan[];
+    /** The topics of each list meet in a join, so they need the same number of partitions. Lists may overlap. */
+    readonly copartitioned: readonly (readonly TopicPlan[])[];
+}
+/** The rows of the store are the records of the topic, byte for byte. The source has one topic and no children. */
+export interface GlobalTablePlan {
+    readonly source: SourceNode;
+    readonly store: StorePlan;
+}
+export interface TopicPlan {
+    /** In Kafka, a repartition topic has the application's id and a dash before this name. */
+    readonly name: string;
+    readonly isRepartition: boolean;
+    /** The number that the user has chosen for a repartition topic. */
+    readonly partitions?: number | undefined;
+}
+export interface Header {
+    readonly key: string;
+    readonly value: Buffer | null;
+}
+export interface StreamRecord<K = unknown, V = unknown> {
+    readonly key: K;
+    readonly value: V;
+    readonly timestamp: number;
+    readonly headers: readonly Header[];
+}
+export type TopologyNode = SourceNode | ProcessorNode | AsyncNode | SinkNode;
+export interface SourceNode {
+    readonly kind: 'source';
+    readonly name: string;
+    readonly children: readonly string[];
+    readonly topics: readonly TopicPlan[];
+    readonly key: Serde<unknown>;
+    readonly value: Serde<unknown>;
+    /** Replaces the timestamp that the record has in Kafka. */
+    readonly timestamp?: ((record: StreamRecord) => number) | undefined;
+}
+export interface ProcessorNode {
+    readonly kind: 'processor';
+    readonly name: string;
+    readonly children: readonly string[];
+    /** Runs each time that a task starts, once its stores are restored. Parents start first. It must not forward records. */
+    start(context: NodeContext): Step;
+}
+/** Replaces the value of each record. The records keep their order. */
+export interface AsyncNode {
+    readonly kind: 'async';
+    readonly name: string;
+    readonly children: readonly string[];
+    readonly concurrency: number;
+    readonly timeoutMs: number;
+    map(record: StreamRecord, signal: AbortSignal): unknown;
+}
+export interface SinkNode {
+    readonly kind: 'sink';
+    readonly name: string;
+    readonly topic: TopicPlan | ((record: StreamRecord) => string);
+    readonly key: Pick<Serde<unknown>, 'encode'>;
+    readonly value: Pick<Serde<unknown>, 'encode'>;
+    /** Only for a fixed topic. Default: the hash of the key's bytes. */
+    readonly partition?: ((record: StreamRecord, partitionCount: number) => number | undefined) | undefined;
+}
+export interface Step {
+    /** The task catches an error, adds the node and the input record to its message, and follows `onError`. */
+    process(record: StreamRecord): void;
+    /** Stores are closed by now. */
+    close?(): void;
+}
+export type Clock = 'stream' | 'wall';
+export interface NodeContext {
+    /** Such as `1_0`: the sub-topology and the partition. */
+    readonly taskId: string;
+    /** Gives the record to each child in turn, or only to the named child. */
+    readonly forward: (record: StreamRecord, child?: string) => void;
+    /** A store of this sub-topology, or of a global table. */
+    rows(store: string): Rows;
+    /** The input record in hand. A scheduled call has none. */
+    place(): Place | undefined;
+    /** Stream time is the latest timestamp that the task has read, or -1. */
+    now(clock: Clock): number;
+    /** Java's punctuation. Returns the function that cancels it. */
+    schedule(intervalMs: number, clock: Clock, call: (nowMs: number) => void): () => void;
+    /**
+     * A whole number that only grows, and starts at -1. It is committed with the offsets, as Java's processor metadata, so it outlives
+     * the task. All nodes of a task get the same object for a name. All names of a task must fit into 2,500 bytes.
+     */
+    mark(name: string): {
+        value: number;
+    };
+    /** Counts a record that the node leaves out, and warns at times. */
+    drop(why: DropReason): void;
+}
+export type DropReason = 'late' | 'null';
+/** A row is the same as its record in the changelog. */
+export interface Row {
+    readonly key: Packed;
+    readonly value: Packed;
+    readonly timestamp: number;
+}
+/** Both kinds of scans include their bounds. They read in pages, so a caller may change rows meanwhile. */
+export interface ReadableRows {
+    get(key: Packed): Row | undefined;
+    /** In the order of the keys' bytes. */
+    range(from?: Packed, to?: Packed): Iterable<Row>;
+    /** In the order of `timeOf`, then of the keys. */
+    between(fromMs: number, toMs: number): Iterable<Row>;
+}
+export interface Rows extends ReadableRows {
+    /** null deletes the row. `cause` is the record whose timestamp and headers a held update keeps. */
+    put(key: Packed, value: Packed | null, timestamp: number, cause?: StreamRecord): void;
+    /** Rows whose `timeOf` is earlier vanish without tombstones, because the changelog has its own retention. The call is cheap. */
+    expire(beforeMs: number): void;
+    /**
+     * Java's record cache: `listener` gets only the last update of each key, before the next commit or when memory is short. A row that
+     * was added and deleted meanwhile gives no call. Returns false if the user wants every update. `listener` is then never called.
+     */
+    hold(listener: (update: HeldUpdate) => void): boolean;
+}
+export interface HeldUpdate {
+    readonly key: Packed;
+    readonly row: Row | undefined;
+    /** The row before the first of the held updates. */
+    readonly former: Row | undefined;
+    /** These two come from the `cause` of the last update. */
+    readonly timestamp: number;
+    readonly headers: readonly Header[];
+}
+export interface StorePlan {
+    /** The changelog is APPLICATION-NAME-changelog. */
+    readonly name: string;
+    /** False if the name has a number that changes with the topology. */
+    readonly isNamed: boolean;
+    /** Such as "windows of 300000 ms". Stored rows of another shape mean that the topology has changed. */
+    readonly shape: string;
+    /** With it, the changelog is compacted and also deletes old records. */
+    readonly retentionMs?: number | undefined;
+    /** The time of a row, for `between` and `expire`. */
+    readonly timeOf?: ((row: Row) => number) | undefined;
+    /** Each record of the changelog gets these headers, except for tombstones. */
+    readonly changelogHeaders?: readonly Header[] | undefined;
+    /** Undefined for a store that only its operator understands. */
+    readonly query?: StoreQuery | undefined;
+}
+export interface StoreQuery {
+    readonly hasWindows: boolean;
+    /** The serde of the key without its window. */
+    readonly key: Serde<unknown>;
+    /** The row of this key, or its windows that start between the two times, or its sessions that touch them. */
+    rowsOf(rows: ReadableRows, key: Packed, fromMs: number, toMs: number): Iterable<Row>;
+    entryOf(row: Row): StoreEntry;
+}
+export interface StoreEntry<K = unknown, V = unknown> {
+    readonly key: K;
+    readonly value: V;
+    readonly timestamp: number;
+    /** Only in stores of windows and sessions. */
+    readonly start?: number;
+    readonly end?: number;
+}
+export declare function topicName(applicationId: string, { name, isRepartition }: TopicPlan): string;
+export declare function changelogName(applicationId: string, { name }: StorePlan): string;
+export declare function sourcesOf({ nodes }: Subtopology): TopicPlan[];
+/** Leaves out the topics that a function chooses. */
+export declare function sinksOf({ nodes }: Subtopology): TopicPlan[];
+export declare function checkTopology(topology: Topology): Topology;
