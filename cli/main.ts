@@ -5,6 +5,7 @@
 import { runTool } from './run.ts'
 
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const
+const WORD_COUNT_DEMO = 'org.apache.kafka.streams.examples.wordcount.WordCountDemo'
 
 let stop: AbortController | undefined
 
@@ -21,10 +22,20 @@ function stopSignal(): AbortSignal {
   return stop.signal
 }
 
+async function runWordCount(args: readonly string[]): Promise<void> {
+  try {
+    await (await import('../streams/examples/word-count.ts')).main(args)
+  } catch (error) {
+    if (process.env['BROKERKIT_STACK'] !== undefined) throw error
+    process.stderr.write(`${(error as Error).message}\n`)
+    process.exitCode = 1
+  }
+}
+
 async function main(words: readonly string[]): Promise<void> {
-  const byClass = words[0]?.startsWith('kafka-run-class')
-    ? (await import('./names.ts')).toolOfClass(words.slice(1))
-    : undefined
+  const runsClass = words[0]?.startsWith('kafka-run-class')
+  if (runsClass && words[1] === WORD_COUNT_DEMO) return runWordCount(words.slice(2))
+  const byClass = runsClass ? (await import('./names.ts')).toolOfClass(words.slice(1)) : undefined
   const [typed = '', ...args] = byClass ?? words
   const name = typed.replace(/\.(sh|bat)$/, '')
 

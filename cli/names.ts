@@ -18,7 +18,7 @@ export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
   'kafka-replica-verification':
     'Kafka has deprecated it. To find replicas that are behind, type: kafka-topics --describe --under-replicated-partitions',
   'kafka-run-class':
-    "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell.",
+    "it has no JVM. It runs only the classes of Kafka's tools, such as kafka.tools.GetOffsetShell, and the WordCountDemo of Streams.",
   'kafka-share-consumer-perf-test': NO_SHARE_GROUPS,
   'kafka-share-groups': NO_SHARE_GROUPS,
   'kafka-streams-groups':

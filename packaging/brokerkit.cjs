@@ -28,7 +28,7 @@ function launch(words) {
   keepCompiled()
   const [program, ...args] = programFor(words)
   process.argv.splice(2, Infinity, ...args)
-  return IS_INSTALLED && isBundled(words[0]) ? require(BUNDLE) : importSource(program)
+  return IS_INSTALLED && isBundled(words) ? require(BUNDLE) : importSource(program)
 }
 
 function importSource(program) {
@@ -57,11 +57,12 @@ function keepCompiled() {
 }
 
 /**
- * A tarball has the tools in one file (tools-bundle.ts). A broker runs for long, and gains nothing from it. A stack trace must have the
- * lines of the sources.
+ * A tarball has the tools in one file (tools-bundle.ts). A broker and the demo of Streams run for long, and gain nothing from it. A stack
+ * trace must have the lines of the sources.
  */
-function isBundled(name) {
-  const isForTool = TOOL.test(name) && !name.startsWith('kafka-server-start')
+function isBundled([name, javaClass = '']) {
+  const isForTool =
+    TOOL.test(name) && !name.startsWith('kafka-server-start') && !javaClass.endsWith('.WordCountDemo')
   return isForTool && process.env.BROKERKIT_STACK === undefined && require('fs').existsSync(BUNDLE)
 }
 

@@ -26,8 +26,11 @@ const placesOfSources: Plugin = {
 
 /** Writes dist/tools.cjs. */
 export function bundleTools(): Promise<void> {
-  // Only kafka-server-start loads the broker, and that tool runs from the sources.
-  return bundle('cli/main.ts', 'tools', { external: ['./broker/run.ts'], minify: true })
+  // Only kafka-server-start loads the broker, and that tool runs from the sources. So does the demo of Streams.
+  return bundle('cli/main.ts', 'tools', {
+    external: ['./broker/run.ts', './streams/examples/word-count.ts'],
+    minify: true,
+  })
 }
 
 /** Writes the programs of testing.cjs. They keep their names, for the stack traces in a broker's log. */

@@ -6,6 +6,7 @@
  *   bin/             node, etcd, and the scripts of Kafka's tools with and without .sh; packaging/ has what they start
  *   broker/ cli/ client/ common/ provision/   our sources, and package.json, which makes them ES modules
  *   console/ diagnosis/ lib/console/          the console, and its page as browsers get it
+ *   streams/         for the word count that kafka-run-class starts
  *   tools/           the paths by which kits start two programs of provision/on-host/
  *   systemd/         the units that it is started with, before they are rendered
  *   node_modules/    the packages that those import, from package-lock.json; for another architecture from the registry

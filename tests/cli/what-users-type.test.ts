@@ -180,6 +180,30 @@ await describeWith(namespaces, 'what users type', () => {
     ])
   })
 
+  test('the quickstart of Streams', async () => {
+    const create =
+      'bin/kafka-topics.sh --create --bootstrap-server localhost:9092 --replication-factor 1 --partitions 1'
+    await typed(`${create} --topic streams-plaintext-input`)
+    await typed(`${create} --topic streams-wordcount-output --config cleanup.policy=compact`)
+    const demo = start('bin/kafka-run-class.sh org.apache.kafka.streams.examples.wordcount.WordCountDemo')
+    await typed(
+      'bin/kafka-console-producer.sh --bootstrap-server localhost:9092 --topic streams-plaintext-input',
+      'all streams lead to kafka\nhello kafka streams\njoin kafka summit\n',
+    )
+    const [counts] = await consumed(
+      'bin/kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic streams-wordcount-output --from-beginning --property print.key=true --property print.value=true --property key.deserializer=org.apache.kafka.common.serialization.StringDeserializer --property value.deserializer=org.apache.kafka.common.serialization.LongDeserializer',
+      'summit',
+    )
+    expect(counts).toBe(
+      'all\t1\nstreams\t1\nlead\t1\nto\t1\nkafka\t1\nhello\t1\nkafka\t2\nstreams\t2\njoin\t1\nkafka\t3\nsummit\t1',
+    )
+    demo.kill('SIGINT')
+    expect(await demo).toMatchObject({ exitCode: 0, stderr: '' })
+    expect(
+      await typed('bin/kafka-streams-application-reset.sh --application-id streams-wordcount'),
+    ).toContain('streams-wordcount-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog')
+  }, 180_000)
+
   test('the servers stop', async () => {
     await typed('bin/kafka-server-stop.sh')
     await typed('bin/zookeeper-server-stop.sh')

@@ -24,7 +24,7 @@ import { runOurs } from '../cli/harness/in-process.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { isSoak } from '../support/soak.ts'
 import { tempFolder } from '../support/temp-folder.ts'
-import { writePageExamples } from './page-examples.ts'
+import { streamsExamples, writePageExamples } from './page-examples.ts'
 import { type Ended, installIn, makeRepository, NODE_PACKAGE, pathWith, runIn } from './user.ts'
 
 // npm takes most of the time to unpack Node. That takes minutes while a machine is busy with other tests.
@@ -83,6 +83,27 @@ echo 'first record' | "$0/kafka-console-producer" "$@" &&
   })
 }
 
+/** Runs the first example of docs/streams.md until it has counted a line. */
+async function countWords(address: string): Promise<void> {
+  const server = `--bootstrap-server ${address}`
+  writeFileSync(path.join(project, 'count.mjs'), streamsExamples()[0]!.replace('localhost:9092', address))
+  await runOurs(`kafka-topics ${server} --create --topic lines --partitions 3`)
+  await runOurs(`kafka-console-producer ${server} --topic lines`, { stdin: 'to be or not to be\n' })
+  const env = { XDG_STATE_HOME: newPath('state') }
+  const program = execa(process.execPath, ['count.mjs'], {
+    cwd: project,
+    env,
+    reject: false,
+    forceKillAfterDelay: false,
+  })
+  const { stdout } = await runOurs(
+    `kafka-console-consumer ${server} --topic counts --from-beginning --isolation-level read_committed --formatter-property print.key=true --grep 2 --max-messages 2 --timeout-ms 120000`,
+  )
+  program.kill()
+  expect(await program).toMatchObject({ exitCode: 0, stderr: '' })
+  expect(stdout.trim().split('\n').sort()).toEqual(['be\t2', 'to\t2'])
+}
+
 function install(...words: readonly string[]): Promise<void> {
   return installIn({ cwd: project, env: { PATH: programs } }, ...words)
 }
@@ -112,6 +133,7 @@ test('installs from a tarball without a compiler, in under 300 MB, and runs a cl
   await withCluster(['npx', 'brokerkit'], async (address) => {
     expect(await run(project, COMMAND, 'status')).toMatchObject({ exitCode: 0, stderr: '' })
     await useTools('node_modules/.bin', address)
+    await countWords(address)
     expect(await run(project, COMMAND, 'kafka-topics', '--cluster', 'local', '--list')).toMatchObject({
       stdout: expect.stringContaining('hello'),
     })
@@ -149,6 +171,23 @@ test('the bundled test brokers run the example for node:test', async () => {
   expect(await run(project, 'node', '--test', 'node.test.mjs')).toMatchObject({
     exitCode: 0,
     stdout: expect.stringContaining('orders outlive their leader'),
+  })
+})
+
+test('the examples of Streams that need no broker run', async () => {
+  for (const code of streamsExamples().slice(1))
+    expect(await run(project, 'node', '--input-type=module', '--eval', code)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
+})
+
+test('the demo of Streams starts, and reads its file', async () => {
+  writeFileSync(path.join(project, 'demo.properties'), 'application.id=two words\n')
+  const demo = 'org.apache.kafka.streams.examples.wordcount.WordCountDemo'
+  expect(await run(project, 'node_modules/.bin/kafka-run-class.sh', demo, 'demo.properties')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/^application\.id is "two words".*$/),
   })
 })
 

@@ -50,6 +50,7 @@ export const CHECKOUT = [
   'lib',
   'packaging',
   'provision',
+  'streams',
   'systemd',
   'package.json',
   'package-lock.json',

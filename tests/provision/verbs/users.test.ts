@@ -6,8 +6,12 @@ import process from 'node:process'
 import { jest } from '@jest/globals'
 import kafkajs, { type Kafka } from 'kafkajs'
 
+import { readClientProperties } from '../../../client/api.ts'
 import type { ProvisionLocalResult } from '../../../provision/local/provision-local.ts'
 import type { Credentials } from '../../../provision/users/manage.ts'
+import { KafkaStreams } from '../../../streams/api.ts'
+import { wordCount } from '../../../streams/examples/word-count.ts'
+import { runOurs } from '../../cli/harness/in-process.ts'
 import { logBytes } from '../../support/log-bytes.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { useLocalCluster } from '../../support/use-local-cluster.ts'
@@ -155,6 +159,33 @@ test('connect takes the only user, and writes a private file', async () => {
   await run(`connect --output ${file}`)
   expect(readFileSync(file, 'utf8')).toContain('username="shop" password="${env:KAFKA_PASSWORD}"')
   expect(statSync(file).mode & 0o777).toBe(0o600)
+})
+
+test('--streams gives the rights to run an application exactly once, and to reset it', async () => {
+  const [input, output] = ['streams-plaintext-input', 'streams-wordcount-output']
+  const rights = `--write ${input},${output} --read ${input},${output} --streams words`
+  const file = newPath('counter.properties')
+  writeFileSync(file, (JSON.parse(await run(`add-user counter ${rights} --json`)) as Credentials).snippet)
+  const tool = (line: string, stdin?: string) =>
+    runOurs(`kafka-${line} --bootstrap-server ${shop.bootstrap[0]} --command-config ${file}`, { stdin })
+  await tool(`console-producer --topic ${input}`, 'hello\n')
+  const streams = new KafkaStreams(wordCount(), {
+    properties: readClientProperties(file),
+    'application.id': 'words',
+    'processing.guarantee': 'exactly_once_v2',
+    'state.dir': newPath('state'),
+  })
+  await streams.start()
+  const counts = await tool(
+    `console-consumer --topic ${output} --from-time 1h --isolation-level read_committed --max-messages 1 --timeout-ms 120000`,
+  )
+  await streams.close()
+  expect(Buffer.from(counts.stdout).readBigInt64BE()).toBe(1n)
+  expect(await tool(`streams-application-reset --application-id words --input-topics ${input}`)).toEqual({
+    code: 0,
+    stdout: expect.stringContaining('words-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog'),
+    stderr: '',
+  })
 })
 
 test('remove-user works while a broker is down', async () => {
