@@ -14,6 +14,7 @@ import type { PageTable } from './pages.ts'
 import { REPLICATION } from './replication.ts'
 import { SCALE } from './scale.ts'
 import { SECURITY } from './security.ts'
+import { STREAMS } from './streams/part.ts'
 import { TOOLS } from './tools.ts'
 
 export interface PartOptions {
@@ -61,5 +62,6 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   SECURITY,
   TOOLS,
   CLIENT,
+  STREAMS,
   CONSOLE,
 ]

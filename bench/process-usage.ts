@@ -32,6 +32,12 @@ export function residentBytes(pid: number): number {
   return Number(kilobytes) * 1024
 }
 
+/** The most resident memory that the process has had, in bytes. */
+export function peakResidentBytes(pid: number): number {
+  const kilobytes = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]
+  return Number(kilobytes) * 1024
+}
+
 /** The process, its children, their children and so on. */
 export function withDescendants(pid: number): number[] {
   const all = readdirSync('/proc').map(Number).filter(Number.isInteger)
