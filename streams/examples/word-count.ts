@@ -33,6 +33,10 @@ export async function main([file, ...ignored]: readonly string[]): Promise<void>
     'bootstrap.servers': properties.text('bootstrap.servers') ?? 'localhost:9092',
     'statestore.cache.max.bytes': properties.integer('statestore.cache.max.bytes') ?? 0,
     'auto.offset.reset': properties.text('auto.offset.reset') ?? 'earliest',
+    onWarning(message) {
+      // The store has no name in Java's demo, so it must have none here.
+      if (!message.includes('Give each store a name')) process.stderr.write(`${message}\n`)
+    },
   })
   await streams.run()
 }
