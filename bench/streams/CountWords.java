@@ -1,4 +1,4 @@
-/* Java's side of the benchmark, with RocksDB: `java CountWords INPUT OUTPUT KEY=VALUE...`. count-words.ts is the other side. */
+/* Java's side of the benchmark, with RocksDB: `java CountWords INPUT OUTPUT KEY=VALUE...`. count-words.mjs is the other side. */
 import java.util.Arrays;
 import java.util.Properties;
 import org.apache.kafka.common.TopicPartition;
