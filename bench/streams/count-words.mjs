@@ -16,7 +16,7 @@ builder
   .to(output, { key: text, value: long })
 
 await new KafkaStreams(builder.build(), {
-  ...(Object.fromEntries(settings.map((pair) => pair.split(/=(.*)/)))),
+  ...Object.fromEntries(settings.map((pair) => pair.split(/=(.*)/))),
   onRestore({ restored, total, elapsedMs }) {
     if (restored === total) console.log(`restored in ${elapsedMs}`)
   },

@@ -174,10 +174,11 @@ test('--streams gives the rights to run an application exactly once, and to rese
     'application.id': 'words',
     'processing.guarantee': 'exactly_once_v2',
     'state.dir': newPath('state'),
+    onWarning: () => {},
   })
   await streams.start()
   const counts = await tool(
-    `console-consumer --topic ${output} --from-time 1h --isolation-level read_committed --max-messages 1 --timeout-ms 120000`,
+    `console-consumer --topic ${output} --from-beginning --isolation-level read_committed --max-messages 1 --timeout-ms 120000`,
   )
   await streams.close()
   expect(Buffer.from(counts.stdout).readBigInt64BE()).toBe(1n)
