@@ -259,6 +259,7 @@ export class Task implements StoreOwner {
     const { name } = node.plan
     return {
       taskId: this.id,
+      holdsUpdates: this.holdsUpdates,
       forward: (record, child) => this.#forward(node, record, child),
       rows: (store) => this.#state.store(store) ?? host.globals.store(store)!,
       place: () => this.#place,
