@@ -6,10 +6,10 @@ import type { Settings } from '../operators/flow.ts'
 import { forKeys, isSerde, shown } from '../serdes.ts'
 import { checkName } from '../topology/graph.ts'
 
-/** A serde that can write each `T`. */
+/** A serde for `T` or for a wider type, such as `text` for `'yes' | 'no'`. */
 export interface SerdeFor<T> {
-  readonly encode: (value: NonNullable<T>) => Uint8Array | string
-  readonly decode: (bytes: Buffer) => unknown
+  encode(value: NonNullable<T>): Uint8Array | string
+  decode(bytes: Buffer): unknown
 }
 
 export interface Named {

@@ -34,7 +34,7 @@ export type TableOf<K, R, Deleted extends null = never> = KTable<
   Deleted | (null extends R ? null : never)
 >
 
-export type JoinFunction<K, A, B, R> = ((left: A, right: B, key: K) => R) & IfValue<R>
+export type JoinFunction<K, A, B, R> = ((left: A, right: NoInfer<B>, key: NoInfer<K>) => R) & IfValue<R>
 export type Adder<K, V, A> = (sum: A, value: V, key: K) => NoInfer<A>
 export type WithSerde<K, A> = NoInfer<StoreOptions<K, A> & { readonly value: SerdeFor<A> }>
 

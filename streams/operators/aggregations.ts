@@ -12,7 +12,7 @@ import {
   windowRowKey,
 } from '../stores/layouts.ts'
 import type { NodeContext, StreamRecord } from '../topology/plan.ts'
-import { type Flow, isPlaced, repartition, type Settings, step } from './flow.ts'
+import { type Flow, isPlaced, repartition, type Settings, step, withDefaultKey } from './flow.ts'
 import { type Table, TableStore, TableWriter } from './tables.ts'
 
 type Combine = (sum: unknown, value: unknown, key: unknown) => unknown
@@ -56,7 +56,7 @@ export function aggregate(
   })
   flow.graph.declare(layout)
   const name = flow.graph.name(`KSTREAM-${fold.kind}`, settings.name)
-  const placed = isPlaced(flow) ? flow : repartition(flow, groupName ?? layout.name)
+  const placed = isPlaced(flow) ? flow : repartition(withDefaultKey(flow, key), groupName ?? layout.name)
   const store = new TableStore(layout)
   const sums = step(
     placed,

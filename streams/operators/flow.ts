@@ -1,6 +1,6 @@
 /** A flow is the output of a node, with all that the next step must know about it. This file starts, continues and ends flows. */
 import { partitionOfKey } from '../../client/api.ts'
-import { type Encoder, forOutput, placementOf, type Serde, text } from '../serdes.ts'
+import { type Encoder, forOutput, internalKey, placementOf, type Serde, text } from '../serdes.ts'
 import type { Graph, GraphNode } from '../topology/graph.ts'
 import type {
   Header,
@@ -57,6 +57,11 @@ export const passOn: Operator =
 
 export function withSerdes(flow: Flow, { key = flow.key, value = flow.value }: Settings): Flow {
   return { ...flow, key, value }
+}
+
+/** Uses this key serde if the flow has none. */
+export function withDefaultKey(flow: Flow, key: Serde<unknown>): Flow {
+  return flow.key === internalKey ? { ...flow, key } : flow
 }
 
 export function read(
@@ -129,7 +134,7 @@ interface Passage {
   readonly placement?: Encoder | undefined
 }
 
-/** Steps share a repartition topic if they give it the same name below the same node. */
+/** Steps share a repartition topic if they give it the same name, partitions and key serde below the same node. */
 const passages = new WeakMap<GraphNode, Map<string, Flow>>()
 
 export function throughTopic(
@@ -137,7 +142,8 @@ export function throughTopic(
   { topic, sink, source, filter, partitions, placement = flow.key }: Passage,
 ): Flow {
   const known = passages.get(flow.node) ?? new Map<string, Flow>()
-  if (known.has(topic)) return known.get(topic)!
+  const id = `${topic} ${partitions}`
+  if (known.get(id)?.key === flow.key) return known.get(id)!
   const gate = { keepsNullKeys: false }
   const dropNullKeys: Operator = (context) => (record) =>
     record.key !== null || gate.keepsNullKeys ? context.forward(record) : context.drop('null')
@@ -148,7 +154,7 @@ export function throughTopic(
     placedBy: [placement],
     gates: [...flow.gates, gate],
   }
-  passages.set(flow.node, known.set(topic, behind))
+  passages.set(flow.node, known.set(id, behind))
   return behind
 }
 

@@ -1,8 +1,8 @@
 /** The two sides of a join meet only if equal keys are in partitions of the same number. This file arranges that, and checks it. */
 import { StreamsError } from '../errors.ts'
 import { pack } from '../packed.ts'
-import { type Encoder, internalKey, shown } from '../serdes.ts'
-import { type Flow, isPlaced, repartition, type Settings } from './flow.ts'
+import { type Encoder, shown } from '../serdes.ts'
+import { type Flow, isPlaced, repartition, type Settings, withDefaultKey, withSerdes } from './flow.ts'
 
 export type JoinKind = 'join' | 'leftJoin' | 'outerJoin'
 export type Joiner = (left: unknown, right: unknown, key: unknown) => unknown
@@ -11,14 +11,12 @@ export type Joiner = (left: unknown, right: unknown, key: unknown) => unknown
 export function placeBeside(
   flow: Flow,
   other: Flow,
-  { name = flow.node.plan.name, key, value = flow.value }: Settings,
+  { name = flow.node.plan.name, key, value }: Settings,
 ): Flow {
-  if (isPlaced(flow)) return { ...flow, key: key ?? flow.key, value }
-  return repartition(
-    { ...flow, key: key ?? (flow.key === internalKey ? other.key : flow.key), value },
-    name,
-    { placement: other.placedBy[0] },
-  )
+  if (isPlaced(flow)) return withSerdes(flow, { key, value })
+  return repartition(withSerdes(withDefaultKey(flow, other.key), { key, value }), name, {
+    placement: other.placedBy[0],
+  })
 }
 
 export function keepNullKeys({ gates }: Flow): void {

@@ -3,7 +3,15 @@ import { pack, unpack } from '../packed.ts'
 import { internalKey, type Serde } from '../serdes.ts'
 import { keyValueLayout } from '../stores/layouts.ts'
 import type { Fold, Grouping } from './aggregations.ts'
-import { type Mapper, type Operator, recordOf, type Settings, step, throughTopic } from './flow.ts'
+import {
+  type Mapper,
+  type Operator,
+  recordOf,
+  type Settings,
+  step,
+  throughTopic,
+  withDefaultKey,
+} from './flow.ts'
 import { type Change, type Table, TableStore, TableWriter } from './tables.ts'
 
 const NO_GROUP = { key: null, value: null }
@@ -45,7 +53,7 @@ export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold
   const layout = keyValueLayout({ ...graph.storeName('KTABLE-AGGREGATE', settings.store), key, value })
   graph.declare(layout)
   const placed = throughTopic(
-    { ...flow, value: changeSerde(flow.value) },
+    { ...withDefaultKey(flow, key), value: changeSerde(flow.value) },
     {
       topic: `${groupName ?? layout.name}-repartition`,
       sink: graph.name('KSTREAM-SINK', settings.name, '-sink'),

@@ -15,6 +15,9 @@ import { type Flow, type Operator, recordOf, type Settings, step, withValue } fr
 import { copartition, type Joiner, type JoinKind, keepNullKeys, placeBeside } from './join-sides.ts'
 import { mapValues } from './stateless.ts'
 
+/** If the sides differ in reach, windows close in another order than they open. This limits the memory for sorting them. */
+const SORTED_ROWS = 1000
+
 export interface StreamJoinSettings extends Settings {
   readonly otherValue?: Serde<unknown> | undefined
   /** A right record may be this much earlier than its left partner. */
@@ -212,22 +215,23 @@ class LonelyRecords {
     this.#rows.delete(int64(timestamp) + tag + key, timestamp)
   }
 
-  /** Gives the results of the windows that this record has closed, in the order in which they close. */
-  emitClosed({ forward }: NodeContext, { timestamp, headers }: StreamRecord): void {
-    const { left, right, graceMs } = this.#join
-    this.#rows.drain(timestamp - graceMs - 1, (row) => {
-      const { layout, pair } = row.key[8] === left.tag ? left : right
-      const key = layout.keys.unpack(row.key.slice(9))
-      for (const item of this.#itemsOf(row))
-        forward(
-          recordOf(
-            key,
-            pair(layout.values.unpack(item.slice(1)), null),
-            timeAt(this.#name, row.key, 0),
-            headers,
-          ),
-        )
+  /** Gives the results of the windows that this record has closed, in the order of their timestamps. */
+  emitClosed(context: NodeContext, { timestamp, headers }: StreamRecord): void {
+    const closed: Row[] = []
+    this.#rows.drain(timestamp - this.#join.graceMs - 1, (row) => {
+      if (closed.push(row) === SORTED_ROWS) this.#emit(context, closed.splice(0), headers)
     })
+    this.#emit(context, closed, headers)
+  }
+
+  #emit({ forward }: NodeContext, rows: Row[], headers: StreamRecord['headers']): void {
+    const { left, right } = this.#join
+    for (const row of rows.sort((a, b) => (a.key < b.key ? -1 : 1))) {
+      const { layout, pair } = row.key[8] === left.tag ? left : right
+      const [key, timestamp] = [layout.keys.unpack(row.key.slice(9)), timeAt(this.#name, row.key, 0)]
+      for (const item of this.#itemsOf(row))
+        forward(recordOf(key, pair(layout.values.unpack(item.slice(1)), null), timestamp, headers))
+    }
   }
 
   *#itemsOf(row: Row | undefined): Iterable<Packed> {

@@ -97,9 +97,11 @@ export class TableWriter {
   put(key: Packed, value: Packed | null, timestamp: number, cause: StreamRecord): void {
     if (this.#isHeld) return this.rows.put(key, value, timestamp, cause)
     const former = value === null || this.#store.sendsFormer ? this.rows.get(key)?.value : undefined
-    if (value === null && former === undefined) return undefined
     this.rows.put(key, value, timestamp)
-    return this.#forward(key, value, former, value === null ? cause.timestamp : timestamp, cause.headers)
+    // With the cache on, tombstones follow the rules of held updates.
+    if (value !== null || !this.#context.holdsUpdates)
+      this.#forward(key, value, former, timestamp, cause.headers)
+    else if (former !== undefined) this.#forward(key, value, former, cause.timestamp, cause.headers)
   }
 
   #forward(
@@ -119,17 +121,20 @@ export class TableWriter {
   }
 }
 
-function storing(store: TableStore, valueOf: Mapper): Operator {
+/** With `savesTombstones`, the tombstone of an absent key is not passed on. Java's filter does that if it knows former values. */
+function storing(
+  store: TableStore,
+  valueOf: Mapper,
+  savesTombstones?: (store: TableStore) => boolean,
+): Operator {
   const { keys, values } = store.layout
   return (context) => {
     const writer = new TableWriter(context, store)
-    return (record) =>
-      writer.put(
-        keys.pack(record.key),
-        values.packNullable(valueOf(record.value, record.key)),
-        record.timestamp,
-        record,
-      )
+    return (record) => {
+      const [key, value] = [keys.pack(record.key), values.packNullable(valueOf(record.value, record.key))]
+      if (value === null && savesTombstones?.(store) && writer.rows.get(key) === undefined) return
+      writer.put(key, value, record.timestamp, record)
+    }
   }
 }
 
@@ -163,10 +168,11 @@ export function storedTable(
   storeName: string,
   valueOf: Mapper,
   closesAfterMs: number | undefined,
+  savesTombstones?: (store: TableStore) => boolean,
 ): Table {
   const { key, value } = [from].flat()[0]!
   const store = new TableStore(keyValueLayout({ name: storeName, isNamed: true, key, value }))
-  const operator = storing(store, (change, key) => valueOf((change as Change).value, key))
+  const operator = storing(store, (change, key) => valueOf((change as Change).value, key), savesTombstones)
   return store.tableOf(step(from, name, operator, [store.layout]), closesAfterMs)
 }
 
@@ -177,7 +183,15 @@ export function derive(parent: Table, kind: 'FILTER' | 'MAPVALUES', to: Mapper, 
   const name = from.graph.name(`KTABLE-${kind}`, settings.name)
   const valueOf: Mapper = (value, key) => (value === null ? null : to(value, key))
   let sendsFormer = kind === 'FILTER' && parent.sendFormer(false)
-  if (store !== undefined) return storedTable(from, name, store, valueOf, parent.closesAfterMs)
+  if (store !== undefined)
+    return storedTable(
+      from,
+      name,
+      store,
+      valueOf,
+      parent.closesAfterMs,
+      kind === 'FILTER' ? (kept) => sendsFormer || kept.sendsFormer : undefined,
+    )
   const savesTombstones = kind === 'FILTER' && !parent.isSelfJoined
   return {
     ...parent,

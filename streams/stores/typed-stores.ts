@@ -80,9 +80,8 @@ export function openSessionStore<K, V>(
     return layout.rowKeyOf(window)
   }
   function put(window: Windowed<K>, value: V | null): void {
-    const rowKey = rowKeyOf(window)
-    if (window.end >= retained.oldestMs) retained.rows.put(rowKey, values.packNullable(value), timestamp())
-    else if (value !== null) context.drop('late')
+    retained.rows.put(rowKeyOf(window), values.packNullable(value), timestamp())
+    if (value !== null && window.end < retained.oldestMs) context.drop('late')
     retained.advance(window.end)
   }
   return {
