@@ -24,6 +24,9 @@ export interface TableOptions<K, V> extends SourceOptions<K, V> {
   readonly store?: string
 }
 
+/** Only the serdes decide `T`, and not the step that takes the result. Unlike `NoInfer`, this leaves no trace in messages. */
+type Given<T> = [T][T extends unknown ? 0 : never]
+
 export class StreamsBuilder {
   readonly #graph = new Graph()
 
@@ -31,20 +34,20 @@ export class StreamsBuilder {
   stream<K = string | null, V = string>(
     topics: string | readonly string[],
     options?: SourceOptions<K, V>,
-  ): KStream<NoInfer<K>, NoInfer<V>> {
+  ): KStream<Given<K>, Given<V>> {
     return new KStream(
       this.#read('stream', [topics].flat(), settingsOf('stream', options, [...SERDES, 'timestamp'])),
     )
   }
 
-  table<K = string, V = string>(topic: string, options?: TableOptions<K, V>): KTable<NoInfer<K>, NoInfer<V>> {
+  table<K = string, V = string>(topic: string, options?: TableOptions<K, V>): KTable<Given<K>, Given<V>> {
     return new KTable(this.#table('table', topic, options), makeStream)
   }
 
   globalTable<K = string, V = string>(
     topic: string,
     options?: TableOptions<K, V>,
-  ): GlobalKTable<NoInfer<K>, NoInfer<V>> {
+  ): GlobalKTable<Given<K>, Given<V>> {
     const table = this.#table('globalTable', topic, options)
     this.#graph.makeGlobal(table.flow.sources[0]!)
     // A view gives the table its store.

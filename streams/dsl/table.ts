@@ -95,10 +95,15 @@ export class KTable<K, V, Deleted extends null = null> {
   }
 
   /** A row whose new key is null is in no group. `select` chooses the value that goes to the group. */
-  groupBy<G, S = V>(
+  groupBy<G>(
     keyOf: ((value: V, key: K) => G) & IfValue<G>,
-    options?: NoInfer<SerdeOptions<G, S>> & { readonly select?: (value: V, key: K) => S },
-  ): KGroupedTable<NonNullable<G>, NonNullable<S>> {
+    options?: NoInfer<SerdeOptions<G, V>>,
+  ): KGroupedTable<NonNullable<G>, V>
+  groupBy<G, S>(
+    keyOf: ((value: V, key: K) => G) & IfValue<G>,
+    options: NoInfer<SerdeOptions<G, S>> & { readonly select: (value: V, key: K) => S },
+  ): KGroupedTable<NonNullable<G>, NonNullable<S>>
+  groupBy(keyOf: unknown, options?: object): unknown {
     const { select, ...settings } = settingsOf<{ select?: unknown }>('groupBy', options, [
       ...SERDES,
       'select',
@@ -112,33 +117,47 @@ export class KTable<K, V, Deleted extends null = null> {
   }
 
   /** Has the keys that both tables have. Without a function, each value is a pair. */
-  join<O, R = [V, O]>(
+  join<O, R>(
     other: KTable<K, O>,
-    joiner?: JoinFunction<K, V, O, R>,
+    joiner: JoinFunction<K, V, O, R>,
     options?: NoInfer<Stored<K, R>>,
-  ): KTable<K, NonNullable<R>> {
+  ): KTable<K, NonNullable<R>>
+  join<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V, O]>>): KTable<K, [V, O]>
+  join(other: unknown, joiner?: unknown, options?: unknown): unknown {
     return this.#join('join', other, joiner, options)
   }
 
   /** Has the keys of this table. */
-  leftJoin<O, R = [V, O | null]>(
+  leftJoin<O, R>(
     other: KTable<K, O>,
-    joiner?: JoinFunction<K, V, O | null, R>,
+    joiner: JoinFunction<K, V, O | null, R>,
     options?: NoInfer<Stored<K, R>>,
-  ): KTable<K, NonNullable<R>> {
+  ): KTable<K, NonNullable<R>>
+  leftJoin<O>(
+    other: KTable<K, O>,
+    joiner?: undefined,
+    options?: NoInfer<Stored<K, [V, O | null]>>,
+  ): KTable<K, [V, O | null]>
+  leftJoin(other: unknown, joiner?: unknown, options?: unknown): unknown {
     return this.#join('leftJoin', other, joiner, options)
   }
 
   /** Has the keys of either table. */
-  outerJoin<O, R = [V | null, O | null]>(
+  outerJoin<O, R>(
     other: KTable<K, O>,
-    joiner?: JoinFunction<K, V | null, O | null, R>,
+    joiner: JoinFunction<K, V | null, O | null, R>,
     options?: NoInfer<Stored<K, R>>,
-  ): KTable<K, NonNullable<R>> {
+  ): KTable<K, NonNullable<R>>
+  outerJoin<O>(
+    other: KTable<K, O>,
+    joiner?: undefined,
+    options?: NoInfer<Stored<K, [V | null, O | null]>>,
+  ): KTable<K, [V | null, O | null]>
+  outerJoin(other: unknown, joiner?: unknown, options?: unknown): unknown {
     return this.#join('outerJoin', other, joiner, options)
   }
 
-  #join<R>(kind: JoinKind, other: unknown, joiner: unknown, options: unknown): KTable<K, R> {
+  #join(kind: JoinKind, other: unknown, joiner: unknown, options: unknown): unknown {
     if (!(other instanceof KTable))
       throw new TypeError(`${kind}() of a table needs another table, but got ${shown(other)}.`)
     return this.#next(

@@ -2,7 +2,15 @@
 import { readFileSync } from 'node:fs'
 
 import { play } from './play.ts'
-import { type Answer, CACHE_BYTES, inputsOf, type Recorded, RECORDING, topologyOf, WITH_DELAYS } from './runs.ts'
+import {
+  type Answer,
+  CACHE_BYTES,
+  inputsOf,
+  type Recorded,
+  RECORDING,
+  topologyOf,
+  WITH_DELAYS,
+} from './runs.ts'
 import { TOPOLOGIES } from './topologies.ts'
 
 const recording = JSON.parse(readFileSync(RECORDING, 'utf8')) as Record<string, Recorded>

@@ -5,7 +5,12 @@ import { changelogName, sinksOf, topicName } from '../../../streams/topology/pla
 import { type Answer, answerOf, type Input, topologyOf } from './runs.ts'
 
 /** Does with our driver what Recorder.java does with Java's. */
-export function play(name: string, inputs: readonly Input[], cacheBytes: number, crashesAt: readonly number[] = []): Answer {
+export function play(
+  name: string,
+  inputs: readonly Input[],
+  cacheBytes: number,
+  crashesAt: readonly number[] = [],
+): Answer {
   const topology = topologyOf(name)
   const driver = new TestDriver(topology, {
     'statestore.cache.max.bytes': cacheBytes,
