@@ -189,10 +189,8 @@ test('a join of tables, and a sum over it, follow the last rows of both sides', 
       const product = (a: number | null, b: number | null) => (a ?? 1) * (b ?? 1)
       const driver = run(script, (stream) => {
         const { left, rest } = stream.split({ left: ({ isLeft }) => isLeft })
-        const joined = left
-          .mapValues(valueOf)
-          .toTable()
-          [kind as 'outerJoin'](rest.mapValues(valueOf).toTable(), product)
+        const [ours, theirs] = [left.mapValues(valueOf).toTable(), rest.mapValues(valueOf).toTable()]
+        const joined = ours[kind as 'outerJoin'](theirs, product)
         joined.toStream().toTable('joined')
         joined
           .groupBy(() => 'all')
