@@ -384,6 +384,9 @@ var passOn = ({ forward }) => (record) => forward(record);
 function withSerdes(flow, { key = flow.key, value = flow.value }) {
   return { ...flow, key, value };
 }
+function withDefaultKey(flow, key) {
+  return flow.key === internalKey ? { ...flow, key } : flow;
+}
 function read(graph, name, topics, { key = text, value = text, timestamp }) {
   const node = graph.add({ kind: "source", name, topics, key, value, timestamp });
   return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] };
@@ -421,7 +424,8 @@ function write(flow, topic, { name, key = forOutput(flow.key), value = forOutput
 var passages = /* @__PURE__ */ new WeakMap();
 function throughTopic(flow, { topic, sink, source, filter: filter2, partitions, placement = flow.key }) {
   const known = passages.get(flow.node) ?? /* @__PURE__ */ new Map();
-  if (known.has(topic)) return known.get(topic);
+  const id = `${topic} ${partitions}`;
+  if (known.get(id)?.key === flow.key) return known.get(id);
   const gate = { keepsNullKeys: false };
   const dropNullKeys = (context) => (record) => record.key !== null || gate.keepsNullKeys ? context.forward(record) : context.drop("null");
   const plan = { name: topic, isRepartition: true, partitions };
@@ -431,7 +435,7 @@ function throughTopic(flow, { topic, sink, source, filter: filter2, partitions, 
     placedBy: [placement],
     gates: [...flow.gates, gate]
   };
-  passages.set(flow.node, known.set(topic, behind));
+  passages.set(flow.node, known.set(id, behind));
   return behind;
 }
 function repartition(flow, base, { partitions, placement } = {}) {
@@ -736,9 +740,10 @@ var TableWriter = class {
   put(key, value, timestamp, cause) {
     if (this.#isHeld) return this.rows.put(key, value, timestamp, cause);
     const former = value === null || this.#store.sendsFormer ? this.rows.get(key)?.value : void 0;
-    if (value === null && former === void 0) return void 0;
     this.rows.put(key, value, timestamp);
-    return this.#forward(key, value, former, value === null ? cause.timestamp : timestamp, cause.headers);
+    if (value !== null || !this.#context.holdsUpdates)
+      this.#forward(key, value, former, timestamp, cause.headers);
+    else if (former !== void 0) this.#forward(key, value, former, cause.timestamp, cause.headers);
   }
   #forward(rowKey, value, former, timestamp, headers) {
     const { layout, sendsFormer } = this.#store;
@@ -750,16 +755,15 @@ var TableWriter = class {
     this.#context.forward(recordOf(key, change, layout.timestampOf?.(key) ?? timestamp, headers));
   }
 };
-function storing(store, valueOf) {
+function storing(store, valueOf, savesTombstones) {
   const { keys, values } = store.layout;
   return (context) => {
     const writer = new TableWriter(context, store);
-    return (record) => writer.put(
-      keys.pack(record.key),
-      values.packNullable(valueOf(record.value, record.key)),
-      record.timestamp,
-      record
-    );
+    return (record) => {
+      const [key, value] = [keys.pack(record.key), values.packNullable(valueOf(record.value, record.key))];
+      if (value === null && savesTombstones?.(store) && writer.rows.get(key) === void 0) return;
+      writer.put(key, value, record.timestamp, record);
+    };
   };
 }
 function tableOf(from, name, storeName) {
@@ -781,10 +785,10 @@ function tableOf(from, name, storeName) {
     sendFormer: (mayAddStore) => (mayAddStore || isStored()) && stored().sendFormer(true)
   };
 }
-function storedTable(from, name, storeName, valueOf, closesAfterMs) {
+function storedTable(from, name, storeName, valueOf, closesAfterMs, savesTombstones) {
   const { key, value } = [from].flat()[0];
   const store = new TableStore(keyValueLayout({ name: storeName, isNamed: true, key, value }));
-  const operator = storing(store, (change, key2) => valueOf(change.value, key2));
+  const operator = storing(store, (change, key2) => valueOf(change.value, key2), savesTombstones);
   return store.tableOf(step(from, name, operator, [store.layout]), closesAfterMs);
 }
 function derive(parent, kind, to, settings) {
@@ -793,7 +797,15 @@ function derive(parent, kind, to, settings) {
   const name = from.graph.name(`KTABLE-${kind}`, settings.name);
   const valueOf = (value2, key2) => value2 === null ? null : to(value2, key2);
   let sendsFormer = kind === "FILTER" && parent.sendFormer(false);
-  if (store !== void 0) return storedTable(from, name, store, valueOf, parent.closesAfterMs);
+  if (store !== void 0)
+    return storedTable(
+      from,
+      name,
+      store,
+      valueOf,
+      parent.closesAfterMs,
+      kind === "FILTER" ? (kept) => sendsFormer || kept.sendsFormer : void 0
+    );
   const savesTombstones = kind === "FILTER" && !parent.isSelfJoined;
   return {
     ...parent,
@@ -896,9 +908,8 @@ function openSessionStore(layout, context, timestamp) {
     return layout.rowKeyOf(window);
   }
   function put(window, value) {
-    const rowKey = rowKeyOf(window);
-    if (window.end >= retained.oldestMs) retained.rows.put(rowKey, values.packNullable(value), timestamp());
-    else if (value !== null) context.drop("late");
+    retained.rows.put(rowKeyOf(window), values.packNullable(value), timestamp());
+    if (value !== null && window.end < retained.oldestMs) context.drop("late");
     retained.advance(window.end);
   }
   return {
@@ -1474,13 +1485,11 @@ init_node_20();
 
 // streams/operators/join-sides.ts
 init_node_20();
-function placeBeside(flow, other, { name = flow.node.plan.name, key, value = flow.value }) {
-  if (isPlaced(flow)) return { ...flow, key: key ?? flow.key, value };
-  return repartition(
-    { ...flow, key: key ?? (flow.key === internalKey ? other.key : flow.key), value },
-    name,
-    { placement: other.placedBy[0] }
-  );
+function placeBeside(flow, other, { name = flow.node.plan.name, key, value }) {
+  if (isPlaced(flow)) return withSerdes(flow, { key, value });
+  return repartition(withSerdes(withDefaultKey(flow, other.key), { key, value }), name, {
+    placement: other.placedBy[0]
+  });
 }
 function keepNullKeys({ gates }) {
   for (const gate of gates) gate.keepsNullKeys = true;
@@ -1512,6 +1521,7 @@ function bytesOf(encoder, key) {
 }
 
 // streams/operators/stream-join.ts
+var SORTED_ROWS = 1e3;
 function joinStreams(first, second, kind, joiner, settings) {
   const { graph } = first;
   const { name, store, beforeMs, afterMs, graceMs } = settings;
@@ -1662,22 +1672,22 @@ var LonelyRecords = class _LonelyRecords {
   delete({ tag }, key, timestamp) {
     this.#rows.delete(int64(timestamp) + tag + key, timestamp);
   }
-  /** Gives the results of the windows that this record has closed, in the order in which they close. */
-  emitClosed({ forward }, { timestamp, headers }) {
-    const { left, right, graceMs } = this.#join;
-    this.#rows.drain(timestamp - graceMs - 1, (row) => {
-      const { layout, pair } = row.key[8] === left.tag ? left : right;
-      const key = layout.keys.unpack(row.key.slice(9));
-      for (const item of this.#itemsOf(row))
-        forward(
-          recordOf(
-            key,
-            pair(layout.values.unpack(item.slice(1)), null),
-            timeAt(this.#name, row.key, 0),
-            headers
-          )
-        );
+  /** Gives the results of the windows that this record has closed, in the order of their timestamps. */
+  emitClosed(context, { timestamp, headers }) {
+    const closed = [];
+    this.#rows.drain(timestamp - this.#join.graceMs - 1, (row) => {
+      if (closed.push(row) === SORTED_ROWS) this.#emit(context, closed.splice(0), headers);
     });
+    this.#emit(context, closed, headers);
+  }
+  #emit({ forward }, rows, headers) {
+    const { left, right } = this.#join;
+    for (const row of rows.sort((a, b) => a.key < b.key ? -1 : 1)) {
+      const { layout, pair } = row.key[8] === left.tag ? left : right;
+      const [key, timestamp] = [layout.keys.unpack(row.key.slice(9)), timeAt(this.#name, row.key, 0)];
+      for (const item of this.#itemsOf(row))
+        forward(recordOf(key, pair(layout.values.unpack(item.slice(1)), null), timestamp, headers));
+    }
   }
   *#itemsOf(row) {
     if (row === void 0) return;
@@ -1799,7 +1809,7 @@ function aggregate({ flow, name: groupName }, slicing, fold, settings) {
   });
   flow.graph.declare(layout);
   const name = flow.graph.name(`KSTREAM-${fold.kind}`, settings.name);
-  const placed = isPlaced(flow) ? flow : repartition(flow, groupName ?? layout.name);
+  const placed = isPlaced(flow) ? flow : repartition(withDefaultKey(flow, key), groupName ?? layout.name);
   const store = new TableStore(layout);
   const sums = step(
     placed,
@@ -2043,7 +2053,7 @@ function aggregateChanges({ flow, name: groupName }, fold, settings) {
   const layout = keyValueLayout({ ...graph.storeName("KTABLE-AGGREGATE", settings.store), key, value });
   graph.declare(layout);
   const placed = throughTopic(
-    { ...flow, value: changeSerde(flow.value) },
+    { ...withDefaultKey(flow, key), value: changeSerde(flow.value) },
     {
       topic: `${groupName ?? layout.name}-repartition`,
       sink: graph.name("KSTREAM-SINK", settings.name, "-sink"),
@@ -2142,7 +2152,6 @@ var KTable = class _KTable {
   final(options) {
     return this.#next(finalResults(this.#table, nameOf("final", options)));
   }
-  /** A row whose new key is null is in no group. `select` chooses the value that goes to the group. */
   groupBy(keyOf, options) {
     const { select, ...settings } = settingsOf("groupBy", options, [
       ...SERDES,
@@ -2155,15 +2164,12 @@ var KTable = class _KTable {
     });
     return new KGroupedTable(grouping, this.#makeStream);
   }
-  /** Has the keys that both tables have. Without a function, each value is a pair. */
   join(other, joiner, options) {
     return this.#join("join", other, joiner, options);
   }
-  /** Has the keys of this table. */
   leftJoin(other, joiner, options) {
     return this.#join("leftJoin", other, joiner, options);
   }
-  /** Has the keys of either table. */
   outerJoin(other, joiner, options) {
     return this.#join("outerJoin", other, joiner, options);
   }
@@ -4586,6 +4592,7 @@ var Task = class {
     const { name } = node.plan;
     return {
       taskId: this.id,
+      holdsUpdates: this.holdsUpdates,
       forward: (record, child) => this.#forward(node, record, child),
       rows: (store) => this.#state.store(store) ?? host.globals.store(store),
       place: () => this.#place,

@@ -15,11 +15,14 @@ export interface TableOptions<K, V> extends SourceOptions<K, V> {
     /** The name of the store, for queries. */
     readonly store?: string;
 }
+/** Only the serdes decide `T`, and not the step that takes the result. Unlike `NoInfer`, this leaves no trace in messages. */
+type Given<T> = [T][T extends unknown ? 0 : never];
 export declare class StreamsBuilder {
     #private;
     /** Functions get null for a missing key or value. If the topic has tombstones, say so: `stream<string, string | null>(topic)`. */
-    stream<K = string | null, V = string>(topics: string | readonly string[], options?: SourceOptions<K, V>): KStream<NoInfer<K>, NoInfer<V>>;
-    table<K = string, V = string>(topic: string, options?: TableOptions<K, V>): KTable<NoInfer<K>, NoInfer<V>>;
-    globalTable<K = string, V = string>(topic: string, options?: TableOptions<K, V>): GlobalKTable<NoInfer<K>, NoInfer<V>>;
+    stream<K = string | null, V = string>(topics: string | readonly string[], options?: SourceOptions<K, V>): KStream<Given<K>, Given<V>>;
+    table<K = string, V = string>(topic: string, options?: TableOptions<K, V>): KTable<Given<K>, Given<V>>;
+    globalTable<K = string, V = string>(topic: string, options?: TableOptions<K, V>): GlobalKTable<Given<K>, Given<V>>;
     build(): Topology;
 }
+export {};

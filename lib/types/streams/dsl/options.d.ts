@@ -1,10 +1,10 @@
 /** The options of steps: their types for TypeScript, and their checks for JavaScript. */
 import type { Buffer } from 'node:buffer';
 import type { Settings } from '../operators/flow.js';
-/** A serde that can write each `T`. */
+/** A serde for `T` or for a wider type, such as `text` for `'yes' | 'no'`. */
 export interface SerdeFor<T> {
-    readonly encode: (value: NonNullable<T>) => Uint8Array | string;
-    readonly decode: (bytes: Buffer) => unknown;
+    encode(value: NonNullable<T>): Uint8Array | string;
+    decode(bytes: Buffer): unknown;
 }
 export interface Named {
     /** The name of the step in `describe()` and in messages. A repartition topic of the step is named after it. */

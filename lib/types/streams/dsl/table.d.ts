@@ -10,7 +10,7 @@ import type { KStream } from './stream.js';
 export type StreamMaker = <K, V>(flow: Flow) => KStream<K, V>;
 /** The table of a function's results. A result of null deletes its key. */
 export type TableOf<K, R, Deleted extends null = never> = KTable<K, NonNullable<R>, Deleted | (null extends R ? null : never)>;
-export type JoinFunction<K, A, B, R> = ((left: A, right: B, key: K) => R) & IfValue<R>;
+export type JoinFunction<K, A, B, R> = ((left: A, right: NoInfer<B>, key: NoInfer<K>) => R) & IfValue<R>;
 export type Adder<K, V, A> = (sum: A, value: V, key: K) => NoInfer<A>;
 export type WithSerde<K, A> = NoInfer<StoreOptions<K, A> & {
     readonly value: SerdeFor<A>;
@@ -31,15 +31,19 @@ export declare class KTable<K, V, Deleted extends null = null> {
     /** Gives one result for each window, when a later record closes it. It is Java's `suppress(untilWindowCloses(unbounded()))`. */
     final<W extends Windowed<unknown>>(this: KTable<W, V>, options?: Named): KTable<W, V, never>;
     /** A row whose new key is null is in no group. `select` chooses the value that goes to the group. */
-    groupBy<G, S = V>(keyOf: ((value: V, key: K) => G) & IfValue<G>, options?: NoInfer<SerdeOptions<G, S>> & {
-        readonly select?: (value: V, key: K) => S;
+    groupBy<G>(keyOf: ((value: V, key: K) => G) & IfValue<G>, options?: NoInfer<SerdeOptions<G, V>>): KGroupedTable<NonNullable<G>, V>;
+    groupBy<G, S>(keyOf: ((value: V, key: K) => G) & IfValue<G>, options: NoInfer<SerdeOptions<G, S>> & {
+        readonly select: (value: V, key: K) => S;
     }): KGroupedTable<NonNullable<G>, NonNullable<S>>;
     /** Has the keys that both tables have. Without a function, each value is a pair. */
-    join<O, R = [V, O]>(other: KTable<K, O>, joiner?: JoinFunction<K, V, O, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
+    join<O, R>(other: KTable<K, O>, joiner: JoinFunction<K, V, O, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
+    join<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V, O]>>): KTable<K, [V, O]>;
     /** Has the keys of this table. */
-    leftJoin<O, R = [V, O | null]>(other: KTable<K, O>, joiner?: JoinFunction<K, V, O | null, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
+    leftJoin<O, R>(other: KTable<K, O>, joiner: JoinFunction<K, V, O | null, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
+    leftJoin<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V, O | null]>>): KTable<K, [V, O | null]>;
     /** Has the keys of either table. */
-    outerJoin<O, R = [V | null, O | null]>(other: KTable<K, O>, joiner?: JoinFunction<K, V | null, O | null, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
+    outerJoin<O, R>(other: KTable<K, O>, joiner: JoinFunction<K, V | null, O | null, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
+    outerJoin<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V | null, O | null]>>): KTable<K, [V | null, O | null]>;
 }
 /** When a row changes, `subtract` takes its former value out of its group, and `add` puts the new value in. */
 export declare class KGroupedTable<K, V> {

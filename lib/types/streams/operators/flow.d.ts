@@ -29,6 +29,8 @@ export declare function recordOf(key: unknown, value: unknown, timestamp: number
 export declare function withValue(record: StreamRecord, value: unknown): StreamRecord;
 export declare const passOn: Operator;
 export declare function withSerdes(flow: Flow, { key, value }: Settings): Flow;
+/** Uses this key serde if the flow has none. */
+export declare function withDefaultKey(flow: Flow, key: Serde<unknown>): Flow;
 export declare function read(graph: Graph, name: string, topics: readonly TopicPlan[], { key, value, timestamp }: Settings & Pick<SourceNode, 'timestamp'>): Flow;
 /** Adds a node below one flow, or below two. The result has the serdes of the first. */
 export declare function step(from: Flow | [Flow, Flow], name: string, operator: Operator, stores?: readonly StorePlan[]): Flow;

@@ -53,7 +53,7 @@ export declare class TableWriter {
 /** Treats each record as the new row of its key. */
 export declare function tableOf(from: Flow, name: string, storeName: Pick<StorePlan, 'name' | 'isNamed'>): Table;
 /** Keeps the results of `valueOf` for each change in a store that the user has named. */
-export declare function storedTable(from: Flow | [Flow, Flow], name: string, storeName: string, valueOf: Mapper, closesAfterMs: number | undefined): Table;
+export declare function storedTable(from: Flow | [Flow, Flow], name: string, storeName: string, valueOf: Mapper, closesAfterMs: number | undefined, savesTombstones?: (store: TableStore) => boolean): Table;
 /** filter and mapValues. `to` returns null to leave a row out. */
 export declare function derive(parent: Table, kind: 'FILTER' | 'MAPVALUES', to: Mapper, settings: Settings): Table;
 export declare function foundOf(value: unknown, timestamp: number): Found;

@@ -87,6 +87,8 @@ export type Clock = 'stream' | 'wall';
 export interface NodeContext {
     /** Such as `1_0`: the sub-topology and the partition. */
     readonly taskId: string;
+    /** False if the user wants every update of a table. */
+    readonly holdsUpdates: boolean;
     /** Gives the record to each child in turn, or only to the named child. */
     readonly forward: (record: StreamRecord, child?: string) => void;
     /** A store of this sub-topology, or of a global table. */
