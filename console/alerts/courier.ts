@@ -1,4 +1,5 @@
 /** Takes the letters of one channel to its receiver, one at a time. */
+import { asTyped } from '../../common/runtime/as-typed.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { ChannelState } from '../api/alerts.ts'
@@ -71,7 +72,7 @@ export class Courier {
     const cure =
       context.settings.place === 'hosts' ? ` Type: npm run provision -- alert-secret ${settings.secret}` : ''
     this.#secret = secret?.trim() ?? ''
-    this.#flaw = flaw === undefined ? null : `${flaw}${cure}`
+    this.#flaw = flaw === undefined ? null : `${flaw}${asTyped(cure)}`
   }
 
   /** The delivery that is under way. */
@@ -97,7 +98,7 @@ export class Courier {
     }
   }
 
-  /** The other channels tell of a broken one. */
+  /** The page and the other channels report a broken channel. */
   findings(): Finding[] {
     if (this.error === null) return []
     const isOnHosts = this.#context.settings.place === 'hosts'
@@ -111,7 +112,7 @@ export class Courier {
         cause: this.error,
         why: 'alerts do not arrive there. They are tried again until 24 hours after their end.',
         command: isOnHosts
-          ? `npm run provision -- alert-test ${this.name}`
+          ? asTyped(`npm run provision -- alert-test ${this.name}`)
           : 'mend the channel, and test it on the page',
       },
     ]

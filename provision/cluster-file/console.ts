@@ -60,10 +60,11 @@ export function consolePorts(file: PortsOfFile): ConsolePorts {
     return port
   }
   return {
-    page: page ?? free(8080),
     neighbours: neighbours ?? free(9405),
     consoleMetrics: free(9406),
     brokerMetrics: metricsPortOf(file.broker.settings) || free(9404),
+    // Not 8080: after a reboot, the console could take that port before the operator's own program.
+    page: page ?? free(9407),
   }
 }
 
@@ -106,7 +107,7 @@ function checkPage({ ui = {}, users = {} }: Checked, report: Report): void {
   for (const key of isOpen ? [] : (['from', 'tls'] as const).filter((one) => ui[one] !== undefined))
     report(
       ['ui', key],
-      'has no effect while the page listens on loopback. Add listen: node:8080, or leave it out',
+      'has no effect while the page listens on loopback. Add listen: node:8443, or leave it out',
     )
   checkRanges(['ui', 'from'], from, report)
   const parsed = URL.parse(url ?? '')

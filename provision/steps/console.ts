@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { portableProgram } from '../../common/runtime/as-typed.ts'
 import type { ConsoleSettings } from '../../console/settings.ts'
 import type { InventoryNode } from '../cluster-file/inventory.ts'
 import { lookAtCertificates, parseCertificates, type FoundCertificates } from '../commands/certificates.ts'
@@ -182,6 +183,7 @@ function installation(
     home: HOME,
     settings: CONSOLE_FILES.settings,
     digest,
+    startedBy: startedBy(found, digest),
     credential: (['secrets', ...(hasTls ? (['certificate'] as const) : [])] as const).map(
       (name) => `${CREDENTIALS[name]}:${CONSOLE_FILES[name]}`,
     ),
@@ -220,6 +222,12 @@ function installation(
     ...files,
     ...(isCurrent && files.length === 0 ? [] : [restart]),
   ]
+}
+
+/** Operators install the kit in different ways, and that is no drift. So the value changes only if the console restarts anyway. */
+function startedBy({ unit }: FoundConsole, digest: string): string {
+  const kept = /^Environment=BROKERKIT_STARTED_BY=([\w./]+)$/m.exec(unit?.text ?? '')?.[1]
+  return kept !== undefined && unit?.text.includes(digest) ? kept : portableProgram()
 }
 
 /** The secrets and the history stay, for a console that comes back. */

@@ -93,7 +93,7 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
         rules: { 'group-still': { after: '1s' }, restarts: { enabled: false } },
       },
     }
-    await trial.onHost(2, 'systemd-run --quiet --unit=squatter /usr/sbin/sshd -D -p 8080 -p 9404')
+    await trial.onHost(2, 'systemd-run --quiet --unit=squatter /usr/sbin/sshd -D -p 9407 -p 9404')
     await waitUntil(
       async () => (await trial.onHost(2, 'ss -Hltn sport = :9404')) !== '',
       'the ports are taken',
@@ -144,15 +144,12 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
     const free = targets.filter((target) => target !== `${used.trial.host(2).address}:9404`)
     const answers = await Promise.all(free.map((target) => fetch(`http://${target}/metrics`)))
     expect(answers.map(({ status }) => status)).toEqual(Array(5).fill(200))
-    const listeners = await used.trial.onHost(
-      1,
-      `ss -Hltn '( sport = :8080 or sport >= :9404 )' | awk '{ print $4 }' | sort`,
-    )
+    const listeners = await used.trial.onHost(1, `ss -Hltn '( sport >= :9404 )' | awk '{ print $4 }' | sort`)
     expect(listeners.split('\n')).toEqual([
       `${address}:9404`,
       `${address}:9405`,
       `${address}:9406`,
-      '127.0.0.1:8080',
+      '127.0.0.1:9407',
     ])
   })
 

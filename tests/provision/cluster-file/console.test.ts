@@ -52,16 +52,16 @@ test.each([
 
 test('a file that uses the default ports for something else stays valid, and the console gives way', () => {
   expect(consolePorts(parse(''))).toEqual({
-    page: 8080,
+    page: 9407,
     neighbours: 9405,
     brokerMetrics: 9404,
     consoleMetrics: 9406,
   })
   const file = parse(
-    'listeners: { A: { port: 8080 }, B: { port: 9404 }, C: { port: 8405 }, D: { port: 2381 } }',
+    'listeners: { A: { port: 9409 }, B: { port: 9404 }, C: { port: 8405 }, D: { port: 2381 } }',
   )
   expect(consolePorts(file)).toEqual({
-    page: 8081,
+    page: 9410,
     neighbours: 9406,
     consoleMetrics: 9407,
     brokerMetrics: 9408,

@@ -1,6 +1,7 @@
 /** The consoles of three machines in memory. */
 import { X509Certificate } from 'node:crypto'
 
+import { asTyped } from '../../../common/runtime/as-typed.ts'
 import type { ConsoleSecrets, ConsoleSettings } from '../../../console/settings.ts'
 import { refreshConsoles, type Refresh } from '../../../provision/apply/consoles.ts'
 import { differencesOf } from '../../../provision/apply/look.ts'
@@ -62,7 +63,7 @@ test('each node gets a console on loopback, with a key that all share and only r
   const trial = await provisioned({ ...PLAIN, processes: 1 })
   expect(running(trial)).toEqual([true, true, true])
   expect(settingsOn(trial, 2)).toMatchObject({
-    web: { host: '127.0.0.1', port: 8080, orAnyPort: true },
+    web: { host: '127.0.0.1', port: 9407, orAnyPort: true },
     self: { id: 2, neighbourPort: 9405 },
     visitorsLogIn: false,
   })
@@ -78,6 +79,19 @@ test('another operator, with another SSH user, sees no drift', async () => {
   const trial = await provisioned(PLAIN)
   const nodes = PLAIN.consoles.nodes.map((node) => ({ ...node, sshUser: 'ci' }))
   expect(await trial.apply({ consoles: { ...PLAIN.consoles, nodes } })).toMatchObject(NOTHING)
+})
+
+test("the consoles name the operator's own command, and an operator with another one sees no drift", async () => {
+  process.env['BROKERKIT_STARTED_BY'] = '/home/ann/shop/node_modules/.bin/brokerkit'
+  const trial = await provisioned(PLAIN).finally(() => delete process.env['BROKERKIT_STARTED_BY'])
+  const advice = (): string => {
+    const program = /BROKERKIT_STARTED_BY=(.*)/.exec(textOn(trial, 1, CONSOLE_UNIT_FILE))?.[1]
+    return asTyped('npm run provision -- doctor (docs/alerts.md)', program)
+  }
+  expect(advice()).toBe('npx brokerkit doctor (docs/alerts.md)')
+  expect(await trial.apply(PLAIN)).toMatchObject(NOTHING)
+  await trial.apply({ consoles: consolesWith(ALERTS) })
+  expect(advice()).toBe('npm run provision -- doctor (docs/alerts.md)')
 })
 
 test('an edit of alerts restarts only the consoles, and a missing secret is named with its command', async () => {
