@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs'
 
 import { ClientProperties, clusterOptionsOf } from '../client/properties.ts'
 import { ConfigError } from '../common/properties/config-error.ts'
+import { asTyped } from '../common/runtime/as-typed.ts'
 import { type Clock, systemClock } from '../common/runtime/clock.ts'
 import { Closers } from '../common/runtime/closers.ts'
 import { type Logger, silentLogger } from '../common/runtime/logger.ts'
@@ -17,6 +18,7 @@ import { serveMetrics, servePage } from './http/server.ts'
 import { startMessages } from './messages/start.ts'
 import type { Context, Neighbours, Part, PictureSource, Served, Watch } from './parts.ts'
 import { startPicture } from './picture/start.ts'
+import { Problems } from './problems.ts'
 import type { ConsoleSecrets, ConsoleSettings } from './settings.ts'
 import { startViews } from './views/start.ts'
 import { AuditLog } from './visitors/audit-log.ts'
@@ -50,7 +52,7 @@ const NO_WATCH: Watch = {
       problem: 'The console does not look for problems',
       cause: "The part that watches could not start. The console's log says why.",
       why: 'The page shows no other problem, and no other alert is sent.',
-      command: 'npm run provision -- doctor',
+      command: asTyped('npm run provision -- doctor'),
     },
   ],
   canSee: () => false,
@@ -111,11 +113,14 @@ async function startParts(
   const picture = kept('picture', startPicture(of('picture')))
   const neighbours = (await tried('neighbours', startNeighbours)) ?? NO_NEIGHBOURS
   const watch = (await tried('watch', (own) => startWatch(own, picture, neighbours))) ?? NO_WATCH
+  const problems = new Problems(watch)
   const served: Served[] = [
-    await tried('views', (own) => startViews(own, picture, watch)),
+    await tried('views', (own) => startViews(own, picture, problems)),
     await tried('messages', startMessages),
     await tried('changes', (own) => startChanges(own, picture)),
-    await tried('alerts', (own) => startAlerts(own, watch, neighbours)),
+    await tried('alerts', (own) =>
+      startAlerts(own, watch, neighbours, (findings) => problems.setFromAlerts(findings)),
+    ),
     more && (await tried('more', (own) => more(own, picture))),
   ].filter((part) => part !== undefined)
 

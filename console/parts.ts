@@ -47,11 +47,13 @@ export interface Neighbours extends Part {
 export interface Watch extends Part, Changing<readonly Finding[]> {
   /** False while the facts behind such a finding are missing, so that its absence says nothing. */
   canSee?(finding: Finding): boolean
+  /** True while the cluster starts after a boot of all its hosts. */
+  isBooting?(): boolean
 }
 
 /**
- * A part with calls for the page: `startViews(context, picture, watch)`, `startMessages(context)`, `startChanges(context, picture)`,
- * `startAlerts(context, watch, neighbours)`.
+ * A part with calls for the page: `startViews(context, picture, problems)`, `startMessages(context)`, `startChanges(context, picture)`,
+ * `startAlerts(context, watch, neighbours, show)`.
  */
 export interface Served extends Part {
   readonly handlers: readonly Handler[]

@@ -32,6 +32,9 @@ export interface Work {
 export interface Surroundings {
   findings(): readonly Finding[]
   canSee(finding: Finding): boolean
+  isBooting(): boolean
+  /** Gets the findings that the watch lacks: failing channels, and open alerts whose facts are missing. */
+  show(findings: readonly Finding[]): void
   readonly neighbours: Pick<Neighbours, 'answering' | 'share'> & { announce?(): Promise<void> }
   readonly kinds: ChannelKinds
   /** What this node's file says. */
@@ -180,16 +183,18 @@ export class Alerter implements Office {
     const { clock, settings } = this.#context
     const [nowMs, wallMs] = [clock.monotonicMs(), clock.now()]
     const { isReady, isMinority } = this.#standing
+    const ofChannels = this.couriers.flatMap((courier) => courier.findings())
     this.troubles.update({
       nowMs,
       wallMs,
-      findings: [...this.#around.findings(), ...this.couriers.flatMap((courier) => courier.findings())],
+      findings: [...this.#around.findings(), ...ofChannels],
       canSee: (finding) => finding.kind === 'channel-failing' || this.#around.canSee(finding),
       ledger: this.#ledger,
       silences: activeSilences(this.#ledger, wallMs),
       plannedNodes: this.#plannedNodes(nowMs, wallMs),
       isReady,
     })
+    this.#around.show([...this.troubles.hiddenFindings(), ...ofChannels])
     if (!this.#election.speaks) return
     const { node, troubles } = this
     const episodes = newsOf(this.#ledger, {
@@ -215,6 +220,8 @@ export class Alerter implements Office {
     for (const { work, ageMs } of [{ work: this.#around.work(), ageMs: 0 }, ...heard])
       if (work !== null && work.leftMs > ageMs)
         for (const node of work.nodes) this.#plannedUntilMs.set(node, nowMs + AFTER_WORK_MS)
+    if (this.#around.isBooting())
+      for (const { id } of this.#context.settings.nodes) this.#plannedUntilMs.set(id, nowMs + AFTER_WORK_MS)
     return new Set([...this.#plannedUntilMs].flatMap(([node, untilMs]) => (untilMs > nowMs ? [node] : [])))
   }
 

@@ -20,6 +20,7 @@ export async function startAlerts(
   context: Context,
   watch: Watch,
   neighbours: Surroundings['neighbours'],
+  show: Surroundings['show'] = () => {},
 ): Promise<Served> {
   const { settings, clock, logger } = context
   const inFolder = (name: string): string => path.join(settings.stateFolder, name)
@@ -30,6 +31,8 @@ export async function startAlerts(
   const alerter = new Alerter(context, {
     findings: () => watch.current,
     canSee: (finding) => watch.canSee?.(finding) ?? true,
+    isBooting: () => watch.isBooting?.() ?? false,
+    show,
     neighbours,
     kinds: KINDS,
     work: () => work,

@@ -19,6 +19,8 @@ const SLACK_MS = 2_000
 const FIRST_LOOK_MS = 15_000
 /** A trouble that was due still gets its alert for this long after it has ended. systemd may restart a broker that quickly. */
 const STILL_DUE_MS = 8_000
+/** After a longer pause between two looks, the console itself was held up. Its findings are then out of date. */
+const LONGEST_PAUSE_MS = 500
 
 export interface Trouble {
   readonly key: string
@@ -28,6 +30,8 @@ export interface Trouble {
   isPresent: boolean
   sinceMs: number
   seenMs: number
+  /** How long it has lasted, without the time in which the console was held up. */
+  watchedMs: number
   /** Since when it has been visibly gone. Null while it is present, or cannot be seen. */
   clearSinceMs: number | null
   /** It has lasted as long as its rule says. */
@@ -72,6 +76,13 @@ export class Troubles {
     return [...this.#troubles.values()].filter((trouble) => trouble.isPresent && trouble.cause === cause)
   }
 
+  /** The last findings of the open alerts whose facts are missing. */
+  hiddenFindings(): Finding[] {
+    return [...this.#troubles.values()]
+      .filter(({ isPresent, clearSinceMs }) => !isPresent && clearSinceMs === null)
+      .flatMap(({ findings }) => findings)
+  }
+
   update(look: Look): void {
     const open = openEpisodes(look.ledger)
     const subjects = subjectsOf(look.findings, this.#settings, (key) => open.has(key))
@@ -87,9 +98,10 @@ export class Troubles {
 
   #see(key: string, findings: readonly Finding[], nowMs: number): void {
     const trouble = this.#troubles.get(key) ?? this.#add(key, findings[0]!, nowMs)
-    if (!trouble.isPresent && !trouble.isDue) Object.assign(trouble, { sinceMs: nowMs, isExplained: false })
+    if (trouble.isPresent) trouble.watchedMs += Math.min(nowMs - trouble.seenMs, LONGEST_PAUSE_MS)
+    else if (!trouble.isDue) Object.assign(trouble, { sinceMs: nowMs, watchedMs: 0, isExplained: false })
     Object.assign(trouble, { findings, isPresent: true, seenMs: nowMs, clearSinceMs: null })
-    trouble.isDue ||= nowMs - trouble.sinceMs >= afterMs(trouble.rule, this.#settings)
+    trouble.isDue ||= trouble.watchedMs >= afterMs(trouble.rule, this.#settings)
   }
 
   /** An alert that another console began, or that is older than this console, still needs its end and explains its effects. */
@@ -107,6 +119,7 @@ export class Troubles {
       isPresent: false,
       sinceMs: seenMs,
       seenMs,
+      watchedMs: 0,
       clearSinceMs: null,
       isDue: false,
       cause: null,

@@ -7,6 +7,7 @@ import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
 import { reasonOf } from './reasons.ts'
+import { afterRunningFor } from './rhythm.ts'
 
 /** A broker answers the requests of a connection in order. So each rhythm has its own connection. */
 type Lane = 'metadata' | 'offsets' | 'settings' | 'quorum'
@@ -59,7 +60,7 @@ export class Link {
   async #ask(settle: () => void): Promise<void> {
     let isOpen = true
     // If the console itself was held up, the answer is in the socket already. Node reads it before an immediate.
-    const cancel = this.#clock.after(SILENT_AFTER_MS, () =>
+    const cancel = afterRunningFor(this.#clock, SILENT_AFTER_MS, () =>
       setImmediate(() => {
         if (isOpen) this.#fallSilent(`The broker at ${addressText(this.address)} does not answer.`)
         settle()

@@ -101,3 +101,16 @@ export async function within(clock: Clock, limitMs: number, work: Promise<unknow
     cancel()
   }
 }
+
+const STEP_MS = 250
+
+/** Like `clock.after`, but it waits in steps. So a long time without the processor counts as only one step. */
+export function afterRunningFor(clock: Clock, ms: number, action: () => void): () => void {
+  let cancel: () => void
+  const wait = (leftMs: number): void => {
+    cancel =
+      leftMs <= STEP_MS ? clock.after(leftMs, action) : clock.after(STEP_MS, () => wait(leftMs - STEP_MS))
+  }
+  wait(ms)
+  return () => cancel()
+}

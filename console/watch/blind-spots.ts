@@ -1,15 +1,15 @@
 /** Says whether the console has the facts behind a finding. If it has not, the absence of the finding does not end its alert. */
 import type { Finding } from '../../diagnosis/finding.ts'
-import { MISSED_MS } from '../../diagnosis/group-problems.ts'
 import { LEARNING_MS } from './disk-watch.ts'
-import { isReadable } from './group-watch.ts'
+import type { GroupWatch } from './group-watch.ts'
 import { isCurrent, type Scene } from './node-problems.ts'
 import type { NodeReports } from './node-reports.ts'
 
 export function canSee(
-  { kind, node: id, about }: Finding,
+  { kind, node: id, about, names }: Finding,
   { picture, nodes, self }: Scene,
   reports: NodeReports,
+  groups: GroupWatch,
 ): boolean {
   const node = nodes.find((one) => one.id === id)
   const hasPicture = isCurrent(picture) && picture.isComplete
@@ -51,11 +51,9 @@ export function canSee(
       )
     case 'group-still':
     case 'group-late': {
-      const group = picture.groups.get(about ?? '')
-      if (!hasPicture || group === undefined) return hasPicture
-      // After its start, the console does not know when a group without members last ran.
-      const isUnknown = group.members.length === 0 && (group.lag ?? 0) > 0 && reports.watchedMs < MISSED_MS
-      return isReadable(group) && !isUnknown
+      // An alert for many groups names only some of them.
+      const ids = about === undefined ? (names?.groups ?? []) : [about]
+      return hasPicture && ids.every((group) => groups.canSee(kind, picture.groups.get(group)))
     }
     case 'extra-broker-missing':
     case 'broker-silent':

@@ -1,5 +1,5 @@
 /** Finds the problems of groups. It remembers when each group last showed life, because a group that nobody runs is no problem. */
-import { groupProblems } from '../../diagnosis/group-problems.ts'
+import { groupProblems, MISSED_MS } from '../../diagnosis/group-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { shellWord } from '../../diagnosis/words.ts'
 import { behindMs, matchesAny } from '../alerts/rules.ts'
@@ -10,6 +10,8 @@ import type { Context } from '../parts.ts'
 const MAX_GROUPS = 100
 /** A group can begin to stand still without any change of the picture. */
 const AGAIN_MS = 5_000
+/** After its start, the console needs this long to find a group that stands still or is late. */
+const LEARNING_MS = 90_000
 
 interface Remembered {
   readonly group: GroupPicture
@@ -22,6 +24,7 @@ export class GroupWatch {
   readonly #context: Pick<Context, 'settings' | 'kafka' | 'clock'>
   #groups: Picture['groups'] | undefined
   #remembered = new Map<string, Remembered>()
+  #firstLookMs = Infinity
   #lookedMs = -Infinity
   #problems: Problem[] = []
 
@@ -61,8 +64,25 @@ export class GroupWatch {
     this.#problems = this.#bounded([...remembered.values()].filter(({ problems }) => problems.length > 0))
     this.#remembered = remembered
     this.#groups = groups
+    this.#firstLookMs = Math.min(this.#firstLookMs, atMs)
     this.#lookedMs = atMs
     return this.#problems
+  }
+
+  /** False while the group may have this problem without a finding. */
+  canSee(kind: 'group-still' | 'group-late', group: GroupPicture | undefined): boolean {
+    const watchedMs = this.#context.clock.monotonicMs() - this.#firstLookMs
+    const hasLearned = watchedMs >= LEARNING_MS
+    // Its coordinator may still be loading.
+    if (group === undefined) return hasLearned
+    if (!isReadable(group)) return false
+    if ((group.lag ?? 0) === 0) return true
+    // The console does not know when a group without members last ran.
+    if (group.members.length === 0) return watchedMs >= MISSED_MS
+    return (
+      hasLearned ||
+      (kind === 'group-still' && group.offsets.every(({ stillSinceMs }) => stillSinceMs === null))
+    )
   }
 
   /** Groups that are reported already keep their place, so that their alerts do not end. */
@@ -84,7 +104,7 @@ export class GroupWatch {
   }
 }
 
-export function isReadable({ error, offsets }: GroupPicture): boolean {
+function isReadable({ error, offsets }: GroupPicture): boolean {
   return error === null && offsets.every((offset) => offset.error === null)
 }
 

@@ -20,6 +20,8 @@ export interface NodeReport {
   /** How often the first broker has started an extra broker again in the last hour. systemd does not see that. */
   readonly extraRestarts?: number | undefined
   readonly backup?: BackupAge | undefined
+  /** The machine has just booted, and its console has not yet seen all brokers serve. */
+  readonly isBooting?: boolean | undefined
 }
 
 export interface UnitReport extends ServiceSigns {
@@ -37,7 +39,9 @@ export interface BrokersReport {
   readonly topicsWithoutKey: number
 }
 
-const UNITS = ['broker.service', 'quorum.service', 'quorum-backup.timer'] as const
+/** sysinit.target gives the time of the boot. In a container, the uptime would belong to the machine around it. */
+const UNITS = ['broker.service', 'quorum.service', 'quorum-backup.timer', 'sysinit.target'] as const
+const BOOT_MS = 2 * 60_000
 const HOUR_MS = 3_600_000
 /** For this long after a restart, a service that is starting counts as one that has crashed. */
 const RESTARTING_MS = 60_000
@@ -54,6 +58,8 @@ export class OwnNodeWatch {
   readonly #last = new Map<string, { readonly upMs: number; readonly unclean: number }>()
   #extraRestartsMs: number[] = []
   #uncleanMs: number | undefined
+  /** True until the first look knows better. */
+  #isBooting = true
   #known: Omit<NodeReport, 'nowMs' | 'uncleanAgoMs'> = {}
 
   constructor(self: OwnNode, sources: HostSources, clock: Clock) {
@@ -70,18 +76,25 @@ export class OwnNodeWatch {
       nowMs: this.#clock.now(),
       uncleanAgoMs,
       extraRestarts: this.#extraRestartsMs.length,
+      isBooting: this.#isBooting,
     }
+  }
+
+  endBoot(): void {
+    this.#isBooting = false
   }
 
   /** Rejects if systemd cannot be asked. The backups are known even then. */
   async lookAtUnits(): Promise<void> {
     const backups = await this.#sources.backupMetrics().catch(() => undefined)
     try {
-      const [broker, quorum, timer] = await this.#sources.units(UNITS)
+      const [broker, quorum, timer, boot] = await this.#sources.units(UNITS)
+      if (this.#sources.monotonicMs() - activeSinceMs(boot) >= BOOT_MS) this.endBoot()
       const nowMs = this.#clock.monotonicMs()
       const units = { broker: this.#broker.take(broker!, nowMs), quorum: this.#quorum.take(quorum!, nowMs) }
       this.#known = { ...this.#known, units, backup: this.#backupOf(backups, timer) }
     } catch (error) {
+      if (this.#sources.monotonicMs() >= BOOT_MS) this.endBoot()
       this.#known = { ...this.#known, units: undefined, backup: this.#backupOf(backups, undefined) }
       throw error
     }
@@ -165,10 +178,8 @@ export class OwnNodeWatch {
     const newestMs =
       (samplesOf(metrics ?? '', 'brokerkit_backup_newest_timestamp_seconds')[0]?.value ?? NaN) * 1_000
     if (Number.isNaN(newestMs)) return undefined
-    const isActive = timer?.get('ActiveState') === 'active'
-    const sinceMs = isActive ? Number(timer.get('ActiveEnterTimestampMonotonic') ?? 0) / 1_000 : 0
     const ageMs = newestMs === 0 ? undefined : Math.max(0, this.#clock.now() - newestMs)
-    return { ageMs, dueForMs: this.#sources.monotonicMs() - sinceMs }
+    return { ageMs, dueForMs: this.#sources.monotonicMs() - activeSinceMs(timer) }
   }
 }
 
@@ -189,6 +200,13 @@ class UnitHistory {
     else if (!hasCrashed) this.#result = undefined
     return { state: stateOf(properties, hasCrashed), result: this.#result, restarts: this.#restartsMs.length }
   }
+}
+
+/** By systemd's monotonic clock. Zero unless the unit is active. */
+function activeSinceMs(unit: Properties | undefined): number {
+  return unit?.get('ActiveState') === 'active'
+    ? Number(unit.get('ActiveEnterTimestampMonotonic') ?? 0) / 1_000
+    : 0
 }
 
 function stateOf(properties: Properties, hasCrashed: boolean): UnitReport['state'] {

@@ -32,7 +32,7 @@ export function startWatch(
   picture: Changing<Picture>,
   neighbours: Neighbours,
   sources: HostSources = thisHost,
-): Watch & { canSee(finding: Finding): boolean } {
+): Required<Watch> {
   const { settings, kafka, clock, logger } = context
   const place = placeOf(context)
   const stopping = new AbortController()
@@ -66,6 +66,7 @@ export function startWatch(
         ...finding,
         command: asTyped(finding.command),
       }))
+      if (isServing(scene.picture, findings)) own?.endBoot()
       if (isDeepStrictEqual(findings, current)) return
       current = findings
       for (const listener of listeners) listener(current)
@@ -92,13 +93,23 @@ export function startWatch(
       listeners.add(listener)
       return () => void listeners.delete(listener)
     },
-    canSee: (finding) => canSee(finding, scene, reports),
+    canSee: (finding) => canSee(finding, scene, reports, groups),
+    isBooting: () =>
+      own?.report().isBooting === true && scene.nodes.every(({ report }) => report?.isBooting !== false),
     async stop() {
       stopping.abort()
       unsubscribe()
       cancel()
     },
   }
+}
+
+function isServing({ isComplete, nodes }: Picture, findings: readonly Finding[]): boolean {
+  return (
+    isComplete &&
+    nodes.every(({ brokers }) => brokers.every(({ isListed, silence }) => isListed && silence === null)) &&
+    findings.every(({ severity }) => severity !== 'critical')
+  )
 }
 
 function placeOf({ settings: { place, nodes, stateFolder }, kafka }: Context): Place {

@@ -13,7 +13,7 @@ import type { Context } from '../../console/parts.ts'
 import { DEFAULTS } from '../../console/settings-file.ts'
 import type { ConsoleSettings } from '../../console/settings.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
-import { ManualClock } from './manual-clock.ts'
+import { ManualClock, SkippingClock } from './manual-clock.ts'
 import { recordingLogger } from './recording-logger.ts'
 
 const CRITICAL = /^(node-|no-|partitions-(offline|under-min)|quorum-without|disk-(full|failing)|unclean)/
@@ -53,12 +53,13 @@ interface Running {
 }
 
 export class AlertingConsoles {
-  readonly clock = new ManualClock()
+  readonly clock = new SkippingClock()
   readonly ids: readonly number[]
   alerts: AlertSettings
   findings: readonly Finding[] = []
   findingsOf = (_node: number): readonly Finding[] => this.findings
   canSee = (_finding: Finding, _node: number): boolean => true
+  isBooting = false
   reaches = (_from: number, _to: number): boolean => true
   /** Resolves when the receiver has taken the message. */
   receiver = async (_try: Delivery): Promise<void> => {}
@@ -177,6 +178,8 @@ export class AlertingConsoles {
     const alerter = new Alerter(context, {
       findings: () => this.findingsOf(node),
       canSee: (one) => this.canSee(one, node),
+      isBooting: () => this.isBooting,
+      show: () => {},
       neighbours,
       kinds: {
         webhook: once,

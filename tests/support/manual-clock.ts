@@ -65,3 +65,16 @@ export class ManualClock implements Clock {
     this.#nowMs = endMs
   }
 }
+
+/** A test adds to `skippedMs` to let time pass in which no timer fires. */
+export class SkippingClock extends ManualClock {
+  skippedMs = 0
+
+  override now(): number {
+    return super.now() + this.skippedMs
+  }
+
+  override monotonicMs(): number {
+    return super.monotonicMs() + this.skippedMs
+  }
+}

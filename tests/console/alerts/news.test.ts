@@ -361,3 +361,29 @@ test('a console that restarts during a recovery keeps the effects below their ca
   await cluster.pass(20)
   expect(cluster.told()).toEqual(['begun node-gone/2', 'over node-gone/2'])
 })
+
+test('hosts that boot together send nothing, except for a node that stays away', async () => {
+  const cluster = new AlertingConsoles(3)
+  cluster.isBooting = true
+  cluster.findings = [finding('node-cut-off', 1), finding('no-broker-answers'), ...cluster.ids.map(gone)]
+  cluster.start(1)
+  await cluster.pass(20)
+  cluster.start(2)
+  cluster.findings = [gone(3), behind]
+  await cluster.pass(20)
+  expect(cluster.told()).toEqual([])
+  cluster.isBooting = false
+  await cluster.pass(7)
+  expect(cluster.told()).toEqual(['begun node-gone/3'])
+})
+
+test('the time in which a console gets no processor does not make a finding due', async () => {
+  const cluster = await AlertingConsoles.started(1)
+  cluster.findings = [finding('no-broker-answers')]
+  await cluster.pass(0.25)
+  cluster.clock.skippedMs += 2_500
+  await cluster.pass(0.25)
+  cluster.findings = []
+  await cluster.pass(10)
+  expect(cluster.told()).toEqual([])
+})

@@ -14,7 +14,7 @@ import type { NodeReport } from '../../../console/watch/own-node.ts'
 import { startWatch } from '../../../console/watch/start.ts'
 import { isEffectOf } from '../../../diagnosis/effects.ts'
 import type { Finding } from '../../../diagnosis/finding.ts'
-import { ManualClock } from '../../support/manual-clock.ts'
+import { SkippingClock } from '../../support/manual-clock.ts'
 import { recordingLogger } from '../../support/recording-logger.ts'
 
 export const GIB = 2 ** 30
@@ -71,18 +71,6 @@ export function group(
     lagRate: 0,
     error: null,
     ...fields,
-  }
-}
-
-class SkippingClock extends ManualClock {
-  skippedMs = 0
-
-  override now(): number {
-    return super.now() + this.skippedMs
-  }
-
-  override monotonicMs(): number {
-    return super.monotonicMs() + this.skippedMs
   }
 }
 
@@ -188,7 +176,7 @@ export class Scene {
       },
       {
         units: async () =>
-          [await known(host.broker), {}, {}].map(
+          [await known(host.broker), {}, {}, {}].map(
             (given) => new Map(Object.entries({ ActiveState: 'active', ...given })),
           ),
         brokerMetrics: (url) => known(url === 'first' ? host.metrics : host.extra),

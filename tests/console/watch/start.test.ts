@@ -1,5 +1,6 @@
 import { isEffectOf } from '../../../diagnosis/effects.ts'
 import { PROBLEM_KINDS } from '../../../diagnosis/known-problems.ts'
+import { finding } from '../../support/alerting-consoles.ts'
 import { GIB, group, partition, REFUSED, RUNNING, Scene, SERVING, settled, SILENT } from './scene.ts'
 
 const MINUTE_MS = 60_000
@@ -163,6 +164,44 @@ describe('nodes', () => {
   })
 })
 
+describe('the hosts boot', () => {
+  async function booting(): Promise<Scene> {
+    const scene = new Scene('hosts', {}, (start) => {
+      start.host.uptimeMs = 10_000
+      start.reports.delete(3)
+      start.tell(2, { isBooting: true })
+      start.setBroker(3, true, SILENT)
+      start.set({ unreachable: REFUSED })
+    })
+    await scene.pass(10)
+    expect(scene.watch.isBooting()).toBe(true)
+    return scene
+  }
+
+  test('until all brokers have served once', async () => {
+    const scene = await booting()
+    scene.set({ unreachable: null })
+    expect(scene.watch.isBooting()).toBe(true)
+    scene.setBroker(3, true, null)
+    scene.setBroker(3, false, REFUSED)
+    expect(scene.watch.isBooting()).toBe(false)
+  })
+
+  test('for two minutes at most', async () => {
+    const scene = await booting()
+    scene.host.uptimeMs = 2 * MINUTE_MS
+    await scene.pass(5)
+    expect(scene.watch.isBooting()).toBe(false)
+  })
+
+  test('unless one of them has been running', async () => {
+    const scene = await booting()
+    scene.tell(2, { isBooting: false })
+    await scene.pass(1)
+    expect(scene.watch.isBooting()).toBe(false)
+  })
+})
+
 describe('quorum and controller', () => {
   const stopped = { units: { broker: RUNNING, quorum: { state: 'stopped', restarts: 0 } } } as const
 
@@ -300,11 +339,11 @@ describe('what only a host knows', () => {
     const scene = await settled()
     scene.tell(3, { brokers: { ...SERVING, topicsWithoutKey: 2 } })
     await scene.pass(1)
-    const finding = scene.finding('topic-key-missing')
-    expect([finding.node, scene.watch.canSee(finding)]).toEqual([3, true])
+    const missing = scene.finding('topic-key-missing')
+    expect([missing.node, scene.watch.canSee(missing)]).toEqual([3, true])
     scene.reports.delete(3)
     await scene.pass(4)
-    expect([scene.found, scene.watch.canSee(finding)]).toEqual([['console-down 3'], false])
+    expect([scene.found, scene.watch.canSee(missing)]).toEqual([['console-down 3'], false])
   })
 
   test('an old backup, but not on a machine that was off', async () => {
@@ -345,6 +384,24 @@ describe('groups', () => {
           'kafka-consumer-groups --bootstrap-server kafka:9092 --describe --group billing; then read the log of the consumer billing-7 on 10.0.2.7',
       },
     ])
+  })
+
+  test('a console that has just started cannot see that the alert of a group is over, until the group moves', async () => {
+    const scene = await settled('hosts', {}, (start) =>
+      start.setGroups(group('billing', { stillSinceMs: start.clock.now() })),
+    )
+    const names = { groups: ['billing'] }
+    const alerts = [
+      finding('group-still', null, { about: 'billing', names }),
+      finding('group-still', null, { names }),
+      finding('group-late', null, { about: 'billing', names }),
+    ]
+    const seen = (): boolean[] => alerts.map((one) => scene.watch.canSee(one))
+    expect(seen()).toEqual([false, false, false])
+    scene.setGroups(group('billing', { committed: 11 }))
+    expect(seen()).toEqual([true, true, false])
+    await scene.pass(90)
+    expect(seen()).toEqual([true, true, true])
   })
 
   test('markers, tools, excepted groups and groups that nobody has seen run are left out', async () => {
