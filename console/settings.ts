@@ -1,5 +1,5 @@
 /**
- * What one console is told at its start. Provisioning writes these settings as JSON, for `console/main.ts --settings FILE`. For any
+ * The settings of one console. Provisioning writes them as JSON, for `console/main.ts --settings FILE`. For any
  * other Kafka they come from variables.
  */
 import type { Role } from './api/rights.ts'
@@ -100,3 +100,13 @@ export const PLANNED_FOR_MS = 10 * 60_000
 
 /** In `stateFolder`. Once the console listens, the file has `{ "url": …, "pid": … }`. */
 export const ADDRESS_FILE = 'address.json'
+
+/** Takes the `topics` of cluster.yaml. */
+export function managedTopicsOf(
+  topics: Readonly<Record<string, { readonly settings?: object }>> = {},
+): NonNullable<ConsoleSettings['managedTopics']> {
+  return Object.entries(topics).map(([name, { settings = {} }]) => ({
+    name,
+    settings: Object.keys(settings),
+  }))
+}

@@ -7,6 +7,7 @@ import { LEAD_ABOVE, reserveBytes } from '../broker/storage/directories/disk-res
 import type { Forecast } from './disk-forecast.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import { sshTo, type Place } from './places.ts'
+import { gib } from './words.ts'
 
 export interface LogDisk {
   /** Names the disk if the node has several. */
@@ -100,8 +101,4 @@ function fillingProblems(node: NamedNode, name: string, { forecast, ...disk }: L
   const end = disk.reserveBytes === 0 ? 'be full' : 'reach its reserve'
   const text = `${name} will ${end} in ${days} days: its data grows by ${gib(forecast!.growsBytesPerDay)} GiB a day`
   return [{ kind: 'disk-fills', node, severity, text }]
-}
-
-function gib(bytes: number): string {
-  return (bytes / 2 ** 30).toFixed(1)
 }

@@ -23,7 +23,7 @@ export interface GroupLimits {
   readonly nowMs: number
   /** How far behind a group may be. */
   readonly behindMs: number
-  /** How long ago the group last had a member or a new commit. Infinity if nobody has seen that. */
+  /** How long ago the group last had a member or a new commit. Infinity if the console has seen neither. */
   readonly idleMs: number
   /** A late group stays late until it has caught up, even if its lag falls for a moment. */
   readonly wasLate: boolean

@@ -90,7 +90,7 @@ function togetherProblem(all: readonly PartitionFacts[], nodes: readonly number[
 }
 
 /**
- * If brokers are missing, the partitions recover when those are back. Each missing broker or node has its own finding before
+ * If brokers are missing, the partitions recover when they are back. Each missing broker or node has its own finding before
  * this one.
  */
 function awaited(
@@ -136,7 +136,7 @@ function nodesOf(brokers: readonly number[], nodes: readonly number[]): number[]
     .filter((node, index, all) => all.indexOf(node) === index)
 }
 
-/** "replicas 1, 2, 3; in sync 1". Where ids are not those of nodes, it also names the nodes to look at. */
+/** "replicas 1, 2, 3; in sync 1". For extra brokers, it also names the nodes to look at. */
 function stateText({ replicas, inSync, hasLeader }: PartitionFacts, nodes: readonly number[]): string {
   const state = `replicas ${replicas.join(', ')}; in sync ${inSync.join(', ') || 'none'}`
   if (replicas.every((id) => nodeOfBroker(id, nodes) === id)) return state

@@ -37,7 +37,7 @@ export function quotaProblems(node: NamedNode, database: QuorumDatabase | undefi
   return [{ kind: 'quorum-nearly-full', node, text }]
 }
 
-/** `brokers` are those that are registered. */
+/** `brokers` are the registered brokers. */
 export function controllerProblems(controller: number | null, brokers: readonly number[]): Problem[] {
   if (brokers.length === 0 || (controller !== null && brokers.includes(controller))) return []
   return [{ kind: 'no-controller', text: 'no broker is the controller' }]

@@ -11,6 +11,11 @@ export function counted(count: number, thing: string): string {
   return `${count} ${thing}${count === 1 ? '' : 's'}`
 }
 
+/** The number of GiB, without the unit: "1.5". */
+export function gib(bytes: number): string {
+  return (bytes / 2 ** 30).toFixed(1)
+}
+
 export function ageText(ms: number): string {
   const minutes = Math.floor(ms / 60_000)
   if (minutes < 120) return `${minutes} min`

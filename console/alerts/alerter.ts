@@ -14,7 +14,7 @@ import { elect, type Election, type Standing } from './speaker.ts'
 import { Troubles } from './troubles.ts'
 
 const STEP_MS = 250
-/** A console that has started, or has stood still for so long, listens to its neighbours for this time before it speaks. */
+/** A console listens to its neighbours for this time before it speaks. It does so after its start, and after a pause of this length. */
 const LEARN_MS = 3_000
 const HEARD_WITHIN_MS = 1_500
 /** A slow disk or neighbour delays an alert by no more than this. */
@@ -141,7 +141,7 @@ export class Alerter implements Office {
     }
   }
 
-  /** Lets deliveries finish, and tells the neighbours of them, so that the next speaker does not repeat them. */
+  /** Lets deliveries finish, and reports them to the neighbours, so that the next speaker does not repeat them. */
   async stop(): Promise<void> {
     this.#isStopping = true
     this.#stopSteps()
@@ -227,7 +227,7 @@ export class Alerter implements Office {
 
   #isSender({ name, lastTry: { sender } }: Courier): boolean {
     if (!this.#standing.isReady || this.#peers.some(({ busy }) => busy.includes(name))) return false
-    // The speaker has sent in this console's place, until it has heard that this one is ready.
+    // The speaker sends in this console's place until it hears that this console is ready.
     const isKnownAsReady = this.#steppedMs >= this.#readyAtMs + HEARD_WITHIN_MS
     if (sender === this.node && !this.#standing.isMinority && isKnownAsReady) return true
     return this.#election.speaks && (sender === null || !this.others().includes(sender))

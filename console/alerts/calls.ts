@@ -14,7 +14,7 @@ import { oneLine } from './words.ts'
 
 const LONGEST_SILENCE_DAYS = 30
 const MAX_SILENCES = 100
-/** Those that were ended early count too, until their time. */
+/** A silence that was ended early counts until its planned end. */
 const MAX_KEPT_SILENCES = 1_000
 const NAME = { type: 'string', maxLength: 100 }
 

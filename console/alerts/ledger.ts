@@ -1,5 +1,5 @@
 /**
- * What the consoles remember together: the alerts that were told, how far each channel has got with them, and the silences. Each
+ * What the consoles remember together: the alerts that were sent, how far each channel has got with them, and the silences. Each
  * console keeps a copy on its disk, and merges its neighbours' copies into it. The order of merges does not matter.
  */
 import type { Finding } from '../../diagnosis/finding.ts'
@@ -12,10 +12,10 @@ export interface Episode {
   readonly id: string
   readonly key: string
   readonly rule: string
-  /** It never falls, so that the end goes wherever the beginning went. */
+  /** It never falls, so the end goes to the same channels as the beginning. */
   readonly severity: AlertSeverity
   readonly firstSeverity: AlertSeverity
-  /** As they were at the last message. */
+  /** The finding and the effects of the last message. */
   readonly finding: Finding
   readonly effects: readonly Finding[]
   /** The critical findings that its messages have named, as `kind/node`. */
@@ -42,7 +42,7 @@ export interface Try {
   /** How many tries in a row have failed, on all nodes together. */
   readonly failures: number
   readonly error: string | null
-  /** How long the receiver wants to be left alone. */
+  /** The receiver asks for this pause. */
   readonly restMs: number
   readonly lastSentMs: number | null
 }
@@ -50,7 +50,7 @@ export interface Try {
 export interface Ledger {
   /** The oldest first. */
   readonly episodes: readonly Episode[]
-  /** A silence that was ended early stays until its time, or a node that was away would bring it back. */
+  /** A silence that was ended early stays until its planned end. Otherwise a node that was away would bring it back. */
   readonly silences: readonly (Silence & { readonly isEnded: boolean })[]
   readonly tries: Readonly<Record<string, Try>>
 }

@@ -1,4 +1,4 @@
-/** What the speaker has to tell: which alerts begin, get worse, need a reminder, or are over. */
+/** Decides for the speaker which alerts begin, get worse, need a reminder, or are over. */
 import type { Finding } from '../../diagnosis/finding.ts'
 import {
   entryOf,
@@ -119,7 +119,7 @@ function ended(first: Episode, trouble: Trouble, { episodes }: Ledger, moment: M
   })
 }
 
-/** What each message but the end renews. */
+/** Each message renews these fields, except the message "Over". */
 function told(
   trouble: Trouble,
   severity: AlertSeverity,

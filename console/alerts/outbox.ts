@@ -4,7 +4,7 @@ import { entryOf, isOpen, isWaiting, OVER, type Episode, type Ledger, type Try }
 
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 60_000
-/** After so many failures, the next node tries. Its way out may work. */
+/** After so many failures, the next node tries. Its route to the receiver may work. */
 const TRIES_OF_NODE = 2
 /** Alertmanager wants to hear of an end for this long, in case it has restarted. */
 const REPEAT_END_MS = 5 * 60_000
@@ -16,7 +16,7 @@ export interface Letter {
   readonly turn: number
 }
 
-/** The next letter of each alert, the critical ones first. An end never overtakes its beginning, nor a new beginning that end. */
+/** The next letter of each alert, the critical ones first. The letters of one key keep their order. */
 export function lettersFor({ episodes }: Ledger, channel: string, nowMs: number): Letter[] {
   const waiting = episodes.filter((episode) => isWaiting(episode, channel, nowMs))
   return [...Map.groupBy(waiting, ({ key }) => key).values()]
@@ -72,7 +72,7 @@ export const NO_TRY: Try = {
   lastSentMs: null,
 }
 
-/** A node that has mended a channel keeps it. */
+/** A node that succeeds after failures stays the channel's sender. */
 export function succeeded(last: Try, node: number, restMs: number, nowMs: number): Try {
   const sender = last.sender === node || last.failures > 0 ? node : null
   return { number: last.number + 1, atMs: nowMs, sender, failures: 0, error: null, restMs, lastSentMs: nowMs }

@@ -2,7 +2,7 @@
 
 export interface Standing {
   readonly node: number
-  /** False while the console learns what its neighbours have told. */
+  /** False while the console learns what its neighbours have sent. */
   readonly isReady: boolean
   /** It hears less than half of the consoles, itself included. */
   readonly isMinority: boolean
@@ -18,7 +18,7 @@ export interface Election {
 
 /**
  * The best speaker is the ready console with the lowest id, outside of a minority if possible. It waits until the former speaker has
- * given up its claim. That answer also has all that the former speaker has told.
+ * given up its claim. The same answer brings the former speaker's ledger.
  */
 export function elect(own: Omit<Standing, 'claims'>, answering: readonly Standing[]): Election {
   const best = [own, ...answering.filter(({ isReady }) => isReady)].reduce((a, b) => (isBetter(b, a) ? b : a))

@@ -39,7 +39,7 @@ export interface Trouble {
   /** The trouble below which it is listed. That one has no cause itself. */
   cause: Trouble | null
   hold: 'planned' | 'silenced' | null
-  /** An event that had a reason keeps it. */
+  /** True for an event that once had a cause. It gets no alert of its own, even after that cause is gone. */
   isExplained: boolean
 }
 
@@ -188,7 +188,7 @@ export class Troubles {
   }
 }
 
-/** Whether a cause that is held back would hide too much. */
+/** Whether the effect needs its own alert, because its cause is planned or silenced. */
 function isExposed(effect: Trouble, cause: Trouble, alert: Episode | undefined): boolean {
   const finding = effect.findings[0]!
   if (cause.hold === 'planned') return effect.rule.planned === 'half' && effect.hold !== 'planned'

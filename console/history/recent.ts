@@ -14,7 +14,7 @@ interface Ring {
 }
 
 export class Recent {
-  /** The slots from which on memory has all that was sampled. */
+  /** Memory has all samples from the slot `first` to the slot `last`. */
   first = Infinity
   last = -Infinity
   readonly #rings = new Map<string, Ring>()

@@ -1,4 +1,4 @@
-/** Keeps samples: those of the last hour in memory, and the means of their minutes on disk. A failing disk costs only the minutes. */
+/** Keeps the samples of the last hour in memory, and the mean of each minute on disk. A failing disk costs only the minutes. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 

@@ -116,7 +116,7 @@ export class Brokers {
     this.#onChange()
   }
 
-  /** A broker that is cut off from the quorum goes on telling what it knew. Among equals the source stays, so that nothing flaps. */
+  /** The majority decides, because a broker without the quorum gives old answers. In a tie the source stays, so nothing flaps. */
   #agree(): void {
     const opinions = Map.groupBy(this.#links.values().filter(listsBrokers), ({ answer }) =>
       String(answer!.brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)),

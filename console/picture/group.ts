@@ -153,7 +153,7 @@ export class Group {
     })
   }
 
-  /** The slope of the best line through the samples. Commits make the lag a sawtooth, which would fool the first and the last alone. */
+  /** The slope of a line fitted to all samples. Commits make the lag a sawtooth, so two samples are not enough. */
   #lagRate(nowMs: number, lag: number): number | null {
     const lags = this.#lags
     lags.push(nowMs, lag)

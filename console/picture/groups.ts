@@ -1,4 +1,4 @@
-/** The groups. Each broker lists the groups that it coordinates, and then tells their members and offsets. */
+/** The groups. Each broker lists the groups that it coordinates, and then returns their members and offsets. */
 import {
   describeClassicGroups,
   describeConsumerGroups,
@@ -69,7 +69,7 @@ export class Groups {
     for (const group of this.#groups.values()) if (group.coordinator === id) group.error = reason
   }
 
-  /** Ends a round. `brokers` are the listed ones. With `isWanted`, somebody may just have deleted a group. */
+  /** Ends a round. `brokers` are the listed ones. With `isWanted`, a visitor may just have deleted a group. */
   settle(brokers: readonly number[], isWanted: boolean, moment: Moment): void {
     for (const id of this.#lists.keys()) if (!brokers.includes(id)) this.#lists.delete(id)
     const hasAllLists =

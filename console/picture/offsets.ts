@@ -14,7 +14,7 @@ type Answer = DecodedResponse<typeof ListOffsets>['topics'][number]['partitions'
 
 const ANSWER_WITHIN_MS = 10_000
 
-/** Starts rarely move, so only a round that `isThorough` asks for those that it knows. */
+/** The start of a log rarely moves. So only a thorough round reads a known start again. */
 export async function readOffsets(
   leader: Connection,
   partitions: readonly Partition[],

@@ -1,4 +1,4 @@
-/** When the console asks. */
+/** Decides when the console asks the brokers. */
 import type { Clock } from '../../common/runtime/clock.ts'
 
 /** Repeats an action. Two runs never overlap. */
@@ -11,7 +11,7 @@ export class Rhythm {
   #isStopped = false
   #cancel = (): void => {}
 
-  /** The period counts from start to start. `action` must not reject. Its argument says whether somebody waits for this run. */
+  /** The period counts from start to start. `action` must not reject. Its argument says whether a caller waits for this run. */
   constructor(
     clock: Clock,
     periodMs: (tookMs: number) => number,
@@ -84,7 +84,7 @@ export class Errands {
     return this.#heard.has(broker)
   }
 
-  /** A broker that was silent was not slow. */
+  /** Ends the pause of a broker. Its last errand took long only because the broker was away. */
   forgive(broker: number): void {
     const last = this.#brokers.get(broker)
     if (last !== undefined) last.notBeforeMs = 0

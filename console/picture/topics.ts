@@ -41,7 +41,7 @@ export class Topics {
   #topics = new Map<string, Topic>()
   #moving: readonly Partition[] = []
   #pictures: ReadonlyMap<string, TopicPicture> = new Map()
-  /** The topics whose pictures are out of date, with those that were deleted. */
+  /** The topics whose pictures are out of date, and the deleted topics. */
   readonly #changed = new Set<string>()
   readonly #metadata = new UnlessSame(Metadata)
   lacksSettings = false

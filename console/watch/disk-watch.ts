@@ -45,7 +45,7 @@ export class DiskWatch {
     const disks = measured(node).toSorted((a, b) => a.freeBytes / a.totalBytes - b.freeBytes / b.totalBytes)
     return disks.flatMap(({ path, totalBytes, freeBytes, logBytes }, index) => {
       const reserveBytes = reserveOf(node.reserve ?? null, totalBytes)
-      // The brokers' word and the forecast are for all disks together, so only the fullest one reports them.
+      // The brokers' metric and the forecast are for all disks together, so only the fullest one reports them.
       const isShort = index === 0 && node.report?.brokers?.isShortOfSpace === true
       const disk = {
         folder: disks.length > 1 || place.kind === 'other' ? inLine(path) : undefined,

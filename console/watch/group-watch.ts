@@ -1,4 +1,4 @@
-/** Finds the problems of groups. It remembers when each group last showed life, because a group that nobody runs is no problem. */
+/** Finds the problems of groups. It remembers when each group was last active, because an abandoned group is no problem. */
 import { groupProblems, MISSED_MS } from '../../diagnosis/group-problems.ts'
 import type { Problem } from '../../diagnosis/known-problems.ts'
 import { shellWord } from '../../diagnosis/words.ts'
@@ -6,7 +6,7 @@ import { behindMs, matchesAny } from '../alerts/rules.ts'
 import type { GroupPicture, Picture } from '../picture/picture.ts'
 import type { Context } from '../parts.ts'
 
-/** When a whole application is down, more findings than these help nobody. */
+/** Further groups share one finding. */
 const MAX_GROUPS = 100
 /** A group can begin to stand still without any change of the picture. */
 const AGAIN_MS = 5_000

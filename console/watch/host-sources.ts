@@ -1,4 +1,4 @@
-/** Reads what a host tells a user without rights: the state of its units, the brokers' metrics, and the date of the last backup. */
+/** Reads the facts of a host that need no rights: the state of its units, the brokers' metrics, and the date of the last backup. */
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { get, type IncomingMessage } from 'node:http'

@@ -66,7 +66,7 @@ function brokerProblems(node: WatchedNode, { place, picture }: Scene, hasMajorit
   const service = isQuiet(node) ? undefined : node.report?.units?.broker
   if (isCurrent(picture))
     return nodeProblems({ node, brokers: node.brokers, machine, service }, place, !hasMajority)
-  // The console may only have a wrong password. So it takes the node's own word, or the silence of its console.
+  // The console may only have a wrong password. So a node is gone only if its service is down or its console is silent.
   const isDown = service === undefined ? machine === 'silent' : service.state !== 'running'
   if (picture.unreachable === null || !isDown) return []
   const silence = node.brokers[0]?.silence ?? picture.unreachable

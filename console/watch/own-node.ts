@@ -8,12 +8,12 @@ import { samplesOf, type HostSources } from './host-sources.ts'
 
 /** Consoles of different releases read this, so a field may be added, but not changed. What is missing is not known. */
 export interface NodeReport {
-  /** By the node's clock, when it answered. */
+  /** The time of the answer, by the node's clock. */
   readonly nowMs: number
   readonly units?: Readonly<Record<'broker' | 'quorum', UnitReport>> | undefined
-  /** Of the brokers that answer. */
+  /** Covers only the brokers that answer. */
   readonly brokers?: BrokersReport | undefined
-  /** As the brokers last showed them, because a broker with an expired certificate may not start. */
+  /** The last known dates. They are kept, because a broker with an expired certificate may not start. */
   readonly certificates?: readonly CertificateDate[] | undefined
   /** How long ago one of the brokers made an unclean election. */
   readonly uncleanAgoMs?: number | undefined
@@ -30,9 +30,9 @@ export interface UnitReport extends ServiceSigns {
 }
 
 export interface BrokersReport {
-  /** Of the broker that started last. */
+  /** The shortest uptime among the node's brokers. */
   readonly uptimeMs: number
-  /** Of the broker that has last heard from the quorum. */
+  /** The time since any broker of the node heard from the quorum. */
   readonly quorumSilentMs: number
   readonly isQuorumFull: boolean
   readonly isShortOfSpace: boolean

@@ -10,7 +10,7 @@ const CHANGED_MS = 60_000
 const UNCLEAN_MS = 10 * 60_000
 /** A node that is back may take this long to catch up before that is a warning. */
 const CATCH_UP_MS = 5 * 60_000
-/** The picture may show only this much later that a node had lost its leaderships while it was away. */
+/** A node loses its leaderships while it is away. The picture may show that loss this much later. */
 const SETTLE_MS = 10_000
 const UNCLEAN = {
   kind: 'unclean-election',

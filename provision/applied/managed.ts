@@ -2,19 +2,17 @@
  * Tells the consoles which users and topics cluster.yaml has, because `apply` would undo a change from the page. The file is no part of
  * their settings, so a new user or topic restarts no console.
  */
+import { managedTopicsOf } from '../../console/settings.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { CONSOLE_USER } from '../cluster-file/console.ts'
 import { putFile } from '../commands/files.ts'
 import { MANAGED_FILE } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 
-export async function putManaged({ host }: Node, { users = {}, topics = {} }: ClusterFile): Promise<void> {
+export async function putManaged({ host }: Node, { users = {}, topics }: ClusterFile): Promise<void> {
   const managed = {
     managedUsers: [CONSOLE_USER, ...Object.keys(users)],
-    managedTopics: Object.entries(topics).map(([name, { settings = {} }]) => ({
-      name,
-      settings: Object.keys(settings),
-    })),
+    managedTopics: managedTopicsOf(topics),
   }
   await host.run(putFile(MANAGED_FILE, { owner: 'root:root', mode: '0644' }), {
     stdin: `${JSON.stringify(managed)}\n`,

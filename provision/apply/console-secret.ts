@@ -71,7 +71,7 @@ async function setSecret(
     whileLocked(nodes, verb, async (assertLocked) => {
       await check?.(nodes)
       await keepInFolder(folder, name, text)
-      const having = await those(
+      const having = await nodesWhere(
         nodes,
         async ({ host }) => (await readIfThere(host, CONSOLE_FILES.settings)) !== undefined,
       )
@@ -97,7 +97,7 @@ async function setSecret(
 }
 
 async function refuseUnchanged(nodes: readonly Node[], name: string, text: string): Promise<void> {
-  const lacking = await those(nodes, async ({ host }) => {
+  const lacking = await nodesWhere(nodes, async ({ host }) => {
     const file = await readIfThere(host, CONSOLE_FILES.secrets)
     return parseSecrets(file?.text ?? '').get(name)?.text !== text
   })
@@ -107,7 +107,7 @@ async function refuseUnchanged(nodes: readonly Node[], name: string, text: strin
   )
 }
 
-async function those(nodes: readonly Node[], is: (node: Node) => Promise<boolean>): Promise<Node[]> {
+async function nodesWhere(nodes: readonly Node[], is: (node: Node) => Promise<boolean>): Promise<Node[]> {
   const found = await Promise.all(nodes.map(is))
   return nodes.filter((_, index) => found[index])
 }

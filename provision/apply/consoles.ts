@@ -77,7 +77,7 @@ function isOfUser({ pending: { kind } }: ConsolesLook['changes'][number]): boole
 export interface Refresh {
   /** Hosts that have never had a console get it as cluster.yaml describes it. */
   readonly installs?: boolean
-  /** Secrets that replace those of the hosts. */
+  /** They replace the hosts' secrets of the same names. */
   readonly secrets?: ReadonlyMap<string, string>
   readonly renewsKey?: boolean
   readonly renewsCertificate?: boolean

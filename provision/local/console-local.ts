@@ -16,6 +16,7 @@ import { decodeText } from '../../common/runtime/text-file.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
 import {
   ADDRESS_FILE,
+  managedTopicsOf,
   type ConsoleSecrets,
   type ConsoleSettings,
   type PlannedWork,
@@ -60,7 +61,7 @@ export async function ensureConsole(cluster: LocalCluster, progress: Progress): 
   if (wantedPage() === 'off')
     return { url: null, changes: (await stopConsole(cluster)) ? ['stopped the console'] : [], remarks: [] }
   const remarks: string[] = []
-  // A mistake in this file must keep neither a dead broker from starting, nor the alerts of before from being sent.
+  // Despite a mistake in this file, a dead broker must start, and the former alerts must go on.
   const alerts = await alertsOf(cluster).catch((error: Error) => {
     remarks.push(`the console keeps its former alerts, because their file has a mistake: ${error.message}`)
     return undefined
@@ -147,10 +148,7 @@ async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<Co
     },
     nodes: await Promise.all(nodes),
     managedUsers: Object.keys(usersFile?.users ?? {}),
-    managedTopics: Object.entries(usersFile?.topics ?? {}).map(([name, { settings = {} }]) => ({
-      name,
-      settings: Object.keys(settings),
-    })),
+    managedTopics: managedTopicsOf(usersFile?.topics),
     alerts,
     stateFolder: files.state,
     secretsFile: files.secrets,

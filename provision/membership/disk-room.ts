@@ -5,13 +5,15 @@
  */
 import { nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { gib } from '../../diagnosis/words.ts'
 import type { DiskUse } from '../on-host/broker-admin.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { reserveBytes } from '../plan/reserve-bytes.ts'
 import type { PlannedHost } from '../steps/services.ts'
 import { newBrokers, type Move } from './assignment.ts'
 
-const GIB = 2 ** 30
+// Earlier releases export it from this file.
+export { gib }
 
 interface Disk {
   readonly freeBytes: number
@@ -97,8 +99,4 @@ export class DiskRoom {
   #nodesOf(brokers: readonly number[]): number[] {
     return brokers.map((broker) => nodeOfBroker(broker, this.#nodes))
   }
-}
-
-export function gib(bytes: number): string {
-  return (bytes / GIB).toFixed(1)
 }

@@ -27,7 +27,7 @@ export interface ConsoleWishes {
   readonly ui: Omit<UiSettings, 'from' | 'tls'> & { readonly tls?: true }
   readonly alerts: Partial<AlertSettings>
   readonly ports: { readonly page: number; readonly neighbours: number; readonly metrics?: number }
-  /** The authorities of the operator's own certificate for clients, as PEM. Null stands for those of the system. */
+  /** The authorities of the operator's own certificate for clients, as PEM. Null stands for the system's authorities. */
   readonly trust?: string | null
 }
 

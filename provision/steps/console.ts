@@ -71,7 +71,7 @@ export interface FoundConsole extends Readonly<
 }
 
 export interface ConsolesLook {
-  /** The Kafka user's changes come before those of the hosts. */
+  /** The Kafka user's changes come before the hosts' changes. */
   readonly changes: readonly { readonly node: number; readonly pending: Pending }[]
   readonly remarks: readonly string[]
   /** The changes that weaken security, in words. */
@@ -257,7 +257,7 @@ function wishesFile(host: Node['host'], wishes: ConsoleWishes, found: FoundConso
   )
 }
 
-/** The other files follow from the wishes, so a plan shows only the lines of those. */
+/** The other files follow from the wishes, so a plan shows only the lines of the wishes. */
 function withoutText({ diff, ...pending }: Pending, what: string): Pending {
   if (diff === undefined) return pending
   return { ...pending, before: pending.before === null ? null : 'another text', after: what }

@@ -4,6 +4,7 @@ import process from 'node:process'
 import { InvalidArgumentError, Option } from 'commander'
 
 import { formatBytes } from '../../broker/storage/disk-space.ts'
+import { counted } from '../../diagnosis/words.ts'
 import type { Preview } from '../membership/rebalance/preview.ts'
 import type { RebalanceRequest } from '../membership/rebalance/rebalance.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
@@ -52,7 +53,7 @@ export const rebalance = verb<Options>({
   async hosts({ target, ...place }, options) {
     const request = requestOf(options)
     const { previewOnHosts, rebalanceHosts } = await import('../membership/rebalance/on-hosts.ts')
-    const { counted, hasWork, previewText } = await import('../membership/rebalance/preview.ts')
+    const { hasWork, previewText } = await import('../membership/rebalance/preview.ts')
     if (options.preview) {
       const preview = await previewOnHosts(target, place, request)
       const next = hasWork(preview)

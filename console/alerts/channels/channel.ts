@@ -44,7 +44,7 @@ export interface ChannelKind {
 
 /** Its message goes to logs, the page and the neighbours, so it has no part of a secret. */
 export class DeliveryError extends Error {
-  /** How long the receiver asks to be left alone. */
+  /** The receiver asks for this pause. */
   readonly restMs: number
 
   constructor(message: string, restMs = 0) {

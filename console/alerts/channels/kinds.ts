@@ -13,7 +13,7 @@ function beat(_news: unknown, { secret, signal }: Destination): Promise<void> {
   return request(secret, undefined, signal)
 }
 
-/** A heartbeat gets no alerts. Somebody outside notices when its calls end. */
+/** A heartbeat gets no alerts. Its receiver notices when the calls end. */
 export const KINDS: ChannelKinds = {
   webhook,
   slack,

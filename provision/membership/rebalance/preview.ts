@@ -1,5 +1,6 @@
 /** Sums up a plan of `rebalance` for the operator: as data for --json, and as text. */
 import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { counted } from '../../../diagnosis/words.ts'
 import { formatTable } from '../../operator/table.ts'
 import { unevenPairs } from './even-out.ts'
 import { arrivals, copiedBytes, sumOf, Sums, type Layout } from './layout.ts'
@@ -177,8 +178,4 @@ function tableOf(nodes: readonly NodePreview[]): string {
       ...ifSeveral(disks.map((one) => row(`  ${one.folder}`, one.bytes, one.totalBytes))),
     ]),
   ])
-}
-
-export function counted(count: number, thing: string): string {
-  return `${count} ${thing}${count === 1 ? '' : 's'}`
 }

@@ -5,12 +5,13 @@
 import path from 'node:path'
 
 import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { counted } from '../../../diagnosis/words.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { isRebalanceThrottle, ownRates } from '../throttle.ts'
 import { nameOf, stayingDisks, sumOf, type Layout } from './layout.ts'
 import { Mover, type MoverOptions, type Tally } from './mover.ts'
 import { planBalance } from './planner.ts'
-import { counted, hasWork, previewOf, type Preview } from './preview.ts'
+import { hasWork, previewOf, type Preview } from './preview.ts'
 import { foreignMoves, NotWhole, survey, type Brokers, type IsLeaving, type Survey } from './survey.ts'
 
 export interface RebalanceRequest {
