@@ -260,6 +260,18 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
     expect(firing(atMs)).toEqual([`node-gone ${host.id} firing`])
   })
 
+  test('hosts that boot together send nothing', async () => {
+    const { hosts } = used.trial
+    await Promise.all(hosts.map((host) => host.powerOff()))
+    const atMs = Date.now()
+    await Promise.all(hosts.map((host) => host.powerOn()))
+    // The boot of a container mounts no volume.
+    await used.trial.onHost(3, 'mount /home/kafka/logs; systemctl start broker')
+    await used.trial.waitUntilHealthy()
+    await calm()
+    expect(since(atMs).map(named)).toEqual([])
+  })
+
   test('with a blocked port between the consoles, apply and status succeed, and no node counts as gone', async () => {
     const { trial } = used
     const atMs = Date.now()
