@@ -96,7 +96,10 @@ function ofTopic(topic: TopicPicture | undefined): Values {
 }
 
 function ofGroup(group: GroupPicture | undefined, topic: string): Values {
-  const own = group?.error === null ? lagsByTopic(group).get(topic) : undefined
+  if (group?.error !== null) return undefined
+  // Most groups read one topic. A map for each of them in each sample keeps the garbage collector busy.
+  const hasOnlyThis = group.offsets.length > 0 && group.offsets.every((offset) => offset.topic === topic)
+  const own = hasOnlyThis ? group : lagsByTopic(group).get(topic)
   return own && [own.lag, own.lagSeconds]
 }
 
