@@ -14,21 +14,29 @@ export interface ConsoleHealth {
 export interface ConsoleFacts {
   /** Undefined if it runs. Otherwise the state of its service, in words: "is stopped". */
   readonly down: string | undefined
+  /** The time since its start. */
+  readonly upMs?: number | undefined
   readonly health: ConsoleHealth | undefined
 }
 
 const MAX_SHOWN_CHARS = 200
+/** Many verbs restart the consoles at their end. A console needs some seconds until it answers. */
+const STARTING_MS = 30_000
 
 /** `consoles` has the nodes that can be reached and have a console. */
 export function consoleProblems(
   consoles: readonly (ConsoleFacts & { readonly node: NamedNode })[],
 ): Problem[] {
-  const running = consoles.filter(({ down }) => down === undefined).map(({ node }) => node)
+  const running = consoles
+    .filter(({ down, upMs = Infinity }) => down === undefined && upMs >= STARTING_MS)
+    .map(({ node }) => node)
   return consoles.flatMap(({ node, down, health }): Problem[] => {
     const name = `the console on node ${node.id}`
     if (down !== undefined) return [{ kind: 'console-down', node, text: `${name} ${down}` }]
     // A console or a host that is down has its own finding.
-    const unreached = running.filter(({ id }) => health?.silentNodes.includes(id))
+    const unreached = running.includes(node)
+      ? running.filter(({ id }) => health?.silentNodes.includes(id))
+      : []
     const cutOff: Problem[] =
       unreached.length === 0
         ? []

@@ -209,7 +209,9 @@ async function lookAtConsole(node: Node): Promise<ConsoleFacts | undefined> {
   ])
   if (state.isAbsent === true) return undefined
   const ended = ['', 'success'].includes(state.result) ? 'is stopped' : `has ended (${state.result})`
-  return { down: isRunning(state) ? undefined : ended, health: parseHealth(health.stdout) }
+  const { seenMs, startedMs } = state
+  const upMs = seenMs === undefined || startedMs === undefined ? undefined : seenMs - startedMs
+  return { down: isRunning(state) ? undefined : ended, upMs, health: parseHealth(health.stdout) }
 }
 
 async function alteredFiles({ host }: Node, release: string | undefined): Promise<readonly string[]> {
