@@ -7,19 +7,9 @@ import { KafkaError } from '../../common/protocol/errors.ts'
 import { type DeletePreview, deleteTopic, previewDelete, type Remark } from '../api/changes.ts'
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
 import type { Context, PictureSource } from '../parts.ts'
+import { sizeOf, sumOf } from '../picture/totals.ts'
 import { readSettings } from './settings.ts'
-import {
-  basisOf,
-  counted,
-  isKafkaError,
-  NAME,
-  outOfDate,
-  readTopic,
-  sizeOf,
-  someOf,
-  SOON,
-  sum,
-} from './support.ts'
+import { basisOf, counted, isKafkaError, NAME, outOfDate, readTopic, someOf, SOON } from './support.ts'
 import { fileRemarks } from './topic-remarks.ts'
 
 /** A topic counts as written to if it has a record of this age. */
@@ -90,26 +80,20 @@ export function deleteTopicHandlers({ settings, clock }: Context, picture: Pictu
       const own = offsets.filter((offset) => offset.topic === name)
       if (own.length === 0 || !sight.group(id)) return []
       const members = new Set(own.flatMap(({ member }) => member ?? [])).size
-      return [{ id, members, lag: total(own.map(({ lag }) => lag)) }]
+      return [{ id, members, lag: sumOf(own, ({ lag }) => lag) }]
     })
     const partitions = picture.current.topics.get(name)?.partitions ?? []
     const active = readers.flatMap(({ id, members }) => (members > 0 ? [id] : []))
     const use = {
       partitions: topic.partitions.length,
-      records: total(
-        partitions.map(({ start, end }) => (start === null || end === null ? null : end - start)),
-      ),
-      bytes: total(partitions.map(sizeOf)),
-      recordsRate: total(partitions.map(({ recordsRate }) => recordsRate)),
+      records: sumOf(partitions, ({ start, end }) => (start === null || end === null ? null : end - start)),
+      bytes: sight.cluster ? sumOf(partitions, sizeOf) : null,
+      recordsRate: sumOf(partitions, ({ recordsRate }) => recordsRate),
       readers: readers.toSorted((a, b) => b.members - a.members),
       basis: basisOf([topic.topicId, active.sort()]),
     }
     return { topic, use }
   }
-}
-
-function total(numbers: readonly (number | null)[]): number | null {
-  return numbers.every((one) => one === null) ? null : sum(numbers)
 }
 
 /** Null if the topic is empty, or the brokers are older than Kafka 3.0. */
@@ -125,7 +109,7 @@ async function lastRecordOf(cluster: Cluster, { name, partitions }: TopicMetadat
   return last < 0 ? null : last
 }
 
-/** With these, the audit log has what is needed to create the topic again. Null if the visitor may not read them. */
+/** The audit log keeps these settings, so that a person can create the topic again. Null if the visitor may not read them. */
 async function ownSettings(cluster: Cluster, name: string): Promise<Record<string, string | null> | null> {
   try {
     const own = [...(await readSettings(cluster, 'topic', name))].filter(

@@ -21,6 +21,7 @@ import {
 import { fields, handler, type Handler, Refusal, type Visit } from '../http/handler.ts'
 import type { Context, PictureSource } from '../parts.ts'
 import type { PartitionPicture, Picture } from '../picture/picture.ts'
+import { sizeOf } from '../picture/totals.ts'
 import { type LayoutNode, nodeFinder, planOf } from './move-plan.ts'
 import {
   basisOf,
@@ -33,7 +34,6 @@ import {
   outOfDate,
   readTopic,
   REPLICAS,
-  sizeOf,
   someOf,
   SOON,
   sum,
@@ -101,11 +101,16 @@ export function moveHandlers({ clock }: Context, picture: PictureSource, throttl
 
     handler(getMoves, fields(), async (_, visit): Promise<MovesState> => {
       const sight = await visit.sight()
+      if (!sight.cluster)
+        throw new Refusal(
+          'forbidden',
+          'Your Kafka user may not list moves. That needs Describe on the cluster.',
+        )
       const topics = [...picture.current.topics.values()].filter(({ name }) => sight.topic(name))
       const moves = topics.flatMap(({ name, partitions }) =>
         partitions.flatMap((one, index) => progressOf(name, index, one)),
       )
-      const rate = sight.cluster ? await rateOf(visit, nodesOf(picture.current), moves.length > 0) : null
+      const rate = await rateOf(visit, nodesOf(picture.current), moves.length > 0)
       const isOwn = sight.isWhole && moves.every((move) => sizes.has(partitionName(move)))
       return {
         moves,
@@ -228,8 +233,10 @@ async function makePlan(
   if (wish.of === 'node' && !(await visit.sight()).isWhole)
     remarks.push({ level: 'warning', text: 'The plan has only the topics that you may describe.' })
 
-  const size = ({ topic, partition }: Move): number | null =>
-    sizeOf(picture.topics.get(topic)?.partitions[partition])
+  const size = ({ topic, partition }: Move): number | null => {
+    const known = picture.topics.get(topic)?.partitions[partition]
+    return known ? sizeOf(known) : null
+  }
   const nodeOf = nodeFinder(nodes)
   const arriving = planned.moves.flatMap((move) =>
     newBrokers(move).map((id) => ({ node: nodeOf(id), bytes: size(move) })),

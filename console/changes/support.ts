@@ -6,7 +6,6 @@ import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
 import { checked, errorOf } from '../../client/errors.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { Refusal } from '../http/handler.ts'
-import type { PartitionPicture } from '../picture/picture.ts'
 
 /** A person waits for the answer, so a broker or partition that is away must not cost the client's whole minute. */
 export const SOON = { timeoutMs: 8000 }
@@ -42,12 +41,6 @@ export async function readTopic(cluster: Cluster, name: string): Promise<TopicMe
 
 export function isKafkaError(error: unknown, ...names: KafkaError['error'][]): error is KafkaError {
   return error instanceof KafkaError && names.includes(error.error)
-}
-
-/** The size of the largest replica. */
-export function sizeOf(partition: PartitionPicture | undefined): number | null {
-  const sizes = partition?.bytes.filter((bytes) => bytes !== null) ?? []
-  return sizes.length === 0 ? null : Math.max(...sizes)
 }
 
 export function sum(numbers: readonly (number | null)[]): number {

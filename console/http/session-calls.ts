@@ -70,7 +70,8 @@ export function sessionCalls(
       target = input.allow === undefined ? (input.user ?? null) : input.allow ? 'on' : 'off'
       const ticket = await call.run(input as never, asking)
       who = ticket?.who ?? who
-      if (ticket ?? asking.visitor) audit.record(address, { who, from, action, target, outcome: 'done' })
+      if (changesSession(asking.visitor?.ticket, ticket, action))
+        audit.record(address, { who, from, action, target, outcome: 'done' })
       // A command has no cookie: its token ends soon, and a cookie would last for hours.
       if (ticket?.by !== 'command') response.setHeader('Set-Cookie', cookieOf(context, ticket, asking))
       const visitor: Visitor | undefined = ticket ? sessions.visitorOf(ticket) : sessions.anonymous(address)
@@ -90,6 +91,12 @@ export function sessionCalls(
       ([name, call]) => [name, (asking: Asking) => answer(name, call, asking)] as const,
     ),
   ])
+}
+
+/** Any visitor can repeat a call that changes nothing. Its lines would push the changes out of the audit log. */
+function changesSession(before: Ticket | undefined, after: Ticket | undefined, action: string): boolean {
+  if (action === logOut.name) return before !== undefined && before.by !== 'anonymous'
+  return action === logIn.name || before?.changesUntilMs !== after?.changesUntilMs
 }
 
 /** The cookie has no Path. The browser then takes the folder of the call as it sees it, which is right behind any proxy. */

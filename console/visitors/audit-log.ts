@@ -14,6 +14,8 @@ import { Quota } from './quota.ts'
 export const AUDIT_FILE = 'audit.log'
 /** A file of this size becomes audit.log.1, and replaces the one before. */
 const MOST_FILE_BYTES = 4 * 2 ** 20
+/** The most text that waits for a slow disk. Further lines are only in the log of the console. */
+const MOST_WAITING_CHARS = 16 * 2 ** 20
 const MOST_LISTED = 1000
 const [MOST_TEXT_CHARS, MOST_VALUE_CHARS] = [500, 16_000]
 /** In a minute from one address. Anybody can cause a refusal, and so could push the changes out of the file. */
@@ -33,6 +35,7 @@ export class AuditLog {
   readonly #file: string
   readonly #refusals: Quota
   #written = Promise.resolve()
+  #waitingChars = 0
   /** After a failure or a crash, the file may end in half a line. */
   #endsWell = false
   #isFailing = false
@@ -62,7 +65,13 @@ export class AuditLog {
       after: shown(entry.after),
     }
     this.#context.logger.info({ part: 'audit', ...line }, 'audit')
-    this.#written = this.#written.then(() => this.#append(`${JSON.stringify(line)}\n`))
+    const text = `${JSON.stringify(line)}\n`
+    if (this.#waitingChars > MOST_WAITING_CHARS) return this.#complain(new Error('The disk is too slow.'))
+    this.#waitingChars += text.length
+    this.#written = this.#written.then(async () => {
+      await this.#append(text)
+      this.#waitingChars -= text.length
+    })
   }
 
   /** The newest first. */
@@ -88,11 +97,15 @@ export class AuditLog {
       this.#endsWell = true
       this.#isFailing = false
     } catch (error) {
-      if (!this.#isFailing)
-        this.#context.logger.error({ error }, 'audit log cannot be written; its lines are only in this log')
       this.#endsWell = false
-      this.#isFailing = true
+      this.#complain(error)
     }
+  }
+
+  #complain(error: unknown): void {
+    if (!this.#isFailing)
+      this.#context.logger.error({ error }, 'audit log cannot be written; its lines are only in this log')
+    this.#isFailing = true
   }
 }
 

@@ -110,7 +110,9 @@ export class KafkaLogin {
     if (hasNew()) await this.#looking
     if (hasNew()) await this.#refresh()
     const of = this.#rights
-    const isWhole = of.describesCluster && isWithin(this.#around.picture.current, of)
+    const picture = this.#around.picture.current
+    // After a restart, the stored alerts have names that the picture does not have yet.
+    const isWhole = of.describesCluster && picture.isComplete && isWithin(picture, of)
     if (this.#sight?.of !== of || this.#sight.sight.isWhole !== isWhole) {
       const [topic, group] = [(name: string) => of.topics.has(name), (id: string) => of.groups.has(id)]
       this.#sight = { of, sight: { isWhole, cluster: of.describesCluster, topic, group } }

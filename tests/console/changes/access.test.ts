@@ -56,6 +56,7 @@ beforeAll(async () => {
   const rights = {
     boss: ['all Cluster:kafka-cluster', 'all Topic:*', 'all Group:*'],
     ann: ['describe Topic:orders', 'describe Group:billing'],
+    ops: ['describe Cluster:kafka-cluster', 'describe Topic:orders'],
     shop: ['write Topic:orders'],
   }
   for (const [name, own] of Object.entries(rights)) {
@@ -65,7 +66,7 @@ beforeAll(async () => {
       own.map((right) => acl(`allow ${name} ${right}`)),
     )
   }
-  const accounts = ['boss', 'ann'].map((name) => ({ name, role: 'administrator' as const }))
+  const accounts = ['boss', 'ann', 'ops'].map((name) => ({ name, role: 'administrator' as const }))
   web = await startTestConsole({
     bootstrap: brokers.address(1),
     secure: ADMIN,
@@ -170,6 +171,15 @@ test("an administrator of the page has no more than the Kafka user's rights", as
     await expect(change()).rejects.toMatchObject({ code: 'forbidden' })
 })
 
+test('the size of a topic needs Describe on the cluster', async () => {
+  expect((await boss.call(changes.previewDelete, { name: 'orders' })).bytes).toBe(0)
+  expect((await ann.call(changes.previewDelete, { name: 'orders' })).bytes).toBeNull()
+})
+
+test('the list of moves needs Describe on the cluster', async () => {
+  await expect(ann.call(moves.getMoves, {})).rejects.toMatchObject({ code: 'forbidden' })
+})
+
 test('a move of a hidden topic stays hidden, and its throttle goes after the visitor has logged out', async () => {
   const producer = new Producer(admin, {})
   await producer.sendAll(
@@ -182,7 +192,8 @@ test('a move of a hidden topic stays hidden, and its throttle goes after the vis
   await mover.call(moves.startMoves, { wish, basis, bytesPerSecond: 1024 })
   await mover.call(logOut, {})
   await waitUntil(async () => (await boss.call(moves.getMoves, {})).moves.length === 1, 'the move shows')
-  expect(await ann.call(moves.getMoves, {})).toEqual({
+  const ops = await visitor('ops')
+  expect(await ops.call(moves.getMoves, {})).toEqual({
     moves: [],
     started: null,
     throttle: null,

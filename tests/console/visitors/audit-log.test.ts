@@ -78,3 +78,13 @@ test('a flood of refusals from one address is cut, but no change and no other ad
   log.record('a', refused)
   expect(await log.list()).toHaveLength(123)
 })
+
+test('only a bounded number of lines waits for the disk', async () => {
+  const { log } = scene()
+  const long = 'x'.repeat(20_000)
+  for (let at = 1; at <= 700; at += 1)
+    log.record('a', { ...ENTRY, target: String(at), before: long, after: long })
+  expect(Number((await log.list())[0]!.target)).toBeLessThan(600)
+  log.record('a', ENTRY)
+  expect((await log.list())[0]).toMatchObject(ENTRY)
+})

@@ -10,8 +10,10 @@ import { systemClock } from '../../../common/runtime/clock.ts'
 import { call, type NoInput, stream } from '../../../console/api/call.ts'
 import { getSession, listAudit, logIn } from '../../../console/api/session.ts'
 import { fields, handler, type Sight } from '../../../console/http/handler.ts'
+import { KafkaLogin } from '../../../console/visitors/kafka-login.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import { ADMIN, saslSettings } from '../../support/logins.ts'
+import { Changeable } from '../../support/made-pictures.ts'
 import { acl } from '../../support/security-tree.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import {
@@ -131,6 +133,13 @@ test.each([
   const visitor = await visitorNamed(name)
   expect(await visitor.call(look, {})).toEqual(sight)
   expect((await visitor.fetch('metrics')).ok).toBe(sight.isWhole)
+})
+
+test('a console that has not read the cluster yet still hides names', async () => {
+  const unread = { ...web.running.picture.current, isComplete: false, topics: new Map(), groups: new Map() }
+  const around = { settings: web.settings, clock, picture: new Changeable(unread) }
+  const ops = await KafkaLogin.open(around, 'ops', PASSWORD)
+  expect(await ops!.sight()).toMatchObject({ cluster: true, isWhole: false })
 })
 
 test('a wrong password and an unknown user get the same answer', async () => {

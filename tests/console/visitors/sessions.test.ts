@@ -217,3 +217,10 @@ test.each([
   )
   if (code !== 'locked') await expect(web.allowChanges()).rejects.toMatchObject({ code })
 })
+
+test('an anonymous viewer cannot fill the audit log with calls that change nothing', async () => {
+  const web = await start({ role: 'viewer' })
+  await web.call(logOut, {})
+  await web.call(allowChanges, { allow: false })
+  expect(await asCommand(web).call(listAudit, {})).toEqual([])
+})
