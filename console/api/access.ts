@@ -47,6 +47,7 @@ export interface QuotaRow {
 export interface Listed<Row> {
   readonly rows: readonly Row[]
   readonly missing: string | null
+  readonly isForbidden: boolean
 }
 
 export interface Access {
@@ -61,6 +62,15 @@ export interface Access {
 }
 
 export const getAccess = call<NoInput, Access>('access.get', 'view')
+export interface Resource {
+  readonly type: 'Cluster' | 'Topic' | 'Group'
+  /** The cluster needs no name. */
+  readonly name?: string
+}
+
+/** The operations that Kafka's ACLs allow the visitor. Null if the brokers do not say. */
+export const getAllowed = call<Resource, readonly string[] | null>('access.allowed', 'view')
+
 /** Generates a password. Nothing stores it, so only this answer has it. `isNew`: refuses a user who has a password. */
 export const setPassword = call<{ user: string; isNew: boolean }, { password: string }>(
   'access.set-password',

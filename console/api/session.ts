@@ -7,6 +7,8 @@ export interface Session {
   readonly place: 'hosts' | 'local' | 'other'
   /** How the user types `npm run provision --`. It differs for an installed package. */
   readonly provision: string
+  /** How the user types `bin/kafka-console-consumer.sh`. */
+  readonly consumer: string
   /** Null until the visitor has logged in. */
   readonly visitor: { readonly name: string; readonly role: Role } | null
   /** What the login form asks for: a Kafka user, an account, or nothing, because only a link lets a visitor in. */

@@ -207,7 +207,7 @@ export function accessHandlers({ settings }: Context): Handler[] {
       .map((name) => ({ name, mechanisms: mechanisms.get(name) ?? [], keeper: keeperOf(name) }))
     return {
       hasAuthorizer,
-      users: { rows: users, missing: passwords.missing },
+      users: { ...passwords, rows: users },
       rules,
       quotas: {
         ...quotas,
@@ -268,14 +268,14 @@ function refuseConsoleUser(user: string | null | undefined): void {
 /** One list that the visitor may not read, or that the brokers do not offer, leaves the others. */
 async function listed<Row>(what: string, operation: string, reading: Promise<Row[]>): Promise<Listed<Row>> {
   try {
-    return { rows: await reading, missing: null }
+    return { rows: await reading, missing: null, isForbidden: false }
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
-    const missing =
-      error.error === 'CLUSTER_AUTHORIZATION_FAILED'
-        ? `Your Kafka user may not list ${what}. That needs ${operation} on the cluster.`
-        : `The brokers did not list the ${what}: ${error.text}`
-    return { rows: [], missing }
+    const isForbidden = error.error === 'CLUSTER_AUTHORIZATION_FAILED'
+    const missing = isForbidden
+      ? `Your Kafka user may not list ${what}. That needs ${operation} on the cluster.`
+      : `The brokers did not list the ${what}: ${error.text}`
+    return { rows: [], missing, isForbidden }
   }
 }
 

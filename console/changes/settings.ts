@@ -11,8 +11,8 @@ import {
   type SettingsTable,
   type SettingValue,
 } from '../api/settings.ts'
-import { fields, handler, type Handler } from '../http/handler.ts'
-import { listOf, NAME, SOON } from './support.ts'
+import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
+import { isKafkaError, listOf, NAME, SOON } from './support.ts'
 
 export interface Setting extends SettingValue {
   readonly about: string | null
@@ -126,6 +126,11 @@ async function tableOf(
       }),
     ),
   )
+  if (read.every((one) => isKafkaError(one, 'CLUSTER_AUTHORIZATION_FAILED', 'TOPIC_AUTHORIZATION_FAILED')))
+    throw new Refusal(
+      'forbidden',
+      `Your Kafka user may not read these settings. That needs DescribeConfigs on the ${type === 'topic' ? type : 'cluster'}.`,
+    )
   if (read.every((one) => one instanceof KafkaError)) throw read[0]!
   const columns = read.map((one): Settings => (one instanceof KafkaError ? new Map() : one))
   const all = new Map(columns.flatMap((settings) => [...settings]))

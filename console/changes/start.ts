@@ -1,6 +1,7 @@
 /** The calls that change topics, offsets, replicas and access. Each request goes to Kafka as the visitor. */
 import type { Context, PictureSource, Served } from '../parts.ts'
 import { accessHandlers } from './access.ts'
+import { allowedHandler } from './allowed.ts'
 import { deleteTopicHandlers } from './delete-topic.ts'
 import { groupHandlers } from './groups.ts'
 import { moveHandlers } from './moves.ts'
@@ -18,6 +19,7 @@ export function startChanges(context: Context, picture: PictureSource): Served {
       ...settingsHandlers(),
       ...moveHandlers(context, picture, throttle),
       ...accessHandlers(context),
+      allowedHandler,
     ],
     stop: async () => throttle.stop(),
   }

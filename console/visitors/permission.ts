@@ -23,6 +23,7 @@ export function sessionOf(rules: Rules, visitor: Visitor | undefined): Session {
     cluster: name,
     place,
     provision: asTyped('npm run provision --'),
+    consumer: asTyped('bin/kafka-console-consumer.sh'),
     visitor: visitor ? { name: visitor.ticket.who, role: visitor.role } : null,
     login: visitorsLogIn ? 'kafka' : web.accounts.length > 0 ? 'account' : 'link',
     kafkaUser: visitor?.kafka?.user ?? null,

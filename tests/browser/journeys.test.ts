@@ -6,8 +6,15 @@ import { alterGroupOffsets } from '../../client/admin/groups.ts'
 import { createTopics } from '../../client/admin/topic-changes.ts'
 import { allChecked } from '../../client/errors.ts'
 import { href } from '../../console/page/kit/address.ts'
-import { accessibilityFaults, allowChangesIn, describeInBrowser, type Page } from '../support/browser.ts'
+import {
+  accessibilityFaults,
+  allowChangesIn,
+  describeInBrowser,
+  type Page,
+  tooWideAt360,
+} from '../support/browser.ts'
 import { type DemoCluster, startDemoCluster } from '../support/demo-cluster.ts'
+import { slowTest } from '../support/slow-test.ts'
 import { startTestConsole, type TestConsole, type TestConsoleOptions } from '../support/test-console.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
@@ -27,12 +34,25 @@ const VIEWS = [
   ['#/topics', 'shipments'],
   ['#/topics/orders', /^peak \d/],
   ['#/topics/orders/consumers', 'billing'],
+  ['#/topics/orders/settings', 'cleanup.policy'],
   ['#/groups', 'search-indexer'],
   ['#/groups/billing', 'Committed'],
   ['#/problems', /No problems|Cause/],
   ['#/alerts/rules', 'node-gone'],
-  ['#/audit', 'Who changed something'],
+  ['#/alerts/channels', 'No channels'],
+  ['#/settings', 'min.insync.replicas'],
+  ['#/moves', 'No replica is moving'],
+  ['#/access', 'No users'],
+  ['#/audit', 'session.allow-changes'],
 ] as const
+
+const LOOKS = [
+  ['light', 1440],
+  ['dark', 360],
+  ['dark', 1440],
+  ['light', 360],
+] as const
+type Look = (typeof LOOKS)[number]
 
 await describeInBrowser('the page', (open) => {
   let demo: DemoCluster
@@ -99,6 +119,8 @@ await describeInBrowser('the page', (open) => {
     await member.getByRole('link').click()
     await page.getByRole('table', { name: 'partitions' }).waitFor()
     expect(await page.getByRole('row', { name: /indexer-7 on/ }).count()).toBe(3)
+    await page.getByTitle('Show the records that wait').first().click()
+    await page.getByRole('table', { name: 'records' }).getByText('@example.com').first().waitFor()
   })
 
   test('a paused page closes its stream, and says so', async () => {
@@ -117,7 +139,7 @@ await describeInBrowser('the page', (open) => {
     const viewer = await another({ role: 'viewer' })
     const page = await open(viewer.url)
     const writing = page.getByRole('button', {
-      name: /create|delete|reset|silence|produce|move|edit|add|test|allow|change/i,
+      name: /create|delete|reset|silence|produce|move|edit|add|test|allow|change|elect|empty/i,
     })
     for (const [address, text] of VIEWS.slice(0, -1)) {
       await page.goto(viewer.url + address)
@@ -166,22 +188,33 @@ await describeInBrowser('the page', (open) => {
     expect(await time.textContent()).toBe(inUtc)
   })
 
-  test('each view passes axe in light and dark, and fits into 360 px', async () => {
-    const page = await open(web.url)
-    for (const [address, text] of VIEWS) {
-      await page.setViewportSize({ width: 1440, height: 900 })
-      await page.emulateMedia({ colorScheme: 'light' })
-      await page.goto(web.url + address)
-      await page.getByRole('main').getByText(text).first().waitFor()
-      const light = await accessibilityFaults(page)
-      await page.emulateMedia({ colorScheme: 'dark' })
-      await page.setViewportSize({ width: 360, height: 740 })
-      await button(page, 'Menu').waitFor()
-      const dark = await accessibilityFaults(page)
-      const width = await page.evaluate('document.documentElement.scrollWidth')
-      expect({ address, light, dark, width }).toEqual({ address, light: [], dark: [], width: 360 })
+  async function checkView(page: Page, [address, text]: (typeof VIEWS)[number], looks: readonly Look[]) {
+    await page.setViewportSize({ width: 1440, height: 900 })
+    await page.goto(web.url + address)
+    await page.getByRole('main').getByText(text).first().waitFor()
+    expect([address, await tooWideAt360(page)]).toEqual([address, []])
+    for (const [colorScheme, width] of looks) {
+      await page.emulateMedia({ colorScheme })
+      await page.setViewportSize({ width, height: 900 })
+      await button(page, 'Menu').waitFor({ state: width === 360 ? 'visible' : 'detached' })
+      const look = `${address} ${colorScheme} ${width}`
+      expect([look, await accessibilityFaults(page)]).toEqual([look, []])
     }
+  }
+
+  test('each view fits into 360 px, and passes axe in one of the four looks', async () => {
+    const page = await open(web.url)
+    for (const [index, view] of VIEWS.entries()) await checkView(page, view, [LOOKS[index % LOOKS.length]!])
   }, 240_000)
+
+  slowTest(
+    'each view passes axe in light and dark, wide and narrow',
+    async () => {
+      const page = await open(web.url)
+      for (const view of VIEWS) await checkView(page, view, LOOKS)
+    },
+    480_000,
+  )
 
   test('hostile names stay text, and each has its own view', async () => {
     const ids = [
@@ -234,6 +267,7 @@ await describeInBrowser('the page', (open) => {
     await demo.brokers.start(2)
     await page.getByRole('row', { name: /Node 2 Up/ }).waitFor()
     await page.getByText('all in sync').waitFor()
+    await heading(page, WELL)
   })
 
   test('the page says how old its data is while the brokers or the console are away, and goes on by itself', async () => {

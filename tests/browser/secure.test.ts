@@ -1,10 +1,18 @@
 /** The page of a cluster with logins and ACLs. */
-import { createAcls } from '../../client/admin/acls.ts'
+import { createAcls, describeAcls, filterOf } from '../../client/admin/acls.ts'
+import { alterGroupOffsets } from '../../client/admin/groups.ts'
+import { describeQuotas } from '../../client/admin/quotas.ts'
 import { createTopics } from '../../client/admin/topic-changes.ts'
 import { alterPasswords, salted } from '../../client/admin/users.ts'
 import { Cluster } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
-import { accessibilityFaults, describeInBrowser, type Page } from '../support/browser.ts'
+import {
+  accessibilityFaults,
+  allowChangesIn,
+  describeInBrowser,
+  type Page,
+  tooWideAt360,
+} from '../support/browser.ts'
 import { InProcessCluster } from '../support/in-process-cluster.ts'
 import { ADMIN, saslSettings } from '../support/logins.ts'
 import { acl } from '../support/security-tree.ts'
@@ -12,10 +20,15 @@ import { tempFolder } from '../support/temp-folder.ts'
 import { startTestConsole, type TestConsole } from '../support/test-console.ts'
 
 const PASSWORD = 'correct horse'
+const HOSTILE = '<img src=x onerror=alert(1)>/?#%\u202e'
 const folder = tempFolder()
 
-async function logIn(page: Page, password: string): Promise<void> {
-  await page.getByLabel('Kafka user', { exact: true }).fill('ann')
+const click = (scope: Pick<Page, 'getByRole'>, name: string) =>
+  scope.getByRole('button', { name, exact: true }).click()
+const check = async (page: Page) => expect(await accessibilityFaults(page)).toEqual([])
+
+async function logIn(page: Page, password: string, user = 'ann'): Promise<void> {
+  await page.getByLabel('Kafka user', { exact: true }).fill(user)
   await page.getByLabel('Password').fill(password)
   await page.keyboard.press('Enter')
 }
@@ -25,20 +38,33 @@ await describeInBrowser('the page of a secure cluster', (open) => {
     ...saslSettings(),
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'connection.failed.authentication.delay.ms': '0',
+    'offsets.topic.num.partitions': '1',
+    'offsets.topic.replication.factor': '1',
   })
+  let admin: Cluster
   let web: TestConsole
 
   beforeAll(async () => {
     await brokers.start(1)
-    const admin = new Cluster({ bootstrap: brokers.address(1), login: ADMIN })
-    allChecked(await createTopics(admin, [{ name: 'orders' }, { name: 'salaries' }]))
-    await alterPasswords(admin, 'ann', [{ set: await salted('SCRAM-SHA-512', PASSWORD) }])
-    await createAcls(admin, [acl('allow ann all Topic:orders*')])
-    admin.close()
-    web = await startTestConsole({ bootstrap: brokers.address(1), secure: ADMIN })
+    admin = new Cluster({ bootstrap: brokers.address(1), login: ADMIN })
+    allChecked(await createTopics(admin, [{ name: 'orders' }, { name: 'salaries' }, { name: 'clicks' }]))
+    allChecked(await alterGroupOffsets(admin, 'billing', [{ topic: 'orders', partition: 0, offset: 0 }]))
+    for (const user of ['ann', ADMIN.user])
+      await alterPasswords(admin, user, [{ set: await salted('SCRAM-SHA-512', PASSWORD) }])
+    const rights = ['all Topic:orders*', 'write Topic:clicks', 'read Group:billing']
+    await createAcls(
+      admin,
+      rights.map((right) => acl(`allow ann ${right}`)),
+    )
+    web = await startTestConsole({
+      bootstrap: brokers.address(1),
+      secure: ADMIN,
+      settings: { managedUsers: ['shop'] },
+    })
   })
   afterAll(async () => {
     await web.stop()
+    admin.close()
     await brokers.stop()
   })
 
@@ -69,5 +95,99 @@ await describeInBrowser('the page of a secure cluster', (open) => {
     await logIn(page, PASSWORD)
     await page.getByRole('dialog', { name: /Create/ }).waitFor()
     expect(await page.getByRole('banner').textContent()).toMatch(/Changes allowed · 15 min.*ann/)
+  })
+
+  test('a user gets only the buttons that the ACLs allow', async () => {
+    const page = await open(`${web.url}#/topics/orders`)
+    const writing = page
+      .getByRole('main')
+      .getByRole('button', { name: /^(Edit|Move|Delete|Reset|Produce|Export)/ })
+    await logIn(page, PASSWORD)
+    await page.getByRole('button', { name: 'Delete' }).waitFor()
+    expect(await writing.allTextContents()).toEqual(['Edit', 'Delete'])
+    await page.goto(`${web.url}#/topics/clicks/messages`)
+    await page.getByText('You may not read messages').waitFor()
+    expect(await writing.allTextContents()).toEqual(['Produce'])
+    await page.goto(`${web.url}#/groups/billing`)
+    await page.getByRole('button', { name: 'Reset offsets' }).waitFor()
+    expect(await writing.allTextContents()).toEqual(['Reset offsets'])
+  })
+
+  test('a hidden list or chart names the missing right, and does not look empty', async () => {
+    const page = await open(`${web.url}#/access`)
+    await logIn(page, PASSWORD)
+    await page.getByText('You may not see users').waitFor()
+    expect(await page.getByRole('main').getByRole('link').allTextContents()).toEqual([
+      'Users',
+      'ACLs',
+      'Quotas',
+    ])
+    await page.getByRole('link', { name: 'Overview' }).click()
+    await page.getByText('This needs Describe on the cluster').waitFor()
+  })
+
+  test('the page does not repeat a refused call, because each refusal goes to the audit log', async () => {
+    const page = await open(`${web.url}#/topics/clicks/settings`)
+    let calls = 0
+    page.on('request', (request) => (calls += Number(request.url().endsWith('settings.topics'))))
+    await page.clock.install()
+    await logIn(page, PASSWORD)
+    await page.getByText('You may not see this').waitFor()
+    await Promise.all([page.waitForResponse(/topic\.get$/), page.clock.fastForward(5000)])
+    expect(calls).toBe(1)
+  })
+
+  test('the ACLs fit into 360 px', async () => {
+    const page = await open(`${web.url}#/access/acls`)
+    await logIn(page, PASSWORD, ADMIN.user)
+    await page.getByRole('button', { name: /^Remove.*billing/ }).waitFor()
+    expect(await tooWideAt360(page)).toEqual([])
+    await page.getByRole('row', { name: /User:ann allow read.*Group billing/ }).waitFor()
+  })
+
+  test('an administrator adds a user, an ACL and a quota', async () => {
+    const page = await open(`${web.url}#/access`)
+    const dialog = page.getByRole('dialog')
+    await logIn(page, PASSWORD, ADMIN.user)
+    await click(page, 'Add a user')
+    await allowChangesIn(page)
+    await dialog.getByLabel('Name').fill('carl')
+    await click(dialog, 'Add the user')
+    const password = await dialog.getByText(/^[0-9a-f]{32}$/).innerText()
+    await check(page)
+    await click(dialog, 'I have copied it')
+    const carl = new Cluster({
+      bootstrap: brokers.address(1),
+      login: { mechanism: 'SCRAM-SHA-512', user: 'carl', password },
+    })
+    expect((await carl.metadata([]).finally(() => carl.close())).brokers).toHaveLength(1)
+
+    await page.getByRole('link', { name: /^ACLs/ }).click()
+    await click(page, 'Add ACLs')
+    await dialog.getByLabel('User', { exact: true }).fill('shop')
+    await dialog.getByLabel('Resource').selectOption('Group')
+    await dialog.getByLabel('Name').fill(`${HOSTILE}*`)
+    await dialog.getByLabel('read').check()
+    await dialog.getByText('shop: { groups: ["<img').waitFor()
+    await check(page)
+    await dialog.getByLabel('User', { exact: true }).fill('carl')
+    await click(dialog, 'Add ACLs')
+    await page.getByRole('row', { name: /User:carl allow read Group <img/ }).waitFor()
+    await check(page)
+    expect(
+      (await describeAcls(admin, filterOf({}))).filter(({ principal }) => principal !== 'User:ann'),
+    ).toMatchObject([{ resourceName: HOSTILE, patternType: 'prefixed' }])
+
+    await page.getByRole('link', { name: /^Quotas/ }).click()
+    await click(page, 'Add a quota')
+    await dialog.getByLabel('User').fill('carl')
+    await dialog.getByLabel('Produce').fill('1048576')
+    await check(page)
+    await click(dialog, 'Save the quota')
+    await page.getByRole('row', { name: /user carl 1 MiB\/s/ }).waitFor()
+    expect(await describeQuotas(admin, {})).toEqual([
+      { entity: { user: 'carl' }, values: { producer_byte_rate: 1_048_576 } },
+    ])
+    expect(await tooWideAt360(page)).toEqual([])
   })
 })

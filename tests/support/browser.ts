@@ -100,6 +100,15 @@ export async function accessibilityFaults(page: Page): Promise<string[]> {
   )
 }
 
+/** Makes the window 360 px wide, and names the page and each table if it then scrolls sideways. Expect `[]`. */
+export async function tooWideAt360(page: Page): Promise<string[]> {
+  await page.setViewportSize({ width: 360, height: 740 })
+  await page.getByRole('button', { name: 'Menu', exact: true }).waitFor()
+  return page.evaluate<string[]>(`[...document.querySelectorAll('html, .table-scroll')]
+    .filter((box) => box.scrollWidth > box.clientWidth)
+    .map((box) => box.ariaLabel ?? 'the page')`)
+}
+
 /** Confirms the dialog that a writing button opens in a read-only session. */
 export async function allowChangesIn(page: Page): Promise<void> {
   const dialog = page.getByRole('dialog', { name: 'Allow changes?' })

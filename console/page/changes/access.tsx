@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 
+import { shellWord } from '../../../diagnosis/words.ts'
 import {
   type Access,
   deleteUser,
@@ -12,9 +13,11 @@ import {
 } from '../../api/access.ts'
 import { managedFileAt } from '../../api/changes.ts'
 import {
+  type Acl,
   ask,
   Badge,
   Button,
+  Card,
   type Column,
   Command,
   ConfirmByName,
@@ -61,15 +64,20 @@ function AccessPage() {
   const tab = route.value.path[1] ?? 'users'
   const tabOf = (title: string, list: Listed<unknown> | undefined) => {
     const name = title.toLowerCase()
-    return { title, href: href(['access', name]), isCurrent: tab === name, count: list?.rows.length }
+    return {
+      title,
+      href: href(['access', name]),
+      isCurrent: tab === name,
+      count: list?.missing ? undefined : list?.rows.length,
+    }
   }
-  const add = (label: string, dialog: (props: Closing & Editing) => ComponentChildren) => {
-    const Shown = dialog
+  const add = (label: string, Shown: (props: Closing & Editing) => ComponentChildren, acl?: Acl) => {
     return (
       data && (
         <Opener
           key={label}
           right="access"
+          acl={acl}
           kind="primary"
           icon="plus"
           dialog={(onClose) => <Shown access={data} reload={reload} onClose={onClose} />}
@@ -79,12 +87,12 @@ function AccessPage() {
       )
     )
   }
-  const [action, List, list] =
+  const [action, List, list, noun] =
     tab === 'acls'
-      ? [data?.hasAuthorizer && add('Add ACLs', AddRulesDialog), Rules, data?.rules]
+      ? [data?.hasAuthorizer && add('Add ACLs', AddRulesDialog), Rules, data?.rules, 'ACLs']
       : tab === 'quotas'
-        ? [add('Add a quota', QuotaDialog), Quotas, data?.quotas]
-        : [add('Add a user', PasswordDialog), Users, data?.users]
+        ? [add('Add a quota', QuotaDialog, 'Cluster alterConfigs'), Quotas, data?.quotas, 'quotas']
+        : [add('Add a user', PasswordDialog), Users, data?.users, 'users']
   return (
     <Page title="Access" actions={action}>
       <Tabs
@@ -98,15 +106,26 @@ function AccessPage() {
               <Notice tone="warning">
                 The brokers have no authorizer, so each client may do everything.
                 {session.value?.place === 'hosts' &&
-                  ' To require logins and ACLs, run: npm run provision -- secure'}
+                  ` To require logins and ACLs, run: ${session.value.provision} secure`}
               </Notice>
             )}
-            {list?.missing && (
+            {list?.missing && list.rows.length > 0 && (
               <Notice tone="warning">
                 <Text value={list.missing} />
               </Notice>
             )}
-            {(!list?.missing || list.rows.length > 0) && <List access={access} reload={reload} />}
+            {list?.missing && list.rows.length === 0 ? (
+              <Card>
+                <Empty
+                  icon="lock"
+                  title={list.isForbidden ? `You may not see ${noun}` : `The ${noun} could not be loaded`}
+                >
+                  <Text value={list.missing} />
+                </Empty>
+              </Card>
+            ) : (
+              <List access={access} reload={reload} />
+            )}
           </>
         )}
       </Loaded>
@@ -260,9 +279,7 @@ function DeleteUserDialog({
           {managedFileAt(session.value?.place)} has this user. This command removes the user from the file and
           from the cluster:
         </p>
-        <Command
-          text={`npm run provision -- remove-user ${/^[\w.@-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`}`}
-        />
+        <Command text={`npm run provision -- remove-user ${shellWord(name)}`} />
       </Dialog>
     )
   const run = async (): Promise<void> => {

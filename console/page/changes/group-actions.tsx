@@ -46,6 +46,7 @@ export function GroupActions({ group }: { group: string }) {
       </Opener>
       <Opener
         right="offsets"
+        acl="Group delete"
         icon="trash"
         dialog={(onClose) => <DeleteDialog group={group} onClose={onClose} />}
       >

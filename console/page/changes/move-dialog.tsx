@@ -35,6 +35,7 @@ export const MOVE_COLUMNS: readonly Column<PlannedMove>[] = [
   { title: 'Partition', cell: keyOf, sort: keyOf },
   {
     title: 'Brokers',
+    below: true,
     hint: 'The first one is the preferred leader',
     cell: ({ from, to }) => (
       <span class="replicas">

@@ -112,7 +112,12 @@ function Running({ state: { moves, started, throttle }, reload }: Shown) {
     })
   const actions = (
     <>
-      <Opener right="moves" small dialog={(onClose) => <ThrottleDialog onClose={onClose} reload={reload} />}>
+      <Opener
+        right="moves"
+        acl="Cluster alterConfigs"
+        small
+        dialog={(onClose) => <ThrottleDialog onClose={onClose} reload={reload} />}
+      >
         Change the throttle
       </Opener>
       <Button right="moves" small icon="stop" onClick={() => setCancelled(moves)}>
@@ -173,7 +178,7 @@ function Idle({ state: { started, throttle }, reload }: Shown) {
               Replication is still throttled to {bytesRate(throttle.bytesPerSecond)}, although nothing moves.
               A replica that falls behind may then catch up slowly.
             </span>
-            <Button right="moves" small busy={remove.isBusy} onClick={remove.run}>
+            <Button right="moves" acl="Cluster alterConfigs" small busy={remove.isBusy} onClick={remove.run}>
               Remove the throttle
             </Button>
           </div>

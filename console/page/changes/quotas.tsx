@@ -54,6 +54,7 @@ export function Quotas(props: Editing) {
   const edit = (row: QuotaRow) => (
     <Button
       right="access"
+      acl="Cluster alterConfigs"
       small
       kind="quiet"
       icon="edit"
@@ -63,18 +64,18 @@ export function Quotas(props: Editing) {
   )
   const columns: Column<QuotaRow>[] = [
     { title: 'Applies to', cell: (row) => <Text value={holderText(row)} />, sort: holderText },
-    ...QUOTA_KEYS.map((key, at): Column<QuotaRow> => {
+    ...QUOTA_KEYS.map((key): Column<QuotaRow> => {
       const [title, , format] = LIMITS[key]
       return {
         title,
         numeric: true,
-        optional: at > 1,
+        below: ({ limits }) => limits[key] !== undefined && `${title} ${format(limits[key])}`,
         width: 120,
         cell: ({ limits }) =>
           limits[key] === undefined ? <span class="muted">–</span> : format(limits[key]),
       }
     }),
-    ...(may('access') ? [{ title: '', width: 56, cell: edit }] : []),
+    ...(may('access') ? [{ title: '', numeric: true, width: 56, cell: edit }] : []),
   ]
   return (
     <>

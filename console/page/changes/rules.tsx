@@ -80,6 +80,7 @@ export function Rules(props: Editing) {
     {
       title: 'Operation',
       width: 200,
+      below: true,
       cell: ({ permission, operation }) => (
         <>
           <Badge tone={permission === 'allow' ? 'ok' : 'critical'}>{permission}</Badge> {operation}
@@ -87,10 +88,15 @@ export function Rules(props: Editing) {
       ),
       sort: ({ operation }) => operation,
     },
-    { title: 'Resource', cell: resourceOf, sort: (rule) => `${rule.resourceType} ${rule.resourceName}` },
+    {
+      title: 'Resource',
+      below: true,
+      cell: resourceOf,
+      sort: (rule) => `${rule.resourceType} ${rule.resourceName}`,
+    },
     {
       title: 'Host',
-      optional: true,
+      below: ({ host }) => host !== '*' && <Text value={`from ${host}`} />,
       width: 150,
       cell: ({ host }) => (host === '*' ? <span class="muted">any</span> : <Text value={host} />),
     },
@@ -106,6 +112,11 @@ export function Rules(props: Editing) {
         rowKey={(rule) => JSON.stringify(rule)}
         filter={textOf}
         address=""
+        empty={
+          <Empty icon="shield" title="No ACLs">
+            An ACL allows or denies a user one operation on topics, groups or the cluster.
+          </Empty>
+        }
       />
       {removed && <RemoveDialog {...props} rule={removed} onClose={() => setRemoved(undefined)} />}
     </>

@@ -1,6 +1,7 @@
 /** The settings of brokers and topics: what differs from the default, between brokers, and between two topics. */
 import { useState } from 'preact/hooks'
 
+import { shellWord } from '../../../diagnosis/words.ts'
 import {
   getBrokerSettings,
   getTopicSettings,
@@ -17,6 +18,7 @@ import {
   Empty,
   Facts,
   href,
+  isNarrow,
   Loaded,
   may,
   Needs,
@@ -34,7 +36,7 @@ import {
   topics,
   useLoad,
 } from '../kit/index.ts'
-import { AlterDialog } from './topic-actions.tsx'
+import { AlterDialog, USUAL } from './topic-actions.tsx'
 import { Value } from './value.tsx'
 
 const SOURCES = {
@@ -53,6 +55,8 @@ const isSet = ({ values }: SettingRow): boolean =>
 const isOwn = ({ values }: SettingRow): boolean => values[0]?.source === 'topic'
 const differs = ({ values }: SettingRow): boolean =>
   new Set(values.flatMap((one) => (one ? [one.value] : []))).size > 1
+/** The list begins with the topic's own settings, and goes on with the usual ones. */
+const weightOf = (row: SettingRow): number => (isOwn(row) ? 2 : Number(USUAL.has(row.name)))
 const all = (): boolean => true
 
 const NAME: Column<SettingRow> = { title: 'Setting', cell: ({ name }) => <Text value={name} mono /> }
@@ -106,7 +110,13 @@ function SettingList({ table, choices, columns, onOpen }: ListProps) {
             onChange={(next) => setParams({ show: next })}
           />
         }
-        empty={<Empty icon="ok" title="No setting differs" />}
+        empty={
+          <Empty
+            icon="ok"
+            title="No setting differs"
+            action={<Button onClick={() => setParams({ show: 'all' })}>Show all settings</Button>}
+          />
+        }
       />
     </>
   )
@@ -155,17 +165,22 @@ function Brokers() {
             table={table}
             choices={[
               ['set', 'Not the default', isSet],
-              ['differing', 'Differs between brokers', (row) => differs(row) && !OF_EACH.test(row.name)],
+              [
+                'differing',
+                isNarrow.value ? 'Differs' : 'Differs between brokers',
+                (row) => differs(row) && !OF_EACH.test(row.name),
+              ],
               ['all', 'All', all],
             ]}
             columns={
               param('show') === 'differing'
                 ? table.columns.map(({ name }, at) => ({
                     title: `Broker ${name}`,
+                    below: true,
                     cell: (row) => shown(row, row.values[at]?.value),
                   }))
                 : [
-                    { title: 'Value', cell: value },
+                    { title: 'Value', below: true, cell: value },
                     { title: 'Default', optional: true, cell: fallbackOf },
                     {
                       title: 'Source',
@@ -195,9 +210,7 @@ function BrokerSetting({
 }) {
   const { name, values, isSensitive } = row
   const [value, setValue] = useState(values.find((one) => one)?.value ?? '')
-  const pair = /^[\w.,:=/@-]*$/.test(name + value)
-    ? `${name}=${value}`
-    : `'${`${name}=${value}`.replaceAll("'", "'\\''")}'`
+  const pair = shellWord(`${name}=${value}`)
   const place = session.value?.place
   const line = (one: SettingValue | null) => (
     <>
@@ -283,6 +296,7 @@ function TwoTopics() {
               ]}
               columns={table.columns.map(({ name }, at) => ({
                 title: name,
+                below: true,
                 cell: (row) => shown(row, row.values[at]?.value),
               }))}
             />
@@ -311,6 +325,7 @@ function OneTopic({ topic }: { topic: string }) {
   const edit = (row: SettingRow) => (
     <Button
       right="topics"
+      acl="Topic alterConfigs"
       small
       kind="quiet"
       icon="edit"
@@ -321,6 +336,7 @@ function OneTopic({ topic }: { topic: string }) {
   const columns: Column<SettingRow>[] = [
     {
       title: 'Value',
+      below: true,
       cell: (row) => <span title={row.about ?? undefined}>{shown(row, row.values[0]?.value)}</span>,
     },
     { title: 'Default', optional: true, cell: (row) => isOwn(row) && fallbackOf(row) },
@@ -342,7 +358,7 @@ function OneTopic({ topic }: { topic: string }) {
       {(table) => (
         <>
           <SettingList
-            table={{ ...table, rows: table.rows.toSorted((a, b) => Number(isOwn(b)) - Number(isOwn(a))) }}
+            table={{ ...table, rows: table.rows.toSorted((a, b) => weightOf(b) - weightOf(a)) }}
             choices={[
               ['all', 'All', all],
               ['own', 'Set for this topic', isOwn],

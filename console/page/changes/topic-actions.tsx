@@ -32,13 +32,16 @@ import {
   TextField,
   toast,
   topics,
+  useAllows,
   useLoad,
 } from '../kit/index.ts'
 import { MoveTopicDialog } from './move-dialog.tsx'
 import { type Closing, Diff, Opener, Preview, usePreview } from './preview.tsx'
+import { plainValue, unitHint } from './units.ts'
 import { meaningOf, Value } from './value.tsx'
 
-const USUAL = new Map(
+/** The settings that people change most often. */
+export const USUAL = new Map(
   [
     'retention.ms',
     'retention.bytes',
@@ -50,7 +53,7 @@ const USUAL = new Map(
   ].map((name) => [name, null]),
 )
 
-export function CreateTopicButton() {
+export function CreateTopicButton({ label = 'Create topic' }: { label?: string }) {
   return (
     <Opener
       right="topics"
@@ -58,17 +61,19 @@ export function CreateTopicButton() {
       icon="plus"
       dialog={(onClose) => <CreateDialog onClose={onClose} />}
     >
-      Create topic
+      {label}
     </Opener>
   )
 }
 
 export function TopicActions({ topic }: { topic: string }) {
+  const allows = useAllows()
   const isInternal = topics.value.find(({ name }) => name === topic)?.isInternal
   return (
     <>
       <Opener
         right="topics"
+        acl={allows('Topic alter') ? undefined : 'Topic alterConfigs'}
         icon="edit"
         dialog={(onClose) => <AlterDialog topic={topic} onClose={onClose} />}
       >
@@ -84,6 +89,7 @@ export function TopicActions({ topic }: { topic: string }) {
       {!isInternal && (
         <Opener
           right="topics"
+          acl="Topic delete"
           icon="trash"
           dialog={(onClose) => <DeleteDialog topic={topic} onClose={onClose} />}
         >
@@ -134,7 +140,7 @@ function SettingLines({ lines, onChange, names, blank }: LinesProps) {
                       now <Value name={name} value={names.get(name)!} />
                     </>
                   )
-                : meaningOf(name, value)
+                : (meaningOf(name, plainValue(name, value)) ?? unitHint(name))
             }
             onChange={(text) => onChange(lines.with(index, { name, value: text || blank }))}
           />
@@ -161,7 +167,7 @@ function CreateDialog({ onClose }: Closing) {
   const [replicas, setReplicas] = useState<number | null>(null)
   const [lines, setLines] = useState<readonly Line[]>([])
   const settings = lines.flatMap((line) =>
-    line.name && line.value ? [{ name: line.name, value: line.value }] : [],
+    line.name && line.value ? [{ name: line.name, value: plainValue(line.name, line.value) }] : [],
   )
   const wish = {
     name: name.trim(),
@@ -215,12 +221,15 @@ export function AlterDialog(
   props: Closing & { topic: string; first?: Line; about?: string | null; onDone?: () => void },
 ) {
   const { topic, first, onClose } = props
+  const allows = useAllows()
   const present = topics.value.find(({ name }) => name === topic)?.partitions ?? 1
   const rows = useLoad(getTopicSettings, { names: [topic] }).data?.rows
   const names = rows ? new Map(rows.map(({ name, values }) => [name, values[0]?.value])) : USUAL
   const [partitions, setPartitions] = useState<number | null>(null)
   const [lines, setLines] = useState<readonly Line[]>([first ?? { name: '', value: null }])
-  const settings = lines.filter((line) => line.name !== '' && line !== first)
+  const settings = lines
+    .filter((line) => line.name !== '' && line !== first)
+    .map(({ name, value }) => ({ name, value: value && plainValue(name, value) }))
   const change = { name: topic, settings, ...(partitions && { partitions }) }
   const preview = usePreview(
     previewAlter,
@@ -244,7 +253,7 @@ export function AlterDialog(
           <Text value={props.about} max={1500} />
         </p>
       )}
-      {!first && (
+      {!first && allows('Topic alter') && (
         <NumberField
           label="Partitions"
           min={1}
@@ -254,7 +263,9 @@ export function AlterDialog(
           onChange={setPartitions}
         />
       )}
-      <SettingLines lines={lines} onChange={setLines} names={names} blank={null} />
+      {allows('Topic alterConfigs') && (
+        <SettingLines lines={lines} onChange={setLines} names={names} blank={null} />
+      )}
       <Preview
         of={preview}
         lacks="Change a value to see the preview. An empty value goes back to the default."

@@ -2,6 +2,7 @@
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
 
 import {
+  AclsOf,
   asFailed,
   Empty,
   ErrorState,
@@ -56,7 +57,9 @@ function Frame() {
       <Bar isMenuOpen={isMenuOpen} onMenu={() => setMenuOpen(!isMenuOpen)} />
       <main ref={main}>
         <Staleness />
-        <View key={place} />
+        <AclsOf type="Cluster">
+          <View key={place} />
+        </AclsOf>
       </main>
       <Overlay />
       <PermitDialog />

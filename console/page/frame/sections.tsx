@@ -3,7 +3,7 @@ import type { FunctionComponent, JSX } from 'preact'
 
 import type { Right } from '../../api/rights.ts'
 import { AccessView, MovesView, SettingsView } from '../changes/index.tsx'
-import type { IconName } from '../kit/index.ts'
+import { AclsOf, type IconName } from '../kit/index.ts'
 import { AlertsView } from '../views/alerts.tsx'
 import { AuditView } from '../views/audit.tsx'
 import { GroupView } from '../views/group.tsx'
@@ -46,7 +46,11 @@ export const SECTIONS: readonly Section[] = [
     icon: 'topics',
     key: 't',
     View: TopicsView,
-    detail: (name) => <TopicView name={name} />,
+    detail: (name) => (
+      <AclsOf type="Topic" name={name}>
+        <TopicView name={name} />
+      </AclsOf>
+    ),
   },
 
   {
@@ -55,7 +59,11 @@ export const SECTIONS: readonly Section[] = [
     icon: 'groups',
     key: 'g',
     View: GroupsView,
-    detail: (id) => <GroupView id={id} />,
+    detail: (id) => (
+      <AclsOf type="Group" name={id}>
+        <GroupView id={id} />
+      </AclsOf>
+    ),
   },
   { path: 'problems', title: 'Problems', icon: 'warning', key: 'p', heading: 'Watch', View: ProblemsView },
   { path: 'alerts', title: 'Alerts', icon: 'bell', key: 'a', View: AlertsView },

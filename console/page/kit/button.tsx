@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 
 import type { Right } from '../../api/rights.ts'
+import { type Acl, useAllows } from './acls.tsx'
 import { Icon, type IconName } from './icons.tsx'
 import { may, permit } from './session.ts'
 
@@ -13,15 +14,26 @@ export interface ButtonProps {
   readonly small?: boolean
   /** Without this right there is no button. A click first leads through "allow changes" and the Kafka login. */
   readonly right?: Right
+  /** Without this ACL there is no button. Some rights have a default. */
+  readonly acl?: Acl | undefined
   readonly onClick?: () => void
   readonly submit?: boolean
   readonly disabled?: boolean
   readonly busy?: boolean
 }
 
+const USUAL_ACLS: Partial<Record<Right, Acl>> = {
+  produce: 'Topic write',
+  offsets: 'Group read',
+  moves: 'Cluster alter',
+  access: 'Cluster alter',
+}
+
 export function Button(props: ButtonProps) {
   const { children, kind = 'plain', icon, label, right, onClick, busy = false } = props
-  if (right !== undefined && !may(right)) return null
+  const allows = useAllows()
+  const acl = props.acl ?? (right && USUAL_ACLS[right])
+  if ((right && !may(right)) || (acl && !allows(acl))) return null
   const click = (event: Event): void => {
     // A busy button is not disabled, because it would lose the focus.
     if (busy) event.preventDefault()

@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import Plot from 'uplot'
 
 import { getHistory, type History, type Series } from '../../api/cluster.ts'
+import { useAllows } from './acls.tsx'
 import { Segments } from './fields.tsx'
 import { bytes, bytesRate, type Known, rate, seconds, short } from './format.ts'
 import { useLoad } from './hooks.ts'
@@ -82,6 +83,7 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
   const data = useMemo(() => (whole && param('span') === '' ? sinceFirstSample(whole) : whole), [whole])
   const [pointed, setPointed] = useState<number | null>(null)
   const what = lines[0]?.series.what ?? 'lag'
+  const isHidden = useAllows()('Cluster describe') === false && /bytes/i.test(what)
   const box = usePlot(data, what, lines.length, setPointed)
 
   const valueOf = (line: number): string => {
@@ -111,9 +113,12 @@ export function Chart({ title, lines: all }: { title: string; lines: readonly Li
       </figcaption>
       <div class={data && !isBlank ? 'plot' : 'plot blank'} ref={box} aria-hidden="true" />
       {(isBlank || (error && !data)) && (
-        <p class="plot-note">{error?.message ?? 'No samples in this time yet'}</p>
+        <p class="plot-note">
+          {error?.message ??
+            (isHidden ? 'This needs Describe on the cluster' : 'No samples in this time yet')}
+        </p>
       )}
-      {lines.length > 1 && (
+      {lines.length > 1 && !isBlank && (
         <ul class="legend">
           {lines.map(({ label }, line) => (
             <li>
@@ -178,7 +183,7 @@ function optionsOf(
   return {
     width: element.clientWidth,
     height: element.clientHeight,
-    padding: [8, 14, 0, 0],
+    padding: [8, 18, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] },

@@ -38,10 +38,12 @@ export function useLoad<In, Out>(call: Call<In, Out>, input: In | null, everyMs?
         if (wanted.signal.aborted) return
         const error = asFailed(thrown)
         if (error.code === 'network') nextMs ??= RETRY_MS
+        // Each refusal is a line in the audit log.
+        if (error.code === 'forbidden') nextMs = undefined
         setState((old) => ({
           key,
           error,
-          data: old.key === key && error.code !== 'missing' ? old.data : undefined,
+          data: old.key === key && !['missing', 'forbidden'].includes(error.code) ? old.data : undefined,
         }))
       }
       answered.current = question
@@ -63,7 +65,6 @@ export interface Action<Args extends unknown[]> {
   readonly run: (...args: Args) => void
   readonly isBusy: boolean
   readonly error: Failed | undefined
-  readonly reset: () => void
 }
 
 /** If the console says that changes are locked or that a Kafka login is missing, the visitor is asked, and `work` runs again. */
@@ -87,12 +88,7 @@ export function useAction<Args extends unknown[]>(work: (...args: Args) => unkno
       .then(() => setState({ isBusy: false }))
       .catch((error: unknown) => setState({ isBusy: false, error: asFailed(error) }))
   }
-  return {
-    run,
-    isBusy: state.isBusy,
-    error: state.error,
-    reset: () => setState({ isBusy: isRunning.current }),
-  }
+  return { run, isBusy: state.isBusy, error: state.error }
 }
 
 /** Asks the visitor for what the failure says is missing. */

@@ -1,4 +1,5 @@
 /** What views are built from. */
+export { type Acl, AclsOf, useAllows } from './acls.tsx'
 export { href } from './address.ts'
 export { Button } from './button.tsx'
 export { Chart, type Line, MOST_LINES, SpanPicker } from './chart.tsx'

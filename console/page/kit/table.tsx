@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 
+import { Button } from './button.tsx'
 import { count } from './format.ts'
 import { Icon } from './icons.tsx'
 import { isNarrow } from './preferences.ts'
@@ -21,6 +22,8 @@ export interface Column<Row> {
   readonly numeric?: boolean
   /** Left out on a narrow screen. */
   readonly optional?: boolean
+  /** On a narrow screen, the cell goes into a second line of the first column. A function gives other content for that line. */
+  readonly below?: true | ((row: Row) => ComponentChildren)
   /** Explains the title. */
   readonly hint?: string
 }
@@ -48,8 +51,10 @@ export interface TableProps<Row> {
 
 /** As `--row` in the stylesheet. */
 const ROW_PX = 36
+const TWO_LINES_PX = 56
 const SPARE_ROWS = 8
 const LEAST_COLUMN_PX = 150
+const LEAST_NARROW_COLUMN_PX = 96
 
 export function Table<Row>(props: TableProps<Row>) {
   const { label, rows, href, onOpen } = props
@@ -68,8 +73,11 @@ export function Table<Row>(props: TableProps<Row>) {
     [ordered, filter],
   )
 
-  const columns = props.columns.filter((column) => !(column.optional && isNarrow.value))
-  const inSight = props.maxRows ?? Math.ceil(Math.max(innerHeight, screen.height) / ROW_PX)
+  const columns = props.columns.filter((column) => !(isNarrow.value && (column.optional || column.below)))
+  const lower = isNarrow.value ? props.columns.filter(({ below }) => below) : []
+  const rowPx = lower.length > 0 ? TWO_LINES_PX : ROW_PX
+  const leastPx = isNarrow.value ? LEAST_NARROW_COLUMN_PX : LEAST_COLUMN_PX
+  const inSight = props.maxRows ?? Math.ceil(Math.max(innerHeight, screen.height) / rowPx)
   const first = Math.max(0, Math.min(top, shown.length - inSight) - SPARE_ROWS)
   const drawn = shown.slice(first, first + inSight + 2 * SPARE_ROWS)
   const tabStop = active >= first && active < first + drawn.length ? active : Math.min(top, shown.length - 1)
@@ -92,15 +100,15 @@ export function Table<Row>(props: TableProps<Row>) {
     const box = scroller.current
     if (box === null) return
     const index = Math.max(0, Math.min(shown.length - 1, wanted))
-    box.scrollTop = Math.min(index * ROW_PX, Math.max(box.scrollTop, (index + 2) * ROW_PX - box.clientHeight))
+    box.scrollTop = Math.min(index * rowPx, Math.max(box.scrollTop, (index + 2) * rowPx - box.clientHeight))
     const opener = box.querySelector<HTMLElement>(`[aria-rowindex="${index + 2}"] .opener`)
     opener?.focus()
     wantsFocus.current = opener === null
-    setTop(Math.floor(box.scrollTop / ROW_PX))
+    setTop(Math.floor(box.scrollTop / rowPx))
     setActive(index)
   }
   const onRowKey = (event: KeyboardEvent, index: number): void => {
-    const page = Math.floor(scroller.current!.clientHeight / ROW_PX) - 2
+    const page = Math.floor(scroller.current!.clientHeight / rowPx) - 2
     const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -Infinity, End: Infinity }
     if (!Object.hasOwn(steps, event.key)) return
     event.preventDefault()
@@ -167,8 +175,11 @@ export function Table<Row>(props: TableProps<Row>) {
       )}
       {rows.length === 0 && (props.empty ?? <Empty title={`No ${label}`} />)}
       {rows.length > 0 && shown.length === 0 && (
-        <Empty title={`No ${label} match “${visible(filter, 60)}”`}>
-          The filter looks for each of its words. Escape clears it.
+        <Empty
+          title={`No ${label} match “${visible(filter, 60)}”`}
+          action={<Button onClick={() => setFilter('')}>Clear the filter</Button>}
+        >
+          The filter looks for each of its words.
         </Empty>
       )}
       {shown.length > 0 && (
@@ -178,14 +189,14 @@ export function Table<Row>(props: TableProps<Row>) {
           role="group"
           aria-label={`Table of ${label}`}
           tabIndex={href || onOpen ? undefined : 0}
-          style={props.maxRows ? { maxHeight: `${(props.maxRows + 1.5) * ROW_PX}px` } : {}}
-          onScroll={(event) => setTop(Math.floor(event.currentTarget.scrollTop / ROW_PX))}
+          style={props.maxRows ? { maxHeight: `${(props.maxRows + 1.5) * rowPx}px` } : {}}
+          onScroll={(event) => setTop(Math.floor(event.currentTarget.scrollTop / rowPx))}
         >
           <table
             aria-label={label}
             aria-rowcount={shown.length + 1}
             style={{
-              minWidth: `${columns.reduce((sum, { width }) => sum + (width ?? LEAST_COLUMN_PX), 0)}px`,
+              minWidth: `${columns.reduce((sum, { width }) => sum + (width ?? leastPx), 0)}px`,
             }}
           >
             <thead>
@@ -195,8 +206,8 @@ export function Table<Row>(props: TableProps<Row>) {
                 ))}
               </tr>
             </thead>
-            <tbody class={href || onOpen ? 'opens' : undefined}>
-              <Gap key="gap above" rows={first} />
+            <tbody class={href || onOpen ? 'opens' : undefined} style={{ '--row': `${rowPx}px` }}>
+              <Gap key="gap above" px={first * rowPx} />
               {drawn.map((row, offset) => (
                 <tr
                   key={props.rowKey(row)}
@@ -206,11 +217,18 @@ export function Table<Row>(props: TableProps<Row>) {
                   {columns.map((column, place) => (
                     <td class={column.numeric ? 'numeric' : undefined}>
                       {place === 0 ? opener(row, first + offset, column.cell(row)) : column.cell(row)}
+                      {place === 0 && lower.length > 0 && (
+                        <div class="below">
+                          {lower.map(({ below, cell }) => (
+                            <span>{below === true ? cell(row) : below!(row)}</span>
+                          ))}
+                        </div>
+                      )}
                     </td>
                   ))}
                 </tr>
               ))}
-              <Gap key="gap below" rows={shown.length - first - drawn.length} />
+              <Gap key="gap below" px={(shown.length - first - drawn.length) * rowPx} />
             </tbody>
           </table>
         </div>
@@ -249,8 +267,8 @@ function Heading<Row>(props: {
   )
 }
 
-function Gap({ rows }: { rows: number }) {
-  return rows > 0 ? <tr aria-hidden="true" style={{ height: `${rows * ROW_PX}px` }} /> : null
+function Gap({ px }: { px: number }) {
+  return px > 0 ? <tr aria-hidden="true" style={{ height: `${px}px` }} /> : null
 }
 
 function nameOf({ title }: { title: string }): string {

@@ -39,9 +39,8 @@ export function HitTable({ topic, hits, status, empty }: HitTableProps) {
     ? [
         {
           title: 'Offset',
-          width: 110,
-          hint: 'Partition and offset',
-          cell: (hit) => `${hit.partition} · ${hit.offset}`,
+          cell: (hit) => `partition ${hit.partition} · offset ${hit.offset}`,
+          below: true,
         },
       ]
     : [
@@ -51,7 +50,7 @@ export function HitTable({ topic, hits, status, empty }: HitTableProps) {
   const columns: Column<Hit>[] = [
     time,
     ...place,
-    { title: 'Key', width: 170, optional: true, cell: (hit) => 'key' in hit && <Line payload={hit.key} /> },
+    { title: 'Key', width: 170, below: true, cell: (hit) => 'key' in hit && <Line payload={hit.key} /> },
     { title: 'Value', cell: (hit) => <Value hit={hit} /> },
     {
       title: 'Size',

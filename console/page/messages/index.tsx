@@ -3,9 +3,9 @@ import './messages.css'
 
 import { useEffect, useState } from 'preact/hooks'
 
-import { Button, go, href, Needs, route, setParams } from '../kit/index.ts'
+import { Button, Card, Empty, go, href, Loading, Needs, route, setParams, useAllows } from '../kit/index.ts'
 import { ExportDialog } from './export-dialog.tsx'
-import { ProduceDialog, template } from './produce-dialog.tsx'
+import { ProduceButton, ProduceDialog, template } from './produce-dialog.tsx'
 import { type Choice, choiceOf, paramsOf, queryOf, selectionOf } from './query.ts'
 import { Results } from './results.tsx'
 import { SearchForm } from './search-form.tsx'
@@ -20,6 +20,7 @@ export function TopicMessages({ topic }: { topic: string }) {
 }
 
 function Messages({ topic }: { topic: string }) {
+  const mayRead = useAllows()('Topic read')
   const [round, setRound] = useState(0)
   const [isExporting, setExporting] = useState(false)
   useEffect(() => () => void (template.value = null), [])
@@ -36,21 +37,30 @@ function Messages({ topic }: { topic: string }) {
     setParams({ record: undefined })
     if (view !== 'live') setRound(round + 1)
   }
+  const dialog = template.value && <ProduceDialog topic={topic} onWritten={onWritten} />
+  if (mayRead === undefined) return <Loading />
+  if (!mayRead)
+    return (
+      <Card>
+        <Empty icon="lock" title="You may not read messages" action={<ProduceButton />}>
+          Your Kafka user lacks the right Read on this topic.
+        </Empty>
+        {dialog}
+      </Card>
+    )
   return (
     <div class="stack messages">
       <SearchForm choice={choice} onSearch={search}>
         <Button icon="download" right="export" onClick={() => setExporting(true)}>
           Export
         </Button>
-        <Button icon="send" right="produce" onClick={() => (template.value = 'empty')}>
-          Produce
-        </Button>
+        <ProduceButton />
       </SearchForm>
       <div key={key} class="stack">
         {view === 'live' ? <Tail selection={query} /> : <Results query={query} order={view} />}
       </div>
       {isExporting && <ExportDialog query={query} onClose={() => setExporting(false)} />}
-      {template.value && <ProduceDialog topic={topic} onWritten={onWritten} />}
+      {dialog}
     </div>
   )
 }

@@ -34,6 +34,14 @@ function sent({ encoding, data }: Typed): Bytes | null {
   return encoding === 'null' ? null : { encoding, data }
 }
 
+export function ProduceButton({ label = 'Produce' }: { label?: string }) {
+  return (
+    <Button icon="send" right="produce" onClick={() => (template.value = 'empty')}>
+      {label}
+    </Button>
+  )
+}
+
 export function ProduceDialog({ topic, onWritten }: { topic: string; onWritten: () => void }) {
   const from = template.value === 'empty' ? null : template.value
   const [key, setKey] = useState(() => typedOf(from?.key ?? null))

@@ -8,12 +8,15 @@ import {
   Empty,
   ErrorNotice,
   ErrorState,
+  href,
   Loading,
   Meter,
   Notice,
   plural,
+  route,
 } from '../kit/index.ts'
 import { HitTable, Problems } from './hit-table.tsx'
+import { ProduceButton } from './produce-dialog.tsx'
 import { useSearch } from './streams.ts'
 
 const PAGE = 100
@@ -75,11 +78,15 @@ export function Results({ query, order }: { query: Query; order: 'newest' | 'old
       A part of the topic is not searched yet. “Go on” continues where the search has stopped.
     </Empty>
   ) : isWhole ? (
-    <Empty icon="message" title="This topic has no records">
+    <Empty
+      icon="message"
+      title="This topic has no records"
+      action={<ProduceButton label="Produce the first record" />}
+    >
       “Live” shows records as they arrive.
     </Empty>
   ) : (
-    <Empty title="No record matches">
+    <Empty title="No record matches" action={<a href={href(route.value.path)}>Show the newest records</a>}>
       {isFiltered && searched > 0
         ? 'Upper and lower case differ. An expression that begins with (?i) ignores that.'
         : 'The chosen range has no records.'}

@@ -119,7 +119,11 @@ function Open({ state, onSilence }: { state: AlertsState; onSilence: (scope: Sil
       )}
       {state.open.length === 0 && (
         <Card>
-          <Empty icon="ok" title="No open alerts" />
+          <Empty
+            icon="ok"
+            title="No open alerts"
+            action={<a href="#/alerts/rules">See what the console watches</a>}
+          />
         </Card>
       )}
       {state.open.map((alert) => (
@@ -164,16 +168,16 @@ function Past({ alerts }: { alerts: readonly Alert[] }) {
         filter={({ rule, finding }) => `${rule} ${finding.problem}`}
         address=""
         empty={
-          <Empty icon="clock" title="No past alerts">
+          <Empty icon="clock" title="No past alerts" action={<a href="#/alerts/open">See the open alerts</a>}>
             An alert moves here when its problem is over.
           </Empty>
         }
         columns={[
-          names('Problem', ({ finding }) => finding.problem),
+          names('Problem', ({ finding }) => finding.problem.replace(/^./, (first) => first.toUpperCase())),
           {
             title: 'Severity',
             width: 100,
-            optional: true,
+            below: true,
             sort: ({ severity }) => severity,
             cell: ({ severity }) => <Badge tone={SEVERITY_TONES[severity]}>{severity}</Badge>,
           },
@@ -181,6 +185,7 @@ function Past({ alerts }: { alerts: readonly Alert[] }) {
           {
             title: `Began (${zoneLabel()})`,
             width: 170,
+            below: true,
             sort: ({ sinceMs }) => sinceMs,
             cell: ({ sinceMs }) => <Time ms={sinceMs} />,
           },
@@ -188,7 +193,7 @@ function Past({ alerts }: { alerts: readonly Alert[] }) {
             'Lasted',
             ({ sinceMs, endedMs }) => (endedMs === null ? null : endedMs - sinceMs),
             duration,
-            OPTIONAL,
+            { below: true },
           ),
         ]}
       />
@@ -217,13 +222,15 @@ function Channels({ state: { channels } }: { state: AlertsState }) {
           icon="send"
           title="No channels"
           action={
-            session.value?.place === 'hosts' && (
+            session.value?.place !== 'other' && (
               <Command text={'alerts:\n  channels:\n    ops: { kind: slack, secret: slack-ops }'} />
             )
           }
         >
           Alerts can go to Slack, PagerDuty, e-mail, Alertmanager or a webhook.{' '}
           {session.value?.place === 'hosts' && 'Channels belong in cluster.yaml. '}
+          {session.value?.place === 'local' &&
+            'Channels belong in console/alerts.yaml, in the cluster’s folder. '}
           docs/alerts.md shows how to add one.
         </Empty>
       </Card>

@@ -5,6 +5,7 @@ import {
   Dialog,
   Empty,
   Facts,
+  isNarrow,
   Loaded,
   Needs,
   Page,
@@ -53,13 +54,13 @@ function Log() {
             columns={[
               {
                 title: `Time (${zoneLabel()})`,
-                width: 176,
+                ...(!isNarrow.value && { width: 176 }),
                 sort: ({ atMs }) => atMs,
                 cell: ({ atMs }) => <Time ms={atMs} />,
               },
-              names('Who', ({ who }) => who, { width: 160, optional: true }),
+              names('Who', ({ who }) => who, { width: 160, below: true }),
               names('From', ({ from }) => from, { width: 140, optional: true }),
-              names('Action', ({ action }) => action),
+              names('Action', ({ action }) => action, { below: true }),
               names('Target', ({ target }) => target ?? '–', OPTIONAL),
               names('Outcome', ({ outcome }) => outcome, {
                 width: 104,

@@ -18,7 +18,9 @@ import {
   Status,
   Text,
   type Tone,
+  visible,
 } from '../kit/index.ts'
+import { SEVERITY_TONES } from './findings.tsx'
 
 /** How often a view asks again for details. The console answers from memory. */
 export const DETAIL_MS = 2000
@@ -86,12 +88,34 @@ export function trendOf({ lag, lagRate }: GroupRow): string | null {
   return `${lagRate > 0 ? 'grows' : 'shrinks'} by ${rate(Math.abs(lagRate))}`
 }
 
+const GROUP_TROUBLES = new Map([
+  ['group-still', 'stands still'],
+  ['group-late', 'late'],
+])
+
+/** The mark has the group's worst problem, because the findings are sorted by severity. */
+function GroupName({ id }: { id: string }) {
+  const finding = overview.value?.findings.find(
+    (one) => one.severity !== 'notice' && one.names?.groups?.includes(id),
+  )
+  return (
+    <span class="marked" title={finding && visible(finding.problem)}>
+      <Text value={id} />{' '}
+      {finding && (
+        <Badge tone={SEVERITY_TONES[finding.severity]}>
+          {GROUP_TROUBLES.get(finding.kind) ?? finding.severity}
+        </Badge>
+      )}
+    </span>
+  )
+}
+
 export const GROUP_COLUMNS = {
-  id: names<GroupRow>('Group', ({ id }) => id),
+  id: names<GroupRow>('Group', ({ id }) => id, { cell: ({ id }) => <GroupName id={id} /> }),
   state: {
     title: 'State',
     width: 180,
-    optional: true,
+    below: true,
     sort: ({ state }) => state,
     cell: (group) => <Status tone={groupState(group)[0]}>{groupState(group)[1]}</Status>,
   },
@@ -101,7 +125,7 @@ export const GROUP_COLUMNS = {
     hint: 'The records that the group has not committed yet',
   }),
   behind: figures<GroupRow>('Behind', ({ lagSeconds }) => lagSeconds, seconds, {
-    optional: true,
+    below: ({ lagSeconds }) => lagSeconds !== null && `${seconds(lagSeconds)} behind`,
     width: 116,
     hint: 'How long the oldest of these records has waited',
   }),

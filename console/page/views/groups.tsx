@@ -2,6 +2,7 @@ import { useMemo } from 'preact/hooks'
 
 import { Checkbox, Empty, groups, Page, param, setParams, Table } from '../kit/index.ts'
 import { GROUP_COLUMNS, groupHref, whenRead } from './common.tsx'
+import { NoGroups } from './first-steps.tsx'
 
 export function GroupsView() {
   const onlyLagging = param('lagging') !== ''
@@ -10,11 +11,9 @@ export function GroupsView() {
     [groups.value, onlyLagging],
   )
   const empty = onlyLagging ? (
-    <Empty icon="ok" title="No group has lag" />
+    <Empty icon="ok" title="No group has lag" action={<a href="#/groups">Show all groups</a>} />
   ) : (
-    <Empty icon="groups" title="No groups yet">
-      A group appears here as soon as a consumer joins it or commits an offset, if you may describe it.
-    </Empty>
+    <NoGroups />
   )
   return (
     <Page title="Groups">

@@ -47,7 +47,17 @@ export function NodeView({ id }: { id: string }) {
   if (node === undefined) {
     return (
       <Page {...page}>
-        {overview.value ? whenRead(<Empty icon="nodes" title="The cluster has no such node" />) : <Loading />}
+        {overview.value ? (
+          whenRead(
+            <Empty
+              icon="nodes"
+              title="The cluster has no such node"
+              action={<a href="#/nodes">See all nodes</a>}
+            />,
+          )
+        ) : (
+          <Loading />
+        )}
       </Page>
     )
   }
@@ -93,7 +103,7 @@ export function NodeView({ id }: { id: string }) {
               ),
             },
             figures('Disk size', ({ totalBytes }) => totalBytes, bytes, OPTIONAL),
-            { title: 'Used', width: 270, cell: (disk) => <DiskUse disk={disk} /> },
+            { title: 'Used', width: 270, below: true, cell: (disk) => <DiskUse disk={disk} /> },
           ]}
         />
       )}
@@ -125,7 +135,13 @@ function Replicas({ node }: { node: NodeRow }) {
             filter={({ topic }) => topic}
             address=""
             maxRows={12}
-            empty={<Empty icon="topics" title="This broker has no replicas" />}
+            empty={
+              <Empty
+                icon="topics"
+                title="This broker has no replicas"
+                action={<a href="#/moves">Go to the replica moves</a>}
+              />
+            }
             columns={[
               names('Topic', ({ topic }) => topic),
               figures('Partition', ({ partition }) => partition, count, {

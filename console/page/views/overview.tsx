@@ -5,7 +5,6 @@ import {
   Card,
   Chart,
   count,
-  Empty,
   groups,
   Icon,
   Page,
@@ -35,6 +34,7 @@ import {
   WithOverview,
 } from './common.tsx'
 import { Cure } from './findings.tsx'
+import { NoGroups, NoTopics } from './first-steps.tsx'
 import { NodesTable } from './nodes.tsx'
 import { verdictOf } from './verdict.ts'
 
@@ -171,7 +171,7 @@ function Leaders() {
           rows={largest(own, ({ recordsRate }) => recordsRate, TOP_ROWS)}
           rowKey={({ name }) => name}
           href={topicHref}
-          empty={whenRead(<Empty icon="topics" title="No topics yet" />)}
+          empty={whenRead(<NoTopics />)}
           columns={[
             names('Topic', ({ name }) => name),
             figures('Records in', ({ recordsRate }) => recordsRate, rate),
@@ -185,7 +185,7 @@ function Leaders() {
           rows={largest(groups.value, ({ lag }) => lag, TOP_ROWS)}
           rowKey={({ id }) => id}
           href={groupHref}
-          empty={whenRead(<Empty icon="groups" title="No groups yet" />)}
+          empty={whenRead(<NoGroups />)}
           columns={[GROUP_COLUMNS.id, GROUP_COLUMNS.lag, GROUP_COLUMNS.behind]}
         />
       </Card>

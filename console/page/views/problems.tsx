@@ -13,7 +13,11 @@ export function ProblemsView() {
             <>
               {overview.findings.length === 0 && (
                 <Card>
-                  <Empty icon={tone === 'ok' ? 'ok' : 'clock'} title={tone === 'ok' ? 'No problems' : title}>
+                  <Empty
+                    icon={tone === 'ok' ? 'ok' : 'clock'}
+                    title={tone === 'ok' ? 'No problems' : title}
+                    action={<a href="#/alerts/past">See the past alerts</a>}
+                  >
                     {tone === 'ok'
                       ? 'The console checks the cluster all the time. A problem appears here within seconds.'
                       : 'The console has no cause to show yet.'}

@@ -47,7 +47,7 @@ export function Silences({ silences, onChange }: { silences: readonly Silence[];
         }
         columns={[
           names('Reason', ({ reason }) => reason),
-          names('Rule', ({ rule }) => rule ?? 'all rules', { width: 190, optional: true }),
+          names('Rule', ({ rule }) => rule ?? 'all rules', { width: 190, below: true }),
           names('For', ({ node, group }) => group ?? (node === null ? 'all nodes' : `Node ${node}`), {
             width: 140,
             optional: true,
@@ -56,6 +56,11 @@ export function Silences({ silences, onChange }: { silences: readonly Silence[];
           {
             title: 'Ends',
             width: 130,
+            below: ({ untilMs }) => (
+              <>
+                ends <Ago ms={untilMs} />
+              </>
+            ),
             sort: ({ untilMs }) => untilMs,
             cell: ({ untilMs }) => <Ago ms={untilMs} />,
           },

@@ -5,7 +5,6 @@ import {
   bytes,
   Chart,
   count,
-  Empty,
   href,
   Loaded,
   may,
@@ -33,6 +32,7 @@ import {
   partitionState,
   REPLICAS_COLUMN,
 } from './common.tsx'
+import { NoGroups } from './first-steps.tsx'
 
 export function TopicView({ name }: { name: string }) {
   const load = useLoad(getTopic, { name }, DETAIL_MS)
@@ -146,9 +146,7 @@ function Consumers({ detail: { topic, groups } }: { detail: TopicDetail }) {
   if (groups.length === 0) {
     return (
       <div class="card">
-        <Empty icon="groups" title="No group reads this topic">
-          A group appears here when a member gets one of the partitions, or commits an offset.
-        </Empty>
+        <NoGroups topic={topic.name} />
       </div>
     )
   }

@@ -17,7 +17,8 @@ import {
   Text,
   topics,
 } from '../kit/index.ts'
-import { figures, healthColumn, names, OPTIONAL, topicHref, whenRead } from './common.tsx'
+import { figures, healthColumn, names, topicHref, whenRead } from './common.tsx'
+import { NoTopics } from './first-steps.tsx'
 
 const COLUMNS: readonly Column<TopicRow>[] = [
   names('Topic', ({ name }) => name, {
@@ -41,11 +42,11 @@ const COLUMNS: readonly Column<TopicRow>[] = [
     hint: 'The end offsets less the start offsets',
   }),
   figures('Size', (topic) => topic.bytes, bytes, {
-    optional: true,
+    below: true,
     width: 96,
     hint: 'Of one replica of each partition',
   }),
-  figures('Records in', ({ recordsRate }) => recordsRate, rate, OPTIONAL),
+  figures('Records in', ({ recordsRate }) => recordsRate, rate, { below: true }),
   figures('Groups', ({ groups }) => groups, count, { optional: true, width: 80 }),
   figures('Lag', ({ lag }) => lag, count, {
     optional: true,
@@ -63,11 +64,9 @@ export function TopicsView() {
     [topics.value, withInternal, onlyUnhealthy],
   )
   const empty = onlyUnhealthy ? (
-    <Empty icon="ok" title="All topics are healthy" />
+    <Empty icon="ok" title="All topics are healthy" action={<a href="#/topics">Show all topics</a>} />
   ) : (
-    <Empty icon="topics" title="No topics yet">
-      A topic appears here as soon as it is created, if you may describe it.
-    </Empty>
+    <NoTopics />
   )
   return (
     <Page title="Topics" actions={<CreateTopicButton />}>

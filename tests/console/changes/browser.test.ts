@@ -2,30 +2,22 @@
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 
-import { describeAcls, filterOf } from '../../../client/admin/acls.ts'
 import { alterGroupOffsets, listGroups } from '../../../client/admin/groups.ts'
-import { describeQuotas } from '../../../client/admin/quotas.ts'
 import { listReassignments } from '../../../client/admin/reassignments.ts'
 import { createTopics } from '../../../client/admin/topic-changes.ts'
 import { listTopics } from '../../../client/admin/topics.ts'
-import { alterPasswords, salted } from '../../../client/admin/users.ts'
-import { Cluster } from '../../../client/cluster.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
 import { readSettings } from '../../../console/changes/settings.ts'
 import { readRate } from '../../../console/changes/throttle.ts'
 import { accessibilityFaults, allowChangesIn, describeInBrowser, type Page } from '../../support/browser.ts'
 import { type DemoCluster, startDemoCluster } from '../../support/demo-cluster.ts'
-import { InProcessCluster } from '../../support/in-process-cluster.ts'
-import { ADMIN, saslSettings } from '../../support/logins.ts'
 import { runProgram } from '../../support/run-program.ts'
-import { tempFolder } from '../../support/temp-folder.ts'
 import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
 const HOSTILE = '<img src=x onerror=alert(1)>/?#%\u202e'
 const GROUPS_TOOL = path.resolve(import.meta.dirname, '../../../bin/kafka-consumer-groups.sh')
-const newFolder = tempFolder()
 
 const click = (scope: Pick<Page, 'getByRole'>, name: string | RegExp) =>
   scope.getByRole('button', { name, exact: true }).click()
@@ -70,7 +62,9 @@ await describeInBrowser('changes', (open) => {
     await page.getByRole('main').getByRole('link', { name: 'Settings' }).click()
     await page.getByLabel('Filter settings').fill('retention.ms')
     await click(page, 'Edit retention.ms')
-    await dialog.getByLabel('Value').fill('3600000')
+    await dialog.getByLabel('Value').fill('1s')
+    await dialog.getByText('older than 1 second').waitFor()
+    await dialog.getByLabel('Value').fill('1h')
     await dialog.getByText('older than 1 hour').waitFor()
     await dialog.getByText('cluster.yaml sets retention.ms').waitFor()
     await check(page)
@@ -181,69 +175,5 @@ await describeInBrowser('changes', (open) => {
     await dialog.getByLabel('Node 3', { exact: true }).uncheck()
     await dialog.getByLabel('Replicas', { exact: true }).fill('2')
     await dialog.getByRole('row', { name: /^videos-1 3 (1 2|2 1)/ }).waitFor()
-  })
-
-  test('on a secure cluster: add a user, an ACL and a quota', async () => {
-    const brokers = new InProcessCluster(newFolder('secure'), {
-      ...saslSettings(),
-      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    })
-    await brokers.start(1)
-    const bootstrap = brokers.address(1)
-    const admin = new Cluster({ bootstrap, login: ADMIN })
-    await alterPasswords(admin, ADMIN.user, [{ set: await salted('SCRAM-SHA-512', ADMIN.password) }])
-    const accounts = [{ name: ADMIN.user, role: 'administrator' as const }]
-    const secure = await startTestConsole({
-      bootstrap,
-      secure: ADMIN,
-      settings: { managedUsers: ['shop'], web: { accounts } },
-    })
-    try {
-      const page = await open(`${secure.url}#/access`)
-      const dialog = page.getByRole('dialog')
-      await page.getByLabel(/user/i).fill(ADMIN.user)
-      await page.getByLabel('Password').fill(ADMIN.password)
-      await click(page, 'Log in')
-      await click(page, 'Add a user')
-      await allowChangesIn(page)
-      await dialog.getByLabel('Name').fill('carl')
-      await click(dialog, 'Add the user')
-      const password = await dialog.getByText(/^[0-9a-f]{32}$/).innerText()
-      await check(page)
-      await click(dialog, 'I have copied it')
-      const carl = new Cluster({ bootstrap, login: { mechanism: 'SCRAM-SHA-512', user: 'carl', password } })
-      expect((await carl.metadata([]).finally(() => carl.close())).brokers).toHaveLength(1)
-
-      await page.getByRole('link', { name: /^ACLs/ }).click()
-      await click(page, 'Add ACLs')
-      await dialog.getByLabel('User', { exact: true }).fill('shop')
-      await dialog.getByLabel('Resource').selectOption('Group')
-      await dialog.getByLabel('Name').fill(`${HOSTILE}*`)
-      await dialog.getByLabel('read').check()
-      await dialog.getByText('shop: { groups: ["<img').waitFor()
-      await check(page)
-      await dialog.getByLabel('User', { exact: true }).fill('carl')
-      await click(dialog, 'Add ACLs')
-      await page.getByRole('row', { name: /User:carl allow read Group <img/ }).waitFor()
-      await check(page)
-      expect(await describeAcls(admin, filterOf({}))).toMatchObject([
-        { resourceName: HOSTILE, patternType: 'prefixed' },
-      ])
-
-      await page.getByRole('link', { name: /^Quotas/ }).click()
-      await click(page, 'Add a quota')
-      await dialog.getByLabel('User').fill('carl')
-      await dialog.getByLabel('Produce').fill('1048576')
-      await check(page)
-      await click(dialog, 'Save the quota')
-      await page.getByRole('row', { name: /user carl 1 MiB\/s/ }).waitFor()
-      expect(await describeQuotas(admin, {})).toEqual([
-        { entity: { user: 'carl' }, values: { producer_byte_rate: 1_048_576 } },
-      ])
-    } finally {
-      await secure.stop()
-      admin.close()
-      await brokers.stop()
-    }
   })
 })

@@ -10,7 +10,7 @@ import { Cluster } from '../../../client/cluster.ts'
 import { Consumer } from '../../../client/consumer/consumer.ts'
 import { allChecked } from '../../../client/errors.ts'
 import { Producer } from '../../../client/producer/producer.ts'
-import { getAccess, setQuota } from '../../../console/api/access.ts'
+import { getAccess, getAllowed, setQuota } from '../../../console/api/access.ts'
 import * as changes from '../../../console/api/changes.ts'
 import * as moves from '../../../console/api/moves.ts'
 import { listAudit } from '../../../console/api/session.ts'
@@ -23,6 +23,8 @@ export const BROKER_SETTINGS = {
   'offsets.topic.num.partitions': '1',
   'offsets.topic.replication.factor': '2',
   'group.initial.rebalance.delay.ms': '0',
+  'group.consumer.min.heartbeat.interval.ms': '100',
+  'group.consumer.heartbeat.interval.ms': '100',
   'log.retention.hours': '72',
   'auto.leader.rebalance.enable': 'false',
   'ssl.key.password': 'a secret of the brokers',
@@ -81,8 +83,12 @@ export function changesOn(start: () => Promise<string[]>): void {
     await shows(topic.name)
   }
 
-  async function join(groupId: string, topic: string): Promise<Consumer> {
-    const consumer = new Consumer(client, { groupId, autoCommit: false })
+  async function join(groupId: string, topic: string, groupProtocol?: 'consumer'): Promise<Consumer> {
+    const consumer = new Consumer(client, {
+      groupId,
+      autoCommit: false,
+      ...(groupProtocol && { groupProtocol }),
+    })
     consumer.subscribe([topic])
     await waitUntil(async () => {
       await consumer.poll({ timeoutMs: 20 })
@@ -339,6 +345,15 @@ export function changesOn(start: () => Promise<string[]>): void {
     ).rejects.toMatchObject({ code: 'changed' })
     await web.call(setQuota, { holder, before: { producer_byte_rate: 1000 }, after: {} })
     await waitUntil(async () => (await web.call(getAccess, {})).quotas.rows.length === 0, 'the quota is gone')
+  })
+
+  test('without an authorizer the brokers allow everything, also for a group of the consumer protocol', async () => {
+    await fill({ name: 'open' }, 1)
+    const member = await join('modern', 'open', 'consumer')
+    expect(await web.call(getAllowed, { type: 'Group', name: 'modern' })).toContain('delete')
+    expect(await web.call(getAllowed, { type: 'Topic', name: 'open' })).toContain('write')
+    expect(await web.call(getAllowed, { type: 'Cluster' })).toContain('alter')
+    await member.close()
   })
 
   describe('moves', () => {

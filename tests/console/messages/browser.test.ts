@@ -6,6 +6,7 @@ import { jest } from '@jest/globals'
 import { BOUNDS, MiB } from '../../../console/messages/jobs.ts'
 import { startMessages } from '../../../console/messages/start.ts'
 import { accessibilityFaults, allowChangesIn, describeInBrowser, type Page } from '../../support/browser.ts'
+import { slowTest } from '../../support/slow-test.ts'
 import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
 import { bomb, HOSTILE, numbers, Scene, text } from './scene.ts'
 
@@ -66,6 +67,17 @@ await describeInBrowser('the messages of a topic', (open) => {
     await other.getByRole('dialog').getByText('70000000000000000001').waitFor()
     expect(await accessibilityFaults(other)).toEqual([])
     expect(await other.evaluate('document.documentElement.scrollWidth')).toBe(360)
+  })
+
+  slowTest('a key is found among a million records', async () => {
+    const records = numbers(1_000_000)
+      .values()
+      .map((n) => ({ key: `order-${n}`, value: String(n) }))
+    await scene.topic({ name: 'million', partitions: 6 }, records)
+    await web.running.picture.refresh()
+    const page = await visit('million', 'by=key&q=order-7')
+    await sees(page, /of 1,000,000 offsets.*Stopped/)
+    expect(await rowsOf(page).allInnerTexts()).toEqual([expect.stringContaining('order-7\t')])
   })
 
   test('a search without a hit says how far it came, and goes on', async () => {

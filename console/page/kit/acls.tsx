@@ -1,0 +1,34 @@
+/** What Kafka's ACLs allow the visitor. This only hides buttons: Kafka still decides each request. */
+import { type ComponentChildren, createContext } from 'preact'
+import { useContext } from 'preact/hooks'
+
+import { getAllowed, type Resource } from '../../api/access.ts'
+import { useLoad } from './hooks.ts'
+import { session } from './session.ts'
+
+/** An operation on the cluster, or on the topic or group of the view. */
+export type Acl = `${Resource['type']} ${'describe' | 'read' | 'write' | 'delete' | 'alter' | 'alterConfigs'}`
+
+/** The answer is undefined while the page waits for Kafka. */
+type Allows = (acl: Acl) => boolean | undefined
+
+const AGAIN_MS = 30_000
+const Allowed = createContext<Allows>(() => true)
+
+export function useAllows(): Allows {
+  return useContext(Allowed)
+}
+
+/** Asks Kafka about one resource, for all children. If Kafka does not say, the page offers everything. */
+export function AclsOf({ children, ...resource }: Resource & { children: ComponentChildren }) {
+  const outer = useAllows()
+  const hasUser = Boolean(session.value?.kafkaUser)
+  const { data, error } = useLoad(getAllowed, hasUser ? resource : null, AGAIN_MS)
+  const allows: Allows = (acl) => {
+    const [type, operation] = acl.split(' ')
+    if (type !== resource.type) return outer(acl)
+    if (data) return data.includes(operation!)
+    return !hasUser || data === null || error ? true : undefined
+  }
+  return <Allowed.Provider value={allows}>{children}</Allowed.Provider>
+}

@@ -1,0 +1,162 @@
+/**
+ * Clusters that real brokers take minutes to reach. The test supplies the picture, the findings and the alerts.
+ * `npm run bench -- console` measures the page with real partitions.
+ */
+import { type AlertsState, getAlerts } from '../../console/api/alerts.ts'
+import { fields, handler } from '../../console/http/handler.ts'
+import { startViews } from '../../console/views/start.ts'
+import type { Finding } from '../../diagnosis/finding.ts'
+import {
+  accessibilityFaults,
+  allowChangesIn,
+  describeInBrowser,
+  type Page,
+  tooWideAt360,
+} from '../support/browser.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { Changeable, madeGroup, madePicture, madeTopic } from '../support/made-pictures.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+import { startTestConsole, type TestConsole } from '../support/test-console.ts'
+
+const STILL: Finding = {
+  kind: 'group-still',
+  severity: 'warning',
+  node: null,
+  problem: 'the group billing stands still',
+  cause: 'it has no members',
+  why: 'Records wait.',
+  command: 'start its consumers',
+  about: 'billing',
+  names: { groups: ['billing'] },
+}
+const ALERTS: AlertsState = {
+  open: [],
+  past: [
+    {
+      key: 'one',
+      rule: STILL.kind,
+      severity: 'warning',
+      finding: STILL,
+      effects: [],
+      sinceMs: 0,
+      endedMs: 90_000,
+      state: 'over',
+    },
+  ],
+  silences: [],
+  channels: [],
+  rules: [],
+  speaker: null,
+}
+
+const folder = tempFolder()
+const picture = new Changeable(madePicture([]))
+const findings = new Changeable<readonly Finding[]>([])
+
+const focused = (page: Page, name: string) =>
+  page.locator('a:focus').getByText(name, { exact: true }).waitFor()
+
+await describeInBrowser('the page with a made picture', (open) => {
+  let web: TestConsole
+
+  beforeAll(async () => {
+    web = await startTestConsole({
+      bootstrap: `127.0.0.1:${await freePorts(1)}`,
+      more(context) {
+        const settings = { ...context.settings, stateFolder: folder('history') }
+        const views = startViews({ ...context, settings }, picture, findings)
+        return { ...views, handlers: [...views.handlers, handler(getAlerts, fields(), () => ALERTS)] }
+      },
+    })
+  })
+  afterAll(() => web.stop())
+
+  test('an empty cluster leads to its first topic and its first group', async () => {
+    picture.set(madePicture([]))
+    const page = await open(`${web.url}#/groups`)
+    await page.getByRole('link', { name: 'Begin with a topic' }).click()
+    await page.getByRole('button', { name: 'Create the first topic' }).click()
+    await allowChangesIn(page)
+    await page.getByRole('dialog', { name: 'Create a topic' }).waitFor()
+    picture.set(madePicture([madeTopic('orders', {})]))
+    await page.goBack()
+    await page
+      .getByText('bin/kafka-console-consumer.sh --bootstrap-server 10.0.0.1:9092 --topic orders')
+      .waitFor()
+  })
+
+  test('the list marks a group for as long as it has a problem', async () => {
+    picture.set(
+      madePicture(
+        [madeTopic('orders', {})],
+        ['billing', 'search'].map((id) => madeGroup(id, ['orders', 5])),
+      ),
+    )
+    findings.set([STILL])
+    const page = await open(`${web.url}#/groups`)
+    await page.getByRole('link', { name: 'billing stands still' }).waitFor()
+    await page.getByRole('link', { name: 'search', exact: true }).waitFor()
+    findings.set([])
+    await page.getByRole('link', { name: 'billing', exact: true }).waitFor()
+  })
+
+  test('a past alert can be read at 360 px', async () => {
+    const page = await open(`${web.url}#/alerts/past`)
+    const problem = page.getByRole('button', { name: STILL.problem })
+    await problem.waitFor()
+    expect(await tooWideAt360(page)).toEqual([])
+    expect(
+      await problem.evaluate(
+        (box: { scrollWidth: number; clientWidth: number }) => box.scrollWidth - box.clientWidth,
+      ),
+    ).toBe(0)
+    await problem.click()
+    await page.getByRole('dialog').getByText(STILL.cause).waitFor()
+    expect(await accessibilityFaults(page)).toEqual([])
+  })
+
+  test('a node with two brokers is one row, and shows the replicas of each broker', async () => {
+    const made = madePicture([
+      madeTopic('orders', {}),
+      madeTopic('clicks', { leader: null, replicas: [1001] }),
+    ])
+    const node = made.nodes[0]!
+    const brokers = [...node.brokers, { id: 1001, port: 10_092, isListed: false, silence: null }]
+    picture.set({ ...made, nodes: [{ ...node, brokers }] })
+    const page = await open(`${web.url}#/nodes`)
+    await page.getByRole('row', { name: /^Node 1 1 of 2 up/ }).waitFor()
+    await page.getByRole('link', { name: 'Broker 1001' }).click()
+    await page.getByRole('row', { name: /^clicks 0 Offline/ }).waitFor()
+    await page.getByRole('button', { name: '1', exact: true }).click()
+    await page.getByRole('row', { name: /^orders 0 Healthy/ }).waitFor()
+  })
+
+  test('the keyboard alone finds one of 10,000 topics, and reaches the last row', async () => {
+    picture.set(madePicture(Array.from({ length: 10_000 }, (_, n) => madeTopic(`tenant-${n}`, {}))))
+    const page = await open(web.url)
+    await page.getByRole('heading', { name: 'Overview' }).waitFor()
+    await page.keyboard.type('gt')
+    await page.getByText('10,000 topics').waitFor()
+    expect(await page.getByRole('row').count()).toBeLessThan(100)
+
+    await page.keyboard.press('/')
+    await page.keyboard.press('ArrowDown')
+    await focused(page, 'tenant-0')
+    await page.keyboard.press('End')
+    await focused(page, 'tenant-9999')
+    await page.keyboard.press('ArrowUp')
+    await focused(page, 'tenant-9998')
+
+    await page.keyboard.type('/731')
+    await page.getByText('20 of 10,000').waitFor()
+    await page.keyboard.type('4\n')
+    await page.getByRole('heading', { name: 'tenant-7314' }).waitFor()
+
+    await page.keyboard.press('Control+k')
+    await page.getByRole('dialog').waitFor()
+    await page.keyboard.type('tenant-42\n')
+    await page.getByRole('heading', { name: 'tenant-42', exact: true }).waitFor()
+    await page.keyboard.press('?')
+    await page.getByRole('dialog', { name: 'Keys and preferences' }).waitFor()
+  })
+})
