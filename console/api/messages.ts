@@ -11,7 +11,7 @@ export interface Bytes {
 
 /** It is `text` if the bytes are UTF-8 without control characters other than tabs and line ends, and `base64` otherwise. */
 export interface ShownBytes extends Bytes {
-  /** Of the whole, even if `data` is only its beginning. */
+  /** The whole size in bytes, even if `data` is cut. */
   readonly size: number
   readonly isCut: boolean
 }
@@ -93,7 +93,7 @@ export interface PartitionProblem {
 /** `hits` has the new hits. The numbers count from the beginning of this call. */
 export interface SearchItem {
   readonly hits: readonly Hit[]
-  /** Offsets, which compaction and transactions make more than records. */
+  /** These two count offsets. A compacted or transactional topic has fewer records than offsets. */
   readonly searched: number
   readonly left: number
   readonly bytes: number

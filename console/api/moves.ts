@@ -54,7 +54,7 @@ export interface RunningMove extends PlannedMove {
 }
 
 export interface MovesState {
-  /** Also those that another tool has started. */
+  /** This includes the moves of other tools. */
   readonly moves: readonly RunningMove[]
   /** The last move that was started on this console, if the visitor may see all of it. */
   readonly started: {

@@ -265,7 +265,7 @@ function refuseConsoleUser(user: string | null | undefined): void {
     )
 }
 
-/** One list that the visitor may not read, or that the brokers do not offer, leaves the others. */
+/** A refusal becomes a sentence, so that the page can still show the other lists. */
 async function listed<Row>(what: string, operation: string, reading: Promise<Row[]>): Promise<Listed<Row>> {
   try {
     return { rows: await reading, missing: null, isForbidden: false }

@@ -3,6 +3,7 @@ import * as admin from '../../client/admin/groups.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'
+import { counted } from '../../diagnosis/words.ts'
 import {
   deleteGroup,
   type OffsetChange,
@@ -17,7 +18,6 @@ import {
 import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
 import type { PictureSource } from '../parts.ts'
 import {
-  counted,
   ID,
   isKafkaError,
   listOf,
@@ -114,7 +114,7 @@ interface Position {
 }
 
 /** An offset outside of the log would make consumers jump by their auto.offset.reset, so the result stays inside. */
-export function resetOf(
+function resetOf(
   target: ResetTarget,
   position: Position,
 ): Pick<ResetRow, 'to' | 'repeated' | 'skipped' | 'note'> {

@@ -1,9 +1,10 @@
 /** Plans moves of replicas, as pure functions. Each plan chooses nodes first, so no node gets two replicas of a partition. */
 import { Counts, leastOf, type Move, movesOff, movesOnto, type Topics } from '../../common/replica-moves.ts'
+import { counted } from '../../diagnosis/words.ts'
 import type { Remark } from '../api/changes.ts'
 import type { MoveWish } from '../api/moves.ts'
 import { Refusal } from '../http/handler.ts'
-import { counted, someOf } from './support.ts'
+import { someOf } from './support.ts'
 
 export interface Layout {
   readonly nodes: readonly LayoutNode[]

@@ -5,6 +5,7 @@ import { alterReassignments, listReassignments } from '../../client/admin/reassi
 import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { type Move, newBrokers } from '../../common/replica-moves.ts'
+import { counted } from '../../diagnosis/words.ts'
 import type { Remark } from '../api/changes.ts'
 import {
   cancelMoves,
@@ -25,7 +26,6 @@ import { sizeOf } from '../picture/totals.ts'
 import { type LayoutNode, nodeFinder, planOf } from './move-plan.ts'
 import {
   basisOf,
-  counted,
   ID,
   listOf,
   NAME,
@@ -266,7 +266,7 @@ function checkRoom(picture: Picture, node: number, bytes: number, remarks: Remar
   return free
 }
 
-/** The picture knows the brokers of each node, also those that are down. `metadata` says which of them run now. */
+/** The picture knows all brokers of each node, running or not. `metadata` says which of them run now. */
 function nodesOf(picture: Picture, metadata?: ClusterMetadata): LayoutNode[] {
   const listed = metadata && new Set(metadata.brokers.map(({ nodeId }) => nodeId))
   return picture.nodes.map(({ id, rack, brokers }) => ({

@@ -23,7 +23,7 @@ export type Settings = ReadonlyMap<string, Setting>
 
 type Entry = DecodedResponse<typeof DescribeConfigs>['results'][number]['configs'][number]
 
-/** By the protocol's numbers. */
+/** The index is the number of the source in Kafka's protocol. */
 const SOURCES = ['default', 'topic', 'broker', 'cluster', 'file', 'default'] as const
 const UNITS_MS = new Map([
   ['hours', 3_600_000],
@@ -91,7 +91,7 @@ function fallbackOf(type: 'topic' | 'broker', { name, synonyms }: Entry): string
   return name.endsWith('.ms') ? inMs(next.name, next.value!) : next.value
 }
 
-/** Apache Kafka does not tell a topic's default for retention.ms if it comes from minutes or hours. A broker's own settings do. */
+/** Apache Kafka omits a topic's default for retention.ms if it comes from minutes or hours. This reads it from a broker. */
 export async function withDefaultRetention(cluster: Cluster, settings: Settings): Promise<Settings> {
   const own = settings.get('retention.ms')
   if (own?.fallback !== null) return settings

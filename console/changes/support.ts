@@ -47,11 +47,6 @@ export function sum(numbers: readonly (number | null)[]): number {
   return numbers.reduce<number>((total, one) => total + (one ?? 0), 0)
 }
 
-/** "1 partition", "1,200 partitions". */
-export function counted(count: number, noun: string): string {
-  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
-}
-
 /** "a, b, c and 4 more". */
 export function someOf(names: readonly string[]): string {
   return names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '')

@@ -40,8 +40,8 @@ export function throttleOf(
     return ids.map((id): Throttled => ({ type: 'broker', name: String(id), values }))
   })
   const topics = [...Map.groupBy(moves, ({ topic }) => topic)].map(([name, own]): Throttled => {
-    const list = (those: (move: Move) => readonly number[]): string =>
-      own.flatMap((move) => those(move).map((id) => `${move.partition}:${id}`)).join(',')
+    const list = (brokersOf: (move: Move) => readonly number[]): string =>
+      own.flatMap((move) => brokersOf(move).map((id) => `${move.partition}:${id}`)).join(',')
     const values = new Map([
       [LISTS[0], list(({ from }) => from)],
       [LISTS[1], list(newBrokers)],
@@ -90,7 +90,7 @@ export class Throttle {
     return result
   }
 
-  /** Call it in a turn. If the brokers take only a part, that part is removed later like the whole. */
+  /** Call it in a turn. If the brokers accept only some settings, the console still removes them later. */
   async set(visitors: Cluster, throttled: readonly Throttled[]): Promise<void> {
     const resources = throttled.map(({ type, name, values }) => ({
       type,
@@ -106,7 +106,7 @@ export class Throttle {
     allChecked(await alterConfigs(visitors, resources))
   }
 
-  /** Call it in a turn. Also removes the throttles of other tools. A rate for all brokers, and the list `*`, are no traces of a move, and stay. */
+  /** Call it in a turn. Also removes the throttles of other tools. A rate for all brokers and the list `*` stay, because no move sets them. */
   async removeAll(cluster: Cluster): Promise<void> {
     const { brokers, topics } = await cluster.metadata(null, SOON)
     const resources: ConfigResource[] = [
@@ -124,7 +124,7 @@ export class Throttle {
     if (cluster === undefined || (await listReassignments(cluster, SOON)).length > 0) return
     const running = new Set((await cluster.metadata([], SOON)).brokers.map(({ nodeId }) => String(nodeId)))
     const reachable = [...this.#held].filter(([, { type, name }]) => type === 'topic' || running.has(name))
-    // A value that somebody else has changed since is no longer this console's.
+    // If another tool has changed a value meanwhile, that value stays.
     await remove(
       cluster,
       reachable.map(([, one]) => one),
@@ -167,7 +167,7 @@ export class Throttle {
   }
 }
 
-/** Deletes the settings that `goes` selects, among those that each resource has itself. */
+/** Deletes each resource's own settings for which `goes` is true. */
 async function remove<Resource extends ConfigResource>(
   cluster: Cluster,
   resources: readonly Resource[],

@@ -1,7 +1,8 @@
 /** Says what a change of a topic will do to its records and clients. The functions are pure. */
+import { asTyped } from '../../common/runtime/as-typed.ts'
+import { counted } from '../../diagnosis/words.ts'
 import { managedFileAt, type Remark, type TopicChange } from '../api/changes.ts'
 import type { ConsoleSettings } from '../settings.ts'
-import { counted } from './support.ts'
 
 /** The value of a setting. Null if it is not known. */
 export type Values = (name: string) => string | null
@@ -43,13 +44,14 @@ export function shorterRetention(before: Values, after: Values): number | undefi
 export function settingRemarks(before: Values, after: Values, expired: number | null): Remark[] {
   const remarks: Remark[] = []
   const say = (level: Remark['level'], text: string): void => void remarks.push({ level, text })
+  const bytesOf = (name: string): string => `${Number(after(name)).toLocaleString('en')} bytes`
   const differs = (name: string): boolean => before(name) !== after(name)
 
   if (shorterRetention(before, after) !== undefined) {
     const now =
       expired === null
         ? ''
-        : ` The topic has ${expired === 0 ? 'no such record' : `about ${counted(expired, 'such record')}`} now.`
+        : ` The topic has ${expired === 0 ? 'no such record' : `about ${expired.toLocaleString('en')} such record${expired === 1 ? '' : 's'}`} now.`
     say(
       expired === 0 ? 'warning' : 'danger',
       `The brokers will delete records that are older than ${spanText(Number(after('retention.ms')))}, read or not.${now}`,
@@ -58,13 +60,13 @@ export function settingRemarks(before: Values, after: Values, expired: number | 
   if (limitOf(after, 'retention.bytes') < limitOf(before, 'retention.bytes'))
     say(
       'danger',
-      `The brokers will delete the oldest records of each partition that has more than ${counted(Number(after('retention.bytes')), 'byte')}.`,
+      `The brokers will delete the oldest records of each partition that has more than ${bytesOf('retention.bytes')}.`,
     )
   for (const name of ['retention.ms', 'retention.bytes', 'cleanup.policy'])
     if (differs(name) && after(name) === null)
       say(
         'warning',
-        `The brokers do not tell their default for ${name}. It may delete records that the topic keeps now.`,
+        `The brokers do not report their default for ${name}. It may delete records that the topic keeps now.`,
       )
   if (hasPolicy(after, 'compact') && !hasPolicy(before, 'compact'))
     say(
@@ -77,10 +79,7 @@ export function settingRemarks(before: Values, after: Values, expired: number | 
   )
     say('danger', 'A replica that is behind may become the leader. The records that it lacks are then lost.')
   if (Number(after('max.message.bytes') ?? Infinity) < Number(before('max.message.bytes')))
-    say(
-      'warning',
-      `The brokers will refuse batches of more than ${counted(Number(after('max.message.bytes')), 'byte')}.`,
-    )
+    say('warning', `The brokers will refuse batches of more than ${bytesOf('max.message.bytes')}.`)
   if (before('encryption.key') && !after('encryption.key'))
     say('warning', 'The brokers will store new records without encryption.')
   return remarks
@@ -103,8 +102,9 @@ export function fileRemarks(
 ): Remark[] {
   const listed = managedTopics.find((topic) => topic.name === name)
   if (listed === undefined) return []
+  const provision = asTyped('npm run provision')
   if (change === undefined) {
-    const text = `${managedFileAt(place)} lists this topic, so the next npm run provision creates it again, empty. Remove ${name} from its topics.`
+    const text = `${managedFileAt(place)} lists this topic, so the next ${provision} creates it again, empty. Remove ${name} from its topics.`
     return [{ level: 'warning', text }]
   }
   const undone = change.settings.filter((setting) => listed.settings.includes(setting.name))
@@ -117,7 +117,7 @@ export function fileRemarks(
   return [
     {
       level: 'warning',
-      text: `${managedFileAt(place)} sets ${undone.map((setting) => setting.name).join(' and ')} for this topic, so the next npm run provision changes it back. To keep the change, write it there too:`,
+      text: `${managedFileAt(place)} sets ${undone.map((setting) => setting.name).join(' and ')} for this topic, so the next ${provision} changes it back. To keep the change, write it there too:`,
       code: ['topics:', `  ${name}:`, '    settings:', ...lines.map((line) => `      ${line}`)].join('\n'),
     },
   ]

@@ -8,6 +8,7 @@ import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
 import { allChecked, checked } from '../../client/errors.ts'
 import { CreatePartitions } from '../../common/protocol/apis/create-partitions.ts'
 import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
+import { counted } from '../../diagnosis/words.ts'
 import {
   alterTopic,
   createTopic,
@@ -22,19 +23,7 @@ import {
 import { fields, handler, type Handler, Refusal } from '../http/handler.ts'
 import type { Context, PictureSource } from '../parts.ts'
 import { readSettings, type Settings, withDefaultRetention } from './settings.ts'
-import {
-  basisOf,
-  counted,
-  ID,
-  listOf,
-  NAME,
-  orNull,
-  outOfDate,
-  readTopic,
-  REPLICAS,
-  SOON,
-  sum,
-} from './support.ts'
+import { basisOf, ID, listOf, NAME, orNull, outOfDate, readTopic, REPLICAS, SOON, sum } from './support.ts'
 import {
   fileRemarks,
   growthRemark,
@@ -116,7 +105,7 @@ async function checkNew(cluster: Cluster, wanted: NewTopic): Promise<Preview & {
   if (replicas > nodes) {
     const why =
       brokers.length > nodes
-        ? ` The ${brokers.length} brokers do not count, because those of one node fail together.`
+        ? ` The ${brokers.length} brokers do not count, because the brokers of one node fail together.`
         : ''
     throw new Refusal(
       'invalid',

@@ -14,13 +14,11 @@ import { type KafkaLogin, VISITOR_TIMEOUT } from '../visitors/kafka-login.ts'
 import { refusalOf } from '../visitors/permission.ts'
 import type { Sessions, Visitor } from '../visitors/sessions.ts'
 import { attachment, sendFailure, sendJson, sendPieces } from './answers.ts'
-import { type DownloadedFile, type Handler, Refusal, type Sight, type Visit } from './handler.ts'
+import { type DownloadedFile, type Handler, Refusal, type Sight, type Visit, WHOLE_SIGHT } from './handler.ts'
 import { checkInput } from './input.ts'
 
 /** A stream or a download that fails within this time answers with the status of its failure. */
 const FIRST_ITEM_MS = 1000
-
-export const WHOLE_SIGHT: Sight = { isWhole: true, cluster: true, topic: () => true, group: () => true }
 
 export interface Asking {
   /** Undefined if the visitor must log in. */
@@ -122,7 +120,6 @@ export class Calls {
     return {
       who: whoIs(visitor),
       signal,
-      may: (right) => refusalOf(this.#context, visitor, right) === undefined,
       cluster: () => client().cluster,
       clientProperties: () => client().properties,
       sight: () => sightOf(visitor),

@@ -5,7 +5,7 @@ import type { ConsoleSettings } from '../settings.ts'
 import { isKnownName, namesOf } from '../web-address.ts'
 import { Refusal } from './handler.ts'
 
-/** Each answer has these. Only the page's files replace Cache-Control. */
+/** Each answer has these headers. Only the page's files replace Cache-Control. */
 export const HEADERS: ReadonlyMap<string, string> = new Map([
   [
     'Content-Security-Policy',

@@ -3,14 +3,12 @@ import type { SchemaObject } from 'ajv'
 
 import type { Cluster } from '../../client/cluster.ts'
 import type { Call, Download, Failure, Stream } from '../api/call.ts'
-import type { Right } from '../api/rights.ts'
 
 export interface Visit {
   /** The visitor's name. */
   readonly who: string
   /** Ends when the browser goes away, or the session ends. */
   readonly signal: AbortSignal
-  may(right: Right): boolean
   /** A client that is logged in as the visitor. Do not close it. Throws a Refusal if the visitor has no Kafka login yet. */
   cluster(): Cluster
   /** Java's settings of that client, with its login, for another process. */
@@ -29,6 +27,8 @@ export interface Sight {
   topic(name: string): boolean
   group(id: string): boolean
 }
+
+export const WHOLE_SIGHT: Sight = { isWhole: true, cluster: true, topic: () => true, group: () => true }
 
 /** An error whose message is for the visitor. The server also passes on a KafkaError. Any other error is logged and hidden. */
 export class Refusal extends Error implements Failure {

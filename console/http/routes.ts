@@ -101,7 +101,7 @@ export function metricsRoutes(context: Context, offer: Offer): RequestListener {
   return listenerOf(app)
 }
 
-/** The console is healthy while the cluster is down: a restart would not help, and would lose the alerts' moment. */
+/** The console is healthy while the cluster is down. A restart would not help, and would delay the alerts. */
 function appOf(context: Context, { failed }: Offer, healthPaths: string[]): App {
   const app: App = new Hono()
   app.on('GET', healthPaths, ({ env: { outgoing } }) => {

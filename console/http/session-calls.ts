@@ -26,7 +26,7 @@ interface SessionCall {
   run(input: never, asking: Asking): Promise<Ticket | undefined> | Ticket | undefined
 }
 
-/** Returns a function that never rejects for each call, by its name. */
+/** Returns a function for each call, by its name. The functions never reject. */
 export function sessionCalls(
   context: Context,
   sessions: Sessions,
@@ -78,7 +78,7 @@ export function sessionCalls(
       await sendJson(response, sessionOf(context, visitor))
     } catch (error) {
       const failure = failureOf(context, error, action)
-      // Anybody can cause these lines, so they all count as refusals, of which the log keeps a limited number.
+      // A stranger can cause these lines. They count as refusals, because the log limits refusals.
       if (failure.code === 'kafka' || outcomeOf(failure) === 'refused')
         audit.record(address, { who, from, action, target, outcome: 'refused', message: failure.message })
       await sendFailure(response, failure)

@@ -18,7 +18,7 @@ export interface Job<Kind extends keyof Jobs = keyof Jobs> {
 }
 
 export interface Bounds {
-  /** Of one search. */
+  /** The time and the bytes that one search may take. */
   readonly searchMs: number
   readonly searchBytes: number
   /** For how long a partition may fail before a job goes on without it. */

@@ -22,7 +22,7 @@ export class ReaderJobs {
     this.#bounds = bounds
   }
 
-  /** Of the reader process, while there is one. */
+  /** The id of the reader process, while it runs. */
   get pid(): number | undefined {
     return this.#process?.isUsable ? this.#process.pid : undefined
   }

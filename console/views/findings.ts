@@ -3,7 +3,7 @@ import type { Finding } from '../../diagnosis/finding.ts'
 import type { Sight } from '../http/handler.ts'
 
 const HIDDEN = 'This text names topics or groups that you may not describe.'
-/** A text has such a name as it is. It may have any other name quoted or shortened, where a search would miss it. */
+/** A finding writes a plain name unchanged. It may quote or shorten any other name, so a search could miss that name. */
 const PLAIN_NAME = /^[\w.-]{1,40}$/
 
 export function visibleFindings(findings: readonly Finding[], sight: Sight): readonly Finding[] {

@@ -2,7 +2,7 @@
 import type { Finding } from '../../diagnosis/finding.ts'
 import { getBroker, getGroup, getHistory, getTopic, live } from '../api/cluster.ts'
 import { startHistory } from '../history/start.ts'
-import { fields, handler, type Sight } from '../http/handler.ts'
+import { fields, handler, type Sight, WHOLE_SIGHT } from '../http/handler.ts'
 import type { Changing, Context, Served } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
 import { remembered } from '../picture/totals.ts'
@@ -12,7 +12,6 @@ import { liveItems } from './live.ts'
 import { metricsOf } from './metrics.ts'
 import { type View, Viewer } from './view.ts'
 
-const WHOLE: Sight = { isWhole: true, cluster: true, topic: () => true, group: () => true }
 const MAX_LINES = 64
 const TEXT = { type: 'string' }
 const ID = { type: 'integer' }
@@ -34,7 +33,7 @@ export function startViews(
   const stopped = new AbortController()
   const viewerOf = remembered((sight: Sight) => new Viewer(sight))
   const viewOf = (sight: Sight): View =>
-    viewerOf(sight.isWhole ? WHOLE : sight).view(picture.current, watch.current)
+    viewerOf(sight.isWhole ? WHOLE_SIGHT : sight).view(picture.current, watch.current)
   return {
     handlers: [
       handler(live, fields(), (_, visit) =>

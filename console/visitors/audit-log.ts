@@ -18,7 +18,7 @@ const MOST_FILE_BYTES = 4 * 2 ** 20
 const MOST_WAITING_CHARS = 16 * 2 ** 20
 const MOST_LISTED = 1000
 const [MOST_TEXT_CHARS, MOST_VALUE_CHARS] = [500, 16_000]
-/** In a minute from one address. Anybody can cause a refusal, and so could push the changes out of the file. */
+/** The most refusals a minute from one address. Without a limit, a stranger could push the changes out of the file. */
 const MOST_REFUSALS = 120
 const SECRET_KEY = /password|secret|jaas/i
 

@@ -13,7 +13,7 @@ import type { Picture } from '../picture/picture.ts'
 /** A person waits for the answer, so a call ends sooner than a client's default. */
 export const VISITOR_TIMEOUT = { callTimeoutMs: 15_000 }
 
-/** Rights of this age are asked for again in the background. At `STALE_MS`, a call waits for the answer. */
+/** At this age, the console asks for the rights again in the background. At `STALE_MS`, a call waits for the answer. */
 const FRESH_MS = 10_000
 const STALE_MS = 30_000
 const LOOK_TIMEOUT_MS = 5000
@@ -43,7 +43,7 @@ export class KafkaLogin {
   readonly #around: Around
   readonly #options: ClusterOptions
   #rights: Rights = { describesCluster: false, altersCluster: false, topics: new Set(), groups: new Set() }
-  /** The picture at the start of the last look. Of its topics and groups it is known whether they are hidden. */
+  /** The picture at the start of the last look. That look has checked each of its topics and groups. */
   #judged: Picture
   #lookedMs = -Infinity
   #looking: Promise<void> | undefined

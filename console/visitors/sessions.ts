@@ -16,11 +16,11 @@ import { readTicket, stampOf, type Ticket } from './ticket.ts'
 
 const SESSION_MS = 12 * 3_600_000
 const REVIEW_MS = 5000
-/** Kafka logins in all, and of one user. A further login ends the one that was not used for longest. */
+/** The most Kafka logins in all, and of one user. A further login ends the least recently used one. */
 const [MOST_LOGINS, MOST_LOGINS_OF_USER] = [200, 20]
 /** Calls and streams that are open at one time. */
 const [MOST_CALLS, MOST_CALLS_OF_SESSION] = [256, 64]
-/** Wrong passwords in a minute from one address. Behind a proxy, one address is everybody. */
+/** The most wrong passwords a minute from one address. Behind a proxy, all visitors share an address. */
 const [MOST_TRIES_FOR_NAME, MOST_TRIES] = [5, 30]
 /** Each check of a password takes a thread and 16 MiB, or a connection to a broker. */
 const MOST_CHECKS = 8
@@ -44,7 +44,7 @@ export class Sessions {
   readonly #spent: Spent
   readonly #triesForName: Quota
   readonly #tries: Quota
-  /** By the id of the session. The one that was used last is the last. */
+  /** The key is the id of the session. The most recently used login comes last. */
   readonly #logins = new Map<string, { readonly login: KafkaLogin; readonly untilMs: number }>()
   readonly #calls = new Map<AbortController, Ticket>()
   readonly #stopReviews: () => void
@@ -78,7 +78,7 @@ export class Sessions {
     return this.visitorOf({ ...this.#ticket('anonymous', 'anonymous'), id: `anonymous ${address}` })
   }
 
-  /** Undefined if the ticket no longer lets anybody in. */
+  /** Undefined if the ticket is no longer valid. */
   visitorOf(ticket: Ticket): Visitor | undefined {
     const entry = this.#logins.get(ticket.id)
     if (entry !== undefined && this.#logins.delete(ticket.id)) this.#logins.set(ticket.id, entry)

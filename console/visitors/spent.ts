@@ -8,7 +8,7 @@ import path from 'node:path'
 
 import type { Context, Neighbours } from '../parts.ts'
 
-/** For each kind, so that no number of logouts makes a link good again. */
+/** Each kind has its own limit, so that many logouts cannot push a used link out. */
 const MOST = 200
 
 type Kind = 'link' | 'session'

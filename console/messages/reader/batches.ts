@@ -71,7 +71,7 @@ export function* batchesOf({ bytes, aborted }: Fetched, uncommitted: boolean): G
   }
 }
 
-/** A producer with an aborted transaction writes no other marker next, so a damaged marker counts as that one. */
+/** The next marker after an aborted transaction is always its abort. So a damaged marker counts as an abort. */
 function isAbortMarker(batch: BatchView): boolean {
   return !batch.isIntact() || readEndMarker(batch)?.isAborted === true
 }

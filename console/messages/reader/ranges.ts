@@ -39,7 +39,7 @@ export async function planOf({ cluster, signal, bounds }: Session, query: Query,
   for (const partition of all)
     if (cluster.leaderOf({ topic, partition }) === undefined) reasons.set(partition, 'It has no leader.')
   const led = all.filter((partition) => !reasons.has(partition))
-  /** Infinity stands for: no record is as young. */
+  /** The offset is Infinity if all records are older. */
   const offsetsAt = async (timestamp: number, readCommitted = false): Promise<number[]> => {
     const queries = led.map((partition) => ({ topic, partition, timestamp }))
     return (await listOffsets(cluster, queries, { ...options, readCommitted })).map((found) => {

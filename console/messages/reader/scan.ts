@@ -49,7 +49,7 @@ export class Scan {
     return this.#source.bytes
   }
 
-  /** All but what `advance` has returned or ruled out. */
+  /** The ranges that are unread, or have hits that `advance` has not returned. */
   get rest(): Range[] {
     return this.#walks.map(({ rest }) => rest).filter(({ from, to }) => from < to)
   }

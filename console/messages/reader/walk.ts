@@ -55,7 +55,7 @@ export class Walk {
     return this.hits.length === 0 && this.#from < this.#to && this.problem === undefined
   }
 
-  /** The walk with the lowest rank has the next hit, or must read on before anybody can tell. */
+  /** The scan takes its next hit from the walk with the lowest rank. If that walk has no hit, it reads on first. */
   get rank(): number {
     const timeMs = this.hits[0]?.timestamp ?? this.#reachedMs
     return this.#isBackwards ? -timeMs : timeMs

@@ -246,7 +246,7 @@ function CancelDialog({
         A partition that still moves keeps its old replicas, and the brokers delete the unfinished copies. A
         partition that has arrived stays there.
       </p>
-      <p class="muted">If npm run provision has started the move, stop that command first.</p>
+      <p class="muted">If provisioning has started the move, stop its command first.</p>
     </Dialog>
   )
 }

@@ -138,7 +138,7 @@ function InFile({ principal, rules }: { principal: string; rules: readonly Rule[
           would undo a change from here.{' '}
           {entry === null
             ? 'The file cannot say these rights. To manage the user’s ACLs here, take the user out of the file.'
-            : 'Write these rights into the user’s entry, and run npm run provision:'}
+            : `Write these rights into the user’s entry, and run ${session.value?.provision} apply:`}
         </span>
         {entry !== null && <Command text={entry} />}
       </div>

@@ -252,7 +252,7 @@ function BrokerSetting({
           )}
           {place === 'hosts' && (
             <>
-              <p class="muted">Or write this into cluster.yaml, and run npm run provision:</p>
+              <p class="muted">Or write this into cluster.yaml, and run {session.value?.provision} apply:</p>
               <Command text={`broker:\n  settings:\n    ${name}: ${JSON.stringify(value)}`} />
             </>
           )}

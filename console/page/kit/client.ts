@@ -13,7 +13,7 @@ export class Failed extends Error {
   }
 }
 
-/** The last answer which says that the session is not what the page believes. */
+/** The last refusal that suggests a changed session. The page then loads the session again. */
 export const sessionDoubt = signal<Failed | null>(null)
 
 const NO_ANSWER = 'The console does not answer. It may be restarting, or the connection to it has ended.'

@@ -41,9 +41,9 @@ function copyByCommand(text: string): boolean {
   return isCopied
 }
 
-/** A command line, or lines for a file. */
 const PROVISION = 'npm run provision --'
 
+/** A command line, or lines for a file. */
 export function Command(props: { text: string }) {
   const text = props.text.startsWith(PROVISION)
     ? (session.value?.provision ?? PROVISION) + props.text.slice(PROVISION.length)

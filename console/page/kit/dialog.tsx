@@ -90,7 +90,7 @@ interface ConfirmProps extends Pick<DialogProps, 'title' | 'onClose' | 'children
   readonly run: () => unknown
 }
 
-/** For what cannot be undone. The children say what will be lost. */
+/** Confirms a change that cannot be undone. The children say what will be lost. */
 export function ConfirmByName({ name, label, run, children, ...dialog }: ConfirmProps) {
   const [typed, setTyped] = useState('')
   // Nobody can type control characters, so they may be left out.

@@ -1,4 +1,4 @@
-/** The cluster as the live stream shows it. The stream is open while somebody is logged in and looks at the page. */
+/** The cluster as the live stream shows it. The stream is open while a visitor is logged in and looks at the page. */
 import { batch, computed, effect, signal } from '@preact/signals'
 
 import { type GroupRow, live, type LiveItem, type Overview, type TopicRow } from '../../api/cluster.ts'

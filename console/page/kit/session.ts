@@ -27,7 +27,7 @@ export function may(right: Right): boolean {
 }
 
 export function lacksKafkaUser(): boolean {
-  return session.value !== null && session.value.needsKafkaUser && session.value.kafkaUser === null
+  return session.value?.needsKafkaUser ?? false
 }
 
 const WITHOUT_KAFKA: readonly Right[] = ['view', 'audit', 'alerts']

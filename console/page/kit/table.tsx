@@ -49,7 +49,7 @@ export interface TableProps<Row> {
   readonly maxRows?: number
 }
 
-/** As `--row` in the stylesheet. */
+/** This must equal `--row` in the stylesheet. */
 const ROW_PX = 36
 const TWO_LINES_PX = 56
 const SPARE_ROWS = 8

@@ -23,7 +23,7 @@ const FORMS = [
 const NULL: Typed = { encoding: 'null', data: '' }
 const EMPTY: Typed = { encoding: 'text', data: '' }
 
-/** A browser changes the line ends in a field, so a text with `changed` ones is edited as hex. */
+/** A browser changes some line ends in a field. `changed` matches them, and the visitor edits such a text as hex. */
 function typedOf(bytes: Bytes | null, changed = /[\r\n]/): Typed {
   if (bytes === null) return NULL
   if (bytes.encoding === 'text' && !changed.test(bytes.data)) return bytes

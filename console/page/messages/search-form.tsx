@@ -37,7 +37,7 @@ export function SearchForm(props: {
   const isListRight = partitionsOf(draft.partitions) !== null
   const send = (event: Event): void => {
     event.preventDefault()
-    // Somebody who names a beginning wants to read from there.
+    // A visitor who names a beginning wants to read from there.
     const begins = (choice.offset ?? choice.from) === null && (draft.offset ?? draft.from) !== null
     props.onSearch(begins && draft.view === 'newest' ? { ...draft, view: 'oldest' } : draft)
   }

@@ -30,7 +30,7 @@ export function WithOverview({ children }: { children: (overview: Overview) => C
   return overview.value === null ? <Loading /> : <>{children(overview.value)}</>
 }
 
-/** In place of a table's own text for no rows, while the console cannot know that there are none. */
+/** Shows `empty` only after the console has read the cluster. */
 export function whenRead(empty: ComponentChildren): ComponentChildren {
   return overview.value?.isComplete ? empty : <Loading>Waiting for the brokers…</Loading>
 }

@@ -11,7 +11,7 @@ test.each([
   [{ 'cleanup.policy': 'compact' }, { 'cleanup.policy': 'compact, delete' }, [/older than 7 days/]],
   [{}, { 'cleanup.policy': 'compact' }, [/except the last one/]],
   [{}, { 'retention.bytes': '1000' }, [/more than 1,000 bytes/]],
-  [{ 'retention.ms': '-1' }, { 'retention.ms': null }, [/do not tell their default/]],
+  [{ 'retention.ms': '-1' }, { 'retention.ms': null }, [/do not report their default/]],
   [{}, { 'unclean.leader.election.enable': 'TRUE' }, [/are then lost/]],
 ])('from %j to %j', (before, after, expected) => {
   const texts = settingRemarks(valuesOf(before), valuesOf(after), null).map(({ text }) => text)

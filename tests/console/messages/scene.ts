@@ -177,7 +177,6 @@ export class Messages {
     const visit: Visit = {
       who: 'test',
       signal,
-      may: () => true,
       cluster: () => this.#scene.cluster,
       clientProperties: () => ({ 'bootstrap.servers': this.#scene.bootstrap }),
       sight: () => Promise.reject(new Error('The brokers decide what a visitor reads.')),
