@@ -188,30 +188,32 @@ await describeInBrowser('the page', (open) => {
     expect(await time.textContent()).toBe(inUtc)
   })
 
-  async function checkView(page: Page, [address, text]: (typeof VIEWS)[number], looks: readonly Look[]) {
+  async function faultsOf(page: Page, [address, text]: (typeof VIEWS)[number], looks: readonly Look[]) {
     await page.setViewportSize({ width: 1440, height: 900 })
     await page.goto(web.url + address)
     await page.getByRole('main').getByText(text).first().waitFor()
-    expect([address, await tooWideAt360(page)]).toEqual([address, []])
+    const faults = (await tooWideAt360(page)).map((name) => `${address}: ${name} is too wide`)
     for (const [colorScheme, width] of looks) {
       await page.emulateMedia({ colorScheme })
       await page.setViewportSize({ width, height: 900 })
       await button(page, 'Menu').waitFor({ state: width === 360 ? 'visible' : 'detached' })
-      const look = `${address} ${colorScheme} ${width}`
-      expect([look, await accessibilityFaults(page)]).toEqual([look, []])
+      for (const fault of await accessibilityFaults(page))
+        faults.push(`${address} ${colorScheme} ${width}: ${fault}`)
     }
+    return faults
   }
 
   test('each view fits into 360 px, and passes axe in one of the four looks', async () => {
     const page = await open(web.url)
-    for (const [index, view] of VIEWS.entries()) await checkView(page, view, [LOOKS[index % LOOKS.length]!])
+    for (const [index, view] of VIEWS.entries())
+      expect(await faultsOf(page, view, [LOOKS[index % LOOKS.length]!])).toEqual([])
   }, 240_000)
 
   slowTest(
     'each view passes axe in light and dark, wide and narrow',
     async () => {
       const page = await open(web.url)
-      for (const view of VIEWS) await checkView(page, view, LOOKS)
+      for (const view of VIEWS) expect(await faultsOf(page, view, LOOKS)).toEqual([])
     },
     480_000,
   )

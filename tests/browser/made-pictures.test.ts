@@ -80,9 +80,9 @@ await describeInBrowser('the page with a made picture', (open) => {
     await page.getByRole('dialog', { name: 'Create a topic' }).waitFor()
     picture.set(madePicture([madeTopic('orders', {})]))
     await page.goBack()
-    await page
-      .getByText('bin/kafka-console-consumer.sh --bootstrap-server 10.0.0.1:9092 --topic orders')
-      .waitFor()
+    expect(await page.getByRole('code').textContent()).toBe(
+      'bin/kafka-console-consumer.sh --bootstrap-server 10.0.0.1:9092 --topic orders --group my-group',
+    )
   })
 
   test('the list marks a group for as long as it has a problem', async () => {
@@ -95,7 +95,7 @@ await describeInBrowser('the page with a made picture', (open) => {
     findings.set([STILL])
     const page = await open(`${web.url}#/groups`)
     await page.getByRole('link', { name: 'billing stands still' }).waitFor()
-    await page.getByRole('link', { name: 'search', exact: true }).waitFor()
+    expect(await page.getByText('stands still').count()).toBe(1)
     findings.set([])
     await page.getByRole('link', { name: 'billing', exact: true }).waitFor()
   })
@@ -125,6 +125,7 @@ await describeInBrowser('the page with a made picture', (open) => {
     picture.set({ ...made, nodes: [{ ...node, brokers }] })
     const page = await open(`${web.url}#/nodes`)
     await page.getByRole('row', { name: /^Node 1 1 of 2 up/ }).waitFor()
+    expect(await page.getByRole('row', { name: /^Node \d/ }).count()).toBe(1)
     await page.getByRole('link', { name: 'Broker 1001' }).click()
     await page.getByRole('row', { name: /^clicks 0 Offline/ }).waitFor()
     await page.getByRole('button', { name: '1', exact: true }).click()
