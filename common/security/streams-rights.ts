@@ -1,7 +1,12 @@
 /** The rights of a Streams application, beside its inputs and outputs. Provisioning grants them, and the console recognizes them. */
-import type { Acl } from '../protocol/acl-codes.ts'
 
-type Right = Pick<Acl, 'operation' | 'resourceType' | 'resourceName' | 'patternType'>
+/** The page imports this file. So it cannot import the type `Acl`, whose file needs the types of Node. */
+interface Right {
+  readonly operation: (typeof ON_INTERNAL_TOPICS)[number]
+  readonly resourceType: 'Topic' | 'Group' | 'TransactionalId'
+  readonly resourceName: string
+  readonly patternType: 'literal' | 'prefixed'
+}
 
 /** `delete` is for the processed records of repartition topics, and for a reset. */
 const ON_INTERNAL_TOPICS = ['read', 'write', 'create', 'delete', 'describeConfigs'] as const
