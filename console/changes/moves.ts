@@ -5,7 +5,7 @@ import { alterReassignments, listReassignments } from '../../client/admin/reassi
 import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { type Move, newBrokers } from '../../common/replica-moves.ts'
-import { counted } from '../../diagnosis/words.ts'
+import { counted, gib } from '../../diagnosis/words.ts'
 import type { Remark } from '../api/changes.ts'
 import {
   cancelMoves,
@@ -257,8 +257,7 @@ function checkRoom(picture: Picture, node: number, bytes: number, remarks: Remar
     picture.nodes.find(({ id }) => id === node)?.disks.filter(({ freeBytes }) => freeBytes !== null) ?? []
   if (disks.length === 0) return null
   const free = sum(disks.map(({ freeBytes }) => freeBytes))
-  const gib = (count: number): string => `${(count / 2 ** 30).toFixed(1)} GiB`
-  const facts = `Node ${node} would get ${gib(bytes)}, and has ${gib(free)} free.`
+  const facts = `Node ${node} would get ${gib(bytes)} GiB, and has ${gib(free)} GiB free.`
   if (bytes > free)
     throw new Refusal('invalid', `${facts} Enlarge its disk, delete topics, or choose other nodes.`)
   if (free - bytes < TIGHT_SHARE * sum(disks.map(({ totalBytes }) => totalBytes)))
