@@ -29,8 +29,8 @@ const builtinsWithoutRequire: Plugin = {
 }
 
 /** Streams and the client must share one listener for SIGTERM. So the built client also has these values, without declarations. */
-const CLIENT_ENTRY = `export * from './client/api.ts'
-export { STOP_TIMEOUT_MS, withStop } from './client/stop-signal.ts'`
+const CLIENT_ENTRY = `export * from '../client/api.ts'
+export { STOP_TIMEOUT_MS, withStop } from '../client/stop-signal.ts'`
 
 /** Other files of the client may be copied into a library only if they have no classes and no state. */
 const builtClient: Plugin = {
@@ -52,7 +52,7 @@ export async function libraries(): Promise<Record<string, string>> {
     'lib/package.json': '{ "type": "commonjs" }\n',
     'lib/client.js': await bundleOf('client', {
       entryPoints: [],
-      stdin: { contents: CLIENT_ENTRY, resolveDir: ROOT },
+      stdin: { contents: CLIENT_ENTRY, resolveDir: import.meta.dirname },
     }),
     'lib/streams.js': await bundleOf('streams', { plugins: [builtinsWithoutRequire, builtClient] }),
     'lib/testing.js': await bundleOf('testing'),
