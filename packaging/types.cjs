@@ -49,6 +49,7 @@ function strippedOnce(name) {
 
 /** Replaces types with blanks. Node warns that its function for this may change. A user can do nothing about that. */
 function withoutTypes(source) {
+  // oxlint-disable-next-line typescript/unbound-method -- The method is only put back.
   const { emitWarning } = process
   process.emitWarning = () => {}
   try {

@@ -15,7 +15,9 @@ const ROCKSDB = '10.1.3'
 export const JAVA_HEAP = '-Xmx256M'
 const MAVEN_TIMEOUT_MS = 300_000
 
-export const OUR_COMMAND = [process.execPath, path.join(import.meta.dirname, 'count-words.mjs')]
+/** Flags of Node for our word count alone, such as `--cpu-prof`. */
+const FLAGS = process.env['STREAMS_NODE_FLAGS']?.match(/\S+/g) ?? []
+export const OUR_COMMAND = [process.execPath, ...FLAGS, path.join(import.meta.dirname, 'count-words.mjs')]
 
 export async function javaCommand({ java, classPath }: KafkaTools): Promise<string[]> {
   const jar = path.join(TOOLS_FOLDER, `rocksdbjni-${ROCKSDB}.jar`)
