@@ -3960,12 +3960,14 @@ var Restorer = class {
     this.#assign([]);
   }
   /**
-   * Makes the present end of each changelog its goal. That is the high watermark, because committed records may lie behind the open
-   * transaction of an earlier owner.
+   * Makes the end that each changelog has after `ready` its goal. That is the high watermark, because committed records may lie behind
+   * the open transaction of an earlier owner.
    */
-  async aim(feeds) {
+  async aim(feeds, ready) {
     if (feeds.length === 0) return;
     const offsets = feeds.map(({ offset }) => offset);
+    const sinceMs = performance.now();
+    await ready;
     const ends = await (0, import_api7.listOffsets)(
       this.#around.cluster,
       feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api7.LATEST }))
@@ -3976,14 +3978,10 @@ var Restorer = class {
       if (this.#feeds.get(nameOf2(feed)) !== feed) continue;
       if (Math.min(offsets[index], feed.offset) > end.offset)
         this.#startOver(feed, `Topic ${feed.topic} has lost its latest records.`);
-      const sinceMs = performance.now();
       const goal = Math.max(end.offset, feed.goal?.end ?? 0);
-      feed.goal = {
-        from: feed.offset,
-        end: goal,
-        sinceMs,
-        reportMs: feed.offset < goal ? sinceMs + REPORT_MS : Infinity
-      };
+      const from = Math.min(offsets[index], feed.offset);
+      feed.goal = { from, end: goal, sinceMs, reportMs: from < goal ? sinceMs + REPORT_MS : Infinity };
+      this.#report(feed, performance.now());
     }
   }
   close() {
@@ -4930,13 +4928,10 @@ var TaskSet = class {
   /** The offsets come first. Their call waits for a commit of the former owner, so the changelogs' ends include that commit. */
   async #findStarts(duties, feeds) {
     const partitions = duties.flatMap((duty) => duty.partitions);
-    const starts = new Map(
-      (await this.#consumer.committed(partitions)).map((one) => [nameOf2(one), one])
-    );
-    const [firsts] = await Promise.all([
-      this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf2(one)))),
-      this.#restorer.aim(feeds)
-    ]);
+    const asked = this.#consumer.committed(partitions);
+    const [committed] = await Promise.all([asked, this.#restorer.aim(feeds, asked)]);
+    const starts = new Map(committed.map((one) => [nameOf2(one), one]));
+    const firsts = await this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf2(one))));
     for (const first of firsts) starts.set(nameOf2(first), first);
     for (const duty of duties) duty.starts = duty.partitions.map((one) => starts.get(nameOf2(one)));
   }

@@ -90,12 +90,14 @@ export class Restorer {
   }
 
   /**
-   * Makes the present end of each changelog its goal. That is the high watermark, because committed records may lie behind the open
-   * transaction of an earlier owner.
+   * Makes the end that each changelog has after `ready` its goal. That is the high watermark, because committed records may lie behind
+   * the open transaction of an earlier owner.
    */
-  async aim(feeds: readonly Feed[]): Promise<void> {
+  async aim(feeds: readonly Feed[], ready?: Promise<unknown>): Promise<void> {
     if (feeds.length === 0) return
     const offsets = feeds.map(({ offset }) => offset)
+    const sinceMs = performance.now()
+    await ready
     const ends = await listOffsets(
       this.#around.cluster,
       feeds.map(({ topic, partition }) => ({ topic, partition, timestamp: LATEST })),
@@ -106,15 +108,11 @@ export class Restorer {
       if (this.#feeds.get(nameOf(feed)) !== feed) continue
       if (Math.min(offsets[index]!, feed.offset) > end.offset)
         this.#startOver(feed, `Topic ${feed.topic} has lost its latest records.`)
-      const sinceMs = performance.now()
       // The answer to an earlier call may come last.
       const goal = Math.max(end.offset, feed.goal?.end ?? 0)
-      feed.goal = {
-        from: feed.offset,
-        end: goal,
-        sinceMs,
-        reportMs: feed.offset < goal ? sinceMs + REPORT_MS : Infinity,
-      }
+      const from = Math.min(offsets[index]!, feed.offset)
+      feed.goal = { from, end: goal, sinceMs, reportMs: from < goal ? sinceMs + REPORT_MS : Infinity }
+      this.#report(feed, performance.now())
     }
   }
 

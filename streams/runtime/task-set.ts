@@ -252,13 +252,10 @@ export class TaskSet {
   /** The offsets come first. Their call waits for a commit of the former owner, so the changelogs' ends include that commit. */
   async #findStarts(duties: readonly Duty[], feeds: readonly Feed[]): Promise<void> {
     const partitions = duties.flatMap((duty) => duty.partitions)
-    const starts = new Map<string, PartitionOffset>(
-      (await this.#consumer.committed(partitions)).map((one) => [nameOf(one), one]),
-    )
-    const [firsts] = await Promise.all([
-      this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf(one)))),
-      this.#restorer.aim(feeds),
-    ])
+    const asked = this.#consumer.committed(partitions)
+    const [committed] = await Promise.all([asked, this.#restorer.aim(feeds, asked)])
+    const starts = new Map<string, PartitionOffset>(committed.map((one) => [nameOf(one), one]))
+    const firsts = await this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf(one))))
     for (const first of firsts) starts.set(nameOf(first), first)
     for (const duty of duties) duty.starts = duty.partitions.map((one) => starts.get(nameOf(one))!)
   }

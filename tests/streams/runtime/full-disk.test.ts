@@ -21,7 +21,8 @@ await describeWith(tmpfsDisks, 'a full state folder', () => {
       )
       disk.giveBack()
       const streams = await scene.start(config)
-      await tally.counted().finally(() => streams.close())
+      await tally.counted()
+      await streams.close()
       expect(tally.latest).toEqual(tally.written)
     } finally {
       await disk.unmount()

@@ -14,6 +14,7 @@ import {
   type Topology,
 } from '../../../streams/api.ts'
 import { BrokerProxy } from '../../support/broker-proxy.ts'
+import { freePorts } from '../../support/free-ports.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -44,15 +45,16 @@ export class Scene {
     let tests = 0
     beforeAll(async () => {
       const address = `127.0.0.1:${(await this.proxy.start()).port}`
+      this.proxy.target = await freePorts(1)
       brokers = new InProcessCluster(this.newPath('brokers'), {
         ...QUICK_GROUPS,
+        listeners: `PLAINTEXT://127.0.0.1:${this.proxy.target}`,
         'advertised.listeners': `PLAINTEXT://${address}`,
         'offsets.topic.replication.factor': '1',
         'transaction.state.log.replication.factor': '1',
         'transaction.state.log.min.isr': '1',
       })
       await brokers.start(1)
-      this.proxy.target = Number(brokers.address(1).split(':')[1])
       this.cluster = new Cluster({ bootstrap: [address], retryBackoffMs: 10, onWarning() {} })
     })
     beforeEach(() => {
@@ -141,7 +143,8 @@ export class Scene {
     consumer.assign([{ topic, partition: 0, offset: 0 }])
     const hasAll = async (): Promise<boolean> =>
       records.push(...(await consumer.poll({ timeoutMs: 0 }))) >= count
-    await waitUntil(hasAll, `${topic} has ${count} records`).finally(() => consumer.close())
+    this.#open.push(consumer)
+    await waitUntil(hasAll, `${topic} has ${count} records`)
     return records
   }
 

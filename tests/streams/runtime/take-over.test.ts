@@ -65,10 +65,9 @@ await describeWith(wordCount, "Java's Kafka Streams", (program) => {
       await tally.counted(STEP_MS)
       expect(tally.gapsAndRepeats).toEqual([])
     } finally {
-      await Promise.all([java.kill(), ours.endAll('SIGKILL'), tally.close()]).finally(async () => {
-        cluster.close()
-        await server.stop()
-      })
+      await Promise.all([java.kill(), tally.close(), server.kill()])
+      cluster.close()
+      await Promise.all([ours.endAll('SIGKILL'), server.stop()])
     }
   }, 600_000)
 })

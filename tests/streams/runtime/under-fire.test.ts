@@ -45,11 +45,9 @@ async function countUnder(
     expect(counters.stderr).not.toMatch(/from the beginning|damaged/)
     return tally
   } finally {
-    await counters.endAll('SIGKILL').finally(async () => {
-      await tally.close()
-      cluster.close()
-      await brokers.stop()
-    })
+    await tally.close()
+    cluster.close()
+    await Promise.all([counters.endAll('SIGKILL'), brokers.stop()])
   }
 }
 
