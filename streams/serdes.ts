@@ -3,6 +3,7 @@ import { Buffer, isUtf8 } from 'node:buffer'
 import { inspect, types } from 'node:util'
 
 import { type Duration, msOf } from './duration.ts'
+import { shortAsciiOf } from './packed.ts'
 
 export interface Serde<T> {
   /** A string is written as UTF-8. */
@@ -29,6 +30,8 @@ function refuse(serde: string, wanted: string, value: unknown): never {
 }
 
 function utf8Of(given: Buffer, serde: string): string {
+  const short = shortAsciiOf(given)
+  if (short !== undefined) return short
   const decoded = given.toString()
   return decoded.includes('\uFFFD') && !isUtf8(given) ? refuse(serde, 'UTF-8', given) : decoded
 }

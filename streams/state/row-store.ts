@@ -68,6 +68,8 @@ export class RowStore implements Rows {
   readonly #entries = new Map<Packed, Entry>()
   #unflushed: Entry[] = []
   #unsaved: Entry[] = []
+  /** Most updates follow a read of their key. */
+  #lastRead: Entry | undefined
   #updates = 0
   #expiredBeforeMs = -Infinity
   #owner: StoreOwner | undefined
@@ -88,7 +90,7 @@ export class RowStore implements Rows {
   }
 
   get(key: Packed): Row | undefined {
-    const entry = this.#entries.get(key)
+    const entry = (this.#lastRead = this.#entries.get(key))
     const row = entry === undefined ? this.table.get(key) : rowOf(entry)
     if (entry === undefined && !this.#memory.isFull) this.#add(key, row)
     return row !== undefined && this.#isAlive(row) ? row : undefined
@@ -115,7 +117,8 @@ export class RowStore implements Rows {
       throw new TypeError(`${this.table.what} is read-only here. Only its running task may change it.`)
     owner.admit(this, key.length + (value?.length ?? 0))
     const isHeld = this.#listener !== undefined
-    const entry = this.#entries.get(key) ?? this.#add(key, isHeld ? this.table.get(key) : undefined)
+    const known = this.#lastRead?.key === key ? this.#lastRead : this.#entries.get(key)
+    const entry = known ?? this.#add(key, isHeld ? this.table.get(key) : undefined)
     if (isHeld) this.#hold(entry, cause?.timestamp ?? timestamp, cause?.headers ?? NO_HEADERS, owner.place())
     if (entry.sequence === 0) this.#unflushed.push(entry)
     this.#change(entry, value, timestamp)
@@ -188,6 +191,7 @@ export class RowStore implements Rows {
   #keepOnly(kept: readonly Entry[]): void {
     for (const entry of this.#entries.values()) this.#memory.usedBytes -= bytesOf(entry)
     this.#entries.clear()
+    this.#lastRead = undefined
     for (const entry of kept) this.#keep(entry)
   }
 
@@ -231,10 +235,8 @@ export class RowStore implements Rows {
   /** In the order of the keys, SQLite visits each page once. */
   #saveChanges(): void {
     if (this.#unsaved.length === 0) return
-    for (const entry of this.#unsaved.sort((a, b) => (a.key < b.key ? -1 : 1))) {
-      this.table.write(entry)
-      entry.isUnsaved = false
-    }
+    this.table.write(this.#unsaved.sort((a, b) => (a.key < b.key ? -1 : 1)))
+    for (const entry of this.#unsaved) entry.isUnsaved = false
     this.#unsaved = []
   }
 

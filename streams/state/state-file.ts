@@ -6,7 +6,6 @@
  *   rows_ID   key, value, timestamp, checksum, time (indexed, in stores with `timeOf`)
  */
 import { rmSync } from 'node:fs'
-import zlib from 'node:zlib'
 
 import { StreamsError } from '../errors.ts'
 import { pack, type Packed, unpack } from '../packed.ts'
@@ -36,6 +35,9 @@ interface StoredRow {
 }
 
 const FORMAT = 1
+const [COLUMNS, MANY_ROWS] = [5, 32]
+const WRITE_ONE = 'REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)'
+const WRITE_MANY = WRITE_ONE + ', (?, ?, ?, ?, ?)'.repeat(MANY_ROWS - 1)
 const MAX_IDLE_LOG_BYTES = 16 * 1024 * 1024
 
 export function deleteStateFile(path: string): void {
@@ -142,7 +144,14 @@ export class Table {
   }
 
   get(key: Packed): Row | undefined {
-    return this.#select('key = ?', blobOf(key))[0]
+    try {
+      const row = this.#statement('SELECT value, timestamp, checksum FROM $rows WHERE key = ?').get(
+        blobOf(key),
+      )
+      return row && this.#checked(key, row as unknown as StoredRow)
+    } catch (error) {
+      throw stateError(this.what, this.#path, error)
+    }
   }
 
   /** The first rows from this key on. */
@@ -162,20 +171,25 @@ export class Table {
     )
   }
 
-  write(change: Change): void {
-    const key = blobOf(change.key)
-    if (change.value === null) return this.#run('DELETE FROM $rows WHERE key = ?', key)
-    const { timestamp } = change
-    const value = blobOf(change.value)
-    const time = this.plan.timeOf?.(change as Row) ?? null
-    this.#run(
-      'REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)',
-      key,
-      value,
-      timestamp,
-      checksumOf(key, value, timestamp),
-      time,
-    )
+  /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+  write(changes: readonly Change[]): void {
+    let values: (number | Uint8Array | null)[] = []
+    for (const change of changes) {
+      const row = change as Row
+      if (change.value === null) this.#run('DELETE FROM $rows WHERE key = ?', blobOf(row.key))
+      else
+        values.push(
+          blobOf(row.key),
+          blobOf(row.value),
+          row.timestamp,
+          checksumOf(row),
+          this.plan.timeOf?.(row) ?? null,
+        )
+      if (values.length < COLUMNS * MANY_ROWS) continue
+      this.#run(WRITE_MANY, ...values)
+      values = []
+    }
+    while (values.length > 0) this.#run(WRITE_ONE, ...values.splice(0, COLUMNS))
   }
 
   deleteBefore(timeMs: number): void {
@@ -199,23 +213,19 @@ export class Table {
 
   #select(where: string, ...values: (number | Uint8Array)[]): Row[] {
     try {
-      const rows = this.#statement(where, 'SELECT key, value, timestamp, checksum FROM $rows WHERE ').all(
+      const rows = this.#statement(`SELECT key, value, timestamp, checksum FROM $rows WHERE ${where}`).all(
         ...values,
       )
-      return rows.map((row) => this.#checked(row as unknown as StoredRow))
+      return (rows as unknown as StoredRow[]).map((row) => this.#checked(packedOf(row.key), row))
     } catch (error) {
       throw stateError(this.what, this.#path, error)
     }
   }
 
   /** SQLite notices damage to its tree, but not to the bytes of a row. */
-  #checked({ key, value, timestamp, checksum }: StoredRow): Row {
-    if (
-      ArrayBuffer.isView(key) &&
-      ArrayBuffer.isView(value) &&
-      checksum === checksumOf(key, value, timestamp)
-    )
-      return { key: pack(key), value: pack(value), timestamp }
+  #checked(key: Packed, { value, timestamp, checksum }: StoredRow): Row {
+    const row = { key, value: packedOf(value), timestamp }
+    if (checksum === checksumOf(row)) return row
     throw new DamagedStateError(this.what, this.#path, 'A row has a wrong checksum.')
   }
 
@@ -227,10 +237,10 @@ export class Table {
     }
   }
 
-  #statement(sql: string, beginning = ''): Statement {
+  #statement(sql: string): Statement {
     let statement = this.#statements.get(sql)
     if (statement === undefined) {
-      statement = this.#database.prepare((beginning + sql).replace('$rows', `rows_${this.#id}`))
+      statement = this.#database.prepare(sql.replace('$rows', `rows_${this.#id}`))
       this.#statements.set(sql, statement)
     }
     return statement
@@ -241,16 +251,22 @@ function start(): Position {
   return { offsets: {}, currentAtMs: Date.now() }
 }
 
-/** SQLite takes bytes without an address for NULL, and zlib forgets its sum at them. These empty bytes have an address. */
+/** SQLite takes bytes without an address for NULL. These empty bytes have an address. */
 const EMPTY = new Uint8Array(new ArrayBuffer(1), 0, 0)
 
 function blobOf(packed: Packed): Uint8Array {
   return packed === '' ? EMPTY : unpack(packed)
 }
 
-function checksumOf(key: Uint8Array, value: Uint8Array, timestamp: number): number {
-  return (
-    zlib.crc32(value.length > 0 ? value : EMPTY, zlib.crc32(key.length > 0 ? key : EMPTY, timestamp >>> 0)) |
-    0
-  )
+/** Damage may have changed the type of a column. */
+function packedOf(blob: Uint8Array): Packed {
+  return ArrayBuffer.isView(blob) ? pack(blob) : ''
+}
+
+/** FNV-1a. */
+function checksumOf({ key, value, timestamp }: Row): number {
+  let sum = 0x811c9dc5 ^ timestamp ^ (timestamp / 2 ** 32)
+  for (let at = 0; at < key.length; at++) sum = Math.imul(sum ^ key.charCodeAt(at), 0x01000193)
+  for (let at = 0; at < value.length; at++) sum = Math.imul(sum ^ value.charCodeAt(at), 0x01000193)
+  return sum
 }

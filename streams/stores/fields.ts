@@ -10,6 +10,17 @@ export function int32(value: number): Packed {
 }
 
 export function int64(value: number): Packed {
+  if (value === value >>> 0)
+    return String.fromCharCode(
+      0,
+      0,
+      0,
+      0,
+      value >>> 24,
+      (value >>> 16) & 255,
+      (value >>> 8) & 255,
+      value & 255,
+    )
   return int32(Math.floor(value / 2 ** 32)) + int32(value)
 }
 

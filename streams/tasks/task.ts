@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer'
 
 import type { DeliveryCallback, ProducerRecord } from '../../client/api.ts'
 import { type Place, reasonOf, StreamsError } from '../errors.ts'
-import { unpack } from '../packed.ts'
+import { isShortAscii, unpack } from '../packed.ts'
 import type { RowStore, StoreOwner } from '../state/row-store.ts'
 import type { Change } from '../state/state-file.ts'
 import type { TaskState } from '../state/task-state.ts'
@@ -203,7 +203,14 @@ export class Task implements StoreOwner {
       const headers = value === null ? undefined : table.plan.changelogHeaders
       const timestamp = Math.max(0, change.timestamp)
       this.#host.write(
-        { topic, key: unpack(change.key), value, headers, partition, timestamp },
+        {
+          topic,
+          key: isShortAscii(change.key) ? change.key : unpack(change.key),
+          value,
+          headers,
+          partition,
+          timestamp,
+        },
         change === last ? advance : undefined,
       )
     }
