@@ -66,11 +66,10 @@ function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits:
     names: { groups: [group.id], topics: [first.topic] },
     text: `${nameOf(group)} stands still: ${recordsOf(still)} wait in ${first.topic}-${first.partition}${others}, and it has not committed there for ${ageText(nowMs - first.stillSinceMs!)}`,
   } as const
-  if (group.members.length === 0) {
-    const command = `start its consumers; if nobody needs the group any more: ${toolFor(group, '--delete', limits)}`
-    const cause = 'it has no members: its consumers were stopped, have crashed, or cannot connect.'
-    return [{ ...common, cause, command, ...(idleMs >= MISSED_MS && { severity: 'notice' }) }]
-  }
+  if (group.members.length === 0)
+    return [
+      { ...common, ...withoutMembers(group, limits), ...(idleMs >= MISSED_MS && { severity: 'notice' }) },
+    ]
   const member = group.members.find(({ id }) => id === first.member)
   const who =
     member === undefined
@@ -92,8 +91,18 @@ function lateProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits: 
       names: { groups: [group.id], topics: [last.topic] },
       text: `${nameOf(group)} is ${time} behind in ${last.topic}: ${recordsOf(behind)} wait${isGrowing ? ', and the lag grows' : ''}`,
       command: `${toolFor(group, '--describe', limits)}; then add consumers, up to one for each partition, or make them faster`,
+      ...(group.members.length === 0 &&
+        stillProblems(group, behind, limits).length > 0 &&
+        withoutMembers(group, limits)),
     },
   ]
+}
+
+function withoutMembers(group: GroupFacts, limits: GroupLimits): { cause: string; command: string } {
+  return {
+    cause: 'it has no members: its consumers were stopped, have crashed, or cannot connect.',
+    command: `start its consumers; if nobody needs the group any more: ${toolFor(group, '--delete', limits)}`,
+  }
 }
 
 function nameOf({ id }: GroupFacts): string {

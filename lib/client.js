@@ -5089,8 +5089,9 @@ var Batch = class _Batch {
 function putBytes(buffer, bytes, length, position) {
   const at = putVarlong(buffer, length, position);
   if (length <= 0) return at;
-  if (typeof bytes === "string") buffer.write(bytes, at);
-  else buffer.set(bytes, at);
+  if (typeof bytes !== "string") buffer.set(bytes, at);
+  else if (length > 16 || length !== bytes.length) buffer.write(bytes, at);
+  else for (let index = 0; index < length; index++) buffer[at + index] = bytes.charCodeAt(index);
   return at + length;
 }
 

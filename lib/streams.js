@@ -134,14 +134,6 @@ var require_node_fs = __commonJS({
   }
 });
 
-// builtin:node:zlib
-var require_node_zlib = __commonJS({
-  "builtin:node:zlib"(exports2, module2) {
-    init_node_20();
-    module2.exports = process.getBuiltinModule("node:zlib");
-  }
-});
-
 // streams/api.ts
 var api_exports = {};
 __export(api_exports, {
@@ -171,7 +163,7 @@ init_node_20();
 
 // streams/serdes.ts
 init_node_20();
-var import_node_buffer = __toESM(require_node_buffer(), 1);
+var import_node_buffer2 = __toESM(require_node_buffer(), 1);
 var import_node_util2 = __toESM(require_node_util(), 1);
 
 // streams/duration.ts
@@ -187,6 +179,33 @@ function msOf(duration, what, minMs = 0) {
   );
 }
 
+// streams/packed.ts
+init_node_20();
+var import_node_buffer = __toESM(require_node_buffer(), 1);
+var SHORT = 13;
+var CODES = Array.from({ length: SHORT }, (_, length) => Array.from({ length }, () => 0));
+function pack(bytes2) {
+  if (typeof bytes2 === "string") return isShortAscii(bytes2) ? bytes2 : import_node_buffer.Buffer.from(bytes2).toString("latin1");
+  return shortAsciiOf(bytes2) ?? import_node_buffer.Buffer.prototype.latin1Slice.call(bytes2, 0, bytes2.length);
+}
+function unpack(packed) {
+  if (packed.length >= SHORT) return import_node_buffer.Buffer.from(packed, "latin1");
+  const bytes2 = import_node_buffer.Buffer.allocUnsafe(packed.length);
+  for (let at = 0; at < packed.length; at++) bytes2[at] = packed.charCodeAt(at);
+  return bytes2;
+}
+function shortAsciiOf(bytes2) {
+  if (bytes2.length >= SHORT) return void 0;
+  const codes = CODES[bytes2.length];
+  for (let at = 0; at < codes.length; at++) if ((codes[at] = bytes2[at]) > 127) return void 0;
+  return String.fromCharCode(...codes);
+}
+function isShortAscii(text2) {
+  if (text2.length >= SHORT) return false;
+  for (let at = 0; at < text2.length; at++) if (text2.charCodeAt(at) > 127) return false;
+  return true;
+}
+
 // streams/serdes.ts
 function shown(value) {
   return (0, import_node_util2.inspect)(value, { depth: 1, maxArrayLength: 5, maxStringLength: 60, breakLength: Infinity });
@@ -195,8 +214,10 @@ function refuse(serde, wanted, value) {
   throw new TypeError(`The serde ${serde} needs ${wanted}, but got ${shown(value)}.`);
 }
 function utf8Of(given, serde) {
+  const short = shortAsciiOf(given);
+  if (short !== void 0) return short;
   const decoded2 = given.toString();
-  return decoded2.includes("\uFFFD") && !(0, import_node_buffer.isUtf8)(given) ? refuse(serde, "UTF-8", given) : decoded2;
+  return decoded2.includes("\uFFFD") && !(0, import_node_buffer2.isUtf8)(given) ? refuse(serde, "UTF-8", given) : decoded2;
 }
 function sized(given, length, serde) {
   return given.length === length ? given : refuse(serde, `${length} bytes`, given);
@@ -207,13 +228,13 @@ var text = {
 };
 var bytes = {
   encode: (value) => import_node_util2.types.isUint8Array(value) ? value : refuse("bytes", "a Buffer", value),
-  decode: (given) => import_node_buffer.Buffer.from(given)
+  decode: (given) => import_node_buffer2.Buffer.from(given)
 };
 var SAFE_INTEGER = "a whole number between -(2^53 - 1) and 2^53 - 1";
 var long = {
   encode(value) {
     if (!Number.isSafeInteger(value)) refuse("long", SAFE_INTEGER, value);
-    const encoded = import_node_buffer.Buffer.allocUnsafe(8);
+    const encoded = import_node_buffer2.Buffer.allocUnsafe(8);
     encoded.writeInt32BE(Math.floor(value / 2 ** 32));
     encoded.writeUInt32BE(value >>> 0, 4);
     return encoded;
@@ -226,7 +247,7 @@ var long = {
 var int = {
   encode(value) {
     if (typeof value !== "number" || (value | 0) !== value) refuse("int", "a whole number of 32 bits", value);
-    const encoded = import_node_buffer.Buffer.allocUnsafe(4);
+    const encoded = import_node_buffer2.Buffer.allocUnsafe(4);
     encoded.writeInt32BE(value);
     return encoded;
   },
@@ -235,7 +256,7 @@ var int = {
 var double = {
   encode(value) {
     if (typeof value !== "number") refuse("double", "a number", value);
-    const encoded = import_node_buffer.Buffer.allocUnsafe(8);
+    const encoded = import_node_buffer2.Buffer.allocUnsafe(8);
     encoded.writeDoubleBE(value);
     return encoded;
   },
@@ -300,7 +321,7 @@ var JSON_MARK = 255;
 var internal = withKeyForm((isKey) => ({
   encode(value) {
     if (typeof value === "string") return value;
-    const encoded = import_node_buffer.Buffer.from(` ${jsonOf(value, isKey, true)}`);
+    const encoded = import_node_buffer2.Buffer.from(` ${jsonOf(value, isKey, true)}`);
     encoded[0] = JSON_MARK;
     return encoded;
   },
@@ -310,7 +331,7 @@ var internalKey = forKeys(internal);
 var textOrJson = withKeyForm((isKey) => ({
   encode: (value) => typeof value === "string" || import_node_util2.types.isUint8Array(value) ? value : jsonOf(value, isKey),
   decode(given) {
-    if (!(0, import_node_buffer.isUtf8)(given)) return import_node_buffer.Buffer.from(given);
+    if (!(0, import_node_buffer2.isUtf8)(given)) return import_node_buffer2.Buffer.from(given);
     const written = given.toString();
     try {
       const value = JSON.parse(written);
@@ -334,8 +355,8 @@ var WindowedSerde = class {
     const times = this.sizeMs === void 0 ? [end, start2] : [start2];
     if (key === void 0 || key === null || !times.every(Number.isSafeInteger))
       refuse("of windows", "{ key, start, end }", window);
-    return import_node_buffer.Buffer.concat(
-      [this.inner.encode(key), ...times.map((time) => long.encode(time))].map((part) => import_node_buffer.Buffer.from(part))
+    return import_node_buffer2.Buffer.concat(
+      [this.inner.encode(key), ...times.map((time) => long.encode(time))].map((part) => import_node_buffer2.Buffer.from(part))
     );
   }
   decode(given) {
@@ -474,32 +495,23 @@ function reasonOf(error) {
   return String(message).replace(/[^.!?]$/, "$&.");
 }
 
-// streams/packed.ts
-init_node_20();
-var import_node_buffer2 = __toESM(require_node_buffer(), 1);
-var SHORT = 13;
-function pack(bytes2) {
-  if (typeof bytes2 === "string") return isShortAscii(bytes2) ? bytes2 : import_node_buffer2.Buffer.from(bytes2).toString("latin1");
-  return import_node_buffer2.Buffer.prototype.latin1Slice.call(bytes2, 0, bytes2.length);
-}
-function unpack(packed) {
-  if (packed.length >= SHORT) return import_node_buffer2.Buffer.from(packed, "latin1");
-  const bytes2 = import_node_buffer2.Buffer.allocUnsafe(packed.length);
-  for (let at = 0; at < packed.length; at++) bytes2[at] = packed.charCodeAt(at);
-  return bytes2;
-}
-function isShortAscii(text2) {
-  if (text2.length >= SHORT) return false;
-  for (let at = 0; at < text2.length; at++) if (text2.charCodeAt(at) > 127) return false;
-  return true;
-}
-
 // streams/stores/fields.ts
 var LAST_MS = Number.MAX_SAFE_INTEGER;
 function int32(value) {
   return String.fromCharCode(value >>> 24, value >>> 16 & 255, value >>> 8 & 255, value & 255);
 }
 function int64(value) {
+  if (value === value >>> 0)
+    return String.fromCharCode(
+      0,
+      0,
+      0,
+      0,
+      value >>> 24,
+      value >>> 16 & 255,
+      value >>> 8 & 255,
+      value & 255
+    );
   return int32(Math.floor(value / 2 ** 32)) + int32(value);
 }
 function timeBound(ms) {
@@ -3419,8 +3431,10 @@ var import_api11 = require("./client.js");
 // streams/state/state-file.ts
 init_node_20();
 var import_node_fs = __toESM(require_node_fs(), 1);
-var import_node_zlib = __toESM(require_node_zlib(), 1);
 var FORMAT = 1;
+var [COLUMNS, MANY_ROWS] = [5, 32];
+var WRITE_ONE = "REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)";
+var WRITE_MANY = WRITE_ONE + ", (?, ?, ?, ?, ?)".repeat(MANY_ROWS - 1);
 var MAX_IDLE_LOG_BYTES = 16 * 1024 * 1024;
 function deleteStateFile(path3) {
   for (const ending of ["-wal", ""]) (0, import_node_fs.rmSync)(path3 + ending, { force: true });
@@ -3515,7 +3529,14 @@ var Table = class {
     if (plan.timeOf !== void 0) this.#run(`CREATE INDEX IF NOT EXISTS times_${id} ON $rows (time)`);
   }
   get(key) {
-    return this.#select("key = ?", blobOf(key))[0];
+    try {
+      const row = this.#statement("SELECT value, timestamp, checksum FROM $rows WHERE key = ?").get(
+        blobOf(key)
+      );
+      return row && this.#checked(key, row);
+    } catch (error) {
+      throw stateError(this.what, this.#path, error);
+    }
   }
   /** The first rows from this key on. */
   byKey(from, to, count) {
@@ -3530,20 +3551,25 @@ var Table = class {
       toMs
     );
   }
-  write(change) {
-    const key = blobOf(change.key);
-    if (change.value === null) return this.#run("DELETE FROM $rows WHERE key = ?", key);
-    const { timestamp } = change;
-    const value = blobOf(change.value);
-    const time = this.plan.timeOf?.(change) ?? null;
-    this.#run(
-      "REPLACE INTO $rows VALUES (?, ?, ?, ?, ?)",
-      key,
-      value,
-      timestamp,
-      checksumOf(key, value, timestamp),
-      time
-    );
+  /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+  write(changes) {
+    let values = [];
+    for (const change of changes) {
+      const row = change;
+      if (change.value === null) this.#run("DELETE FROM $rows WHERE key = ?", blobOf(row.key));
+      else
+        values.push(
+          blobOf(row.key),
+          blobOf(row.value),
+          row.timestamp,
+          checksumOf(row),
+          this.plan.timeOf?.(row) ?? null
+        );
+      if (values.length < COLUMNS * MANY_ROWS) continue;
+      this.#run(WRITE_MANY, ...values);
+      values = [];
+    }
+    while (values.length > 0) this.#run(WRITE_ONE, ...values.splice(0, COLUMNS));
   }
   deleteBefore(timeMs) {
     this.#run("DELETE FROM $rows WHERE time < ?", timeMs);
@@ -3563,18 +3589,18 @@ var Table = class {
   }
   #select(where, ...values) {
     try {
-      const rows = this.#statement(where, "SELECT key, value, timestamp, checksum FROM $rows WHERE ").all(
+      const rows = this.#statement(`SELECT key, value, timestamp, checksum FROM $rows WHERE ${where}`).all(
         ...values
       );
-      return rows.map((row) => this.#checked(row));
+      return rows.map((row) => this.#checked(packedOf(row.key), row));
     } catch (error) {
       throw stateError(this.what, this.#path, error);
     }
   }
   /** SQLite notices damage to its tree, but not to the bytes of a row. */
-  #checked({ key, value, timestamp, checksum }) {
-    if (ArrayBuffer.isView(key) && ArrayBuffer.isView(value) && checksum === checksumOf(key, value, timestamp))
-      return { key: pack(key), value: pack(value), timestamp };
+  #checked(key, { value, timestamp, checksum }) {
+    const row = { key, value: packedOf(value), timestamp };
+    if (checksum === checksumOf(row)) return row;
     throw new DamagedStateError(this.what, this.#path, "A row has a wrong checksum.");
   }
   #run(sql, ...values) {
@@ -3584,10 +3610,10 @@ var Table = class {
       throw stateError(this.what, this.#path, error);
     }
   }
-  #statement(sql, beginning = "") {
+  #statement(sql) {
     let statement = this.#statements.get(sql);
     if (statement === void 0) {
-      statement = this.#database.prepare((beginning + sql).replace("$rows", `rows_${this.#id}`));
+      statement = this.#database.prepare(sql.replace("$rows", `rows_${this.#id}`));
       this.#statements.set(sql, statement);
     }
     return statement;
@@ -3600,8 +3626,14 @@ var EMPTY = new Uint8Array(new ArrayBuffer(1), 0, 0);
 function blobOf(packed) {
   return packed === "" ? EMPTY : unpack(packed);
 }
-function checksumOf(key, value, timestamp) {
-  return import_node_zlib.default.crc32(value.length > 0 ? value : EMPTY, import_node_zlib.default.crc32(key.length > 0 ? key : EMPTY, timestamp >>> 0)) | 0;
+function packedOf(blob) {
+  return ArrayBuffer.isView(blob) ? pack(blob) : "";
+}
+function checksumOf({ key, value, timestamp }) {
+  let sum2 = 2166136261 ^ timestamp ^ timestamp / 2 ** 32;
+  for (let at = 0; at < key.length; at++) sum2 = Math.imul(sum2 ^ key.charCodeAt(at), 16777619);
+  for (let at = 0; at < value.length; at++) sum2 = Math.imul(sum2 ^ value.charCodeAt(at), 16777619);
+  return sum2;
 }
 
 // streams/runtime/assignor.ts
@@ -4109,6 +4141,8 @@ var RowStore = class {
   #entries = /* @__PURE__ */ new Map();
   #unflushed = [];
   #unsaved = [];
+  /** Most updates follow a read of their key. */
+  #lastRead;
   #updates = 0;
   #expiredBeforeMs = -Infinity;
   #owner;
@@ -4125,7 +4159,7 @@ var RowStore = class {
     this.#listener = void 0;
   }
   get(key) {
-    const entry = this.#entries.get(key);
+    const entry = this.#lastRead = this.#entries.get(key);
     const row = entry === void 0 ? this.table.get(key) : rowOf(entry);
     if (entry === void 0 && !this.#memory.isFull) this.#add(key, row);
     return row !== void 0 && this.#isAlive(row) ? row : void 0;
@@ -4147,7 +4181,8 @@ var RowStore = class {
       throw new TypeError(`${this.table.what} is read-only here. Only its running task may change it.`);
     owner.admit(this, key.length + (value?.length ?? 0));
     const isHeld = this.#listener !== void 0;
-    const entry = this.#entries.get(key) ?? this.#add(key, isHeld ? this.table.get(key) : void 0);
+    const known = this.#lastRead?.key === key ? this.#lastRead : this.#entries.get(key);
+    const entry = known ?? this.#add(key, isHeld ? this.table.get(key) : void 0);
     if (isHeld) this.#hold(entry, cause?.timestamp ?? timestamp, cause?.headers ?? NO_HEADERS, owner.place());
     if (entry.sequence === 0) this.#unflushed.push(entry);
     this.#change(entry, value, timestamp);
@@ -4212,6 +4247,7 @@ var RowStore = class {
   #keepOnly(kept) {
     for (const entry of this.#entries.values()) this.#memory.usedBytes -= bytesOf3(entry);
     this.#entries.clear();
+    this.#lastRead = void 0;
     for (const entry of kept) this.#keep(entry);
   }
   #add(key, row) {
@@ -4250,10 +4286,8 @@ var RowStore = class {
   /** In the order of the keys, SQLite visits each page once. */
   #saveChanges() {
     if (this.#unsaved.length === 0) return;
-    for (const entry of this.#unsaved.sort((a, b) => a.key < b.key ? -1 : 1)) {
-      this.table.write(entry);
-      entry.isUnsaved = false;
-    }
+    this.table.write(this.#unsaved.sort((a, b) => a.key < b.key ? -1 : 1));
+    for (const entry of this.#unsaved) entry.isUnsaved = false;
     this.#unsaved = [];
   }
   /** A row that has changed since its page was read comes as it is now. */
@@ -4544,7 +4578,14 @@ var Task = class {
       const headers = value === null ? void 0 : table.plan.changelogHeaders;
       const timestamp = Math.max(0, change.timestamp);
       this.#host.write(
-        { topic, key: unpack(change.key), value, headers, partition, timestamp },
+        {
+          topic,
+          key: isShortAscii(change.key) ? change.key : unpack(change.key),
+          value,
+          headers,
+          partition,
+          timestamp
+        },
         change === last ? advance : void 0
       );
     }

@@ -13,6 +13,8 @@ import { TOOLS_FOLDER } from '../../tests/setup/prerequisite.ts'
 const ROCKSDB = '10.1.3'
 /** As in Kafka's kafka-run-class.sh. Without a limit, the JVM's memory would depend on the machine's. */
 export const JAVA_HEAP = '-Xmx256M'
+/** The flags that docs/streams.md gives for a small process. */
+export const NODE_HEAP = ['--max-old-space-size=256', '--max-semi-space-size=8']
 const MAVEN_TIMEOUT_MS = 300_000
 
 /** Flags of Node for our word count alone, such as `--cpu-prof`. */

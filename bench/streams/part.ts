@@ -6,7 +6,7 @@ import { markdownTable } from '../markdown.ts'
 import { median } from '../measures.ts'
 import type { ClusterPart } from '../parts.ts'
 import { Application, CACHE_MIB, type Usage, WORDS_IN_LINE } from './application.ts'
-import { JAVA_HEAP, javaCommand, onOneCore, OUR_COMMAND } from './commands.ts'
+import { JAVA_HEAP, javaCommand, NODE_HEAP, onOneCore, OUR_COMMAND } from './commands.ts'
 
 const DISTINCT_WORDS = 19_000
 /** `words` is the size of a round. `keys` is the size of the smaller store, which must not fit into the cache. */
@@ -15,7 +15,7 @@ const QUICK = { words: 300_000, warmUps: 1, trials: 1, keys: 30_000 }
 const MORE_KEYS = 10
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2
 
-type Side = 'ours' | 'Java'
+type Side = 'ours' | 'small heap' | 'Java'
 type Measure =
   | 'rate'
   | 'cpuMicros'
@@ -40,10 +40,14 @@ export const STREAMS: ClusterPart = {
   async run({ quick, trials, only, tools, report }) {
     const sizes = { ...(quick ? QUICK : FULL), ...(trials !== undefined && { trials }) }
     const pin = await onOneCore()
-    const commands = { ours: [...pin, ...OUR_COMMAND], Java: [...pin, ...(await javaCommand(tools))] }
+    const commands = {
+      ours: [...pin, ...OUR_COMMAND],
+      'small heap': [...pin, ...OUR_COMMAND.toSpliced(1, 0, ...NODE_HEAP)],
+      Java: [...pin, ...(await javaCommand(tools))],
+    }
     const sidesOf = (name: string): Side[] =>
-      (['ours', 'Java'] as const).filter((side) => `${name}, ${side}`.includes(only))
-    const figures: Figures = { ours: {}, Java: {} }
+      (['ours', 'small heap', 'Java'] as const).filter((side) => `${name}, ${side}`.includes(only))
+    const figures: Figures = { ours: {}, 'small heap': {}, Java: {} }
     const broker = await startBroker({ overrides: { 'group.initial.rebalance.delay.ms': '0' } })
     const cluster = new Cluster({ bootstrap: [broker.address] })
     const newApplication = (distinctWords: number): Application =>
@@ -52,7 +56,8 @@ export const STREAMS: ClusterPart = {
     try {
       await warmBroker(run)
       for (const side of sidesOf('word count')) await countWords(run, side)
-      if (sidesOf('restoring').length > 0) await growAndRestore(run, sidesOf('restoring'))
+      const restoring = sidesOf('restoring').filter((side) => side !== 'small heap')
+      if (restoring.length > 0) await growAndRestore(run, restoring)
     } finally {
       cluster.close()
       await broker.stop()
@@ -127,8 +132,8 @@ function usageText(words: number, { seconds, cpuSeconds }: Usage): string {
 }
 
 function tableOf({ sizes: { keys }, figures }: Run): string {
-  const row = (name: string, title: string, measure: Measure, digits = 0): string[] => {
-    const [ours, java] = [figures.ours[measure], figures.Java[measure]]
+  const row = (name: string, title: string, measure: Measure, digits = 0, side: Side = 'ours'): string[] => {
+    const [ours, java] = [figures[side][measure], figures.Java[measure]]
     return [
       name,
       title,
@@ -143,6 +148,8 @@ function tableOf({ sizes: { keys }, figures }: Run): string {
     row('word count', 'processor time, µs/word', 'cpuMicros', 2),
     row('word count', 'peak memory, MB', 'megabytes'),
     row('word count', 'start to first result, s', 'startSeconds', 2),
+    row('word count, small heap', 'words/s', 'rate', 0, 'small heap'),
+    row('word count, small heap', 'peak memory, MB', 'megabytes', 0, 'small heap'),
     row(`restoring ${whole(keys * MORE_KEYS)} keys`, 'records/s', 'restoreRate'),
     row(`${whole(keys)} keys`, 'peak memory, MB', 'fewKeysMegabytes'),
     row(`${whole(keys * MORE_KEYS)} keys`, 'peak memory, MB', 'manyKeysMegabytes'),
@@ -151,6 +158,7 @@ function tableOf({ sizes: { keys }, figures }: Run): string {
 
 function methodOf({ sizes: { words, warmUps, trials, keys } }: Run, isPinned: boolean): string {
   return `- Both word counts run exactly once, with one partition, a commit each 100 ms, and a cache of ${CACHE_MIB} MiB. Java has RocksDB and \`${JAVA_HEAP}\`.
+- Node has no flags, except in the rows with a small heap: \`${NODE_HEAP.join(' ')}\`.
 - Each process ${isPinned ? 'is pinned to one core' : 'may use all cores'}. It shares the machine with one of our brokers, and with a reader that checks every count.
 - A round has ${whole(words)} words in lines of ${WORDS_IN_LINE}. The ${whole(DISTINCT_WORDS)} distinct words follow Zipf's law. A round ends when the reader has the final counts.
   Rounds for warming up: ${warmUps}. Rounds for the median: ${trials}.

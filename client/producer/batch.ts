@@ -209,7 +209,9 @@ export class Batch {
 function putBytes(buffer: Buffer, bytes: Bytes, length: number, position: number): number {
   const at = putVarlong(buffer, length, position)
   if (length <= 0) return at
-  if (typeof bytes === 'string') buffer.write(bytes, at)
-  else buffer.set(bytes!, at)
+  if (typeof bytes !== 'string') buffer.set(bytes!, at)
+  else if (length > 16 || length !== bytes.length) buffer.write(bytes, at)
+  // A loop copies a short ASCII text faster than a call into Node.
+  else for (let index = 0; index < length; index++) buffer[at + index] = bytes.charCodeAt(index)
   return at + length
 }

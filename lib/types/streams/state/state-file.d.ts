@@ -41,7 +41,8 @@ export declare class Table {
     byKey(from: Packed, to: Packed | undefined, count: number): Row[];
     /** The first rows from this time and key on. */
     byTime(fromMs: number, from: Packed, toMs: number, count: number): Row[];
-    write(change: Change): void;
+    /** Takes each key at most once. A statement costs more than a row, so one statement writes many rows. */
+    write(changes: readonly Change[]): void;
     deleteBefore(timeMs: number): void;
     clear(): void;
     savePosition(): void;
