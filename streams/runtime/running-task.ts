@@ -9,6 +9,8 @@ const MAX_WAITING_RECORDS = 1000
 
 export class RunningTask {
   readonly task: Task
+  /** The earliest timestamp since the last commit. The results of these records may still be on their way. */
+  uncommittedMs = Infinity
   readonly #consumer: Consumer
   readonly #maxIdleMs: number
   readonly #paused: Set<Input>

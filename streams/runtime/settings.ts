@@ -166,7 +166,9 @@ function consumerOf(properties: ClientProperties, isExactlyOnce: boolean): Consu
     heartbeatIntervalMs: 500,
     // A partition that is resumed waits for the end of the fetch that is under way.
     fetchMaxWaitMs: 100,
-    maxBufferedBytes: 16 * MiB,
+    // A paused partition keeps its whole response, or has to fetch it again.
+    fetchMaxBytes: 2 * MiB,
+    maxPartitionFetchBytes: MiB / 2,
     autoOffsetReset: 'none',
     ...consumerOptionsOf(properties),
     ...(isExactlyOnce && { readCommitted: true }),

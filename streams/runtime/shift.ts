@@ -84,6 +84,7 @@ export class Shift {
       this.hasProgressed ||= hasWork
     }
     this.#throwFailure()
+    for (const running of tasks.running) running.uncommittedMs = Infinity
     if (withFiles || performance.now() >= this.#checkpointAtMs) {
       tasks.checkpoint()
       this.#checkpointAtMs = performance.now() + CHECKPOINT_MS
@@ -95,7 +96,7 @@ export class Shift {
   #waitMs(): number {
     const { running, globals } = this.tasks
     if (globals === undefined) return MAX_WAIT_MS
-    if (running.some(({ isReady }) => isReady)) return 0
+    if (this.tasks.lanes().some((lane) => lane())) return 0
     const dueMs = Math.min(...running.map(({ task }) => task.dueMs)) - Date.now()
     return Math.min(MAX_WAIT_MS, dueMs, Math.max(TURN_MS, this.#commitAtMs - performance.now()))
   }
@@ -118,10 +119,11 @@ export class Shift {
       if (task.dueMs <= Date.now()) task.runWallClock()
     }
     let processed = 0
-    for (let left = running.length; left > 0; left--) {
-      const next = running[(this.#turn = (this.#turn + 1) % running.length)]!
-      for (let stride = 1; next.isReady; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
-        for (let count = 0; count < stride && next.isReady && next.task.processNext(); count++) {
+    const lanes = this.tasks.lanes()
+    for (let left = lanes.length; left > 0; left--) {
+      const next = lanes[(this.#turn = (this.#turn + 1) % lanes.length)]!
+      for (let stride = 1; next() !== undefined; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
+        for (let count = 0; count < stride && next()?.task.processNext(); count++) {
           processed += 1
           if (this.#around.memory.isFull) this.#makeRoom()
         }

@@ -21,6 +21,7 @@ import type { Copy } from './assignment.ts'
 import { Feed, nameOf, Restorer } from './restorer.ts'
 import { RunningTask } from './running-task.ts'
 import type { Alarm, Surroundings } from './surroundings.ts'
+import { type Lane, TimeOrder } from './time-order.ts'
 import type { Writer } from './writer.ts'
 
 export interface TaskStatus {
@@ -58,9 +59,11 @@ export class TaskSet {
   readonly #alarm: Alarm
   readonly #host: TaskHost
   readonly #restorer: Restorer
+  readonly #order: TimeOrder
   readonly #plans: ReadonlyMap<string, Subtopology>
   readonly #replicas = new Map<string, Replica>()
   readonly #globalFeeds = new Map<string, Feed>()
+  #hasBegun = false
 
   constructor(around: Surroundings, consumer: Consumer, writer: Writer, alarm: Alarm) {
     const { settings, topology, topics, folder, memory, badRecords } = around
@@ -73,6 +76,7 @@ export class TaskSet {
         sourcesOf(plan).map((topic) => [topicName(applicationId, topic), plan]),
       ),
     )
+    const order = (this.#order = new TimeOrder(around, consumer))
     this.#host = {
       applicationId,
       holdsUpdates,
@@ -86,7 +90,9 @@ export class TaskSet {
       ),
       nowMs: () => Date.now(),
       partitionCount: (topic) => topics.countOf(topic),
-      write: writer.write,
+      write: order.isNeeded
+        ? (record, callback) => writer.write(record, callback ?? order.callbackFor(record))
+        : writer.write,
       wake: alarm.wake,
     }
     this.#restorer = new Restorer(around, alarm)
@@ -102,6 +108,12 @@ export class TaskSet {
     return (
       this.globals === undefined || [...this.#replicas.values()].some(({ duty }) => duty && !duty.running)
     )
+  }
+
+  /** Tasks that keep an order start together. A task that comes later restores beside them. */
+  lanes(): Lane[] {
+    this.#hasBegun ||= !this.#order.isNeeded || (this.running.length > 0 && !this.isRestoring)
+    return this.#hasBegun ? this.#order.lanesOf(this.running) : []
   }
 
   /** The stores of a running task. */
@@ -207,6 +219,8 @@ export class TaskSet {
       for (const start of duty.starts) this.#consumer.seek(start, start.offset)
       const committed = new Map(duty.starts.map(({ topic, metadata = '' }) => [topic, metadata]))
       const task = new Task(plan, partition, committed, state, this.#host)
+      for (const input of task.inputs)
+        input.receivedUpTo = duty.starts.find(({ topic }) => topic === input.topic)!.offset
       this.running.push(
         (duty.running = new RunningTask(task, this.#consumer, this.#around.settings.maxIdleMs)),
       )

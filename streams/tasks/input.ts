@@ -11,6 +11,8 @@ export class Input {
   readonly source: SourceNode
   /** The latest timestamp among the processed records. */
   timeMs = -1
+  /** The offset behind the last record that it has got. */
+  receivedUpTo = 0
   readonly #onFailure: (failure: Failure) => void
   #records: InputRecord[] = []
   #first = 0
@@ -34,6 +36,7 @@ export class Input {
 
   add(record: InputRecord): void {
     this.#records.push(record)
+    this.receivedUpTo = record.offset + 1
   }
 
   /** Decodes the first record. It passes over a bad record if the user has chosen that. */

@@ -44,6 +44,7 @@ const NOT_STARTED: Step = { process() {} }
 
 export class Task implements StoreOwner {
   readonly id: string
+  readonly plan: Subtopology
   readonly inputs: readonly Input[]
   readonly holdsUpdates: boolean
   readonly #partition: number
@@ -71,6 +72,7 @@ export class Task implements StoreOwner {
     host: TaskHost,
   ) {
     this.id = `${plan.id}_${partition}`
+    this.plan = plan
     this.holdsUpdates = host.holdsUpdates
     this.#partition = partition
     this.#state = state

@@ -434,6 +434,16 @@ describe('groups', () => {
     expect(after(23 * HOUR_MS)).toBeUndefined()
   })
 
+  test('a late group that has lost its members gets that as its cause', async () => {
+    const scene = await settled('other')
+    scene.setGroups(group('billing'))
+    scene.setGroups(
+      group('billing', { stillSinceMs: scene.clock.now(), lagSeconds: 600 }, { members: [], lagRate: 5 }),
+    )
+    scene.skip(MINUTE_MS)
+    expect(scene.finding('group-late').cause).toMatch('has no members')
+  })
+
   test('a group is late while its lag grows, and until it has caught up', async () => {
     const scene = await settled('other', { 'group-late': { behind: '15m' } })
     const found = (minutes: number, lagRate: number): string[] => {

@@ -92,6 +92,49 @@ test('a join takes the backlogs of its inputs in the order of their timestamps',
   expect(await scene.values(out, 3000)).toEqual(numbers(3000))
 })
 
+test.each([
+  ['exactly_once_v2', 0],
+  ['at_least_once', 0],
+  ['exactly_once_v2', -1],
+] as const)(
+  '%s, max.task.idle.ms %d: backlogs of several partitions keep their order through two repartitions, unless tasks never wait',
+  async (guarantee, idleMs) => {
+    const [orders, payments] = [await scene.topic('orders', 3), await scene.topic('payments', 2)]
+    await scene.write(
+      orders,
+      numbers(4000).map((value, index) => ({ value, partition: index % 3, timestamp: 10 * index })),
+    )
+    await scene.write(
+      payments,
+      numbers(4000).map((key, index) => ({ key, value: 'paid', timestamp: 10 * index + 5 })),
+    )
+    const builder = new StreamsBuilder()
+    builder
+      .stream(orders)
+      .selectKey((id) => id)
+      .leftJoin(builder.stream(payments), (_, paid) => paid ?? 'unpaid', { within: 20, store: 'join' })
+      .groupBy((paid) => paid)
+      .window({ size: 1000, retention: '1h' })
+      .count('windows')
+    const streams = await scene.start(
+      { 'processing.guarantee': guarantee, 'max.task.idle.ms': idleMs },
+      builder.build(),
+    )
+    await waitUntil(
+      () => streams.status().processed >= 16_000 || streams.status().badRecords.late > 0,
+      'the backlog is done',
+    )
+    expect(streams.status().badRecords.late > 0).toBe(idleMs < 0)
+    if (idleMs === 0)
+      expect(
+        streams
+          .store('windows')
+          .windows('paid')
+          .map(({ value }) => value),
+      ).toEqual(Array(40).fill(100))
+  },
+)
+
 test('a global table is loaded before the first record, and follows its topic', async () => {
   const [names, ids, out] = [
     await scene.topic('names', 3),

@@ -1,0 +1,89 @@
+/**
+ * Keeps the tasks of one process in the order of their timestamps. Without it, one partition's backlog would race through a repartition
+ * topic, close the windows there, and make the other partitions' records late. Two rules prevent that:
+ *
+ * 1. The tasks that write one repartition topic take the earliest record among them.
+ * 2. A task does not pass the time of a record that may still reach its empty repartition input.
+ *
+ * The earliest record of the process waits only for a fetch or a commit, so the tasks cannot block each other.
+ */
+import type { Consumer, DeliveryCallback, ProducerRecord } from '../../client/api.ts'
+import type { Input } from '../tasks/input.ts'
+import { sinksOf, type Subtopology, topicName } from '../topology/plan.ts'
+import type { RunningTask } from './running-task.ts'
+import type { Surroundings } from './surroundings.ts'
+
+/** Returns the task of the lane that may process a record now. Lanes take turns. */
+export type Lane = () => RunningTask | undefined
+
+export class TimeOrder {
+  readonly #consumer: Consumer
+  /** The sub-topology that writes each repartition topic, and the ends that this process has given its partitions. */
+  readonly #repartitions = new Map<string, { readonly writer: Subtopology; readonly ends: number[] }>()
+  #tasks = new Map<Subtopology, RunningTask[]>()
+
+  constructor({ topology: { subtopologies }, settings }: Surroundings, consumer: Consumer) {
+    this.#consumer = consumer
+    const usesTime = subtopologies.some(
+      ({ stores, copartitioned }) => copartitioned.length > 0 || stores.some(({ timeOf }) => timeOf),
+    )
+    if (!usesTime || settings.maxIdleMs < 0) return
+    for (const writer of subtopologies)
+      for (const topic of sinksOf(writer))
+        if (topic.isRepartition)
+          this.#repartitions.set(topicName(settings.applicationId, topic), { writer, ends: [] })
+  }
+
+  /** Only windows, timers and joins depend on the order. */
+  get isNeeded(): boolean {
+    return this.#repartitions.size > 0
+  }
+
+  callbackFor({ topic }: ProducerRecord): DeliveryCallback | undefined {
+    const ends = this.#repartitions.get(topic)?.ends
+    return ends && ((_, delivery) => delivery && (ends[delivery.partition] = delivery.offset + 1))
+  }
+
+  lanesOf(running: readonly RunningTask[]): Lane[] {
+    if (!this.isNeeded) return running.map((one) => () => (one.isReady ? one : undefined))
+    this.#tasks = Map.groupBy(running, ({ task }) => task.plan)
+    const writers = Array.from(this.#repartitions.values(), ({ writer }) => writer)
+    return [...this.#tasks]
+      .flatMap(([plan, tasks]) => (writers.includes(plan) ? [tasks] : tasks.map((one) => [one])))
+      .map((tasks) => () => this.#nextAmong(tasks))
+  }
+
+  #nextAmong(tasks: readonly RunningTask[]): RunningTask | undefined {
+    let next: RunningTask | undefined
+    let nextMs = Infinity
+    for (const one of tasks)
+      for (const input of one.task.inputs) {
+        const timeMs = input.head()?.timestamp ?? Infinity
+        if (timeMs < nextMs) [next, nextMs] = [one, timeMs]
+      }
+    if (!next?.isReady || this.#mayGetEarlier(tasks, nextMs, [next.task.plan])) return undefined
+    next.uncommittedMs = Math.min(next.uncommittedMs, nextMs)
+    return next
+  }
+
+  /** `asked` has the waiting sub-topology, and then the visited ones. A wait for its own records would cost a commit for each record. */
+  #mayGetEarlier(tasks: readonly RunningTask[], timeMs: number, asked: Subtopology[]): boolean {
+    const mayGive = (input: Input): boolean => {
+      const head = input.head()
+      if (head !== undefined) return head.timestamp < timeMs
+      if (this.#consumer.lag(input) !== 0) return input.timeMs < timeMs
+      const { writer, ends } = this.#repartitions.get(input.topic) ?? {}
+      if (writer === undefined) return false
+      if (writer === asked[0]) return false
+      if ((ends![input.partition] ?? 0) > input.receivedUpTo) return true
+      if (asked.includes(writer)) return false
+      asked.push(writer)
+      const writers = this.#tasks.get(writer) ?? []
+      return (
+        writers.some(({ uncommittedMs }) => uncommittedMs < timeMs) ||
+        this.#mayGetEarlier(writers, timeMs, asked)
+      )
+    }
+    return tasks.some(({ task }) => task.inputs.some(mayGive))
+  }
+}
