@@ -2634,7 +2634,7 @@ function timerStore(name, options) {
 
 // streams/kafka-streams.ts
 init_node_20();
-var import_node_crypto2 = __toESM(require_node_crypto(), 1);
+var import_node_crypto3 = __toESM(require_node_crypto(), 1);
 var import_api12 = require("./client.js");
 var import_stop_signal = require("./client.js");
 
@@ -2674,7 +2674,7 @@ function openDatabase(file) {
   const sqlite = process.getBuiltinModule("node:sqlite");
   if (sqlite !== void 0) return new sqlite.DatabaseSync(file);
   throw new StreamsError(
-    `brokerkit/streams needs Node 22.13 or newer for node:sqlite, and this is Node ${process.versions.node}.`
+    `brokerkit/streams needs Node 22.13 or newer for node:sqlite, and this is Node ${process.versions.node}. The whole package of brokerkit brings one: node_modules/node-*/bin/node`
   );
 }
 function codeOf(error) {
@@ -2709,6 +2709,8 @@ function messageOf(error, applicationId) {
     return `Group ${applicationId} has members of another kind, such as Java's Kafka Streams. Stop them first, or choose another application.id. A stopped Java process stays in the group for its session.timeout.ms, 45 s by default.`;
   if (error.error.endsWith("AUTHORIZATION_FAILED"))
     return `${reasonOf(error)} The user needs rights for its inputs and outputs, for group ${applicationId}, and for the topics and transactional ids ${applicationId}-*. In brokerkit's cluster.yaml, give it read, write and streams: [${applicationId}].`;
+  if (error.error === "OFFSET_METADATA_TOO_LARGE")
+    return "A task has too many stores for the metadata of its offsets. Give the stores shorter names, or raise the brokers' offset.metadata.max.bytes.";
   if (FENCED.includes(error.error))
     return `Kafka has aborted the transaction (${error.error}). This process was cut off or too slow. If its steps are slow, raise transaction.timeout.ms.`;
   return void 0;
@@ -3123,7 +3125,9 @@ function consumerOf(properties, isExactlyOnce) {
     heartbeatIntervalMs: 500,
     // A partition that is resumed waits for the end of the fetch that is under way.
     fetchMaxWaitMs: 100,
-    maxBufferedBytes: 16 * MiB,
+    // A paused partition keeps its whole response, or has to fetch it again.
+    fetchMaxBytes: 2 * MiB,
+    maxPartitionFetchBytes: MiB / 2,
     autoOffsetReset: "none",
     ...(0, import_api5.consumerOptionsOf)(properties),
     ...isExactlyOnce && { readCommitted: true },
@@ -3170,7 +3174,12 @@ var import_api6 = require("./client.js");
 // streams/tasks/offset-metadata.ts
 init_node_20();
 var import_node_buffer4 = __toESM(require_node_buffer(), 1);
+var import_node_crypto2 = __toESM(require_node_crypto(), 1);
 var VERSION = 2;
+function shapeMark({ name, shape }) {
+  const hashOf = (text2) => (0, import_node_crypto2.createHash)("sha256").update(text2).digest();
+  return [`#${hashOf(name).toString("base64", 0, 6)}`, hashOf(shape).readUInt32BE()];
+}
 function encodeMetadata({ timeMs, marks }) {
   const bytes2 = import_node_buffer4.Buffer.alloc(marks.reduce((sum2, [name]) => sum2 + 12 + import_node_buffer4.Buffer.byteLength(name), 13));
   let at = bytes2.writeBigInt64BE(BigInt(timeMs), bytes2.writeInt8(VERSION));
@@ -3196,10 +3205,7 @@ function decodeMetadata(text2) {
 
 // streams/runtime/partition-counts.ts
 init_node_20();
-function resetAdvice(applicationId) {
-  return `stop all processes and type: kafka-streams-application-reset --bootstrap-server HOST:PORT --application-id ${applicationId} --input-topics TOPICS`;
-}
-function partitionCounts({ subtopologies }, applicationId, existing) {
+function partitionCounts({ subtopologies }, applicationId, existing, resetAdvice = "") {
   const nameOf3 = (topic) => topicName(applicationId, topic);
   const counts = new Map(existing);
   const tasksOf = (plan) => Math.max(...sourcesOf(plan).map((topic) => counts.get(nameOf3(topic)) ?? 1));
@@ -3210,7 +3216,7 @@ function partitionCounts({ subtopologies }, applicationId, existing) {
   const need = (topic, count, why) => {
     if ((counts.get(topic) ?? count) !== count)
       throw new StreamsError(
-        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. To compute the state again, ${resetAdvice(applicationId)}`
+        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. ${resetAdvice}`
       );
     counts.set(topic, count);
   };
@@ -3259,6 +3265,8 @@ var Topics = class {
   sources;
   repartitions;
   changelogs;
+  /** When a broker last answered. `check` asks each second. */
+  heardAtMs = performance.now();
   #globals;
   #outputs;
   #cluster;
@@ -3285,6 +3293,11 @@ var Topics = class {
     const outputs = subtopologies.flatMap(sinksOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name);
     this.#outputs = [...new Set(typeof onError === "object" ? [...outputs, onError.deadLetter] : outputs)];
   }
+  get #resetAdvice() {
+    const { applicationId, cluster } = this.#settings;
+    const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic));
+    return `To compute the state again, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`;
+  }
   idOf(topic) {
     return this.#ids.get(topic);
   }
@@ -3308,10 +3321,17 @@ var Topics = class {
       (topic) => `The output topic ${topic} does not exist. ${createIt(topic)}`,
       { create: true }
     );
+    const offsets = await (0, import_api6.listGroupOffsets)(this.#cluster, this.#settings.applicationId);
     const missing = await this.#look(internal2);
-    const counts = partitionCounts(this.#topology, this.#settings.applicationId, this.#counts);
+    this.#checkShapes(offsets, missing);
+    const counts = partitionCounts(
+      this.#topology,
+      this.#settings.applicationId,
+      this.#counts,
+      this.#resetAdvice
+    );
     if (missing.length > 0) {
-      await this.#checkHistory(missing, internal2, formerChangelogs);
+      await this.#checkHistory(offsets, missing, formerChangelogs);
       await this.#create(missing, counts);
     }
     const compacted = [...this.changelogs.keys(), ...this.#globals];
@@ -3328,7 +3348,7 @@ var Topics = class {
     const before = String([...this.#counts.values()]);
     await this.#need([.../* @__PURE__ */ new Set([...this.sources, ...this.changelogs.keys(), ...this.#globals])], deleted);
     if (before !== String([...this.#counts.values()]))
-      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts);
+      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts, this.#resetAdvice);
   }
   async #need(topics, problem, { create = false } = {}) {
     for (let waitedMs = 0; ; waitedMs += 100) {
@@ -3341,6 +3361,7 @@ var Topics = class {
   /** Returns the topics that do not exist. */
   async #look(names, create = false) {
     const { topics } = await this.#cluster.retry("Metadata", () => this.#cluster.refresh(names, { create }));
+    this.heardAtMs = performance.now();
     for (const { name, errorCode, topicId, partitions } of topics) {
       if (errorCode === NOT_AUTHORIZED)
         throw new import_api6.KafkaError(
@@ -3354,25 +3375,51 @@ var Topics = class {
     }
     return topics.filter(({ partitions }) => partitions.length === 0).map(({ name }) => name);
   }
+  #checkShapes(offsets, missing) {
+    const read2 = offsets.flatMap(
+      ({ topic, metadata }) => this.sources.includes(topic) && decodeMetadata(metadata) || []
+    );
+    const marks = new Map(read2.flatMap(({ timeMs, marks: marks2 }) => timeMs < 0 ? [] : marks2));
+    for (const [topic, store] of this.changelogs) {
+      const [name, shape] = shapeMark(store);
+      if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
+        throw new StreamsError(
+          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.#resetAdvice}`
+        );
+    }
+  }
+  /** A repartition topic that is read to its end has nothing to lose, and neither has an empty changelog. */
+  async #hasUnread(topic, offsets) {
+    const { topics } = await this.#cluster.metadata([topic]);
+    const ends = await (0, import_api6.listOffsets)(
+      this.#cluster,
+      topics[0].partitions.map((_, partition) => ({ topic, partition, timestamp: import_api6.LATEST }))
+    );
+    const read2 = new Map(
+      offsets.filter((one) => one.topic === topic).map(({ partition, offset }) => [partition, offset])
+    );
+    return ends.some((end) => end.error !== void 0 || end.offset > (read2.get(end.partition) ?? 0));
+  }
   /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
-  async #checkHistory(missing, internal2, formerChangelogs) {
-    const { applicationId, warn } = this.#settings;
-    const offsets = await (0, import_api6.listGroupOffsets)(this.#cluster, applicationId);
+  async #checkHistory(offsets, missing, formerChangelogs) {
+    const { warn } = this.#settings;
     const hasHistory = offsets.some(
       ({ topic, metadata }) => this.sources.includes(topic) && (decodeMetadata(metadata)?.timeMs ?? -1) >= 0
     );
     if (!hasHistory) return;
-    const again = `To compute the state again, ${resetAdvice(applicationId)}`;
+    const again = this.#resetAdvice;
     const lost = missing.find((topic) => formerChangelogs.includes(topic));
     if (lost !== void 0)
       throw new StreamsError(
         `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost).name}. To go on with an empty store, give the store a new name. ${again}`
       );
-    const unused = (await this.#ownTopics()).filter((topic) => !internal2.includes(topic));
+    const unused = [];
+    for (const topic of await this.#unusedTopics())
+      if (!missing.includes(topic) && await this.#hasUnread(topic, offsets)) unused.push(topic);
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? []);
     if (unused.length > 0)
       throw new StreamsError(
-        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep the state, give the steps the names that these topics have. To drop it, delete these topics. ${again}`
+        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep a changelog, give its store the name in that topic. To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`
       );
     for (const store of stores)
       warn(
@@ -3380,7 +3427,7 @@ var Topics = class {
       );
   }
   /** The topics of application shop-v2 look like topics of application shop. */
-  async #ownTopics() {
+  async #unusedTopics() {
     const prefix = `${this.#settings.applicationId}-`;
     const others = (await (0, import_api6.listGroups)(this.#cluster)).map(({ groupId }) => `${groupId}-`).filter((other) => other.length > prefix.length);
     return (await (0, import_api6.listTopics)(this.#cluster)).map(({ name }) => name).filter(
@@ -3852,6 +3899,8 @@ var Input = class {
   source;
   /** The latest timestamp among the processed records. */
   timeMs = -1;
+  /** The offset behind the last record that it has got. */
+  receivedUpTo = 0;
   #onFailure;
   #records = [];
   #first = 0;
@@ -3871,6 +3920,7 @@ var Input = class {
   }
   add(record) {
     this.#records.push(record);
+    this.receivedUpTo = record.offset + 1;
   }
   /** Decodes the first record. It passes over a bad record if the user has chosen that. */
   head() {
@@ -3970,16 +4020,12 @@ var Restorer = class {
     this.#run().catch(alarm.fail);
   }
   follow(feeds) {
-    const { topics, settings } = this.#around;
+    const { topics } = this.#around;
     for (const feed of feeds) {
       const { table } = feed.store;
       const topicId = topics.idOf(feed.topic);
       if (table.position.topicId !== topicId) this.#startOver(feed, `Topic ${feed.topic} was made again.`);
-      if (table.shape !== table.plan.shape && feed.offset > 0)
-        throw new StreamsError(
-          `The topology has changed. ${table.what} has ${table.shape}, and the topology wants ${table.plan.shape}. To start it empty, give it a new name. To compute the state again, ${resetAdvice(settings.applicationId)}`
-        );
-      table.shape = table.plan.shape;
+      if (table.shape !== table.plan.shape) this.#startOver(feed, `Its file has ${table.shape}.`);
       table.position.topicId = topicId;
       feed.isOutdated = Date.now() - table.position.currentAtMs > topics.tombstonesMs(feed.topic);
       feed.goal = void 0;
@@ -4448,6 +4494,7 @@ var NOT_STARTED = { process() {
 } };
 var Task = class {
   id;
+  plan;
   inputs;
   holdsUpdates;
   #partition;
@@ -4468,6 +4515,7 @@ var Task = class {
   /** `committed` has the topics that have this partition, each with the metadata of its committed offset. */
   constructor(plan, partition, committed, state, host) {
     this.id = `${plan.id}_${partition}`;
+    this.plan = plan;
     this.holdsUpdates = host.holdsUpdates;
     this.#partition = partition;
     this.#state = state;
@@ -4480,6 +4528,7 @@ var Task = class {
     );
     this.#sources = this.inputs.map(({ source }) => this.#nodes.get(source.name));
     for (const input of this.inputs) this.#remember(input, committed.get(input.topic));
+    for (const [name, value] of plan.stores.map(shapeMark)) this.#mark(name).value = value;
     for (const store of state.stores) store.belongTo(this);
     this.#work(() => this.#nodes.forEach((node) => this.#start(node)));
   }
@@ -4740,6 +4789,8 @@ init_node_20();
 var MAX_WAITING_RECORDS = 1e3;
 var RunningTask = class {
   task;
+  /** The earliest timestamp since the last commit. The results of these records may still be on their way. */
+  uncommittedMs = Infinity;
   #consumer;
   #maxIdleMs;
   #paused;
@@ -4793,6 +4844,69 @@ var RunningTask = class {
   }
 };
 
+// streams/runtime/time-order.ts
+init_node_20();
+var TimeOrder = class {
+  #consumer;
+  /** The sub-topology that writes each repartition topic, and the ends that this process has given its partitions. */
+  #repartitions = /* @__PURE__ */ new Map();
+  #tasks = /* @__PURE__ */ new Map();
+  constructor({ topology: { subtopologies }, settings }, consumer) {
+    this.#consumer = consumer;
+    const usesTime = subtopologies.some(
+      ({ stores, copartitioned }) => copartitioned.length > 0 || stores.some(({ timeOf: timeOf2 }) => timeOf2)
+    );
+    if (!usesTime || settings.maxIdleMs < 0) return;
+    for (const writer of subtopologies)
+      for (const topic of sinksOf(writer))
+        if (topic.isRepartition)
+          this.#repartitions.set(topicName(settings.applicationId, topic), { writer, ends: [] });
+  }
+  /** Only windows, timers and joins depend on the order. */
+  get isNeeded() {
+    return this.#repartitions.size > 0;
+  }
+  callbackFor({ topic }) {
+    const ends = this.#repartitions.get(topic)?.ends;
+    return ends && ((_, delivery) => delivery && (ends[delivery.partition] = delivery.offset + 1));
+  }
+  lanesOf(running) {
+    if (!this.isNeeded) return running.map((one) => () => one.isReady ? one : void 0);
+    this.#tasks = groupBy(running, ({ task }) => task.plan);
+    const writers = Array.from(this.#repartitions.values(), ({ writer }) => writer);
+    return [...this.#tasks].flatMap(([plan, tasks]) => writers.includes(plan) ? [tasks] : tasks.map((one) => [one])).map((tasks) => () => this.#nextAmong(tasks));
+  }
+  #nextAmong(tasks) {
+    let next;
+    let nextMs = Infinity;
+    for (const one of tasks)
+      for (const input of one.task.inputs) {
+        const timeMs = input.head()?.timestamp ?? Infinity;
+        if (timeMs < nextMs) [next, nextMs] = [one, timeMs];
+      }
+    if (!next?.isReady || this.#mayGetEarlier(tasks, nextMs, [next.task.plan])) return void 0;
+    next.uncommittedMs = Math.min(next.uncommittedMs, nextMs);
+    return next;
+  }
+  /** `asked` has the waiting sub-topology, and then the visited ones. A wait for its own records would cost a commit for each record. */
+  #mayGetEarlier(tasks, timeMs, asked) {
+    const mayGive = (input) => {
+      const head = input.head();
+      if (head !== void 0) return head.timestamp < timeMs;
+      if (this.#consumer.lag(input) !== 0) return input.timeMs < timeMs;
+      const { writer, ends } = this.#repartitions.get(input.topic) ?? {};
+      if (writer === void 0) return false;
+      if (writer === asked[0]) return false;
+      if ((ends[input.partition] ?? 0) > input.receivedUpTo) return true;
+      if (asked.includes(writer)) return false;
+      asked.push(writer);
+      const writers = this.#tasks.get(writer) ?? [];
+      return writers.some(({ uncommittedMs }) => uncommittedMs < timeMs) || this.#mayGetEarlier(writers, timeMs, asked);
+    };
+    return tasks.some(({ task }) => task.inputs.some(mayGive));
+  }
+};
+
 // streams/runtime/task-set.ts
 var RECORD_OVERHEAD_BYTES = 512;
 var TaskSet = class {
@@ -4802,9 +4916,11 @@ var TaskSet = class {
   #alarm;
   #host;
   #restorer;
+  #order;
   #plans;
   #replicas = /* @__PURE__ */ new Map();
   #globalFeeds = /* @__PURE__ */ new Map();
+  #hasBegun = false;
   constructor(around, consumer, writer, alarm) {
     const { settings, topology, topics, folder, memory, badRecords } = around;
     const { applicationId, holdsUpdates } = settings;
@@ -4816,6 +4932,7 @@ var TaskSet = class {
         (plan) => sourcesOf(plan).map((topic) => [topicName(applicationId, topic), plan])
       )
     );
+    const order = this.#order = new TimeOrder(around, consumer);
     this.#host = {
       applicationId,
       holdsUpdates,
@@ -4829,7 +4946,7 @@ var TaskSet = class {
       ),
       nowMs: () => Date.now(),
       partitionCount: (topic) => topics.countOf(topic),
-      write: writer.write,
+      write: order.isNeeded ? (record, callback) => writer.write(record, callback ?? order.callbackFor(record)) : writer.write,
       wake: alarm.wake
     };
     this.#restorer = new Restorer(around, alarm);
@@ -4841,6 +4958,11 @@ var TaskSet = class {
   }
   get isRestoring() {
     return this.globals === void 0 || [...this.#replicas.values()].some(({ duty }) => duty && !duty.running);
+  }
+  /** Tasks that keep an order start together. A task that comes later restores beside them. */
+  lanes() {
+    this.#hasBegun ||= !this.#order.isNeeded || this.running.length > 0 && !this.isRestoring;
+    return this.#hasBegun ? this.#order.lanesOf(this.running) : [];
   }
   /** The stores of a running task. */
   stateOf(id) {
@@ -4929,6 +5051,8 @@ var TaskSet = class {
       for (const start2 of duty.starts) this.#consumer.seek(start2, start2.offset);
       const committed = new Map(duty.starts.map(({ topic, metadata = "" }) => [topic, metadata]));
       const task = new Task(plan, partition, committed, state, this.#host);
+      for (const input of task.inputs)
+        input.receivedUpTo = duty.starts.find(({ topic }) => topic === input.topic).offset;
       this.running.push(
         duty.running = new RunningTask(task, this.#consumer, this.#around.settings.maxIdleMs)
       );
@@ -5126,6 +5250,7 @@ var Shift = class {
       this.hasProgressed ||= hasWork;
     }
     this.#throwFailure();
+    for (const running of tasks.running) running.uncommittedMs = Infinity;
     if (withFiles || performance.now() >= this.#checkpointAtMs) {
       tasks.checkpoint();
       this.#checkpointAtMs = performance.now() + CHECKPOINT_MS;
@@ -5136,7 +5261,7 @@ var Shift = class {
   #waitMs() {
     const { running, globals } = this.tasks;
     if (globals === void 0) return MAX_WAIT_MS;
-    if (running.some(({ isReady }) => isReady)) return 0;
+    if (this.tasks.lanes().some((lane) => lane())) return 0;
     const dueMs = Math.min(...running.map(({ task }) => task.dueMs)) - Date.now();
     return Math.min(MAX_WAIT_MS, dueMs, Math.max(TURN_MS, this.#commitAtMs - performance.now()));
   }
@@ -5157,10 +5282,11 @@ var Shift = class {
       if (task.dueMs <= Date.now()) task.runWallClock();
     }
     let processed = 0;
-    for (let left = running.length; left > 0; left--) {
-      const next = running[this.#turn = (this.#turn + 1) % running.length];
-      for (let stride = 1; next.isReady; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
-        for (let count = 0; count < stride && next.isReady && next.task.processNext(); count++) {
+    const lanes = this.tasks.lanes();
+    for (let left = lanes.length; left > 0; left--) {
+      const next = lanes[this.#turn = (this.#turn + 1) % lanes.length];
+      for (let stride = 1; next() !== void 0; stride = Math.min(2 * stride, MAX_STRIDE_RECORDS)) {
+        for (let count = 0; count < stride && next()?.task.processNext(); count++) {
           processed += 1;
           if (this.#around.memory.isFull) this.#makeRoom();
         }
@@ -5260,6 +5386,8 @@ var Worker = class {
     return this.#shift?.tasks;
   }
   get state() {
+    if (performance.now() - this.#around.topics.heardAtMs > this.#consumer.settings.sessionTimeoutMs + CHORES_MS)
+      return "disconnected";
     const { tasks } = this;
     if (tasks === void 0 || tasks.isRestoring) return "restoring";
     if (this.#around.topics.sources.length === 0) return "running";
@@ -5272,6 +5400,7 @@ var Worker = class {
   async run(stop, afterStep) {
     const { folder, settings, topics } = this.#around;
     stop.addEventListener("abort", () => this.#shift?.wake());
+    const checks = setInterval(() => this.#checkTopics(), CHORES_MS);
     try {
       await this.#buryPredecessor();
       for (let [failures, sinceMs] = [0, 0]; !stop.aborted; ) {
@@ -5295,6 +5424,7 @@ var Worker = class {
       }
       folder.leaveNote({ changelogs: [...topics.changelogs.keys()] });
     } finally {
+      clearInterval(checks);
       await this.#endShift();
       await this.#consumer.close(COURTESY);
     }
@@ -5388,6 +5518,8 @@ var Worker = class {
     }
     if (this.state === "running") this.#idleFiles.sweep(copies);
     shift.tasks.followGlobals();
+  }
+  #checkTopics() {
     if (this.#isChecking) return;
     this.#isChecking = true;
     void this.#around.topics.check().catch((error) => passes(error) || this.interrupt(error)).finally(() => this.#isChecking = false);
@@ -5495,7 +5627,7 @@ var import_node_util6 = __toESM(require_node_util(), 1);
 var WARNINGS_A_MINUTE = 10;
 var MAX_REASON_CHARS = 1e3;
 var DROPS = {
-  late: "its window has closed. A longer grace takes such records",
+  late: "its window has closed. A longer grace takes such records. A backlog keeps its order only within one process",
   null: "its key or value is null"
 };
 var BadRecords = class {
@@ -5568,6 +5700,7 @@ function whereText(place) {
 }
 
 // streams/kafka-streams.ts
+var STOP_NOTICE_MS = 3e3;
 var OUTAGE_WARNING_MS = 3e4;
 var KafkaStreams = class {
   #topology;
@@ -5622,7 +5755,11 @@ var KafkaStreams = class {
       },
       Math.min(timeoutMs, 2 ** 31 - 1)
     );
-    await this.ended.finally(() => clearTimeout(timer));
+    const notice = setTimeout(
+      () => this.#around?.settings.warn(`Stopping. The last commit may take up to ${timeoutMs / 1e3} s.`),
+      STOP_NOTICE_MS
+    );
+    await this.ended.finally(() => [timer, notice].forEach(clearTimeout));
   }
   status() {
     return {
@@ -5683,7 +5820,7 @@ var KafkaStreams = class {
     if (this.#stop.signal.aborted) return;
     const cluster = new import_api12.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
     const around = this.#around = {
-      processId: (0, import_node_crypto2.randomUUID)(),
+      processId: (0, import_node_crypto3.randomUUID)(),
       topology,
       settings,
       cluster,

@@ -20,7 +20,8 @@ import { type BadRecordCounts, BadRecords } from './tasks/bad-records.ts'
 import { checkTopology, type StoreEntry, type Topology } from './topology/plan.ts'
 
 export interface StreamsStatus {
-  readonly state: 'new' | 'joining' | 'restoring' | 'running' | 'closed' | 'failed'
+  /** `disconnected`: no broker has answered for session.timeout.ms. */
+  readonly state: 'new' | 'joining' | 'restoring' | 'running' | 'disconnected' | 'closed' | 'failed'
   /** The tasks of this process. */
   readonly tasks: readonly TaskStatus[]
   /** The counts are of this process since its start. They include the records that it has repeated after a failure. */
@@ -37,6 +38,7 @@ export interface ClusterStoreView<K = unknown, V = unknown> {
   windows(key: K, range?: TimeRange): Promise<StoreEntry<K, V>[]>
 }
 
+const STOP_NOTICE_MS = 3000
 const OUTAGE_WARNING_MS = 30_000
 
 export class KafkaStreams {
@@ -96,7 +98,11 @@ export class KafkaStreams {
       },
       Math.min(timeoutMs, 2 ** 31 - 1),
     )
-    await this.ended.finally(() => clearTimeout(timer))
+    const notice = setTimeout(
+      () => this.#around?.settings.warn(`Stopping. The last commit may take up to ${timeoutMs / 1000} s.`),
+      STOP_NOTICE_MS,
+    )
+    await this.ended.finally(() => [timer, notice].forEach(clearTimeout))
   }
 
   status(): StreamsStatus {

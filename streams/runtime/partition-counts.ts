@@ -10,10 +10,6 @@ import {
   type Topology,
 } from '../topology/plan.ts'
 
-export function resetAdvice(applicationId: string): string {
-  return `stop all processes and type: kafka-streams-application-reset --bootstrap-server HOST:PORT --application-id ${applicationId} --input-topics TOPICS`
-}
-
 /**
  * `existing` has at least the input topics. Returns it with the internal topics added. As in Java, a new repartition topic follows
  * the topics that it is joined with, or else the tasks that write it.
@@ -22,6 +18,7 @@ export function partitionCounts(
   { subtopologies }: Topology,
   applicationId: string,
   existing: ReadonlyMap<string, number>,
+  resetAdvice = '',
 ): Map<string, number> {
   const nameOf = (topic: TopicPlan): string => topicName(applicationId, topic)
   const counts = new Map(existing)
@@ -34,7 +31,7 @@ export function partitionCounts(
   const need = (topic: string, count: number, why: string): void => {
     if ((counts.get(topic) ?? count) !== count)
       throw new StreamsError(
-        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. To compute the state again, ${resetAdvice(applicationId)}`,
+        `Topic ${topic} has ${counts.get(topic)} partitions, and needs ${count}, because ${why}. Keys would not find their state. ${resetAdvice}`,
       )
     counts.set(topic, count)
   }

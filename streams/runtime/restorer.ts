@@ -7,11 +7,9 @@ import {
   NoPositionError,
   type TopicPartition,
 } from '../../client/api.ts'
-import { StreamsError } from '../errors.ts'
 import type { RowStore } from '../state/row-store.ts'
 import { restore, restoreGlobal } from '../tasks/restore.ts'
 import type { SourceNode } from '../topology/plan.ts'
-import { resetAdvice } from './partition-counts.ts'
 import type { Alarm, Surroundings } from './surroundings.ts'
 
 /** One partition of a changelog, and its store. */
@@ -66,16 +64,12 @@ export class Restorer {
   }
 
   follow(feeds: readonly Feed[]): void {
-    const { topics, settings } = this.#around
+    const { topics } = this.#around
     for (const feed of feeds) {
       const { table } = feed.store
       const topicId = topics.idOf(feed.topic)
       if (table.position.topicId !== topicId) this.#startOver(feed, `Topic ${feed.topic} was made again.`)
-      if (table.shape !== table.plan.shape && feed.offset > 0)
-        throw new StreamsError(
-          `The topology has changed. ${table.what} has ${table.shape}, and the topology wants ${table.plan.shape}. To start it empty, give it a new name. To compute the state again, ${resetAdvice(settings.applicationId)}`,
-        )
-      table.shape = table.plan.shape
+      if (table.shape !== table.plan.shape) this.#startOver(feed, `Its file has ${table.shape}.`)
       table.position.topicId = topicId
       feed.isOutdated = Date.now() - table.position.currentAtMs > topics.tombstonesMs(feed.topic)
       feed.goal = undefined

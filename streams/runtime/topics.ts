@@ -3,13 +3,16 @@ import {
   type Cluster,
   createTopics,
   describeConfigs,
+  type GroupOffset,
   KafkaError,
+  LATEST,
   listGroupOffsets,
   listGroups,
+  listOffsets,
   listTopics,
 } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
-import { decodeMetadata } from '../tasks/offset-metadata.ts'
+import { decodeMetadata, shapeMark } from '../tasks/offset-metadata.ts'
 import {
   changelogName,
   sinksOf,
@@ -18,7 +21,7 @@ import {
   topicName,
   type Topology,
 } from '../topology/plan.ts'
-import { partitionCounts, resetAdvice } from './partition-counts.ts'
+import { partitionCounts } from './partition-counts.ts'
 import type { Settings } from './settings.ts'
 
 const [UNKNOWN_TOPIC, NOT_AUTHORIZED] = [3, 29]
@@ -31,6 +34,8 @@ export class Topics {
   readonly sources: readonly string[]
   readonly repartitions: readonly string[]
   readonly changelogs: ReadonlyMap<string, StorePlan>
+  /** When a broker last answered. `check` asks each second. */
+  heardAtMs = performance.now()
   readonly #globals: readonly string[]
   readonly #outputs: readonly string[]
   readonly #cluster: Cluster
@@ -61,6 +66,12 @@ export class Topics {
     this.#outputs = [...new Set(typeof onError === 'object' ? [...outputs, onError.deadLetter] : outputs)]
   }
 
+  get #resetAdvice(): string {
+    const { applicationId, cluster } = this.#settings
+    const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic))
+    return `To compute the state again, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`
+  }
+
   idOf(topic: string): string {
     return this.#ids.get(topic)!
   }
@@ -88,10 +99,18 @@ export class Topics {
       (topic) => `The output topic ${topic} does not exist. ${createIt(topic)}`,
       { create: true },
     )
+    // The offsets come first. Another new process may create the topics and commit between the two calls.
+    const offsets = await listGroupOffsets(this.#cluster, this.#settings.applicationId)
     const missing = await this.#look(internal)
-    const counts = partitionCounts(this.#topology, this.#settings.applicationId, this.#counts)
+    this.#checkShapes(offsets, missing)
+    const counts = partitionCounts(
+      this.#topology,
+      this.#settings.applicationId,
+      this.#counts,
+      this.#resetAdvice,
+    )
     if (missing.length > 0) {
-      await this.#checkHistory(missing, internal, formerChangelogs)
+      await this.#checkHistory(offsets, missing, formerChangelogs)
       await this.#create(missing, counts)
     }
     const compacted = [...this.changelogs.keys(), ...this.#globals]
@@ -109,7 +128,7 @@ export class Topics {
     const before = String([...this.#counts.values()])
     await this.#need([...new Set([...this.sources, ...this.changelogs.keys(), ...this.#globals])], deleted)
     if (before !== String([...this.#counts.values()]))
-      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts)
+      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts, this.#resetAdvice)
   }
 
   async #need(
@@ -128,6 +147,7 @@ export class Topics {
   /** Returns the topics that do not exist. */
   async #look(names: readonly string[], create = false): Promise<string[]> {
     const { topics } = await this.#cluster.retry('Metadata', () => this.#cluster.refresh(names, { create }))
+    this.heardAtMs = performance.now()
     for (const { name, errorCode, topicId, partitions } of topics) {
       if (errorCode === NOT_AUTHORIZED)
         throw new KafkaError(
@@ -142,29 +162,57 @@ export class Topics {
     return topics.filter(({ partitions }) => partitions.length === 0).map(({ name }) => name!)
   }
 
+  #checkShapes(offsets: readonly GroupOffset[], missing: readonly string[]): void {
+    const read = offsets.flatMap(
+      ({ topic, metadata }) => (this.sources.includes(topic) && decodeMetadata(metadata)) || [],
+    )
+    const marks = new Map(read.flatMap(({ timeMs, marks }) => (timeMs < 0 ? [] : marks)))
+    for (const [topic, store] of this.changelogs) {
+      const [name, shape] = shapeMark(store)
+      if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
+        throw new StreamsError(
+          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.#resetAdvice}`,
+        )
+    }
+  }
+
+  /** A repartition topic that is read to its end has nothing to lose, and neither has an empty changelog. */
+  async #hasUnread(topic: string, offsets: readonly GroupOffset[]): Promise<boolean> {
+    const { topics } = await this.#cluster.metadata([topic])
+    const ends = await listOffsets(
+      this.#cluster,
+      topics[0]!.partitions.map((_, partition) => ({ topic, partition, timestamp: LATEST })),
+    )
+    const read = new Map(
+      offsets.filter((one) => one.topic === topic).map(({ partition, offset }) => [partition, offset]),
+    )
+    return ends.some((end) => end.error !== undefined || end.offset > (read.get(end.partition) ?? 0))
+  }
+
   /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
   async #checkHistory(
+    offsets: readonly GroupOffset[],
     missing: readonly string[],
-    internal: readonly string[],
     formerChangelogs: readonly string[],
   ): Promise<void> {
-    const { applicationId, warn } = this.#settings
-    const offsets = await listGroupOffsets(this.#cluster, applicationId)
+    const { warn } = this.#settings
     const hasHistory = offsets.some(
       ({ topic, metadata }) => this.sources.includes(topic) && (decodeMetadata(metadata)?.timeMs ?? -1) >= 0,
     )
     if (!hasHistory) return
-    const again = `To compute the state again, ${resetAdvice(applicationId)}`
+    const again = this.#resetAdvice
     const lost = missing.find((topic) => formerChangelogs.includes(topic))
     if (lost !== undefined)
       throw new StreamsError(
         `Topic ${lost} was deleted, and it had the state of store ${this.changelogs.get(lost)!.name}. To go on with an empty store, give the store a new name. ${again}`,
       )
-    const unused = (await this.#ownTopics()).filter((topic) => !internal.includes(topic))
+    const unused: string[] = []
+    for (const topic of await this.#unusedTopics())
+      if (!missing.includes(topic) && (await this.#hasUnread(topic, offsets))) unused.push(topic)
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? [])
     if (unused.length > 0)
       throw new StreamsError(
-        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep the state, give the steps the names that these topics have. To drop it, delete these topics. ${again}`,
+        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep a changelog, give its store the name in that topic. To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`,
       )
     for (const store of stores)
       warn(
@@ -173,7 +221,7 @@ export class Topics {
   }
 
   /** The topics of application shop-v2 look like topics of application shop. */
-  async #ownTopics(): Promise<string[]> {
+  async #unusedTopics(): Promise<string[]> {
     const prefix = `${this.#settings.applicationId}-`
     const others = (await listGroups(this.#cluster))
       .map(({ groupId }) => `${groupId}-`)

@@ -68,7 +68,12 @@ export class Worker {
     return this.#shift?.tasks
   }
 
-  get state(): 'joining' | 'restoring' | 'running' {
+  get state(): 'joining' | 'restoring' | 'running' | 'disconnected' {
+    if (
+      performance.now() - this.#around.topics.heardAtMs >
+      this.#consumer.settings.sessionTimeoutMs + CHORES_MS
+    )
+      return 'disconnected'
     const { tasks } = this
     if (tasks === undefined || tasks.isRestoring) return 'restoring'
     if (this.#around.topics.sources.length === 0) return 'running'
@@ -83,6 +88,7 @@ export class Worker {
   async run(stop: AbortSignal, afterStep: () => void): Promise<void> {
     const { folder, settings, topics } = this.#around
     stop.addEventListener('abort', () => this.#shift?.wake())
+    const checks = setInterval(() => this.#checkTopics(), CHORES_MS)
     try {
       await this.#buryPredecessor()
       for (let [failures, sinceMs] = [0, 0]; !stop.aborted;) {
@@ -105,6 +111,7 @@ export class Worker {
       }
       folder.leaveNote({ changelogs: [...topics.changelogs.keys()] })
     } finally {
+      clearInterval(checks)
       await this.#endShift()
       await this.#consumer.close(COURTESY)
     }
@@ -207,6 +214,9 @@ export class Worker {
     }
     if (this.state === 'running') this.#idleFiles.sweep(copies)
     shift.tasks.followGlobals()
+  }
+
+  #checkTopics(): void {
     if (this.#isChecking) return
     this.#isChecking = true
     void this.#around.topics

@@ -22,7 +22,7 @@ export function openDatabase(file: string): DatabaseSync {
   const sqlite = process.getBuiltinModule('node:sqlite')
   if (sqlite !== undefined) return new sqlite.DatabaseSync(file)
   throw new StreamsError(
-    `brokerkit/streams needs Node 22.13 or newer for node:sqlite, and this is Node ${process.versions.node}.`,
+    `brokerkit/streams needs Node 22.13 or newer for node:sqlite, and this is Node ${process.versions.node}. The whole package of brokerkit brings one: node_modules/node-*/bin/node`,
   )
 }
 

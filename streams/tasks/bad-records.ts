@@ -32,7 +32,7 @@ export interface Failure {
 const WARNINGS_A_MINUTE = 10
 const MAX_REASON_CHARS = 1000
 const DROPS: Readonly<Record<DropReason, string>> = {
-  late: 'its window has closed. A longer grace takes such records',
+  late: 'its window has closed. A longer grace takes such records. A backlog keeps its order only within one process',
   null: 'its key or value is null',
 }
 

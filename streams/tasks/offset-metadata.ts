@@ -4,6 +4,9 @@
  *   version int8 (2) | the partition's time int64 | if there are marks: count int32, then each as length int32, name, value int64
  */
 import { Buffer } from 'node:buffer'
+import { createHash } from 'node:crypto'
+
+import type { StorePlan } from '../topology/plan.ts'
 
 export interface OffsetMetadata {
   readonly timeMs: number
@@ -11,6 +14,12 @@ export interface OffsetMetadata {
 }
 
 const VERSION = 2
+
+/** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
+export function shapeMark({ name, shape }: StorePlan): [name: string, value: number] {
+  const hashOf = (text: string): Buffer => createHash('sha256').update(text).digest()
+  return [`#${hashOf(name).toString('base64', 0, 6)}`, hashOf(shape).readUInt32BE()]
+}
 
 export function encodeMetadata({ timeMs, marks }: OffsetMetadata): string {
   const bytes = Buffer.alloc(marks.reduce((sum, [name]) => sum + 12 + Buffer.byteLength(name), 13))

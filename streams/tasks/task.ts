@@ -25,7 +25,7 @@ import { AsyncCalls } from './async-calls.ts'
 import type { Failure } from './bad-records.ts'
 import type { InputRecord, TaskHost } from './host.ts'
 import { Input } from './input.ts'
-import { decodeMetadata, encodeMetadata } from './offset-metadata.ts'
+import { decodeMetadata, encodeMetadata, shapeMark } from './offset-metadata.ts'
 import { Schedules } from './schedules.ts'
 
 interface Node {
@@ -90,6 +90,7 @@ export class Task implements StoreOwner {
       )
     this.#sources = this.inputs.map(({ source }) => this.#nodes.get(source.name)!)
     for (const input of this.inputs) this.#remember(input, committed.get(input.topic)!)
+    for (const [name, value] of plan.stores.map(shapeMark)) this.#mark(name).value = value
     for (const store of state.stores) store.belongTo(this)
     this.#work(() => this.#nodes.forEach((node) => this.#start(node)))
   }

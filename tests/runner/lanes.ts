@@ -42,7 +42,7 @@ export const HEAVY = [
   'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,verbs/secrets}',
   'simulation/{planted-bugs,simulation,transactions/crash-matrix}',
   'stacks/{main,operations}',
-  'streams/runtime/{bad-input,several-processes,under-fire}',
+  'streams/runtime/{bad-input,one-process,several-processes,under-fire}',
   'testing/*',
 ]
 

@@ -5,7 +5,8 @@ import { type StoreView, type TimeRange } from './state/store-view.js';
 import { type BadRecordCounts } from './tasks/bad-records.js';
 import { type StoreEntry, type Topology } from './topology/plan.js';
 export interface StreamsStatus {
-    readonly state: 'new' | 'joining' | 'restoring' | 'running' | 'closed' | 'failed';
+    /** `disconnected`: no broker has answered for session.timeout.ms. */
+    readonly state: 'new' | 'joining' | 'restoring' | 'running' | 'disconnected' | 'closed' | 'failed';
     /** The tasks of this process. */
     readonly tasks: readonly TaskStatus[];
     /** The counts are of this process since its start. They include the records that it has repeated after a failure. */

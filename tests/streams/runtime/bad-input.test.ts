@@ -153,7 +153,7 @@ describe('a changed topology', () => {
     expect(scene.warnings).toEqual([expect.stringContaining('Store sums is new and starts empty')])
   })
 
-  test('windows of another size are refused', async () => {
+  test('windows of another size are refused, also without the file, and the former size starts again', async () => {
     const topic = await scene.topic('in')
     const windowsOf = (size: number): Topology => {
       const builder = new StreamsBuilder()
@@ -164,8 +164,30 @@ describe('a changed topology', () => {
     const streams = await scene.start({}, windowsOf(10))
     await waitUntil(() => streams.status().processed === 1, 'the record is counted')
     await streams.close()
-    expect(await scene.failureOf({}, windowsOf(20))).toMatch(
-      'Store windows of task 0_0 has windows of 10 ms, and the topology wants windows of 20 ms',
+    const elsewhere = { 'state.dir': scene.newPath('empty') }
+    expect(await scene.failureOf(elsewhere, windowsOf(20))).toMatch(
+      new RegExp(`wants windows of 20 ms in store windows.* --input-topics ${topic}$`),
+    )
+    expect([...(await scene.start(elsewhere, windowsOf(10))).store('windows').all()]).toHaveLength(1)
+  })
+
+  test('a repartition topic may change its name once it is read to its end', async () => {
+    const [input, out] = [await scene.topic('in'), await scene.topic('out')]
+    const config = { 'processing.guarantee': 'at_least_once' } as const
+    const through = (name: string): Topology => {
+      const builder = new StreamsBuilder()
+      builder.stream(input).repartition({ name }).to(out)
+      return builder.build()
+    }
+    for (const [index, value] of ['first', 'second'].entries()) {
+      await scene.write(input, [{ key: 'k', value }])
+      const streams = await scene.start(config, through(value))
+      await scene.read(out, index + 1)
+      await streams.close()
+    }
+    await scene.write(`${scene.name}-second-repartition`, [{ key: 'k', value: 'unread' }])
+    expect(await scene.failureOf(config, through('third'))).toMatch(
+      `nothing would read ${scene.name}-second-repartition.`,
     )
   })
 })

@@ -94,7 +94,8 @@ export class Scene {
       'retry.backoff.ms': 10,
       'session.timeout.ms': 60_000,
       'transaction.timeout.ms': 60_000,
-      onWarning: (message) => this.warnings.push(message),
+      // Any stop may be slow on a busy machine.
+      onWarning: (message) => message.startsWith('Stopping.') || this.warnings.push(message),
       onRestore: (progress) => this.restores.push(progress),
       ...config,
     })

@@ -81,6 +81,7 @@ test.each([Produce, TxnOffsetCommit, EndTxn, Heartbeat])(
       // The transaction's own timeout is longer than these waits.
       await untilEachRuns(4, steady)
       await tally.counted()
+      await waitUntil(() => cut.status().state === 'disconnected', 'its status shows the cut')
       scene.proxy.swallows = () => false
       await untilEachRuns(2, steady, cut)
     })

@@ -4,6 +4,8 @@ import type { Task } from '../tasks/task.js';
 export declare class RunningTask {
     #private;
     readonly task: Task;
+    /** The earliest timestamp since the last commit. The results of these records may still be on their way. */
+    uncommittedMs: number;
     /** The task's partitions are paused until now. */
     constructor(task: Task, consumer: Consumer, maxIdleMs: number);
     /** An empty input may still get an earlier record than the others have. So the task waits for it, as Java's does (KIP-695). */

@@ -10,6 +10,7 @@ import type { Input } from '../tasks/input.js';
 import type { Copy } from './assignment.js';
 import { RunningTask } from './running-task.js';
 import type { Alarm, Surroundings } from './surroundings.js';
+import { type Lane } from './time-order.js';
 import type { Writer } from './writer.js';
 export interface TaskStatus {
     /** The sub-topology and the partition, such as `1_0`. */
@@ -25,6 +26,8 @@ export declare class TaskSet {
     /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
     get globals(): TaskState | undefined;
     get isRestoring(): boolean;
+    /** Tasks that keep an order start together. A task that comes later restores beside them. */
+    lanes(): Lane[];
     /** The stores of a running task. */
     stateOf(id: string): TaskState | undefined;
     inputOf(partition: TopicPartition): Input;

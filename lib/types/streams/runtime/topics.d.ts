@@ -8,6 +8,8 @@ export declare class Topics {
     readonly sources: readonly string[];
     readonly repartitions: readonly string[];
     readonly changelogs: ReadonlyMap<string, StorePlan>;
+    /** When a broker last answered. `check` asks each second. */
+    heardAtMs: number;
     constructor(cluster: Cluster, topology: Topology, settings: Settings);
     idOf(topic: string): string;
     countOf(topic: string): number;

@@ -9,7 +9,7 @@ export declare class Worker {
     /** `address` is where the process answers queries. */
     constructor(around: Surroundings, address: string | undefined);
     get tasks(): TaskSet | undefined;
-    get state(): 'joining' | 'restoring' | 'running';
+    get state(): 'joining' | 'restoring' | 'running' | 'disconnected';
     /** Works until `stop`, and then commits and leaves the group. */
     run(stop: AbortSignal, afterStep: () => void): Promise<void>;
     /** Ends the shift without a commit. */

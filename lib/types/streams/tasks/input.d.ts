@@ -8,6 +8,8 @@ export declare class Input {
     readonly source: SourceNode;
     /** The latest timestamp among the processed records. */
     timeMs: number;
+    /** The offset behind the last record that it has got. */
+    receivedUpTo: number;
     constructor(topic: string, partition: number, source: SourceNode, onFailure: (failure: Failure) => void);
     get length(): number;
     /** The first record that waits. */

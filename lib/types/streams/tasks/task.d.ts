@@ -8,6 +8,7 @@ import { Input } from './input.js';
 export declare class Task implements StoreOwner {
     #private;
     readonly id: string;
+    readonly plan: Subtopology;
     readonly inputs: readonly Input[];
     readonly holdsUpdates: boolean;
     /** `committed` has the topics that have this partition, each with the metadata of its committed offset. */
