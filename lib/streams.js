@@ -3499,7 +3499,8 @@ var StateFile = class {
     try {
       this.tables = this.#guarded(() => {
         this.#prepare();
-        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path3));
+        const health = {};
+        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path3, health));
       });
     } catch (error) {
       database.close();
@@ -3548,10 +3549,12 @@ var Table = class {
   /** The shape in which the rows were written. */
   shape;
   #path;
+  #health;
   #id;
   #database;
   #statements = /* @__PURE__ */ new Map();
-  constructor(database, plan, what, path3) {
+  constructor(database, plan, what, path3, health) {
+    this.#health = health;
     this.plan = plan;
     this.what = what;
     this.#path = path3;
@@ -3582,7 +3585,7 @@ var Table = class {
       );
       return row && this.#checked(key, row);
     } catch (error) {
-      throw stateError(this.what, this.#path, error);
+      throw this.#health.failure ??= stateError(this.what, this.#path, error);
     }
   }
   /** The first rows from this key on. */
@@ -3641,7 +3644,7 @@ var Table = class {
       );
       return rows.map((row) => this.#checked(packedOf(row.key), row));
     } catch (error) {
-      throw stateError(this.what, this.#path, error);
+      throw this.#health.failure ??= stateError(this.what, this.#path, error);
     }
   }
   /** SQLite notices damage to its tree, but not to the bytes of a row. */
@@ -3654,10 +3657,11 @@ var Table = class {
     try {
       this.#statement(sql).run(...values);
     } catch (error) {
-      throw stateError(this.what, this.#path, error);
+      throw this.#health.failure ??= stateError(this.what, this.#path, error);
     }
   }
   #statement(sql) {
+    if (this.#health.failure !== void 0) throw this.#health.failure;
     let statement = this.#statements.get(sql);
     if (statement === void 0) {
       statement = this.#database.prepare(sql.replace("$rows", `rows_${this.#id}`));

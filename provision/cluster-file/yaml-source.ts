@@ -84,7 +84,7 @@ function syntaxMistakes(
       .map(({ offset, message }) => [offset, { place: at(offset), message }]),
   )
   if (slips.size > 0) return [...slips.values()]
-  return errors.map((error) => ({ place: at(error.pos[0]), message: messageOf(error) }))
+  return errors.map((error) => ({ place: at(error.pos[0]), message: messageOf(error, text) }))
 }
 
 /** Searches the lines of the error. Skips the text before the error in its first line, unless that is only indentation. */
@@ -98,7 +98,9 @@ function slipAt({ pos: [start, end] }: YAMLError, text: string): Slip | undefine
   return message === undefined ? undefined : { offset: start, message }
 }
 
-function messageOf(error: YAMLError): string {
+function messageOf(error: YAMLError, text: string): string {
+  if (error.code === 'DUPLICATE_KEY')
+    return `${error.message}, and ${/[^:\s]*/.exec(text.slice(error.pos[0]))![0]} is set further up`
   if (error.code !== 'MULTIPLE_DOCS') return error.message
   return 'a second document begins here; one file is one document, with environments for several clusters'
 }

@@ -44,6 +44,14 @@ export function deleteStateFile(path: string): void {
   for (const ending of ['-wal', '']) rmSync(path + ending, { force: true })
 }
 
+/**
+ * At a failure, SQLite may roll back the open transaction, and with it the rows that have left the cache. A query or a user's processor
+ * may swallow that failure. So the first failure of a file stays.
+ */
+interface Health {
+  failure?: StreamsError
+}
+
 export class StateFile {
   readonly path: string
   readonly tables: readonly Table[]
@@ -58,7 +66,8 @@ export class StateFile {
     try {
       this.tables = this.#guarded(() => {
         this.#prepare()
-        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path))
+        const health = {}
+        return stores.map((plan) => new Table(database, plan, `Store ${plan.name} of ${owner}`, path, health))
       })
     } catch (error) {
       database.close()
@@ -114,11 +123,13 @@ export class Table {
   /** The shape in which the rows were written. */
   shape: string
   readonly #path: string
+  readonly #health: Health
   readonly #id: number
   readonly #database: Database
   readonly #statements = new Map<string, Statement>()
 
-  constructor(database: Database, plan: StorePlan, what: string, path: string) {
+  constructor(database: Database, plan: StorePlan, what: string, path: string, health: Health) {
+    this.#health = health
     this.plan = plan
     this.what = what
     this.#path = path
@@ -150,7 +161,7 @@ export class Table {
       )
       return row && this.#checked(key, row as unknown as StoredRow)
     } catch (error) {
-      throw stateError(this.what, this.#path, error)
+      throw (this.#health.failure ??= stateError(this.what, this.#path, error))
     }
   }
 
@@ -218,7 +229,7 @@ export class Table {
       )
       return (rows as unknown as StoredRow[]).map((row) => this.#checked(packedOf(row.key), row))
     } catch (error) {
-      throw stateError(this.what, this.#path, error)
+      throw (this.#health.failure ??= stateError(this.what, this.#path, error))
     }
   }
 
@@ -233,11 +244,12 @@ export class Table {
     try {
       this.#statement(sql).run(...values)
     } catch (error) {
-      throw stateError(this.what, this.#path, error)
+      throw (this.#health.failure ??= stateError(this.what, this.#path, error))
     }
   }
 
   #statement(sql: string): Statement {
+    if (this.#health.failure !== undefined) throw this.#health.failure
     let statement = this.#statements.get(sql)
     if (statement === undefined) {
       statement = this.#database.prepare(sql.replace('$rows', `rows_${this.#id}`))

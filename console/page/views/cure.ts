@@ -7,8 +7,8 @@ export interface Step {
 }
 
 const PROGRAM = String.raw`(?:npm|npx|ssh|sudo|systemctl|journalctl|docker|tail|brokerkit|(?:bin/)?kafka-[\w.-]+) `
-/** It ends at a semicolon that is outside of quotes, unless another command follows. */
-const COMMAND = String.raw`(${PROGRAM}(?:'[^']*'|"[^"]*"|\\.|[^;'"\\]|;(?= ${PROGRAM}))*)(?:; |$)`
+/** Outside of quotes, it ends at a remark in brackets, at a full stop, or at a semicolon that no command follows. */
+const COMMAND = String.raw`(${PROGRAM}(?:'[^']*'|"[^"]*"|\\.|[^;'"\\]|;(?= ${PROGRAM}))*?)(?:; (?!${PROGRAM})| (?=\()|\. (?=[A-Z])|$)`
 
 export function stepsOf({ command, names }: Pick<Finding, 'command' | 'names'>): Step[] {
   // A group's id may be any text. It must not become a command to copy.

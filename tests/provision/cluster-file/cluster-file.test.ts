@@ -152,7 +152,7 @@ describe('cluster.yaml is refused, with the place of the mistake, for', () => {
 
   test.each([
     ['a: [', /^cluster\.yaml:1:5: .*must be sufficiently indented and end with a \]/],
-    ['name: a\nname: b\n', /^cluster\.yaml:2:1: Map keys must be unique/],
+    ['name: a\nname: b\n', /^cluster\.yaml:2:1: Map keys must be unique, and name is set further up/],
     ['name: demo\nnodes: *n\n', /^cluster\.yaml:2:8: \*n stands for nothing: there is no &n before it/],
     ['name: &a [*a]\n', /^cluster\.yaml:1:1: its aliases cannot be resolved/],
     ['name: a\n---\nname: b\n', /^cluster\.yaml:2:1: a second document begins here/],

@@ -1,4 +1,6 @@
 /** A store with a tiny cache and a real file, held against a Map, with crashes between any two steps. */
+import { readFileSync, writeFileSync } from 'node:fs'
+
 import { Memory } from '../../../streams/state/memory.ts'
 import type { RowStore } from '../../../streams/state/row-store.ts'
 import type { Change } from '../../../streams/state/state-file.ts'
@@ -119,4 +121,17 @@ test('expired rows vanish at once, and leave the file at the next checkpoint', (
   expect([store.get('1'), ...store.range()]).toMatchObject([undefined, { key: '2' }])
   state.checkpoint()
   expect(store.table.byKey('', undefined, 9)).toMatchObject([{ key: '2' }])
+})
+
+test('after a failure that a query has swallowed, the file takes and commits nothing more', () => {
+  const path = newPath('state.sqlite')
+  const [first, written] = open(path, new Memory(100_000))
+  written.put('key', 'apple', 0)
+  first.checkpoint()
+  first.close()
+  writeFileSync(path, readFileSync(path, 'latin1').replace('apple', 'ample'), 'latin1')
+  const [state, store] = open(path, new Memory(100_000))
+  for (const use of [() => store.get('key'), () => store.get('other'), () => state.checkpoint()])
+    expect(use).toThrow('is damaged')
+  state.close()
 })

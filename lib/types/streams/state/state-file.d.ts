@@ -1,3 +1,4 @@
+import { StreamsError } from '../errors.js';
 import { type Packed } from '../packed.js';
 import type { Row, StorePlan } from '../topology/plan.js';
 import { type Database } from './sqlite.js';
@@ -15,6 +16,13 @@ export interface Change extends Omit<Row, 'value'> {
     readonly value: Packed | null;
 }
 export declare function deleteStateFile(path: string): void;
+/**
+ * At a failure, SQLite may roll back the open transaction, and with it the rows that have left the cache. A query or a user's processor
+ * may swallow that failure. So the first failure of a file stays.
+ */
+interface Health {
+    failure?: StreamsError;
+}
 export declare class StateFile {
     #private;
     readonly path: string;
@@ -35,7 +43,7 @@ export declare class Table {
     position: Position;
     /** The shape in which the rows were written. */
     shape: string;
-    constructor(database: Database, plan: StorePlan, what: string, path: string);
+    constructor(database: Database, plan: StorePlan, what: string, path: string, health: Health);
     get(key: Packed): Row | undefined;
     /** The first rows from this key on. */
     byKey(from: Packed, to: Packed | undefined, count: number): Row[];
@@ -47,3 +55,4 @@ export declare class Table {
     clear(): void;
     savePosition(): void;
 }
+export {};

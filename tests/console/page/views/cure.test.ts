@@ -5,6 +5,14 @@ const shown = (command: string, groups: string[] = []): string[] =>
 
 test.each([
   ['npm run provision -- restart', ['$ npm run provision -- restart']],
+  [
+    'if lost: npx brokerkit replace-node --node 1 (docs/runbooks/lost-node.md)',
+    ['if lost:', '$ npx brokerkit replace-node --node 1', '(docs/runbooks/lost-node.md)'],
+  ],
+  [
+    'npm run provision -- rebalance. Or delete topics',
+    ['$ npm run provision -- rebalance', 'Or delete topics'],
+  ],
   ['tail -n 50 broker.log', ['$ tail -n 50 broker.log']],
   ['see docs/runbooks/units.md', ['see docs/runbooks/units.md']],
   [
