@@ -3905,6 +3905,8 @@ var Input = class {
   timeMs = -1;
   /** The offset behind the last record that it has got. */
   receivedUpTo = 0;
+  /** When it last got records while it was empty. The runtime sets this, and counts max.task.idle.ms from it. */
+  filledAtMs = -Infinity;
   #onFailure;
   #records = [];
   #first = 0;
@@ -4798,7 +4800,6 @@ var RunningTask = class {
   #consumer;
   #maxIdleMs;
   #paused;
-  #emptySinceMs = /* @__PURE__ */ new Map();
   /** The task's partitions are paused until now. */
   constructor(task, consumer, maxIdleMs) {
     this.task = task;
@@ -4812,15 +4813,11 @@ var RunningTask = class {
     const { inputs, hasRoom } = this.task;
     if (!hasRoom) return false;
     if (inputs.length === 1) return inputs[0].length > 0;
-    let [hasRecords, mustWait] = [false, false];
-    for (const input of inputs)
-      if (input.head() !== void 0) {
-        hasRecords = true;
-        this.#emptySinceMs.delete(input);
-      }
-    if (!hasRecords) return false;
-    for (const input of inputs) if (input.length === 0 && this.#waitsFor(input)) mustWait = true;
-    return !mustWait;
+    const next = earliestOf(inputs);
+    if (next === void 0 || this.#maxIdleMs < 0) return next !== void 0;
+    return !inputs.some(
+      (input) => input.length === 0 && (this.#consumer.lag(input) !== 0 || isAwaited(input, next, this.#maxIdleMs))
+    );
   }
   regulate() {
     for (const input of this.task.inputs)
@@ -4839,24 +4836,28 @@ var RunningTask = class {
       return offset === void 0 ? [] : { topic, partition, offset, metadata: this.task.metadataOf(input) };
     });
   }
-  #waitsFor(input) {
-    if (this.#maxIdleMs < 0) return false;
-    if (this.#consumer.lag(input) !== 0) return true;
-    if (this.#maxIdleMs === 0) return false;
-    if (!this.#emptySinceMs.has(input)) this.#emptySinceMs.set(input, performance.now());
-    return performance.now() - this.#emptySinceMs.get(input) < this.#maxIdleMs;
-  }
 };
+function earliestOf(inputs) {
+  let earliest;
+  for (const input of inputs)
+    if ((input.head()?.timestamp ?? Infinity) < (earliest?.head().timestamp ?? Infinity)) earliest = input;
+  return earliest;
+}
+function isAwaited(idle, next, maxIdleMs) {
+  return maxIdleMs > 0 && performance.now() < Math.max(idle.filledAtMs, next.filledAtMs) + maxIdleMs;
+}
 
 // streams/runtime/time-order.ts
 init_node_20();
 var TimeOrder = class {
   #consumer;
+  #maxIdleMs;
   /** The sub-topology that writes each repartition topic, and the ends that this process has given its partitions. */
   #repartitions = /* @__PURE__ */ new Map();
   #tasks = /* @__PURE__ */ new Map();
   constructor({ topology: { subtopologies }, settings }, consumer) {
     this.#consumer = consumer;
+    this.#maxIdleMs = settings.maxIdleMs;
     const usesTime = subtopologies.some(
       ({ stores, copartitioned }) => copartitioned.length > 0 || stores.some(({ timeOf: timeOf2 }) => timeOf2)
     );
@@ -4878,34 +4879,33 @@ var TimeOrder = class {
     if (!this.isNeeded) return running.map((one) => () => one.isReady ? one : void 0);
     this.#tasks = groupBy(running, ({ task }) => task.plan);
     const writers = Array.from(this.#repartitions.values(), ({ writer }) => writer);
-    return [...this.#tasks].flatMap(([plan, tasks]) => writers.includes(plan) ? [tasks] : tasks.map((one) => [one])).map((tasks) => () => this.#nextAmong(tasks));
+    return [...this.#tasks].flatMap(([plan, tasks]) => writers.includes(plan) ? [tasks] : tasks.map((one) => [one])).map((tasks) => this.#laneOf(tasks));
   }
-  #nextAmong(tasks) {
-    let next;
-    let nextMs = Infinity;
-    for (const one of tasks)
-      for (const input of one.task.inputs) {
-        const timeMs = input.head()?.timestamp ?? Infinity;
-        if (timeMs < nextMs) [next, nextMs] = [one, timeMs];
-      }
-    if (!next?.isReady || this.#mayGetEarlier(tasks, nextMs, [next.task.plan])) return void 0;
-    next.uncommittedMs = Math.min(next.uncommittedMs, nextMs);
-    return next;
+  #laneOf(tasks) {
+    const inputs = tasks.flatMap(({ task }) => task.inputs);
+    return () => {
+      const next = earliestOf(inputs);
+      const owner = next && tasks.find(({ task }) => task.inputs.includes(next));
+      if (!owner?.isReady || this.#mayGetEarlier(tasks, next, [owner.task.plan])) return void 0;
+      owner.uncommittedMs = Math.min(owner.uncommittedMs, next.head().timestamp);
+      return owner;
+    };
   }
   /** `asked` has the waiting sub-topology, and then the visited ones. A wait for its own records would cost a commit for each record. */
-  #mayGetEarlier(tasks, timeMs, asked) {
+  #mayGetEarlier(tasks, next, asked) {
+    const timeMs = next.head().timestamp;
     const mayGive = (input) => {
       const head = input.head();
       if (head !== void 0) return head.timestamp < timeMs;
       if (this.#consumer.lag(input) !== 0) return input.timeMs < timeMs;
       const { writer, ends } = this.#repartitions.get(input.topic) ?? {};
-      if (writer === void 0) return false;
+      if (writer === void 0) return input.timeMs < timeMs && isAwaited(input, next, this.#maxIdleMs);
       if (writer === asked[0]) return false;
       if ((ends[input.partition] ?? 0) > input.receivedUpTo) return true;
       if (asked.includes(writer)) return false;
       asked.push(writer);
       const writers = this.#tasks.get(writer) ?? [];
-      return writers.some(({ uncommittedMs }) => uncommittedMs < timeMs) || this.#mayGetEarlier(writers, timeMs, asked);
+      return writers.some(({ uncommittedMs }) => uncommittedMs < timeMs) || this.#mayGetEarlier(writers, next, asked);
     };
     return tasks.some(({ task }) => task.inputs.some(mayGive));
   }
@@ -5274,6 +5274,7 @@ var Shift = class {
     for (const record of records) {
       if (input?.topic !== record.topic || input.partition !== record.partition)
         input = this.tasks.inputOf(record);
+      if (input.length === 0) input.filledAtMs = performance.now();
       input.add(record);
     }
   }

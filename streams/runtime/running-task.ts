@@ -14,7 +14,6 @@ export class RunningTask {
   readonly #consumer: Consumer
   readonly #maxIdleMs: number
   readonly #paused: Set<Input>
-  readonly #emptySinceMs = new Map<Input, number>()
 
   /** The task's partitions are paused until now. */
   constructor(task: Task, consumer: Consumer, maxIdleMs: number) {
@@ -30,15 +29,12 @@ export class RunningTask {
     const { inputs, hasRoom } = this.task
     if (!hasRoom) return false
     if (inputs.length === 1) return inputs[0]!.length > 0
-    let [hasRecords, mustWait] = [false, false]
-    for (const input of inputs)
-      if (input.head() !== undefined) {
-        hasRecords = true
-        this.#emptySinceMs.delete(input)
-      }
-    if (!hasRecords) return false
-    for (const input of inputs) if (input.length === 0 && this.#waitsFor(input)) mustWait = true
-    return !mustWait
+    const next = earliestOf(inputs)
+    if (next === undefined || this.#maxIdleMs < 0) return next !== undefined
+    return !inputs.some(
+      (input) =>
+        input.length === 0 && (this.#consumer.lag(input) !== 0 || isAwaited(input, next, this.#maxIdleMs)),
+    )
   }
 
   regulate(): void {
@@ -59,12 +55,17 @@ export class RunningTask {
       return offset === undefined ? [] : { topic, partition, offset, metadata: this.task.metadataOf(input) }
     })
   }
+}
 
-  #waitsFor(input: Input): boolean {
-    if (this.#maxIdleMs < 0) return false
-    if (this.#consumer.lag(input) !== 0) return true
-    if (this.#maxIdleMs === 0) return false
-    if (!this.#emptySinceMs.has(input)) this.#emptySinceMs.set(input, performance.now())
-    return performance.now() - this.#emptySinceMs.get(input)! < this.#maxIdleMs
-  }
+/** The input whose first record has the earliest timestamp. */
+export function earliestOf(inputs: readonly Input[]): Input | undefined {
+  let earliest: Input | undefined
+  for (const input of inputs)
+    if ((input.head()?.timestamp ?? Infinity) < (earliest?.head()!.timestamp ?? Infinity)) earliest = input
+  return earliest
+}
+
+/** Whether the records of `next` still wait for a producer to write to the idle input. */
+export function isAwaited(idle: Input, next: Input, maxIdleMs: number): boolean {
+  return maxIdleMs > 0 && performance.now() < Math.max(idle.filledAtMs, next.filledAtMs) + maxIdleMs
 }

@@ -106,6 +106,7 @@ export class Shift {
     for (const record of records) {
       if (input?.topic !== record.topic || input.partition !== record.partition)
         input = this.tasks.inputOf(record)
+      if (input.length === 0) input.filledAtMs = performance.now()
       input.add(record)
     }
   }

@@ -5,12 +5,12 @@
  * 1. The tasks that write one repartition topic take the earliest record among them.
  * 2. A task does not pass the time of a record that may still reach its empty repartition input.
  *
- * The earliest record of the process waits only for a fetch or a commit, so the tasks cannot block each other.
+ * The earliest record of the process waits only for a fetch, a commit or max.task.idle.ms, so the tasks cannot block each other.
  */
 import type { Consumer, DeliveryCallback, ProducerRecord } from '../../client/api.ts'
 import type { Input } from '../tasks/input.ts'
 import { sinksOf, type Subtopology, topicName } from '../topology/plan.ts'
-import type { RunningTask } from './running-task.ts'
+import { earliestOf, isAwaited, type RunningTask } from './running-task.ts'
 import type { Surroundings } from './surroundings.ts'
 
 /** Returns the task of the lane that may process a record now. Lanes take turns. */
@@ -18,12 +18,14 @@ export type Lane = () => RunningTask | undefined
 
 export class TimeOrder {
   readonly #consumer: Consumer
+  readonly #maxIdleMs: number
   /** The sub-topology that writes each repartition topic, and the ends that this process has given its partitions. */
   readonly #repartitions = new Map<string, { readonly writer: Subtopology; readonly ends: number[] }>()
   #tasks = new Map<Subtopology, RunningTask[]>()
 
   constructor({ topology: { subtopologies }, settings }: Surroundings, consumer: Consumer) {
     this.#consumer = consumer
+    this.#maxIdleMs = settings.maxIdleMs
     const usesTime = subtopologies.some(
       ({ stores, copartitioned }) => copartitioned.length > 0 || stores.some(({ timeOf }) => timeOf),
     )
@@ -50,30 +52,29 @@ export class TimeOrder {
     const writers = Array.from(this.#repartitions.values(), ({ writer }) => writer)
     return [...this.#tasks]
       .flatMap(([plan, tasks]) => (writers.includes(plan) ? [tasks] : tasks.map((one) => [one])))
-      .map((tasks) => () => this.#nextAmong(tasks))
+      .map((tasks) => this.#laneOf(tasks))
   }
 
-  #nextAmong(tasks: readonly RunningTask[]): RunningTask | undefined {
-    let next: RunningTask | undefined
-    let nextMs = Infinity
-    for (const one of tasks)
-      for (const input of one.task.inputs) {
-        const timeMs = input.head()?.timestamp ?? Infinity
-        if (timeMs < nextMs) [next, nextMs] = [one, timeMs]
-      }
-    if (!next?.isReady || this.#mayGetEarlier(tasks, nextMs, [next.task.plan])) return undefined
-    next.uncommittedMs = Math.min(next.uncommittedMs, nextMs)
-    return next
+  #laneOf(tasks: readonly RunningTask[]): Lane {
+    const inputs = tasks.flatMap(({ task }) => task.inputs)
+    return () => {
+      const next = earliestOf(inputs)
+      const owner = next && tasks.find(({ task }) => task.inputs.includes(next))
+      if (!owner?.isReady || this.#mayGetEarlier(tasks, next!, [owner.task.plan])) return undefined
+      owner.uncommittedMs = Math.min(owner.uncommittedMs, next!.head()!.timestamp)
+      return owner
+    }
   }
 
   /** `asked` has the waiting sub-topology, and then the visited ones. A wait for its own records would cost a commit for each record. */
-  #mayGetEarlier(tasks: readonly RunningTask[], timeMs: number, asked: Subtopology[]): boolean {
+  #mayGetEarlier(tasks: readonly RunningTask[], next: Input, asked: Subtopology[]): boolean {
+    const timeMs = next.head()!.timestamp
     const mayGive = (input: Input): boolean => {
       const head = input.head()
       if (head !== undefined) return head.timestamp < timeMs
       if (this.#consumer.lag(input) !== 0) return input.timeMs < timeMs
       const { writer, ends } = this.#repartitions.get(input.topic) ?? {}
-      if (writer === undefined) return false
+      if (writer === undefined) return input.timeMs < timeMs && isAwaited(input, next, this.#maxIdleMs)
       if (writer === asked[0]) return false
       if ((ends![input.partition] ?? 0) > input.receivedUpTo) return true
       if (asked.includes(writer)) return false
@@ -81,7 +82,7 @@ export class TimeOrder {
       const writers = this.#tasks.get(writer) ?? []
       return (
         writers.some(({ uncommittedMs }) => uncommittedMs < timeMs) ||
-        this.#mayGetEarlier(writers, timeMs, asked)
+        this.#mayGetEarlier(writers, next, asked)
       )
     }
     return tasks.some(({ task }) => task.inputs.some(mayGive))

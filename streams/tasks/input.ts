@@ -13,6 +13,8 @@ export class Input {
   timeMs = -1
   /** The offset behind the last record that it has got. */
   receivedUpTo = 0
+  /** When it last got records while it was empty. The runtime sets this, and counts max.task.idle.ms from it. */
+  filledAtMs = -Infinity
   readonly #onFailure: (failure: Failure) => void
   #records: InputRecord[] = []
   #first = 0

@@ -135,6 +135,29 @@ test.each([
   },
 )
 
+test('with max.task.idle.ms, a record waits for an earlier one that reaches another partition after it', async () => {
+  const [input, out] = [await scene.topic('in', 2), await scene.topic('out')]
+  const builder = new StreamsBuilder()
+  builder
+    .stream(input)
+    .groupBy(() => 'all')
+    .window({ size: 10 })
+    .reduce((a, b) => a + b, 'windows')
+    .toStream()
+    .to(out)
+  const streams = await scene.start({ 'max.task.idle.ms': 600_000 }, builder.build())
+  await scene.write(input, [{ partition: 0, timestamp: 100, value: 'second' }])
+  await waitUntil(
+    () => streams.status().tasks.some(({ id, lag }) => id === '0_0' && lag === 1),
+    'the record waits',
+  )
+  await scene.write(input, [
+    { partition: 1, timestamp: 1, value: 'first' },
+    { partition: 1, timestamp: 200, value: 'third' },
+  ])
+  expect(await scene.values(out, 2)).toEqual(['first', 'second'])
+})
+
 test('a global table is loaded before the first record, and follows its topic', async () => {
   const [names, ids, out] = [
     await scene.topic('names', 3),

@@ -5,10 +5,10 @@
  * 1. The tasks that write one repartition topic take the earliest record among them.
  * 2. A task does not pass the time of a record that may still reach its empty repartition input.
  *
- * The earliest record of the process waits only for a fetch or a commit, so the tasks cannot block each other.
+ * The earliest record of the process waits only for a fetch, a commit or max.task.idle.ms, so the tasks cannot block each other.
  */
 import type { Consumer, DeliveryCallback, ProducerRecord } from '../../client/api.js';
-import type { RunningTask } from './running-task.js';
+import { type RunningTask } from './running-task.js';
 import type { Surroundings } from './surroundings.js';
 /** Returns the task of the lane that may process a record now. Lanes take turns. */
 export type Lane = () => RunningTask | undefined;

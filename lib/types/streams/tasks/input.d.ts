@@ -10,6 +10,8 @@ export declare class Input {
     timeMs: number;
     /** The offset behind the last record that it has got. */
     receivedUpTo: number;
+    /** When it last got records while it was empty. The runtime sets this, and counts max.task.idle.ms from it. */
+    filledAtMs: number;
     constructor(topic: string, partition: number, source: SourceNode, onFailure: (failure: Failure) => void);
     get length(): number;
     /** The first record that waits. */
