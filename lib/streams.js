@@ -3375,11 +3375,12 @@ var Topics = class {
     }
     return topics.filter(({ partitions }) => partitions.length === 0).map(({ name }) => name);
   }
+  /** The metadata of each input partition from which the application has processed a record. */
+  #historyOf(offsets) {
+    return offsets.filter(({ topic }) => this.sources.includes(topic)).flatMap(({ metadata }) => decodeMetadata(metadata) ?? []).filter(({ timeMs }) => timeMs >= 0);
+  }
   #checkShapes(offsets, missing) {
-    const read2 = offsets.flatMap(
-      ({ topic, metadata }) => this.sources.includes(topic) && decodeMetadata(metadata) || []
-    );
-    const marks = new Map(read2.flatMap(({ timeMs, marks: marks2 }) => timeMs < 0 ? [] : marks2));
+    const marks = new Map(this.#historyOf(offsets).flatMap((one) => one.marks));
     for (const [topic, store] of this.changelogs) {
       const [name, shape] = shapeMark(store);
       if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
@@ -3403,10 +3404,7 @@ var Topics = class {
   /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
   async #checkHistory(offsets, missing, formerChangelogs) {
     const { warn } = this.#settings;
-    const hasHistory = offsets.some(
-      ({ topic, metadata }) => this.sources.includes(topic) && (decodeMetadata(metadata)?.timeMs ?? -1) >= 0
-    );
-    if (!hasHistory) return;
+    if (this.#historyOf(offsets).length === 0) return;
     const again = this.#resetAdvice;
     const lost = missing.find((topic) => formerChangelogs.includes(topic));
     if (lost !== void 0)
@@ -3946,6 +3944,12 @@ var Input = class {
     return record;
   }
 };
+function earliestOf(inputs) {
+  let earliest;
+  for (const input of inputs)
+    if ((input.head()?.timestamp ?? Infinity) < (earliest?.head().timestamp ?? Infinity)) earliest = input;
+  return earliest;
+}
 function decoded(source, input, onFailure) {
   let what = "The key does not decode";
   try {
@@ -4552,22 +4556,14 @@ var Task = class {
   }
   /** Processes the waiting record with the earliest timestamp. Returns false if none waits. */
   processNext() {
-    const { inputs } = this;
-    let record;
-    let chosen = 0;
-    for (let index = 0; index < inputs.length; index++) {
-      const head = inputs[index].head();
-      if (head === void 0 || record !== void 0 && head.timestamp >= record.timestamp) continue;
-      record = head;
-      chosen = index;
-    }
-    if (record === void 0) return false;
-    const input = inputs[chosen];
+    const input = earliestOf(this.inputs);
+    if (input === void 0) return false;
+    const record = input.head();
     if (record.timestamp > input.timeMs) input.timeMs = record.timestamp;
     if (record.timestamp > this.#streamTimeMs) this.#streamTimeMs = record.timestamp;
     this.#place = this.#cause = input.shift();
     this.#isWorking = true;
-    this.#forward(this.#sources[chosen], record);
+    this.#forward(this.#sources[this.inputs.indexOf(input)], record);
     this.#schedules.stream.run(this.#streamTimeMs);
     this.#endWork();
     return true;
@@ -4837,12 +4833,6 @@ var RunningTask = class {
     });
   }
 };
-function earliestOf(inputs) {
-  let earliest;
-  for (const input of inputs)
-    if ((input.head()?.timestamp ?? Infinity) < (earliest?.head().timestamp ?? Infinity)) earliest = input;
-  return earliest;
-}
 function isAwaited(idle, next, maxIdleMs) {
   return maxIdleMs > 0 && performance.now() < Math.max(idle.filledAtMs, next.filledAtMs) + maxIdleMs;
 }
@@ -6032,8 +6022,8 @@ var TestDriver = class {
   }
   /** The task whose next record has the earliest timestamp. */
   #nextTask() {
-    const timeOf2 = ({ inputs }) => Math.min(...inputs.map((input) => input.head()?.timestamp ?? Infinity));
-    return this.#tasks.filter((task) => task.hasRoom && timeOf2(task) < Infinity).sort((a, b) => timeOf2(a) - timeOf2(b))[0];
+    const next = earliestOf(this.#tasks.flatMap(({ hasRoom, inputs }) => hasRoom ? inputs : []));
+    return next && this.#tasks.find(({ inputs }) => inputs.includes(next));
   }
   #commit() {
     for (const task of this.#tasks) {

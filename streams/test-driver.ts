@@ -12,6 +12,7 @@ import { queryOf, type StoreView, viewOf } from './state/store-view.ts'
 import { TaskState } from './state/task-state.ts'
 import { type BadRecordCounts, BadRecords, type OnError } from './tasks/bad-records.ts'
 import type { InputRecord, TaskHost } from './tasks/host.ts'
+import { earliestOf } from './tasks/input.ts'
 import { restore, restoreGlobal } from './tasks/restore.ts'
 import { Task } from './tasks/task.ts'
 import {
@@ -243,11 +244,8 @@ export class TestDriver {
 
   /** The task whose next record has the earliest timestamp. */
   #nextTask(): Task | undefined {
-    const timeOf = ({ inputs }: Task): number =>
-      Math.min(...inputs.map((input) => input.head()?.timestamp ?? Infinity))
-    return this.#tasks
-      .filter((task) => task.hasRoom && timeOf(task) < Infinity)
-      .sort((a, b) => timeOf(a) - timeOf(b))[0]
+    const next = earliestOf(this.#tasks.flatMap(({ hasRoom, inputs }) => (hasRoom ? inputs : [])))
+    return next && this.#tasks.find(({ inputs }) => inputs.includes(next))
   }
 
   #commit(): void {

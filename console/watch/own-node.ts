@@ -202,7 +202,7 @@ class UnitHistory {
   }
 }
 
-/** By systemd's monotonic clock. Zero unless the unit is active. */
+/** Returns when the unit became active, on systemd's monotonic clock, or zero if it is not active. */
 function activeSinceMs(unit: Properties | undefined): number {
   return unit?.get('ActiveState') === 'active'
     ? Number(unit.get('ActiveEnterTimestampMonotonic') ?? 0) / 1_000

@@ -1,6 +1,6 @@
 /** Connects a task with the consumer: it bounds the records that wait, keeps several inputs in step, and knows the offsets to commit. */
 import type { Consumer, PartitionOffset } from '../../client/api.ts'
-import type { Input } from '../tasks/input.ts'
+import { earliestOf, type Input } from '../tasks/input.ts'
 import type { Task } from '../tasks/task.ts'
 import { nameOf } from './restorer.ts'
 
@@ -55,14 +55,6 @@ export class RunningTask {
       return offset === undefined ? [] : { topic, partition, offset, metadata: this.task.metadataOf(input) }
     })
   }
-}
-
-/** The input whose first record has the earliest timestamp. */
-export function earliestOf(inputs: readonly Input[]): Input | undefined {
-  let earliest: Input | undefined
-  for (const input of inputs)
-    if ((input.head()?.timestamp ?? Infinity) < (earliest?.head()!.timestamp ?? Infinity)) earliest = input
-  return earliest
 }
 
 /** Whether the records of `next` still wait for a producer to write to the idle input. */

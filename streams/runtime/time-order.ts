@@ -8,9 +8,9 @@
  * The earliest record of the process waits only for a fetch, a commit or max.task.idle.ms, so the tasks cannot block each other.
  */
 import type { Consumer, DeliveryCallback, ProducerRecord } from '../../client/api.ts'
-import type { Input } from '../tasks/input.ts'
+import { earliestOf, type Input } from '../tasks/input.ts'
 import { sinksOf, type Subtopology, topicName } from '../topology/plan.ts'
-import { earliestOf, isAwaited, type RunningTask } from './running-task.ts'
+import { isAwaited, type RunningTask } from './running-task.ts'
 import type { Surroundings } from './surroundings.ts'
 
 /** Returns the task of the lane that may process a record now. Lanes take turns. */

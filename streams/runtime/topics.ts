@@ -12,7 +12,7 @@ import {
   listTopics,
 } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
-import { decodeMetadata, shapeMark } from '../tasks/offset-metadata.ts'
+import { decodeMetadata, type OffsetMetadata, shapeMark } from '../tasks/offset-metadata.ts'
 import {
   changelogName,
   sinksOf,
@@ -162,11 +162,16 @@ export class Topics {
     return topics.filter(({ partitions }) => partitions.length === 0).map(({ name }) => name!)
   }
 
+  /** The metadata of each input partition from which the application has processed a record. */
+  #historyOf(offsets: readonly GroupOffset[]): OffsetMetadata[] {
+    return offsets
+      .filter(({ topic }) => this.sources.includes(topic))
+      .flatMap(({ metadata }) => decodeMetadata(metadata) ?? [])
+      .filter(({ timeMs }) => timeMs >= 0)
+  }
+
   #checkShapes(offsets: readonly GroupOffset[], missing: readonly string[]): void {
-    const read = offsets.flatMap(
-      ({ topic, metadata }) => (this.sources.includes(topic) && decodeMetadata(metadata)) || [],
-    )
-    const marks = new Map(read.flatMap(({ timeMs, marks }) => (timeMs < 0 ? [] : marks)))
+    const marks = new Map(this.#historyOf(offsets).flatMap((one) => one.marks))
     for (const [topic, store] of this.changelogs) {
       const [name, shape] = shapeMark(store)
       if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
@@ -196,10 +201,7 @@ export class Topics {
     formerChangelogs: readonly string[],
   ): Promise<void> {
     const { warn } = this.#settings
-    const hasHistory = offsets.some(
-      ({ topic, metadata }) => this.sources.includes(topic) && (decodeMetadata(metadata)?.timeMs ?? -1) >= 0,
-    )
-    if (!hasHistory) return
+    if (this.#historyOf(offsets).length === 0) return
     const again = this.#resetAdvice
     const lost = missing.find((topic) => formerChangelogs.includes(topic))
     if (lost !== undefined)

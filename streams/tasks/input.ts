@@ -61,6 +61,14 @@ export class Input {
   }
 }
 
+/** The input whose first record has the earliest timestamp. */
+export function earliestOf(inputs: readonly Input[]): Input | undefined {
+  let earliest: Input | undefined
+  for (const input of inputs)
+    if ((input.head()?.timestamp ?? Infinity) < (earliest?.head()!.timestamp ?? Infinity)) earliest = input
+  return earliest
+}
+
 export function decoded(
   source: SourceNode,
   input: InputRecord,

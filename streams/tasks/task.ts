@@ -24,7 +24,7 @@ import {
 import { AsyncCalls } from './async-calls.ts'
 import type { Failure } from './bad-records.ts'
 import type { InputRecord, TaskHost } from './host.ts'
-import { Input } from './input.ts'
+import { earliestOf, Input } from './input.ts'
 import { decodeMetadata, encodeMetadata, shapeMark } from './offset-metadata.ts'
 import { Schedules } from './schedules.ts'
 
@@ -115,22 +115,14 @@ export class Task implements StoreOwner {
 
   /** Processes the waiting record with the earliest timestamp. Returns false if none waits. */
   processNext(): boolean {
-    const { inputs } = this
-    let record: StreamRecord | undefined
-    let chosen = 0
-    for (let index = 0; index < inputs.length; index++) {
-      const head = inputs[index]!.head()
-      if (head === undefined || (record !== undefined && head.timestamp >= record.timestamp)) continue
-      record = head
-      chosen = index
-    }
-    if (record === undefined) return false
-    const input = inputs[chosen]!
+    const input = earliestOf(this.inputs)
+    if (input === undefined) return false
+    const record = input.head()!
     if (record.timestamp > input.timeMs) input.timeMs = record.timestamp
     if (record.timestamp > this.#streamTimeMs) this.#streamTimeMs = record.timestamp
     this.#place = this.#cause = input.shift()
     this.#isWorking = true
-    this.#forward(this.#sources[chosen]!, record)
+    this.#forward(this.#sources[this.inputs.indexOf(input)]!, record)
     this.#schedules.stream.run(this.#streamTimeMs)
     this.#endWork()
     return true

@@ -1,6 +1,6 @@
 /** Connects a task with the consumer: it bounds the records that wait, keeps several inputs in step, and knows the offsets to commit. */
 import type { Consumer, PartitionOffset } from '../../client/api.js';
-import type { Input } from '../tasks/input.js';
+import { type Input } from '../tasks/input.js';
 import type { Task } from '../tasks/task.js';
 export declare class RunningTask {
     #private;
@@ -15,7 +15,5 @@ export declare class RunningTask {
     /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
     offsets(positions: ReadonlyMap<string, number>): PartitionOffset[];
 }
-/** The input whose first record has the earliest timestamp. */
-export declare function earliestOf(inputs: readonly Input[]): Input | undefined;
 /** Whether the records of `next` still wait for a producer to write to the idle input. */
 export declare function isAwaited(idle: Input, next: Input, maxIdleMs: number): boolean;

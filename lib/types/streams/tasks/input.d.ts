@@ -21,4 +21,6 @@ export declare class Input {
     head(): StreamRecord | undefined;
     shift(): InputRecord;
 }
+/** The input whose first record has the earliest timestamp. */
+export declare function earliestOf(inputs: readonly Input[]): Input | undefined;
 export declare function decoded(source: SourceNode, input: InputRecord, onFailure: (failure: Failure) => void): StreamRecord | undefined;
