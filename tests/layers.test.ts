@@ -57,7 +57,9 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   console: ['console/api', 'client', 'diagnosis'],
   // lib/streams.js loads the built client, so that an application has one class KafkaError.
   streams: ['client'],
+  connect: ['client'],
   cli: [
+    'connect/**',
     'streams',
     'broker/config',
     'broker/storage/**',
@@ -82,7 +84,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   testing: [],
   'testing/broker': ['testing', 'broker/config', 'broker/run.ts'],
   'testing/keeper': ['testing', 'client'],
-  docs: ['broker/config', 'provision/cluster-file'],
+  docs: ['connect/**', 'broker/config', 'provision/cluster-file'],
   ...inOrder(
     'provision',
     [
@@ -118,6 +120,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'diagnosis',
       'console',
       'console/api',
+      'connect/**',
     ],
   ),
   provision: ['broker/config', 'provision/**'],
@@ -140,6 +143,7 @@ const FOLDERS = [
   'cli',
   'client',
   'common',
+  'connect',
   'console',
   'container',
   'diagnosis',
@@ -160,8 +164,13 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@node-rs/crc32': ['common/protocol/crc32c.ts'],
   '@node-rs/xxhash': ['broker/coordinator/groups/consumer/topic-hash.ts'],
   jose: ['broker/security/sasl/oauth-bearer.ts'],
-  hono: ['console/http/'],
-  '@hono/node-server': ['console/http/'],
+  hono: ['console/http/', 'connect/rest/'],
+  '@hono/node-server': ['console/http/', 'connect/rest/'],
+  pg: ['connect/connectors/'],
+  'pg-cursor': ['connect/connectors/'],
+  'pg-logical-replication': ['connect/connectors/postgres/'],
+  mysql2: ['connect/connectors/jdbc/'],
+  '@aws-sdk/client-s3': ['connect/connectors/s3/'],
   nodemailer: ['console/alerts/'],
   preact: ['console/page/'],
   uplot: ['console/page/'],
@@ -179,6 +188,7 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   re2js: [
     'console/messages/',
     'cli/patterns.ts',
+    'connect/plugin/pattern.ts',
     'broker/coordinator/patterns.ts',
     'broker/security/principal-rules.ts',
   ],

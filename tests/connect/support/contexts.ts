@@ -1,0 +1,75 @@
+/** What a task gets from its worker, for tests of a connector without Kafka. */
+import { isDeepStrictEqual } from 'node:util'
+
+import type { Position, SinkRecord } from '../../../connect/plugin/data.ts'
+import type {
+  Sink,
+  SinkContext,
+  Source,
+  SourceContext,
+  TaskContext,
+} from '../../../connect/plugin/plugins.ts'
+import { settingsOf } from '../../../connect/plugin/read-settings.ts'
+import type { Configurable, Properties, Settings } from '../../../connect/plugin/settings.ts'
+
+interface Controls {
+  readonly lines: string[]
+  stop(): void
+}
+
+function taskContext<S extends Settings>(
+  plugin: Configurable<S>,
+  properties: Properties,
+): TaskContext<S> & Controls {
+  const stopping = new AbortController()
+  const lines: string[] = []
+  const say = (line: string): void => void lines.push(line)
+  return {
+    connector: properties['name'] ?? 'test',
+    task: { index: 0, count: 1 },
+    settings: settingsOf(plugin, properties),
+    properties,
+    signal: stopping.signal,
+    log: { debug: say, info: say, warn: say },
+    lines,
+    stop: () => stopping.abort(),
+  }
+}
+
+/** `store` tells the source that a position is stored. */
+export function sourceContext<S extends Settings>(
+  source: Source<S>,
+  properties: Properties,
+  stored: readonly Position[] = [],
+): SourceContext<S> & Controls & { readonly rejected: string[]; store(position: Position): void } {
+  const listeners: ((position: Position) => void)[] = []
+  const rejected: string[] = []
+  return {
+    ...taskContext(source, properties),
+    offsets: {
+      get: (wanted) => stored.findLast(({ partition }) => isDeepStrictEqual(partition, wanted))?.offset,
+    },
+    onStored: (listener) => void listeners.push(listener),
+    store: (position) => listeners.forEach((listener) => listener(position)),
+    rejected,
+    reject(error) {
+      if (properties['errors.tolerance'] !== 'all') throw error
+      rejected.push(error.message)
+    },
+  }
+}
+
+export function sinkContext<S extends Settings>(
+  sink: Sink<S>,
+  properties: Properties,
+): SinkContext<S> & Controls & { readonly rejected: { record: SinkRecord; message: string }[] } {
+  const rejected: { record: SinkRecord; message: string }[] = []
+  return {
+    ...taskContext(sink, properties),
+    rejected,
+    async reject(record, error) {
+      if (properties['errors.tolerance'] !== 'all') throw error
+      rejected.push({ record, message: error.message })
+    },
+  }
+}
