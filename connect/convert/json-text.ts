@@ -1,0 +1,219 @@
+/** JSON text with exact integers. It is written byte for byte as Kafka's JsonConverter writes it, because keys decide partitions. */
+import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
+import { javaDecimal, scaleOf, unscaledBytes, unscaledOf } from './decimal.ts'
+import { numberText } from './value-text.ts'
+import {
+  bufferOf,
+  DAY_MS,
+  entriesOf,
+  fieldOf,
+  fits,
+  isFields,
+  isList,
+  isMap,
+  isNumeric,
+  mismatch,
+  perSchema,
+} from './values.ts'
+
+/** Java's parser has the same limits. */
+const MAX_DEPTH = 1000
+const MAX_NUMBER_LENGTH = 1000
+
+/** An integer beyond 2^53 is a bigint. An error does not quote the text. */
+export function parseJson(text: string): Value {
+  let value: Value
+  try {
+    value = JSON.parse(text) as Value
+  } catch (error) {
+    throw notJson(text, (error as Error).message)
+  }
+  return hasLargeNumber(value, 0) ? parseNumbersBy(exactNumber, text) : value
+}
+
+function notJson(text: string, reason: string): Error {
+  const at = reason.startsWith('Unexpected end') ? text.length : Number(/at position (\d+)/.exec(reason)?.[1])
+  if (at === text.length) return new SyntaxError(`The JSON ends too early, after ${at} characters.`)
+  return new SyntaxError(`The text is not JSON${Number.isNaN(at) ? '' : ` from character ${at + 1} on`}.`)
+}
+
+/** Several times slower than `parseJson`. The text must be valid. */
+export function parseNumbersBy(read: (number: number, source: string) => unknown, text: string): Value {
+  return JSON.parse(text, (_, value: unknown, context?: { source: string }) =>
+    typeof value === 'number' ? read(value, context!.source) : value,
+  ) as Value
+}
+
+function exactNumber(number: number, source: string): number | bigint {
+  if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number
+  if (source.length <= MAX_NUMBER_LENGTH && /^-?\d+$/.test(source)) return BigInt(source)
+  if (Number.isFinite(number)) return number
+  throw new Error('The JSON has a number that is too large for a float64.')
+}
+
+function hasLargeNumber(value: Value, depth: number): boolean {
+  if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER
+  if (typeof value !== 'object' || value === null) return false
+  checkDepth(depth)
+  let isFound = false
+  for (const item of isList(value) ? value : (Object.values(value) as Value[]))
+    if (hasLargeNumber(item, depth + 1)) isFound = true
+  return isFound
+}
+
+function checkDepth(depth: number): void {
+  if (depth >= MAX_DEPTH) throw new Error(`The data is nested more than ${MAX_DEPTH} levels deep.`)
+}
+
+export interface JsonStyle {
+  readonly decimals: 'BASE64' | 'NUMERIC'
+  /** Whether the schema's default takes the place of null. */
+  readonly usesDefaults: boolean
+}
+
+export type JsonWriter = (value: Value, schema?: Schema) => string
+type Write = (value: Value) => string
+
+/** Keep the writer: it compiles each schema once. It throws if a value does not fit its schema. */
+export function jsonWriter(style: JsonStyle): JsonWriter {
+  const compiled = perSchema((schema) => writerOf(schema, style, ''))
+  return (value, schema) => (schema === undefined ? plainText(value, 0) : compiled(schema)(value))
+}
+
+/** The payload, as the JsonConverter writes it by default. */
+export const jsonText = jsonWriter({ decimals: 'BASE64', usesDefaults: true })
+
+function writerOf(schema: Schema, style: JsonStyle, path: string): Write {
+  const refuse = (value: Value): never => mismatch(value, schema, path)
+  const write = logicalWriter(schema, style, refuse) ?? typeWriter(schema, style, path, refuse)
+  const usual = style.usesDefaults ? (schema.default ?? null) : null
+  return (given) => {
+    const value = given ?? usual
+    if (value !== null) return write(value)
+    return schema.optional ? 'null' : refuse(null)
+  }
+}
+
+function logicalWriter(schema: Schema, style: JsonStyle, refuse: Write): Write | undefined {
+  if (schema.name === LOGICAL.decimal) {
+    const scale = scaleOf(schema)
+    return (value) => {
+      const unscaled = typeof value === 'object' ? undefined : unscaledOf(String(value), scale)
+      if (unscaled === undefined) return refuse(value)
+      return style.decimals === 'NUMERIC' ? javaDecimal(unscaled, scale) : bytesText(unscaledBytes(unscaled))
+    }
+  }
+  const unitMs = TIME_UNITS_MS.get(schema.name)
+  if (unitMs === undefined) return undefined
+  return (value) => {
+    const count = value instanceof Date ? value.getTime() / unitMs : NaN
+    return isTimeCount(count, schema) ? String(count) : refuse(value)
+  }
+}
+
+/** What the integer of a logical type counts. */
+export const TIME_UNITS_MS: ReadonlyMap<string | undefined, number> = new Map([
+  [LOGICAL.date, DAY_MS],
+  [LOGICAL.time, 1],
+  [LOGICAL.timestamp, 1],
+])
+
+export function isTimeCount(count: number, schema: Schema): boolean {
+  return Number.isInteger(count) && (schema.name !== LOGICAL.time || (count >= 0 && count <= DAY_MS))
+}
+
+function typeWriter(schema: Schema, style: JsonStyle, path: string, refuse: Write): Write {
+  const { type } = schema
+  switch (type) {
+    case 'int8':
+    case 'int16':
+    case 'int32':
+    case 'int64':
+      return (value) => (fits(type, value) ? String(value) : refuse(value))
+    case 'float32':
+    case 'float64':
+      return (value) => (isNumeric(value) ? jsonNumber(Number(value), type) : refuse(value))
+    case 'boolean':
+      return (value) => (typeof value === 'boolean' ? String(value) : refuse(value))
+    case 'string':
+      return (value) => (typeof value === 'string' ? quoted(value) : refuse(value))
+    case 'bytes':
+      return (value) => (value instanceof Uint8Array ? bytesText(value) : refuse(value))
+    case 'array': {
+      const write = writerOf(schema.items, style, `${path}[]`)
+      return (value) => (isList(value) ? `[${Array.from(value, write).join(',')}]` : refuse(value))
+    }
+    case 'map': {
+      const writeKey = writerOf(schema.keys, style, `${path}[key]`)
+      const write = writerOf(schema.values, style, `${path}[]`)
+      const isObject = schema.keys.type === 'string'
+      return (value) =>
+        isFields(value) || isMap(value) ? mapText(entriesOf(value), isObject, writeKey, write) : refuse(value)
+    }
+    case 'struct': {
+      const fields = schema.fields.map(({ name, schema }, index) => ({
+        name,
+        label: `${index === 0 ? '' : ','}${quoted(name)}:`,
+        write: writerOf(schema, style, `${path}.${name}`),
+      }))
+      return (value) => {
+        if (!isFields(value)) return refuse(value)
+        let text = '{'
+        for (const { name, label, write } of fields) text += label + write(fieldOf(value, name))
+        return `${text}}`
+      }
+    }
+    default:
+      throw new Error(`Unknown schema type: ${String(type)}`)
+  }
+}
+
+function plainText(value: Value, depth: number): string {
+  if (typeof value === 'string') return quoted(value)
+  if (typeof value === 'number') return jsonNumber(value)
+  if (typeof value === 'boolean' || typeof value === 'bigint') return String(value)
+  if (typeof value !== 'object' || value === null) return 'null'
+  if (value instanceof Uint8Array) return bytesText(value)
+  if (value instanceof Date) return jsonNumber(value.getTime())
+  checkDepth(depth)
+  const write: Write = (item) => plainText(item, depth + 1)
+  if (isList(value)) return `[${Array.from(value, write).join(',')}]`
+  if (isMap(value)) {
+    const isObject = value.keys().every((key) => typeof key === 'string')
+    return mapText([...value], isObject, write, write)
+  }
+  let text = ''
+  for (const name of Object.keys(value))
+    if (value[name] !== undefined) text += `${text === '' ? '' : ','}${quoted(name)}:${write(value[name])}`
+  return `{${text}}`
+}
+
+function mapText(entries: [Value, Value][], isObject: boolean, writeKey: Write, write: Write): string {
+  if (isObject)
+    return `{${entries.map(([key, item]) => `${writeKey(key ?? 'null')}:${write(item)}`).join(',')}}`
+  return `[${entries.map(([key, item]) => `[${writeKey(key)},${write(item)}]`).join(',')}]`
+}
+
+/** JSON has no NaN and no Infinity, so they become strings. */
+function jsonNumber(value: number, type?: Schema['type']): string {
+  const text = numberText(value, type)
+  return Number.isFinite(type === 'float32' ? Math.fround(value) : value) ? text : `"${text}"`
+}
+
+function bytesText(bytes: Uint8Array): string {
+  return `"${bufferOf(bytes).toString('base64')}"`
+}
+
+/** Unlike JSON.stringify, Java escapes both halves of an emoji, and its hex digits are capitals. */
+const ESCAPED = /[^ !#-[\]-\ud7ff\ue000-\uffff]/g
+const SHORT_ESCAPES = new Map(
+  Array.from('"\\\b\f\n\r\t', (char) => [char, JSON.stringify(char).slice(1, -1)]),
+)
+
+function escaped(char: string): string {
+  return SHORT_ESCAPES.get(char) ?? `\\u${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`
+}
+
+function quoted(text: string): string {
+  return `"${text.search(ESCAPED) < 0 ? text : text.replace(ESCAPED, escaped)}"`
+}
