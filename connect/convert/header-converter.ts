@@ -4,18 +4,23 @@ import { isUtf8 } from 'node:buffer'
 import { type Data, LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 import { defineConverter } from '../plugin/plugins.ts'
 import { numberText, valueText } from './value-text.ts'
-import { DAY_MS, entriesOf, fieldOf, fits, integerOf, isFields, isList, isMap } from './values.ts'
+import {
+  DAY_MS,
+  entriesOf,
+  fieldOf,
+  fits,
+  integerOf,
+  isFields,
+  isList,
+  isMap,
+  TIME_SCHEMAS,
+} from './values.ts'
 
 const STRING: Schema = { type: 'string' }
 const BYTES: Schema = { type: 'bytes' }
 const BOOLEAN: Schema = { type: 'boolean' }
 const INTEGERS = [{ type: 'int8' }, { type: 'int16' }, { type: 'int32' }, { type: 'int64' }] as const
 const FLOATS = [{ type: 'float32' }, { type: 'float64' }] as const
-export const TIME_SCHEMAS = {
-  Date: { type: 'int32', name: LOGICAL.date, version: 1 },
-  Time: { type: 'int32', name: LOGICAL.time, version: 1 },
-  Timestamp: { type: 'int64', name: LOGICAL.timestamp, version: 1 },
-} as const
 
 export const headerConverter = defineConverter({
   name: 'org.apache.kafka.connect.storage.SimpleHeaderConverter',

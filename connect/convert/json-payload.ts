@@ -1,8 +1,18 @@
 /** Turns parsed JSON into the value that its schema describes. Java reads a value of the wrong type as 0 or null. Here it is an error. */
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 import { decimalText, scaledText, scaleOf, unscaledOf } from './decimal.ts'
-import { isTimeCount, parseNumbersBy, TIME_UNITS_MS } from './json-text.ts'
-import { fieldOf, fits, isFields, isList, isNumeric, mismatch, setField } from './values.ts'
+import { parseNumbersBy } from './json-text.ts'
+import {
+  fieldOf,
+  fits,
+  isFields,
+  isList,
+  isNumeric,
+  isTimeCount,
+  mismatch,
+  setField,
+  TIME_UNITS_MS,
+} from './values.ts'
 
 /** `digits` is the same part of `digitsOf(text)`. A Decimal takes its number from there, because a float64 would round it. */
 export type Read = (json: Value, digits: Value) => Value

@@ -4,7 +4,6 @@ import { javaDecimal, scaleOf, unscaledBytes, unscaledOf } from './decimal.ts'
 import { numberText } from './value-text.ts'
 import {
   bufferOf,
-  DAY_MS,
   entriesOf,
   fieldOf,
   fits,
@@ -12,8 +11,10 @@ import {
   isList,
   isMap,
   isNumeric,
+  isTimeCount,
   mismatch,
   perSchema,
+  TIME_UNITS_MS,
 } from './values.ts'
 
 /** Java's parser has the same limits. */
@@ -109,17 +110,6 @@ function logicalWriter(schema: Schema, style: JsonStyle, refuse: Write): Write |
     const count = value instanceof Date ? value.getTime() / unitMs : NaN
     return isTimeCount(count, schema) ? String(count) : refuse(value)
   }
-}
-
-/** What the integer of a logical type counts. */
-export const TIME_UNITS_MS: ReadonlyMap<string | undefined, number> = new Map([
-  [LOGICAL.date, DAY_MS],
-  [LOGICAL.time, 1],
-  [LOGICAL.timestamp, 1],
-])
-
-export function isTimeCount(count: number, schema: Schema): boolean {
-  return Number.isInteger(count) && (schema.name !== LOGICAL.time || (count >= 0 && count <= DAY_MS))
 }
 
 function typeWriter(schema: Schema, style: JsonStyle, path: string, refuse: Write): Write {

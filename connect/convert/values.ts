@@ -1,9 +1,26 @@
 /** Small tools for values and schemas. A field may have any name, also `__proto__` or `constructor`. */
-import type { Fields, Schema, Value } from '../plugin/data.ts'
+import { type Fields, LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 
 export const DAY_MS = 86_400_000
 export const INTEGER_BITS = { int8: 8, int16: 16, int32: 32, int64: 64 } as const
 export type IntegerType = keyof typeof INTEGER_BITS
+
+export const TIME_SCHEMAS = {
+  Date: { type: 'int32', name: LOGICAL.date, version: 1 },
+  Time: { type: 'int32', name: LOGICAL.time, version: 1 },
+  Timestamp: { type: 'int64', name: LOGICAL.timestamp, version: 1 },
+} as const
+
+/** What the integer of a logical type counts. */
+export const TIME_UNITS_MS: ReadonlyMap<string | undefined, number> = new Map([
+  [LOGICAL.date, DAY_MS],
+  [LOGICAL.time, 1],
+  [LOGICAL.timestamp, 1],
+])
+
+export function isTimeCount(count: number, schema: Schema): boolean {
+  return Number.isInteger(count) && (schema.name !== LOGICAL.time || (count >= 0 && count <= DAY_MS))
+}
 
 export const isList = (value: Value): value is readonly Value[] => Array.isArray(value)
 export const isMap = (value: Value): value is ReadonlyMap<Value, Value> => value instanceof Map
@@ -44,8 +61,8 @@ export function fits(type: IntegerType, value: Value): value is number | bigint 
 }
 
 /** Does the work once for each schema object. */
-export function perSchema<T, S extends Schema = Schema>(make: (schema: S) => T): (schema: S) => T {
-  const made = new WeakMap<S, T>()
+export function perSchema<T>(make: (schema: Schema) => T): (schema: Schema) => T {
+  const made = new WeakMap<Schema, T>()
   return (schema) => made.get(schema) ?? made.set(schema, make(schema)).get(schema)!
 }
 

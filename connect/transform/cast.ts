@@ -1,0 +1,81 @@
+/** Cast changes types. Java wraps an integer that is too large for its new type. Here that is an error. */
+import { headerText } from '../convert/header-converter.ts'
+import { shortestFloat } from '../convert/value-text.ts'
+import { fits, integerOf, isNumeric, kindOf, TIME_UNITS_MS } from '../convert/values.ts'
+import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
+import { setting } from '../plugin/settings.ts'
+import { forKeyAndValue } from './parts.ts'
+import { tuplesOf, USES_DEFAULTS } from './shared-settings.ts'
+import { type Conversion, convertingFields, convertingWhole } from './structs.ts'
+
+const TYPES = ['int8', 'int16', 'int32', 'int64', 'float32', 'float64', 'boolean', 'string'] as const
+export type CastType = (typeof TYPES)[number]
+
+export const cast = forKeyAndValue('Cast', {
+  settings: {
+    spec: setting.custom(specOf, {
+      doc: `A list of field:type, or one type for the whole data; the types are ${TYPES.join(', ')}.`,
+    }),
+    ...USES_DEFAULTS,
+  },
+  create: ({ spec, 'replace.null.with.default': usesDefaults }) =>
+    spec instanceof Map ? convertingFields(spec, usesDefaults) : convertingWhole(spec),
+})
+
+function specOf(text: string): Conversion | Map<string, Conversion> {
+  if (!text.includes(':')) return conversionTo(text)
+  return new Map(tuplesOf(text, [2, 2], 'field:type').map(([name, type]) => [name, conversionTo(type!)]))
+}
+
+function conversionTo(text: string): Conversion {
+  const type = TYPES.find((one) => one === text.toLowerCase())
+  if (type === undefined) throw new Error(`The type must be one of ${TYPES.join(', ')}.`)
+  return {
+    value: (value, schema) => castTo(type, value, schema),
+    schema(schema) {
+      const { optional, default: usual = null } = schema
+      return { type, optional, default: usual === null ? undefined : castTo(type, usual, schema) }
+    },
+  }
+}
+
+export function castTo(type: CastType, value: Value, schema?: Schema): Value {
+  const result = type === 'string' ? textOf(value, schema) : scalarOf(type, value, schema)
+  if (result === undefined)
+    throw new Error(`The data is ${kindOf(value)} that does not fit the type ${type}.`)
+  return result
+}
+
+function textOf(value: Value, schema?: Schema): string | undefined {
+  return typeof value !== 'object' || value instanceof Date || value instanceof Uint8Array
+    ? headerText(value, schema)
+    : undefined
+}
+
+function scalarOf(type: Exclude<CastType, 'string'>, value: Value, schema?: Schema): Value | undefined {
+  const isFloat = type === 'float32' || type === 'float64'
+  if (type === 'boolean' && typeof value === 'string' && schema?.name !== LOGICAL.decimal)
+    return value.toLowerCase() === 'true'
+  const number = typeof value === 'string' ? parsed(value, isFloat, schema) : numberOf(value, schema)
+  if (number === undefined) return undefined
+  if (isFloat) return type === 'float32' ? shortestFloat(Number(number)) : Number(number)
+  if (type === 'boolean') return number >= 1 || number <= -1
+  const whole = typeof number === 'number' ? Math.trunc(number) : number
+  return fits(type, whole) ? integerOf(BigInt(whole)) : undefined
+}
+
+function parsed(text: string, isFloat: boolean, schema?: Schema): number | bigint | undefined {
+  if (isFloat)
+    return /^[+-]?(NaN|Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?)$/.test(text.trim())
+      ? Number(text)
+      : undefined
+  const whole = schema?.name === LOGICAL.decimal ? text.replace(/\.\d*$/, '') : text
+  return /^[+-]?\d{1,1000}$/.test(whole) ? BigInt(whole) : undefined
+}
+
+function numberOf(value: Value, schema?: Schema): number | bigint | undefined {
+  if (value instanceof Date) return value.getTime() / (TIME_UNITS_MS.get(schema?.name) ?? 1)
+  if (typeof value === 'boolean') return Number(value)
+  if (!isNumeric(value)) return undefined
+  return schema?.type === 'float32' ? Math.fround(Number(value)) : value
+}
