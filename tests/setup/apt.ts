@@ -1,5 +1,5 @@
 /** System packages for the tests. apt installs them where the tests run as root. */
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { execa } from 'execa'
@@ -7,6 +7,8 @@ import { execa } from 'execa'
 import { TOOLS_FOLDER } from './prerequisite.ts'
 
 const LISTS = '/var/lib/apt/lists'
+/** Debian's packages ask this script whether they may start their services. */
+const POLICY = '/usr/sbin/policy-rc.d'
 const UPDATE_TIMEOUT_MS = 180_000
 const INSTALL_TIMEOUT_MS = 600_000
 
@@ -50,4 +52,24 @@ export async function aptInstall(
   )
   if (!install.failed) return undefined
   return `apt-get install ${packages.join(' ')} failed: ${install.stderr.trim().split('\n').slice(-3).join(' | ')}`
+}
+
+/** Like `aptInstall`, but the packages' `services` stay off. A machine that has its own policy keeps it. */
+export async function aptInstallWithoutServices(
+  packages: readonly string[],
+  services: readonly string[],
+  report: (line: string) => void,
+): Promise<string | undefined> {
+  if (aptUnusable() !== undefined || existsSync(POLICY)) return aptInstall(packages, report)
+  const links = services.map((name) => `/etc/systemd/system/multi-user.target.wants/${name}.service`)
+  const added = links.filter((link) => !existsSync(link))
+  const names = services.map((name) => `*${name}*`).join('|')
+  writeFileSync(POLICY, `#!/bin/sh\ncase "$*" in ${names}) exit 101 ;; esac\n`, { mode: 0o755 })
+  try {
+    return await aptInstall(packages, report)
+  } finally {
+    rmSync(POLICY)
+    // The packages also enable their services for the next boot.
+    for (const link of added) rmSync(link, { force: true })
+  }
 }

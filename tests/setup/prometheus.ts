@@ -1,7 +1,7 @@
 /** Prometheus, promtool and Alertmanager, from the packages of Debian or Ubuntu. Tests start them; their services stay off. */
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 
-import { aptInstall, aptUnusable } from './apt.ts'
+import { aptInstallWithoutServices } from './apt.ts'
 import type { Availability, Prerequisite } from './prerequisite.ts'
 
 /** The paths of the programs. */
@@ -17,8 +17,6 @@ const PROGRAMS: Prometheus = {
   promtool: '/usr/bin/promtool',
   alertmanager: '/usr/bin/prometheus-alertmanager',
 }
-/** Debian's packages ask this script whether they may start their services. */
-const POLICY = '/usr/sbin/policy-rc.d'
 
 async function find(): Promise<Availability<Prometheus>> {
   const missing = Object.values(PROGRAMS).filter((program: string) => !existsSync(program))
@@ -30,28 +28,13 @@ async function find(): Promise<Availability<Prometheus>> {
       }
 }
 
-/** A machine that has its own policy keeps it. */
-async function installWithoutServices(report: (line: string) => void): Promise<string | undefined> {
-  const added = PACKAGES.filter((name) => !existsSync(`/usr/bin/${name}`))
-  if (aptUnusable() !== undefined || existsSync(POLICY)) return aptInstall(PACKAGES, report)
-  writeFileSync(POLICY, '#!/bin/sh\ncase "$*" in *prometheus*) exit 101 ;; esac\n', { mode: 0o755 })
-  try {
-    return await aptInstall(PACKAGES, report)
-  } finally {
-    rmSync(POLICY)
-    // The packages also enable their services for the next boot.
-    for (const name of added)
-      rmSync(`/etc/systemd/system/multi-user.target.wants/${name}.service`, { force: true })
-  }
-}
-
 export const prometheus: Prerequisite<Prometheus> = {
   name: 'prometheus',
   find,
   async ensure(report) {
     const found = await find()
     if (found.available) return found
-    const failure = await installWithoutServices(report)
+    const failure = await aptInstallWithoutServices(PACKAGES, PACKAGES, report)
     return failure === undefined ? find() : { available: false, missing: `prometheus: ${failure}` }
   },
 }
