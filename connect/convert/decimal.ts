@@ -11,8 +11,8 @@ export function decimalSchema(scale: number): Schema {
 
 export function scaleOf(schema: Schema): number {
   const text = schema.parameters?.['scale'] ?? ''
-  if (/^-?\d{1,5}$/.test(text)) return Number(text)
-  throw new Error('The schema of a Decimal needs the parameter "scale": a whole number of up to 5 digits.')
+  if (/^-?(\d{1,3}|1000)$/.test(text)) return Number(text)
+  throw new Error('The schema of a Decimal needs the parameter "scale": a whole number from -1000 to 1000.')
 }
 
 /** '-12.5' with the scale 2 is -1250n. Returns undefined if the text is no number, or if a digit would be lost. */

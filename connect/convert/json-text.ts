@@ -119,7 +119,8 @@ function typeWriter(schema: Schema, style: JsonStyle, path: string, refuse: Writ
     case 'int16':
     case 'int32':
     case 'int64':
-      return (value) => (fits(type, value) ? String(value) : refuse(value))
+      return (value) =>
+        fits(type, value) ? String(Number.isSafeInteger(value) ? value : BigInt(value)) : refuse(value)
     case 'float32':
     case 'float64':
       return (value) => (isNumeric(value) ? jsonNumber(Number(value), type) : refuse(value))
