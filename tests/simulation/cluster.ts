@@ -9,6 +9,7 @@ import { SimulatedQuorum } from './simulated-quorum.ts'
 import { segmentsOn, wholeEnd } from './logs-on-disk.ts'
 import { StateRules } from './state-rules.ts'
 import { checkMemory } from './memory-check.ts'
+import { checkPartitions } from './partition-rules.ts'
 import { Story } from './story.ts'
 import { REPLICATION_FACTOR } from './topics.ts'
 import { Truncations } from './truncations.ts'
@@ -77,6 +78,7 @@ export class Cluster {
     const cluster = { world, story, network, quorum, settings, truncations }
     this.brokers = NODES.flatMap((node) => SimulatedBroker.ofNode(node, processes, cluster))
     checkMemory({ story, disks: this.brokers.map(({ disk }) => disk) })
+    checkPartitions(story)
     const addresses = new Map(this.brokers.map(({ id, address }) => [id, address]))
     this.client = new Client(world, network, addresses)
   }

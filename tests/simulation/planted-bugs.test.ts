@@ -12,6 +12,7 @@ const bugs: [plant: string, work: string, seed: number, violation: RegExp][] = [
   ['the quorum compares no states', 'records', 1, /state became|LOST|acknowledged as|read as/],
   ['leases do not end', 'records', 5, /not within \d+ ms/],
   ['a disk loses writes', 'records', 1, /CORRUPT_MESSAGE|ends at|LOST|broker \d has/],
+  ['the high watermark waits for no follower', 'records', 1, /moves to \d+, but follower/],
   ['members of any generation commit', 'groups', 5, WRONG_COMMIT],
   ['coordinators wait for no replica', 'groups', 1, WRONG_COMMIT],
   ['nobody is told of aborted transactions', 'copies', 1, /aborted transaction was read|there twice/],
@@ -23,8 +24,9 @@ const bugs: [plant: string, work: string, seed: number, violation: RegExp][] = [
   ['the quorum loses a topic', 'records', 1, /nobody deleted its topic/],
   ['some markers are not written', 'copies', 1, /not within \d+ ms|aborted transaction was read|there twice/],
 ]
-/** Outside of soaks only these bugs are planted: one for each kind of work, and one for the quorum. */
+/** Outside of soaks only these bugs are planted: one for each kind of work, the quorum and the invariants. */
 const ALWAYS = new Set([
+  'the high watermark waits for no follower',
   'logs are not cut back',
   'members of any generation commit',
   'nobody is told of aborted transactions',

@@ -6,6 +6,7 @@ import { ClassicGroup } from '../../broker/coordinator/groups/classic-group.ts'
 import { Transaction } from '../../broker/coordinator/transactions/transaction.ts'
 import { topicKey } from '../../broker/metadata/keys.ts'
 import { BatchView } from '../../common/protocol/record-batch.ts'
+import { Leadership } from '../../broker/replication/leadership.ts'
 import { Partition } from '../../broker/replication/partition.ts'
 import { appendInfo, PartitionLog } from '../../broker/storage/log/partition-log.ts'
 import { NewestOffsets } from '../../broker/storage/cleaner/newest-offsets.ts'
@@ -33,6 +34,15 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** A follower lacks records that its leader counts as replicated. */
   'a disk loses writes': ({ brokers, world }) => {
     for (const { disk } of brokers) disk.losesWrite = () => world.random() < 0.02
+  },
+  /** Records are acknowledged that only the leader has. */
+  'the high watermark waits for no follower': () => {
+    replace(Leadership.prototype, 'replicatedOffset', (replicated) => {
+      return function replicatedByAny(highWatermark) {
+        const lags = [...this.followerLags()].map(([, records]) => records)
+        return replicated.call(this, highWatermark) + Math.max(0, ...lags)
+      }
+    })
   },
   /** A member that has lost its partitions goes on committing their offsets. */
   'members of any generation commit': () => {
