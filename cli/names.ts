@@ -1,15 +1,13 @@
 /** The names of Kafka's scripts: the tools that brokerkit has, and the reason for each one that it lacks. */
 import { readdirSync } from 'node:fs'
 
-const NO_CONNECT = "it has no Kafka Connect. Use Apache Kafka's own script."
 const NO_SHARE_GROUPS = 'its brokers have no share groups. Use a consumer group.'
 const NO_MIRRORING = "it has no MirrorMaker. Use Apache Kafka's connect-mirror-maker."
 
 export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
-  'connect-distributed': NO_CONNECT,
   'connect-mirror-maker': NO_MIRRORING,
-  'connect-plugin-path': NO_CONNECT,
-  'connect-standalone': NO_CONNECT,
+  'connect-plugin-path':
+    'its workers load no jars. To list the plugins of a worker, type: curl localhost:8083/connector-plugins',
   'kafka-console-share-consumer': NO_SHARE_GROUPS,
   'kafka-jmx': 'its brokers have no JVM. Set metrics.listener, and read their metrics over HTTP.',
   'kafka-metadata-shell':

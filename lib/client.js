@@ -8491,7 +8491,6 @@ function flat(topics) {
 }
 
 // client/consumer/group/classic-member.ts
-var PROTOCOL_TYPE = "consumer";
 var MIN_HEARTBEAT_TIMEOUT_MS = 3e3;
 var ClassicMember = class extends Member {
   #joinBell = new Bell();
@@ -8599,6 +8598,7 @@ var ClassicMember = class extends Member {
   async #joinAndSync(connection, isVoid) {
     const { settings } = this.background;
     const { groupId, groupInstanceId, generationId } = this.identity;
+    const { protocolType = "consumer" } = settings.assignors[0];
     const held = { heldMs: settings.maxPollIntervalMs };
     if (isVoid()) return void 0;
     this.#joinConnection = connection;
@@ -8611,7 +8611,7 @@ var ClassicMember = class extends Member {
         memberId: this.#memberId,
         sessionTimeoutMs: settings.sessionTimeoutMs,
         rebalanceTimeoutMs: settings.maxPollIntervalMs,
-        protocolType: PROTOCOL_TYPE,
+        protocolType,
         protocols: settings.assignors.map((assignor2) => ({
           name: assignor2.name,
           metadata: encodeSubscription(assignor2, this.#topics, this.ownership.partitions, generationId)
@@ -8626,7 +8626,7 @@ var ClassicMember = class extends Member {
     const assignor = settings.assignors.find(({ name }) => name === joined.protocolName);
     this.watch.othersTopics = [];
     const assignments = joined.leader === joined.memberId ? await this.#lead(joined, assignor) : [];
-    const sync = { ...this.identity, protocolType: PROTOCOL_TYPE, protocolName: assignor.name, assignments };
+    const sync = { ...this.identity, protocolType, protocolName: assignor.name, assignments };
     return {
       assignor,
       share: decodeShare(checked(await connection.request(SyncGroup, sync, held)).assignment)

@@ -57,12 +57,12 @@ function keepCompiled() {
 }
 
 /**
- * A tarball has the tools in one file (tools-bundle.ts). A broker and the demo of Streams run for long, and gain nothing from it. A stack
+ * A tarball has the tools in one file (tools-bundle.ts). A broker, a worker and the demo of Streams run for long, and gain nothing from it. A stack
  * trace must have the lines of the sources.
  */
 function isBundled([name, javaClass = '']) {
   const isForTool =
-    TOOL.test(name) && !name.startsWith('kafka-server-start') && !javaClass.endsWith('.WordCountDemo')
+    TOOL.test(name) && !/^(kafka-server-start|connect-)/.test(name) && !javaClass.endsWith('.WordCountDemo')
   return isForTool && process.env.BROKERKIT_STACK === undefined && require('fs').existsSync(BUNDLE)
 }
 

@@ -55,8 +55,14 @@ export async function libraries(): Promise<Record<string, string>> {
       stdin: { contents: CLIENT_ENTRY, resolveDir: import.meta.dirname },
     }),
     'lib/streams.js': await bundleOf('streams', { plugins: [builtinsWithoutRequire, builtClient] }),
+    'lib/connect.js': await bundleOf('connect'),
     'lib/testing.js': await bundleOf('testing'),
-    ...(await declarationsOf(['client/api.d.ts', 'streams/api.d.ts', 'testing/api.d.ts'])),
+    ...(await declarationsOf([
+      'client/api.d.ts',
+      'connect/api.d.ts',
+      'streams/api.d.ts',
+      'testing/api.d.ts',
+    ])),
   }
 }
 

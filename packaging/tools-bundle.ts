@@ -26,9 +26,9 @@ const placesOfSources: Plugin = {
 
 /** Writes dist/tools.cjs. */
 export function bundleTools(): Promise<void> {
-  // Only kafka-server-start loads the broker, and that tool runs from the sources. So does the demo of Streams.
+  // Only kafka-server-start loads the broker, and that tool runs from the sources. So do Connect and the demo of Streams.
   return bundle('cli/main.ts', 'tools', {
-    external: ['./broker/run.ts', './streams/examples/word-count.ts'],
+    external: ['./broker/run.ts', './cli/servers/connect-worker.ts', './streams/examples/word-count.ts'],
     minify: true,
   })
 }

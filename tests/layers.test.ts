@@ -57,7 +57,12 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   console: ['console/api', 'client', 'diagnosis'],
   // lib/streams.js loads the built client, so that an application has one class KafkaError.
   streams: ['client'],
-  connect: ['client'],
+  ...inOrder(
+    'connect',
+    ['plugin', 'convert', 'transform', 'connectors', 'store', 'config', 'tasks', 'worker', 'rest'],
+    ['client'],
+  ),
+  connect: ['connect/**'],
   cli: [
     'connect/**',
     'streams',
@@ -164,8 +169,8 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@node-rs/crc32': ['common/protocol/crc32c.ts'],
   '@node-rs/xxhash': ['broker/coordinator/groups/consumer/topic-hash.ts'],
   jose: ['broker/security/sasl/oauth-bearer.ts'],
-  hono: ['console/http/', 'connect/rest/'],
-  '@hono/node-server': ['console/http/', 'connect/rest/'],
+  hono: ['console/http/'],
+  '@hono/node-server': ['console/http/'],
   pg: ['connect/connectors/'],
   'pg-cursor': ['connect/connectors/'],
   'pg-logical-replication': ['connect/connectors/postgres/'],

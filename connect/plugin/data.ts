@@ -110,4 +110,7 @@ export interface Position {
   readonly offset: Flat
 }
 
-export interface SourceRecord extends ConnectRecord, Partial<Position> {}
+export interface SourceRecord extends ConnectRecord {
+  readonly partition?: Flat | undefined
+  readonly offset?: Flat | undefined
+}

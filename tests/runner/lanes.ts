@@ -31,6 +31,7 @@ export const HEAVY = [
   'client/{*/failover,model,page,silent-broker}',
   'cluster/*',
   'compat/platformatic',
+  'connect/worker/processes',
   'console/{main,alerts/{alerter,three-nodes},changes/{access,start},history/store,picture/start}',
   'console/{messages/{reader-jobs,records,search,start},visitors/{kafka-login,sessions},watch/real-cluster}',
   'fuzz/*',

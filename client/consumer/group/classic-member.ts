@@ -17,7 +17,6 @@ import { type GroupMetadata, isOneOf, Member } from './member.ts'
 
 type Joined = DecodedResponse<typeof JoinGroup>
 
-const PROTOCOL_TYPE = 'consumer'
 /** A broker that takes longer for a heartbeat counts as gone, unless a third of the session is longer. */
 const MIN_HEARTBEAT_TIMEOUT_MS = 3000
 
@@ -142,6 +141,7 @@ export class ClassicMember extends Member {
   ): Promise<{ assignor: Assignor; share: Share } | undefined> {
     const { settings } = this.background
     const { groupId, groupInstanceId, generationId } = this.identity
+    const { protocolType = 'consumer' } = settings.assignors[0]!
     const held: RequestOptions = { heldMs: settings.maxPollIntervalMs }
     if (isVoid()) return undefined
     this.#joinConnection = connection
@@ -154,7 +154,7 @@ export class ClassicMember extends Member {
         memberId: this.#memberId,
         sessionTimeoutMs: settings.sessionTimeoutMs,
         rebalanceTimeoutMs: settings.maxPollIntervalMs,
-        protocolType: PROTOCOL_TYPE,
+        protocolType,
         protocols: settings.assignors.map((assignor) => ({
           name: assignor.name,
           metadata: encodeSubscription(assignor, this.#topics, this.ownership.partitions, generationId),
@@ -169,7 +169,7 @@ export class ClassicMember extends Member {
     const assignor = settings.assignors.find(({ name }) => name === joined.protocolName)!
     this.watch.othersTopics = []
     const assignments = joined.leader === joined.memberId ? await this.#lead(joined, assignor) : []
-    const sync = { ...this.identity, protocolType: PROTOCOL_TYPE, protocolName: assignor.name, assignments }
+    const sync = { ...this.identity, protocolType, protocolName: assignor.name, assignments }
     return {
       assignor,
       share: decodeShare(checked(await connection.request(SyncGroup, sync, held)).assignment),

@@ -14,6 +14,8 @@ export interface Share {
 }
 export interface Assignor {
     readonly name: string;
+    /** For a group that shares other work than partitions. That of the first assignor counts. Default: `consumer`. */
+    readonly protocolType?: string;
     /**
      * Members keep their partitions while they join again (KIP-429). The leader then holds back each partition that
      * `assign` moves, until its owner has given it up.

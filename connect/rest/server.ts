@@ -1,0 +1,141 @@
+/** Serves the REST API at the worker's listeners. */
+import { once } from 'node:events'
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { TlsOptions } from 'node:tls'
+
+import { ConfigError } from '../../common/properties/config-error.ts'
+import { http, https } from '../../common/runtime/http.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
+import { jsonOf } from '../config/connector-file.ts'
+import type { Listener, WorkerConfig } from '../config/worker-config.ts'
+import { jsonText } from '../convert/json-text.ts'
+import type { Value } from '../plugin/data.ts'
+import { settingsOf } from '../plugin/read-settings.ts'
+import { type Properties, setting } from '../plugin/settings.ts'
+import { messageOf } from '../tasks/order.ts'
+import { Refusal } from '../worker/worker-parts.ts'
+import { checkHost, checkLogin, checkOrigin, loginsIn } from './guards.ts'
+import { type Answer, dispatch, type Routes } from './routes.ts'
+
+const MAX_BODY_BYTES = 2 ** 20
+const MAX_CONNECTIONS = 256
+const OPTIONS = { headersTimeout: 20_000, requestTimeout: 60_000, keepAliveTimeout: 65_000 }
+const STARTING = 'The worker is still starting. Its log says what it waits for.'
+
+export class RestServer {
+  /** Undefined while the worker starts. */
+  routes: Routes | undefined
+  readonly #config: WorkerConfig
+  readonly #servers: Server[] = []
+
+  constructor(config: WorkerConfig) {
+    this.#config = config
+  }
+
+  /** Resolves with the listeners and their real ports. */
+  async open(): Promise<Listener[]> {
+    const { listeners, settings, properties } = this.#config
+    if (settings['rest.users.file'] !== undefined) loginsIn(settings['rest.users.file'])
+    const opened = []
+    for (const listener of listeners) {
+      const { host, port, hasTls } = listener
+      const serve: RequestListener = (request, response) => void this.#serve(listener, request, response)
+      const server = hasTls
+        ? https.createServer({ ...OPTIONS, ...(await tlsOf(properties)) }, serve)
+        : http.createServer(OPTIONS, serve)
+      server.maxConnections = MAX_CONNECTIONS
+      // A later error is about one connection.
+      this.#servers.push(server.on('error', () => {}))
+      await once(server.listen(port, host || undefined), 'listening').catch(
+        (error: NodeJS.ErrnoException) => {
+          const why = error.code === 'EADDRINUSE' ? 'another program has this port' : error.message
+          throw new ConfigError(
+            `The REST API cannot listen on ${host}:${port}: ${why}. Set another address, such as listeners=http://127.0.0.1:${port + 1}.`,
+          )
+        },
+      )
+      opened.push({ ...listener, port: (server.address() as AddressInfo).port })
+    }
+    return opened
+  }
+
+  close(): void {
+    for (const server of this.#servers) server.close().closeAllConnections()
+  }
+
+  async #serve(listener: Listener, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const send = ([status, body, headers]: Answer): void => {
+      const text = body === undefined ? undefined : jsonText(body as Value)
+      response
+        .writeHead(status, {
+          ...headers,
+          ...(text && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(text) }),
+        })
+        .end(text)
+    }
+    try {
+      send(await this.#answer(listener, request, response))
+    } catch (error) {
+      const status = error instanceof Refusal ? error.status : error instanceof ConfigError ? 400 : 500
+      send([status, { error_code: status, message: messageOf(error) }])
+    }
+  }
+
+  async #answer(listener: Listener, request: IncomingMessage, response: ServerResponse): Promise<Answer> {
+    const { settings } = this.#config
+    const { pathname, searchParams: query } = new URL(`http://worker${request.url}`)
+    checkHost(settings, listener, request)
+    checkOrigin(settings, request, response)
+    if (request.method === 'OPTIONS') return [204]
+    if (pathname === '/health' && this.routes === undefined)
+      return [503, { status: 'starting', message: STARTING }]
+    if (pathname !== '/health' && settings['rest.users.file'] !== undefined)
+      checkLogin(settings['rest.users.file'], request, response)
+    if (this.routes === undefined) throw new Refusal(503, STARTING)
+    const body = await bodyOf(request)
+    return dispatch(this.routes, request.method!, pathname, { query, json: () => jsonOf(decodeText(body)) })
+  }
+}
+
+async function bodyOf(request: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  const check = (count: number): void => {
+    if (count > MAX_BODY_BYTES)
+      throw new Refusal(413, `The body has more than ${MAX_BODY_BYTES} bytes, which is the limit.`)
+  }
+  check(Number(request.headers['content-length']))
+  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+    check((bytes += chunk.length))
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+/** As in Kafka, one key with the prefix makes the server ignore the `ssl.` keys without it. */
+async function tlsOf(properties: Properties): Promise<TlsOptions> {
+  const { readKeystore, readTruststore } = await import('../../common/security/keystores.ts')
+  const prefix = Object.keys(properties).some((key) => key.startsWith('listeners.https.'))
+    ? 'listeners.https.'
+    : ''
+  const stores = {
+    get: (key: string) => properties[prefix + key]?.trim() ?? null,
+    nameOf: (key: string) => prefix + key,
+  }
+  const [own, trusted] = await Promise.all([readKeystore(stores), readTruststore(stores)])
+  const settings = {
+    'ssl.client.auth': setting.choice(['none', 'requested', 'required'], { default: 'none' }),
+  }
+  const needsCertificate = settingsOf({ settings }, properties, prefix)['ssl.client.auth'] === 'required'
+  if (own === undefined)
+    throw new ConfigError('An https listener needs listeners.https.ssl.keystore.location.')
+  if (needsCertificate && trusted === undefined)
+    throw new ConfigError(`${prefix}ssl.client.auth=required needs ${prefix}ssl.truststore.location.`)
+  return {
+    key: own.key.export({ type: 'pkcs8', format: 'pem' }),
+    cert: own.chain.join(''),
+    ca: trusted?.map(String),
+    requestCert: needsCertificate,
+  }
+}

@@ -1,0 +1,115 @@
+/** Creates, changes and removes connectors. A change first reads what other workers have written. */
+import { isDeepStrictEqual } from 'node:util'
+
+import { SerialQueue } from '../../common/runtime/queue.ts'
+import { type Admission, admit } from '../config/admission.ts'
+import { named, type NewConnector } from '../config/connector-file.ts'
+import { type StoredConnector, type Target, withoutNulls } from '../store/configs.ts'
+import { Refusal, type WorkerParts } from './worker-parts.ts'
+
+const MAX_WAITING = 100
+/** A record of the configuration topic must fit the default limit of a broker. */
+const MAX_CONFIG_BYTES = 900_000
+
+export class Changes {
+  readonly #parts: WorkerParts
+  readonly #queue = new SerialQueue(MAX_WAITING)
+
+  constructor(parts: WorkerParts) {
+    this.#parts = parts
+  }
+
+  create(wanted: NewConnector): Promise<void> {
+    const { config, configs } = this.#parts
+    const { name, properties, target } = wanted
+    return this.#inTurn(async () => {
+      const { tasks } = this.#admitted(wanted)
+      let first = configs.get(name)
+      if (first === undefined) {
+        const watch = (): void => void (first ??= configs.get(name))
+        configs.on('change', watch)
+        await configs.put(name, properties, tasks, target).finally(() => configs.off('change', watch))
+        const winner = first as StoredConnector | undefined
+        if (winner === undefined || isDeepStrictEqual(winner.properties, properties)) return
+        // Another worker has created the connector at the same moment, and has promised that to its caller.
+        await configs.put(name, winner.properties, admit(config, winner.properties).tasks, winner.target)
+      }
+      throw new Refusal(409, `Connector ${name} already exists`)
+    })
+  }
+
+  /** Resolves with whether the connector is new. */
+  put(wanted: NewConnector): Promise<boolean> {
+    return this.#inTurn(() => this.#put(wanted))
+  }
+
+  async patch(name: string, changes: Readonly<Record<string, string | null>>): Promise<void> {
+    await this.with(name, ({ properties }) =>
+      this.#put(named(name, withoutNulls({ ...properties, ...changes }))),
+    )
+  }
+
+  setTarget(name: string, target: Target): Promise<void> {
+    const { config, configs } = this.#parts
+    return this.with(
+      name,
+      (connector) => configs.setTarget(connector, target, admit(config, connector.properties).tasks),
+      `Unknown connector ${name}`,
+    )
+  }
+
+  /** The offsets stay, as in Kafka. */
+  remove(name: string): Promise<void> {
+    const { configs, statuses } = this.#parts
+    return this.with(name, () => configs.remove(name).then(() => statuses.forget(name)))
+  }
+
+  /** This worker makes no other change while `work` runs. */
+  with<T>(name: string, work: (connector: StoredConnector) => Promise<T>, ifMissing?: string): Promise<T> {
+    return this.#inTurn(() => work(existing(this.#parts, name, ifMissing)))
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    // While Kafka is away, the calls wait side by side, and fail together.
+    return this.#parts.configs.log.readToEnd().then(() => this.#queue.run(work))
+  }
+
+  async #put(wanted: NewConnector): Promise<boolean> {
+    const { configs } = this.#parts
+    const { tasks } = this.#admitted(wanted)
+    const before = configs.get(wanted.name)
+    if (!isDeepStrictEqual(before?.properties, wanted.properties))
+      await configs.put(wanted.name, wanted.properties, tasks)
+    return before === undefined
+  }
+
+  #admitted({ name, properties }: NewConnector): Admission {
+    const bytes = Buffer.byteLength(JSON.stringify(properties))
+    if (bytes > MAX_CONFIG_BYTES)
+      throw new Refusal(413, `The config has ${bytes} bytes. The limit is ${MAX_CONFIG_BYTES}.`)
+    const admission = admit(this.#parts.config, properties)
+    const { errors, warnings } = admission
+    if (errors.length > 0)
+      throw new Refusal(
+        400,
+        [
+          `Connector configuration is invalid and contains the following ${errors.length} error(s):`,
+          ...errors.map(({ message }) => message),
+          'You can also find the above list of errors at the endpoint `/connector-plugins/{connectorType}/config/validate`',
+          ...warnings.map(({ message }) => `Warning: ${message}`),
+        ].join('\n'),
+      )
+    for (const { message } of warnings) this.#parts.loggers.say('WARN', message, name)
+    return admission
+  }
+}
+
+export function existing(
+  { configs }: WorkerParts,
+  name: string,
+  ifMissing = `Connector ${name} not found`,
+): StoredConnector {
+  const connector = configs.get(name)
+  if (connector === undefined) throw new Refusal(404, ifMissing)
+  return connector
+}

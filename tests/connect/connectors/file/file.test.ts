@@ -1,0 +1,119 @@
+import { appendFileSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs'
+
+import { encodingOf, LineSplitter } from '../../../../connect/connectors/file/line-splitter.ts'
+import { fileSink } from '../../../../connect/connectors/file/sink.ts'
+import { fileSource } from '../../../../connect/connectors/file/source.ts'
+import type { Position, SourceRecord, Value } from '../../../../connect/plugin/data.ts'
+import * as fc from '../../../support/fast-check.ts'
+import { tempFolder } from '../../../support/temp-folder.ts'
+import { sinkContext, sourceContext } from '../../support/contexts.ts'
+
+const newPath = tempFolder()
+const closers: (() => unknown)[] = []
+afterEach(() => Promise.all(closers.splice(0).map((close) => close())))
+
+function follow(file: string, stored: readonly Position[] = [], more = {}) {
+  const context = sourceContext(fileSource, { file, topic: 't', ...more }, stored)
+  const batches = fileSource.read(context)[Symbol.asyncIterator]()
+  const positions: Position[] = []
+  closers.push(() => batches.return!())
+  const next = async (count: number): Promise<Value[]> => {
+    const values = []
+    while (values.length < count)
+      for (const item of (await batches.next()).value as (SourceRecord & Position)[]) {
+        positions.push(item)
+        if ('value' in item) values.push(item.value)
+      }
+    return values
+  }
+  return { context, next, positions }
+}
+
+test('lines come out the same in any encoding, with any line end, however the bytes arrive', () => {
+  const encoders = fc.constantFrom<(text: string) => Buffer>(
+    (text) => Buffer.from(text),
+    (text) => Buffer.from(`\uFEFF${text}`),
+    (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
+    (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
+  )
+  const texts = fc.array(fc.string({ unit: fc.constantFrom('a', 'ü', '😀', '\u0a0d') }))
+  fc.assert(
+    fc.property(
+      texts,
+      fc.constantFrom('\n', '\r', '\r\n'),
+      encoders,
+      fc.integer({ min: 1, max: 9 }),
+      (lines, end, encode, step) => {
+        const bytes = encode(lines.map((line) => line + end).join(''))
+        const splitter = new LineSplitter(1000, encodingOf(bytes))
+        const found = []
+        for (let at = 0; at < bytes.length; at += step)
+          found.push(...splitter.add(bytes.subarray(at, at + step)))
+        expect(found.map(({ text }) => text)).toEqual(lines)
+      },
+    ),
+  )
+})
+
+test('a source waits for its file and for the end of a line, and goes on between CR and LF', async () => {
+  const file = newPath('late')
+  const first = follow(file)
+  const waiting = first.next(1)
+  writeFileSync(file, 'grün\nb')
+  expect(await waiting).toEqual(['grün'])
+  appendFileSync(file, 'ä\r', 'latin1')
+  expect(await first.next(1)).toEqual(['bä'])
+  appendFileSync(file, '\nc\n')
+  expect(await follow(file, first.positions).next(1)).toEqual(['c'])
+})
+
+test('a source follows a file that is saved by an editor, rotated, or cut', async () => {
+  const file = newPath('rotated')
+  writeFileSync(file, 'one\n')
+  const { next } = follow(file)
+  await next(1)
+  writeFileSync(`${file}~`, 'one\ntwo\n')
+  renameSync(`${file}~`, file)
+  expect(await next(1)).toEqual(['two'])
+  renameSync(file, `${file}.1`)
+  appendFileSync(`${file}.1`, 'late\nlast')
+  writeFileSync(file, 'a new file, which is longer\n')
+  expect(await next(3)).toEqual(['late', 'last', 'a new file, which is longer'])
+  writeFileSync(file, 'cut\n')
+  expect(await next(1)).toEqual(['cut'])
+})
+
+test('a file that was replaced while no task ran is read from its beginning', async () => {
+  const file = newPath('replaced')
+  writeFileSync(file, 'old\n'.repeat(300))
+  const first = follow(file)
+  await first.next(300)
+  writeFileSync(file, 'new\n'.repeat(301))
+  expect(await follow(file, first.positions).next(1)).toHaveLength(301)
+})
+
+test('a line of 100 MB is reported with its place, and the lines around it arrive', async () => {
+  const file = newPath('long')
+  writeFileSync(file, 'before\n')
+  truncateSync(file, 1e8)
+  appendFileSync(file, '\nafter\n')
+  const { next, context } = follow(file, [], { 'errors.tolerance': 'all' })
+  expect(await next(2)).toEqual(['before', 'after'])
+  expect(context.rejected).toEqual([
+    expect.stringContaining('ends at byte 100000001 is longer than max.line.bytes'),
+  ])
+})
+
+test('a sink writes a line for each value, and fails on a full disk', async () => {
+  const records = ['a', null, Buffer.from('b')].map((value, offset) => ({
+    topic: 't',
+    value,
+    origin: { topic: 't', partition: 0, offset },
+  }))
+  const write = async (file: string): Promise<void> =>
+    (await fileSink.open(sinkContext(fileSink, { file }))).write(records)
+  const file = newPath('out')
+  await write(file)
+  expect(readFileSync(file, 'utf8')).toBe('a\nnull\nb\n')
+  await expect(write('/dev/full')).rejects.toThrow(/\/dev\/full cannot be written: ENOSPC/)
+})

@@ -1,0 +1,74 @@
+import { writeFileSync } from 'node:fs'
+import http from 'node:http'
+import https, { type RequestOptions } from 'node:https'
+
+import { workerConfigOf } from '../../../connect/config/worker-config.ts'
+import { testAuthority, tlsSettings } from '../../support/certificates.ts'
+import { WorkerScene } from '../support/worker-scene.ts'
+
+const scene = new WorkerScene()
+
+function statusOf(url: string, options: RequestOptions = {}): Promise<number | undefined> {
+  return new Promise((resolve, reject) => {
+    const { request } = url.startsWith('https') ? https : http
+    request(url, { ...options, agent: false }, (response) => resolve(response.resume().statusCode))
+      .on('error', reject)
+      .end()
+  })
+}
+
+test('a worker listens on loopback unless its file says otherwise', async () => {
+  const { listeners } = await workerConfigOf('standalone', { 'offset.storage.file.filename': 'offsets' })
+  expect(listeners).toEqual([{ hasTls: false, host: '127.0.0.1', port: 8083 }])
+})
+
+test('web pages of other sites cannot call it', async () => {
+  const { url } = (await scene.worker('standalone', { 'access.control.allow.origin': 'http://ui.example' }))
+    .rest
+  expect(await statusOf(url, { headers: { origin: 'http://other.example' } })).toBe(403)
+  expect(await statusOf(url, { headers: { host: 'other.example:8083' } })).toBe(403)
+  expect(await statusOf(url, { headers: { origin: 'http://ui.example', host: 'localhost:1' } })).toBe(200)
+})
+
+test('with a file of users, only /health needs no login, and a new password counts at once', async () => {
+  const file = `${scene.folder}/users`
+  writeFileSync(file, 'admin=pä:ss\r\nnobody=\r\n')
+  const { url } = (await scene.worker('standalone', { 'rest.users.file': file })).rest
+  const tries = [null, 'admin:wrong', 'nobody:', 'admin:pä:ss'].map((auth) =>
+    statusOf(`${url}connectors`, { auth }),
+  )
+  expect(await Promise.all(tries)).toEqual([401, 401, 401, 200])
+  expect(await statusOf(`${url}health`)).toBe(200)
+  writeFileSync(file, 'admin=next')
+  expect(await statusOf(url, { auth: 'admin:pä:ss' })).toBe(401)
+})
+
+test("an https listener can ask for a client's certificate", async () => {
+  const leaf = await (await testAuthority()).issue('worker')
+  const settings = { ...tlsSettings(leaf), listeners: 'https://127.0.0.1:0', 'ssl.client.auth': 'required' }
+  const { url } = (await scene.worker('standalone', settings)).rest
+  expect(await statusOf(url, { ...leaf })).toBe(200)
+  await expect(statusOf(url, { ca: leaf.ca })).rejects.toThrow(
+    /certificate required|socket hang up|ECONNRESET/,
+  )
+})
+
+test.each([
+  ['POST', '/connectors', JSON.stringify('x'.repeat(2 ** 20)), 413, 'more than 1048576 bytes'],
+  ['POST', '/connectors', '[]', 400, 'must be a JSON object'],
+  ['PUT', '/connectors/a/config', { name: 'a', config: {} }, 400, 'only what is inside "config"'],
+  ['PATCH', '/connectors/a/offsets', { offsets: [{ partition: {} }] }, 400, 'An offset'],
+  ['GET', '/connectors/100%', undefined, 400, 'Write % as %25'],
+])('%s %s refuses bad input (%#)', async (method, path, body, status, words) => {
+  const answer = await (await scene.worker('standalone')).rest.call<{ message: string }>(method, path, body)
+  expect(answer.status).toBe(status)
+  expect(answer.body.message).toContain(words)
+})
+
+test('a second worker gets neither the port nor the offsets file of the first', async () => {
+  const { url } = (await scene.worker('standalone')).rest
+  await expect(scene.worker('standalone', { listeners: url })).rejects.toThrow(
+    'another program has this port',
+  )
+  await expect(scene.worker('standalone')).rejects.toThrow('another worker uses it')
+})
