@@ -2,5 +2,8 @@
 import type { Plugin } from '../plugin/plugins.ts'
 import { fileSink } from './file/sink.ts'
 import { fileSource } from './file/source.ts'
+import { aivenHttpSink } from './http/aiven-sink.ts'
+import { httpSink } from './http/http-sink.ts'
+import { s3Sink } from './s3/s3-sink.ts'
 
-export const CONNECTORS: readonly Plugin[] = [fileSource, fileSink]
+export const CONNECTORS: readonly Plugin[] = [fileSource, fileSink, s3Sink, httpSink, aivenHttpSink]
