@@ -173,7 +173,6 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@hono/node-server': ['console/http/'],
   pg: ['connect/connectors/'],
   'pg-cursor': ['connect/connectors/'],
-  'pg-logical-replication': ['connect/connectors/postgres/'],
   mysql2: ['connect/connectors/jdbc/'],
   '@aws-sdk/client-s3': ['connect/connectors/s3/'],
   nodemailer: ['console/alerts/'],

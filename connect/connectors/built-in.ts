@@ -5,5 +5,13 @@ import { fileSource } from './file/source.ts'
 import { aivenHttpSink } from './http/aiven-sink.ts'
 import { httpSink } from './http/http-sink.ts'
 import { s3Sink } from './s3/s3-sink.ts'
+import { postgresConnector } from './postgres/connector.ts'
 
-export const CONNECTORS: readonly Plugin[] = [fileSource, fileSink, s3Sink, httpSink, aivenHttpSink]
+export const CONNECTORS: readonly Plugin[] = [
+  postgresConnector,
+  fileSource,
+  fileSink,
+  s3Sink,
+  httpSink,
+  aivenHttpSink,
+]

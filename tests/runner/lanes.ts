@@ -12,6 +12,7 @@ const TESTS = path.resolve(import.meta.dirname, '..')
 export const SLOW = [
   'broker/worst-clients',
   'chaos/chaos',
+  'connect/connectors/postgres/take-over',
   'console/changes/apache-kafka',
   'hosts/{certificates,killed,membership,one-host-away,set-address,several-brokers,watching}',
   'hosts/{alerts,aws-login,console,lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',

@@ -1,0 +1,53 @@
+/** Adds to an error which database it concerns, and what to do. */
+import type { Settings } from './settings.ts'
+
+/** Its message already says what to do. */
+export class CaptureError extends Error {}
+
+/** Each pattern is tested against the error's code and message. The first match counts. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/^28P01|SASL/, 'Check database.user and database.password.'],
+  [/^28000/, "Check database.user, database.sslmode and the server's pg_hba.conf."],
+  [/^3D000/, 'Check database.dbname.'],
+  [/^42501.*wal ?sender/i, 'Run ALTER ROLE … REPLICATION for database.user.'],
+  [/^42501.*row-level/, 'A snapshot must see all rows. Run ALTER ROLE … BYPASSRLS for database.user.'],
+  [
+    /^42501/,
+    'Grant database.user USAGE on the schema and SELECT on the table, or leave the table out by table.include.list.',
+  ],
+  [/wal_level/, 'Run ALTER SYSTEM SET wal_level = logical, and restart Postgres.'],
+  [
+    /^55006/,
+    "Each connector needs its own slot.name. If that process served a worker that is gone, it ends after Postgres' wal_sender_timeout.",
+  ],
+  [
+    /^53400/,
+    'Drop an unused slot, or raise max_replication_slots. A repeated snapshot needs a second slot for a moment.',
+  ],
+  [
+    /^42704 publication/,
+    "The slot has changes that are older than the publication. Set the former publication.name, or drop the slot and delete the connector's offsets.",
+  ],
+  [
+    /SSL|TLS|certificate|^ENOENT|^EACCES/,
+    'Check database.sslmode and the files in the other database.ssl keys.',
+  ],
+  [
+    /was silent/,
+    'Check the network, and look for locks and old transactions in pg_stat_activity. A slow query needs a higher database.query.timeout.ms.',
+  ],
+  [
+    /^E[A-Z_]+ |^57P|terminated|timeout expired/,
+    'Check that Postgres runs, and that the worker reaches it at database.hostname and database.port.',
+  ],
+]
+
+export function withAdvice(cause: Error & { code?: string }, settings: Settings): Error {
+  if (cause instanceof CaptureError) return cause
+  const where = `${settings['database.hostname']}:${settings['database.port']}/${settings['database.dbname']}`
+  const advice = ADVICE.find(([pattern]) => pattern.test(`${cause.code} ${cause.message}`))?.[1] ?? ''
+  return new CaptureError(
+    `Reading Postgres at ${where} failed: ${cause.message || cause.code}. ${advice}`.trim(),
+    { cause },
+  )
+}

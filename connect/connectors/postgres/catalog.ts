@@ -1,0 +1,120 @@
+/** Asks Postgres about tables and types. The answers are those of today, while the slot may still send older changes. */
+import { isCaptured, type TableName } from './names.ts'
+import type { Relation, RelationColumn } from './pgoutput.ts'
+import type { Session } from './session.ts'
+import type { Settings } from './settings.ts'
+
+export interface ListedTable extends TableName {
+  readonly oid: number
+  /** The top of its tree of partitions, or itself. */
+  readonly root: number
+  readonly isPartitioned: boolean
+  readonly isLogged: boolean
+  /** Its row of pg_publication_tables. */
+  readonly published: { readonly attnames?: string[]; readonly rowfilter?: string | null } | null
+}
+
+/** A domain appears as its base type. */
+export interface PostgresType {
+  readonly name: string
+  readonly modifier: number
+  readonly domain?: string
+  /** The values of an enum. */
+  readonly labels?: readonly string[] | null
+  /** The type within an array. */
+  readonly element?: PostgresType
+}
+
+export interface Column {
+  readonly name: string
+  readonly type: PostgresType
+  readonly isIdentity: boolean
+  readonly isRequired: boolean
+  /** As SQL. */
+  readonly default: string | null
+}
+
+export interface Description extends TableName {
+  readonly columns: readonly Column[]
+  readonly key: readonly string[]
+}
+
+type Attribute = RelationColumn & Pick<Column, 'isRequired' | 'default'>
+type TypeRow = Omit<PostgresType, 'element'> & { readonly base: number; readonly item: number | null }
+
+const TABLES = `
+  SELECT c.oid, nspname AS schema, relname AS name, coalesce(pg_partition_root(c.oid)::oid, c.oid) AS root,
+    relkind = 'p' AS "isPartitioned", relpersistence = 'p' AS "isLogged", to_jsonb(p) AS published
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+  LEFT JOIN pg_publication_tables p ON (pubname, schemaname, tablename) = ($1, nspname, relname)
+  WHERE relkind IN ('r', 'p') AND nspname !~ '^(pg_|information_schema$)' ORDER BY nspname, relname`
+const ATTRIBUTES = `
+  SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired", true AS "isIdentity",
+    CASE attgenerated WHEN '' THEN pg_get_expr(adbin, adrelid) END AS "default"
+  FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+  WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
+/** The primary key, or else a unique index. */
+const KEY = `
+  SELECT ARRAY(SELECT attname::text FROM generate_series(0, indnkeyatts - 1) place
+    JOIN pg_attribute ON (attrelid, attnum) = (indrelid, indkey[place]) ORDER BY place) AS names
+  FROM pg_index WHERE indrelid = $1 AND indisunique AND indisvalid AND indexprs IS NULL AND indpred IS NULL
+  ORDER BY indisprimary DESC, indisreplident DESC, indexrelid::regclass::text LIMIT 1`
+/** Money gets the digits of its fraction as its modifier. */
+const TYPE = `
+  SELECT typname AS name, typbasetype AS base, CASE typcategory WHEN 'A' THEN typelem END AS item,
+    CASE typname WHEN 'money' THEN scale(0::money::numeric) ELSE typtypmod END AS modifier,
+    (SELECT array_agg(enumlabel::text ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid) AS labels
+  FROM pg_type t WHERE t.oid = $1`
+
+export async function capturedTables(session: Session, settings: Settings): Promise<ListedTable[]> {
+  const tables = await session.query<ListedTable>(TABLES, [settings['publication.name']])
+  return tables.filter((table) => isCaptured(settings, table))
+}
+
+/** Leaves out the partitions or parents whose rows the publication reports under another name. */
+export function withoutDoubles(tables: readonly ListedTable[]): ListedTable[] {
+  const roots = new Set(tables.filter(({ published }) => published).map(({ root }) => root))
+  return tables.filter(({ published, root }) => published || !roots.has(root))
+}
+
+export class Catalog {
+  readonly #session: Session
+  readonly #types = new Map<number, TypeRow>()
+
+  constructor(session: Session) {
+    this.#session = session
+  }
+
+  /** What the slot said about the table wins, because it is as old as the changes. */
+  async describe(table: TableName & Partial<Relation> & { readonly oid: number }): Promise<Description> {
+    const today = await this.#session.query<Attribute>(ATTRIBUTES, [table.oid])
+    const columns: Column[] = []
+    for (const { name, type, modifier, isIdentity } of table.columns ?? today) {
+      const same = today.find((one) => one.name === name && one.type === type && one.modifier === modifier)
+      const isRequired = same?.isRequired ?? (isIdentity && table.identity !== 'f')
+      columns.push({
+        name,
+        isIdentity,
+        isRequired,
+        default: same?.default ?? null,
+        type: await this.#type(type, modifier),
+      })
+    }
+    const key = (await this.#session.query<{ names: string[] }>(KEY, [table.oid]))[0]?.names ?? []
+    const primary = columns
+      .filter(({ isIdentity }) => isIdentity && table.identity === 'd')
+      .map(({ name }) => name)
+    primary.sort((a, b) => key.indexOf(a) - key.indexOf(b))
+    return { schema: table.schema, name: table.name, columns, key: primary.length > 0 ? primary : key }
+  }
+
+  async #type(oid: number, given: number): Promise<PostgresType> {
+    const row = this.#types.get(oid) ?? (await this.#session.query<TypeRow>(TYPE, [oid]))[0]
+    // The type was dropped since. Migrations do that to enums.
+    if (!row) return { name: 'text', modifier: -1 }
+    if (!row.labels) this.#types.set(oid, row)
+    const modifier = Math.max(given, row.modifier)
+    if (row.base) return { ...(await this.#type(row.base, modifier)), domain: row.name }
+    return { ...row, modifier, ...(row.item ? { element: await this.#type(row.item, modifier) } : {}) }
+  }
+}

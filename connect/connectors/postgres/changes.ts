@@ -1,0 +1,107 @@
+/** Decides which events a message of the slot becomes. */
+import { isDeepStrictEqual } from 'node:util'
+
+import type { Header, SourceRecord } from '../../plugin/data.ts'
+import type { Catalog } from './catalog.ts'
+import type { Events, Moment } from './events.ts'
+import { isCaptured } from './names.ts'
+import type { Message, Relation, RowChange } from './pgoutput.ts'
+import { type Context, isIncluded } from './settings.ts'
+import { Table } from './table.ts'
+
+const OPERATIONS = { INSERT: 'c', UPDATE: 'u', DELETE: 'd', TRUNCATE: 't' } as const
+
+export class Changes {
+  readonly #context: Context
+  readonly #catalog: Catalog
+  readonly #events: Events
+  readonly #tables = new Map<number, Table>()
+  #moment: Moment = { txId: null, lsn: 0, timeUs: 0 }
+
+  constructor(context: Context, catalog: Catalog, events: Events) {
+    this.#context = context
+    this.#catalog = catalog
+    this.#events = events
+  }
+
+  /** Postgres describes a table before its first change, and again after ALTER TABLE. */
+  async learn(relation: Relation): Promise<void> {
+    if (isCaptured(this.#context.settings, relation))
+      this.#tables.set(relation.oid, new Table(await this.#catalog.describe(relation), this.#context))
+    else this.#tables.delete(relation.oid)
+  }
+
+  recordsOf(message: Message, boundary: number): SourceRecord[] {
+    const { kind, lsn } = message
+    const { settings } = this.#context
+    this.#moment.lsn = lsn
+    switch (kind) {
+      case 'BEGIN':
+        this.#moment = { txId: message.txId, timeUs: message.timeUs, lsn, boundary }
+        return this.#events.transaction('BEGIN', this.#moment)
+      case 'COMMIT':
+        return this.#events.transaction('END', this.#moment)
+      case 'INSERT':
+      case 'UPDATE':
+      case 'DELETE':
+      case 'TRUNCATE':
+        if (settings['skipped.operations'].includes(OPERATIONS[kind])) return []
+        return kind === 'TRUNCATE' ? this.#truncates(message.oids) : this.#rowEvents(message)
+      case 'MESSAGE':
+        if (!message.isTransactional) this.#moment = { txId: null, timeUs: Date.now() * 1000, lsn, boundary }
+        return isIncluded(settings, 'message.prefix', message.prefix)
+          ? [this.#events.message(message, this.#moment)]
+          : []
+      case 'ORIGIN':
+        this.#moment.origin = message
+        break
+      case 'KEEPALIVE':
+      case 'RELATION':
+      case 'TYPE':
+    }
+    return []
+  }
+
+  #truncates(oids: readonly number[]): SourceRecord[] {
+    const tables = oids.flatMap((oid) => this.#tables.get(oid) ?? [])
+    return tables.map((table) =>
+      this.#events.change(table, this.#moment, { op: 't', key: null, before: null, after: null }),
+    )
+  }
+
+  #rowEvents({ kind, oid, before: old, after: sent }: RowChange): SourceRecord[] {
+    const table = this.#tables.get(oid)?.fitting(sent, old)
+    if (!table) return []
+    const [events, moment] = [this.#events, this.#moment]
+    const row =
+      old && sent ? sent.map((text, at) => (text === undefined ? (old[at] ?? undefined) : text)) : sent
+    const [before, after] = [old ? table.valueOf(old) : null, row ? table.valueOf(row) : null]
+    const key = table.keyOf((row ?? old)!)
+    if (old && row) {
+      const oldKey = table.hasOldKeys ? table.keyOf(old) : key
+      if (!isDeepStrictEqual(oldKey, key)) {
+        const header = (name: string, value = key): Header => ({
+          key: `__debezium.${name}`,
+          value,
+          schema: table.keySchema,
+        })
+        return [
+          ...this.#withTombstone(
+            events.change(table, moment, { op: 'd', key: oldKey, before, after: null }, header('newkey')),
+          ),
+          events.change(table, moment, { op: 'c', key, before: null, after }, header('oldkey', oldKey)),
+        ]
+      }
+      if (this.#context.settings['skip.messages.without.change'] && isDeepStrictEqual(before, after))
+        return []
+    }
+    const record = events.change(table, moment, { op: OPERATIONS[kind], key, before, after })
+    return row ? [record] : this.#withTombstone(record)
+  }
+
+  #withTombstone(record: SourceRecord): SourceRecord[] {
+    return this.#context.settings['tombstones.on.delete']
+      ? [record, { ...record, value: null, valueSchema: undefined }]
+      : [record]
+  }
+}

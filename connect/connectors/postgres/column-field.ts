@@ -1,0 +1,98 @@
+/** The field that a column becomes: its schema with the default, and its values, also where Postgres sends none. */
+import type { Field, Value } from '../../plugin/data.ts'
+import { CaptureError } from './advice.ts'
+import type { Column, Description } from './catalog.ts'
+import type { ColumnRule } from './column-rules.ts'
+import { adjusted, fullName, type TableName } from './names.ts'
+import type { Row } from './pgoutput.ts'
+import type { Context, Settings } from './settings.ts'
+import type { Form } from './types/form.ts'
+import { formOf, unknownForm } from './types/forms.ts'
+import { sourceTypeOf, widthOf } from './types/source-type.ts'
+
+export interface ColumnField extends Field {
+  readonly column: Column
+  /** The column's index in a row. */
+  readonly at: number
+  readonly read: (text: Row[number]) => Value
+}
+
+const ON_FAILURE = 'event.converting.failure.handling.mode'
+
+/** A column of an unknown type has no field, unless the key needs it. */
+export function fieldOf(
+  table: Description,
+  at: number,
+  isKey: boolean,
+  { settings, log }: Context,
+): ColumnField | undefined {
+  const column = table.columns[at]!
+  const path = `${fullName(table)}.${column.name}`
+  const form =
+    formOf(column.type, settings) ??
+    (isKey || settings['include.unknown.datatypes'] ? unknownForm(settings) : undefined)
+  if (!form) {
+    log.warn(
+      `Events leave out ${path}, because its type ${column.type.name} is unknown. To get its text as bytes, set include.unknown.datatypes=true.`,
+    )
+    return undefined
+  }
+  const usual = defaultOf(column, form)
+  const absent = column.isRequired ? (usual ?? form.zero) : null
+  let mustWarn = settings[ON_FAILURE] === 'warn'
+  const read = (text: Row[number]): Value => {
+    if (text === null) return absent
+    if (text === undefined) return form.unavailable ?? absent
+    try {
+      return form.read(text)
+    } catch (cause) {
+      const problem = `A value of ${path} does not fit its schema. ${(cause as Error).message}`
+      if (settings[ON_FAILURE] === 'fail')
+        throw new CaptureError(`${problem} To go on without it, set ${ON_FAILURE}=warn.`, { cause })
+      if (mustWarn) log.warn(`${problem} Events have ${absent === null ? 'null' : 'a default'} instead.`)
+      mustWarn = false
+      return absent
+    }
+  }
+  const name = adjusted(column.name, settings['field.name.adjustment.mode'])
+  return { name, schema: { ...form.schema, optional: !column.isRequired, default: usual }, column, at, read }
+}
+
+/** As in Debezium, a default that a function computes counts as the zero of its type. */
+function defaultOf({ default: sql }: Column, form: Form): Value | undefined {
+  if (sql === null || sql.startsWith('NULL') || ['array', 'map', 'struct'].includes(form.schema.type))
+    return undefined
+  const [, quoted, bare] = /^\(?(?:'((?:[^']|'')*)'|([\d.]+|true|false))\)?(?:::[^']+)?$/.exec(sql) ?? []
+  const text = quoted?.replaceAll("''", "'") ?? bare
+  if (text === undefined) return form.computed ?? form.zero
+  try {
+    const value = form.read(text)
+    const isFraction = typeof value === 'number' && !Number.isInteger(value)
+    return isFraction && form.schema.type.startsWith('int') ? undefined : value
+  } catch {
+    // Postgres casts such a default when it uses it.
+    return undefined
+  }
+}
+
+/** Applies the keys that concern only values: masks, truncations and the names of types. */
+export function withRules(
+  field: ColumnField,
+  table: TableName,
+  rules: readonly ColumnRule[],
+  settings: Settings,
+): ColumnField {
+  const { column, schema } = field
+  const path = `${fullName(table)}.${column.name}`
+  const rule = schema.type === 'string' ? rules.find(({ columns }) => columns(path)) : undefined
+  const namesType =
+    settings['column.propagate.source.type']?.(path) ||
+    settings['datatype.propagate.source.type']?.(`${fullName(table)}.${column.type.name}`)
+  if (!rule && !namesType) return field
+  const parameters = { ...schema.parameters, ...rule?.parameters, ...(namesType && sourceTypeOf(column)) }
+  const width = widthOf(column.type)
+  // A consumer must still recognize the placeholder of an unchanged value.
+  const read = (text: Row[number]): Value =>
+    rule && text !== undefined ? rule.change(field.read(text) as string | null, width) : field.read(text)
+  return { ...field, schema: { ...schema, parameters }, read }
+}

@@ -1,0 +1,161 @@
+/** The replication slot. Postgres keeps its WAL from the slot's place on, so the slot moves only to offsets that are stored. */
+import { randomBytes } from 'node:crypto'
+
+import { escapeIdentifier, escapeLiteral } from 'pg'
+
+import type { Flat } from '../../plugin/data.ts'
+import { CaptureError } from './advice.ts'
+import { type Message, parseMessage, statusMessage } from './pgoutput.ts'
+import { boundaryOf, isInSnapshot, lsnOf, lsnText } from './progress.ts'
+import { type Session, TICK_MS } from './session.ts'
+import type { Context } from './settings.ts'
+
+/** A view of the database with exactly the transactions that committed before `lsn`. Its name is valid until the slot's next call. */
+export interface Exported {
+  readonly name: string
+  readonly lsn: number
+}
+
+interface State {
+  readonly plugin: string | null
+  readonly database: string | null
+  readonly confirmed_flush_lsn: string | null
+  readonly wal_status?: string
+}
+
+const LEAST_SILENCE_MS = 60_000
+
+export class Slot {
+  readonly #session: Session
+  readonly #context: Context
+  readonly #name: string
+  #temporary: string | undefined
+
+  constructor(session: Session, context: Context) {
+    this.#session = session
+    this.#context = context
+    this.#name = context.settings['slot.name']
+  }
+
+  /** Decides where the task starts, and creates the slot if that loses nothing. */
+  async prepare(stored: Flat | undefined): Promise<{ offset: Flat; snapshot: Exported | undefined }> {
+    const mode = this.#context.settings['snapshot.mode']
+    const state = await this.#state()
+    const gap = stored && (await this.#gap(stored, state))
+    if (gap && mode !== 'when_needed' && mode !== 'always')
+      throw new CaptureError(
+        `${gap} To read all tables again and go on, set snapshot.mode=when_needed. Rows that were deleted meanwhile get no event.`,
+      )
+    if (gap) this.#context.log.warn(`${gap} A new snapshot follows.`)
+    const offset = gap ? undefined : stored
+    const needsSnapshot =
+      mode !== 'never' && mode !== 'no_data' && (mode === 'always' || !offset || isInSnapshot(offset))
+    if (state?.confirmed_flush_lsn && state.wal_status !== 'lost')
+      return {
+        offset: offset ?? { lsn: lsnOf(state.confirmed_flush_lsn) },
+        snapshot: needsSnapshot ? await this.#export() : undefined,
+      }
+    if (state) await this.#session.query(`DROP_REPLICATION_SLOT "${this.#name}"`)
+    const failsOver =
+      this.#context.settings['slot.failover'] && (await this.#setting('server_version_num')) >= 170_000
+    const created = await this.#create(this.#name, `LOGICAL pgoutput ${failsOver ? '(FAILOVER)' : ''}`)
+    return { offset: { lsn: created.lsn }, snapshot: needsSnapshot ? created : undefined }
+  }
+
+  /** Yields the messages of all transactions that commit from `lsn` on. It keeps the connection alive while nobody asks for more. */
+  async *stream(lsn: number): AsyncGenerator<Message[]> {
+    const [session, { settings, onStored }] = [this.#session, this.#context]
+    if (this.#temporary) await session.query(`DROP_REPLICATION_SLOT ${this.#temporary}`)
+    const options = [
+      `proto_version '1'`,
+      `publication_names ${escapeLiteral(escapeIdentifier(settings['publication.name']))}`,
+      ...((await this.#setting('server_version_num')) >= 140_000 ? [`messages 'true'`] : []),
+    ]
+    // A busy server answers only after half of its own timeout.
+    const maxSilenceMs = Math.max(LEAST_SILENCE_MS, (await this.#setting('wal_sender_timeout')) || Infinity)
+    // Some versions of Postgres would move the slot back.
+    const least = lsnOf((await this.#state())?.confirmed_flush_lsn ?? '0/0')
+    let [received, stored] = [0, 0]
+    if (settings['lsn.flush.mode'] !== 'manual')
+      onStored(({ offset }) => (stored = Math.max(least, boundaryOf(offset))))
+    const parse = (bytes: Buffer): Message => {
+      const message = parseMessage(bytes)
+      received = Math.max(received, message.lsn)
+      // A server that shuts down waits until all is flushed. If the answer names no flushed place, the received one is enough.
+      if (message.kind === 'KEEPALIVE' && message.wantsReply) session.send(statusMessage(received, 0, false))
+      return message
+    }
+    const reports = setInterval(
+      () => session.send(statusMessage(received, stored, !session.isPaused)),
+      TICK_MS,
+    )
+    try {
+      yield* session.copy(
+        `START_REPLICATION SLOT "${this.#name}" LOGICAL ${lsnText(lsn)} (${options.join()})`,
+        parse,
+        maxSilenceMs,
+      )
+    } finally {
+      clearInterval(reports)
+    }
+    throw new Error('The server terminated the replication')
+  }
+
+  async #state(): Promise<State | undefined> {
+    const [state] = await this.#session.query<State>(
+      `SELECT * FROM pg_replication_slots WHERE slot_name = '${this.#name}'`,
+    )
+    if (
+      !state ||
+      (state.plugin === 'pgoutput' && state.database === this.#context.settings['database.dbname'])
+    )
+      return state
+    const use = state.plugin ? `the database ${state.database} with the plugin ${state.plugin}` : 'a standby'
+    throw new CaptureError(
+      `The slot ${this.#name} serves ${use}. The connector needs one for its own database with pgoutput. Set another slot.name.`,
+    )
+  }
+
+  /** Says why the slot cannot deliver all changes after the offset. */
+  async #gap(offset: Flat, state: State | undefined): Promise<string | undefined> {
+    const lsn = Math.max(boundaryOf(offset), Number(offset['lsn_proc'] ?? 0))
+    if (!Number.isSafeInteger(lsn)) return 'The stored offset has no number in its field lsn.'
+    const [slot, stored] = [`The slot ${this.#name}`, `the stored offset ${lsnText(lsn)}`]
+    if (!state?.confirmed_flush_lsn)
+      return `${slot} does not exist, so the changes after ${stored} are gone. Check slot.name and database.hostname.`
+    if (state.wal_status === 'lost')
+      return `${slot} has lost the changes after ${stored}. Check Postgres' max_slot_wal_keep_size.`
+    const { xlogpos } = (await this.#session.query<{ xlogpos: string }>('IDENTIFY_SYSTEM'))[0]!
+    if (lsnOf(xlogpos) < lsn)
+      return `The server's WAL ends at ${xlogpos}, before ${stored}. It is another server, or it was restored.`
+    if (lsnOf(state.confirmed_flush_lsn) <= lsn) return undefined
+    const ahead = `${slot} is at ${state.confirmed_flush_lsn}, ahead of ${stored}. Any changes between them are gone.`
+    if (this.#context.settings['offset.mismatch.strategy'] === 'trust_offset')
+      return `${ahead} To go on without them, set offset.mismatch.strategy=trust_slot.`
+    this.#context.log.warn(ahead)
+    return undefined
+  }
+
+  /** Only a new slot gives a view whose place in the WAL is known. */
+  #export(): Promise<Exported> {
+    this.#temporary = `brokerkit_snapshot_${randomBytes(8).toString('hex')}`
+    return this.#create(this.#temporary, 'TEMPORARY LOGICAL pgoutput')
+  }
+
+  async #create(name: string, kind: string): Promise<Exported> {
+    this.#context.log.info(
+      `Creating the slot ${name}. Postgres first waits for the open transactions that have written.`,
+    )
+    const [made] = await this.#session.query<{ snapshot_name: string; consistent_point: string }>(
+      `CREATE_REPLICATION_SLOT "${name}" ${kind}`,
+    )
+    return { name: made!.snapshot_name, lsn: lsnOf(made!.consistent_point) }
+  }
+
+  async #setting(name: string): Promise<number> {
+    const [row] = await this.#session.query<{ setting: string }>(
+      `SELECT setting FROM pg_settings WHERE name = '${name}'`,
+    )
+    return Number(row!.setting)
+  }
+}

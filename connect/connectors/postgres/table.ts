@@ -1,0 +1,109 @@
+/** One version of a captured table: its topic, its schemas, and how its rows become keys and values. */
+import type { Fields, Schema, Value } from '../../plugin/data.ts'
+import type { Description } from './catalog.ts'
+import { type ColumnField, fieldOf, withRules } from './column-field.ts'
+import { columnRulesOf } from './column-rules.ts'
+import { adjusted, fullName, sqlName, topicOf } from './names.ts'
+import type { Row } from './pgoutput.ts'
+import { envelopeSchema, optional } from './schemas.ts'
+import { type Context, isIncluded, type Settings } from './settings.ts'
+
+export class Table {
+  readonly schema: string
+  readonly name: string
+  readonly topic: string
+  readonly keySchema: Schema
+  readonly envelopeSchema: Schema
+  /** Whether the old row of a change has the whole key. */
+  readonly hasOldKeys: boolean
+  /** The names of the columns, with gaps for those that no event has. */
+  readonly usedColumns: readonly (string | undefined)[]
+  readonly #description: Description
+  readonly #context: Context
+  readonly #keys: readonly ColumnField[]
+  readonly #values: readonly ColumnField[]
+  readonly #required: readonly ColumnField[]
+  #looser: Table | undefined
+
+  constructor(description: Description, context: Context) {
+    const { settings, properties, log } = context
+    this.#description = description
+    this.#context = context
+    this.schema = description.schema
+    this.name = description.name
+    this.topic = topicOf(settings, this.schema, this.name)
+
+    const key = keyColumnsOf(description, settings)
+    const isInValue = (name: string): boolean => isIncluded(settings, 'column', `${fullName(this)}.${name}`)
+    this.usedColumns = description.columns.map(({ name }) =>
+      key.includes(name) || isInValue(name) ? name : undefined,
+    )
+    const fields = this.usedColumns.flatMap(
+      (name, at) => (name && fieldOf(description, at, key.includes(name), context)) || [],
+    )
+    const rules = columnRulesOf(properties)
+    this.#keys = key.flatMap((name) => fields.filter(({ column }) => column.name === name))
+    this.#values = fields
+      .filter(({ column }) => isInValue(column.name))
+      .map((field) => withRules(field, this, rules, settings))
+    this.#required = fields.filter(({ column }) => column.isRequired)
+
+    const prefix = this.topic
+      .split('.')
+      .map((part) => adjusted(part, settings['schema.name.adjustment.mode']))
+      .join('.')
+    this.keySchema = structOf(`${prefix}.Key`, this.#keys)
+    this.envelopeSchema = envelopeSchema(
+      `${prefix}.Envelope`,
+      optional(structOf(`${prefix}.Value`, this.#values)),
+    )
+    this.hasOldKeys = this.#keys.every(({ column }) => column.isIdentity)
+    if (!this.hasOldKeys)
+      log.warn(
+        `Postgres does not send the key of rows that are deleted from ${fullName(this)}. Run: ALTER TABLE ${sqlName(this)} REPLICA IDENTITY FULL`,
+      )
+  }
+
+  /** A change may be older than a column's NOT NULL. Its null then needs a version of the table in which that column is optional. */
+  fitting(row: Row | undefined, old?: Row): Table {
+    const lacking = this.#required.find(
+      ({ at, column }) => row?.[at] === null || (column.isIdentity && old?.[at] === null),
+    )
+    if (!lacking) return this
+    const columns = this.#description.columns.with(lacking.at, {
+      ...lacking.column,
+      isRequired: false,
+      default: null,
+    })
+    this.#looser ??= new Table({ ...this.#description, columns }, this.#context)
+    return this.#looser.fitting(row, old)
+  }
+
+  keyOf(row: Row): Fields | null {
+    return this.#keys.length > 0 ? valuesOf(this.#keys, row) : null
+  }
+
+  valueOf(row: Row): Fields {
+    return valuesOf(this.#values, row)
+  }
+}
+
+function keyColumnsOf(table: Description, settings: Settings): readonly string[] {
+  const chosen = settings['message.key.columns']
+    .flatMap(({ tables, columns }) => (tables(fullName(table)) ? columns : []))
+    .flatMap((matches) => table.columns.map(({ name }) => name).filter(matches))
+  return chosen.length > 0 ? [...new Set(chosen)] : table.key
+}
+
+function structOf(name: string, fields: readonly ColumnField[]): Schema {
+  return { type: 'struct', name, fields: fields.map(({ name, schema }) => ({ name, schema })) }
+}
+
+function valuesOf(fields: readonly ColumnField[], row: Row): Fields {
+  let values: Record<string, Value> = {}
+  for (const { name, at, read } of fields) {
+    if (name === '__proto__') values = { ...values, [name]: read(row[at]) }
+    else values[name] = read(row[at])
+  }
+  return values
+}

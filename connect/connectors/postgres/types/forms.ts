@@ -1,0 +1,166 @@
+/** Debezium's form for each type of Postgres. */
+import { hash } from 'node:crypto'
+
+import type { Schema, Value } from '../../../plugin/data.ts'
+import type { PostgresType } from '../catalog.ts'
+import { BYTES, enumOf, FLOAT64, INT32, INT64, named, optional, STRING, struct } from '../schemas.ts'
+import type { Settings } from '../settings.ts'
+import { moneyForm, numericForm } from './decimals.ts'
+import { type Form, form, int64Of } from './form.ts'
+import {
+  dateForm,
+  intervalForm,
+  timeForm,
+  timestampForm,
+  zonedTimeForm,
+  zonedTimestampForm,
+} from './times.ts'
+
+const TEXTS = /^(text|varchar|bpchar|char|name|citext|inet|cidr|macaddr8?|(int4|int8|num|ts|tstz|date)range)$/
+const JSON_TEXT = named('data.Json', STRING)
+const POINT = {
+  ...named(
+    'data.geometry.Point',
+    struct({ x: FLOAT64, y: FLOAT64, wkb: optional(BYTES), srid: optional(INT32) }),
+  ),
+  doc: 'Geometry (POINT)',
+}
+const BOOLEAN = form({ type: 'boolean' }, (text) => text[0] === 't' || text === '1')
+
+/** Returns undefined for an unknown type. */
+export function formOf(
+  { name, modifier, labels, element }: PostgresType,
+  settings: Settings,
+): Form | undefined {
+  const text = (schema: Schema): Form => ({
+    ...form(schema, String, ''),
+    unavailable: String(placeholderOf(settings)),
+  })
+  if (element) return arrayForm(element, settings)
+  if (labels) return text(enumOf(labels.join()))
+  const digits = modifier < 0 ? 6 : modifier
+  const { 'time.precision.mode': times, 'decimal.handling.mode': decimals } = settings
+  const forms: Readonly<Record<string, () => Form>> = {
+    bool: () => BOOLEAN,
+    int2: () => form({ type: 'int16' }, Number),
+    int4: () => form(INT32, Number),
+    int8: () => form(INT64, int64Of),
+    oid: () => form(INT64, Number),
+    float4: () => form({ type: 'float32' }, (number) => Math.fround(Number(number))),
+    float8: () => form(FLOAT64, Number),
+    numeric: () => numericForm(modifier, decimals),
+    money: () => moneyForm(modifier, decimals),
+    date: () => dateForm(times),
+    time: () => timeForm(digits, times),
+    timetz: zonedTimeForm,
+    timestamp: () => timestampForm(digits, times),
+    timestamptz: () => zonedTimestampForm(digits),
+    interval: () => intervalForm(settings['interval.handling.mode']),
+    bytea: () => binaryForm((hex) => Buffer.from(hex.slice(2), 'hex'), settings),
+    bit: () => bitsForm(modifier),
+    varbit: () => bitsForm(modifier),
+    uuid: () => ({
+      ...text(named('data.Uuid', STRING)),
+      computed: '00000000-0000-0000-0000-000000000000',
+      unavailable: uuidOf(placeholderOf(settings)),
+    }),
+    json: () => ({ ...text(JSON_TEXT), computed: '{}' }),
+    jsonb: () => ({ ...text(JSON_TEXT), computed: '{}' }),
+    xml: () => text(named('data.Xml', STRING)),
+    ltree: () => text(named('data.Ltree', STRING)),
+    tsvector: () => text(named('data.Tsvector', STRING)),
+    hstore: () => hstoreForm(settings),
+    point: () => form(POINT, pointOf, '(0,0)'),
+  }
+  if (Object.hasOwn(forms, name)) return forms[name]!()
+  return TEXTS.test(name) ? text(STRING) : undefined
+}
+
+export const unknownForm = (settings: Settings): Form => binaryForm((text) => Buffer.from(text), settings)
+
+export const binarySchema = (settings: Settings): Schema =>
+  settings['binary.handling.mode'] === 'bytes' ? BYTES : STRING
+
+export function binaryValue(bytes: Buffer, { 'binary.handling.mode': mode }: Settings): Value {
+  if (mode === 'bytes') return bytes
+  // Java keeps the padding, and Node's base64url does not.
+  return mode === 'base64-url-safe'
+    ? bytes.toString('base64').replaceAll('+', '-').replaceAll('/', '_')
+    : bytes.toString(mode)
+}
+
+function binaryForm(bytesOf: (text: string) => Buffer, settings: Settings): Form {
+  const read = (text: string): Value => binaryValue(bytesOf(text), settings)
+  return {
+    ...form(binarySchema(settings), read, ''),
+    unavailable: binaryValue(placeholderOf(settings), settings),
+  }
+}
+
+function placeholderOf({ 'unavailable.value.placeholder': text }: Settings): Buffer {
+  return text.startsWith('hex:') ? Buffer.from(text.slice(4), 'hex') : Buffer.from(text)
+}
+
+/** A UUID of version 3. */
+function uuidOf(name: Buffer): string {
+  const bytes = hash('md5', name, 'buffer')
+  bytes[6] = (bytes[6]! & 0x0f) | 0x30
+  bytes[8] = (bytes[8]! & 0x3f) | 0x80
+  return bytes.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
+
+/** The lowest byte comes first, and leading zeros are left out. */
+function bitsForm(length: number): Form {
+  if (length === 1) return BOOLEAN
+  const parameters = { length: String(length < 0 ? 2 ** 31 - 1 : length) }
+  return form({ ...named('data.Bits', BYTES), parameters }, (bits) => {
+    const hex = BigInt(`0b0${bits}`).toString(16).replace(/^0/, '')
+    return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex').reverse()
+  })
+}
+
+function pointOf(text: string): Value {
+  const [x = 0, y = 0] = text.slice(1, -1).split(',').map(Number)
+  // Well-known binary: little-endian, the type 1, and the coordinates.
+  const wkb = Buffer.alloc(21).fill(1, 0, 2)
+  wkb.writeDoubleLE(x, 5)
+  wkb.writeDoubleLE(y, 13)
+  return { x, y, wkb, srid: null }
+}
+
+const QUOTED = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`
+const PAIRS = new RegExp(`(${QUOTED})=>(${QUOTED}|NULL)`, 'gs')
+const ITEMS = new RegExp(`${QUOTED}|[^,]+`, 'gs')
+
+function unquoted(text: string): string | null {
+  if (text === 'NULL') return null
+  return text.startsWith('"') ? text.slice(1, -1).replaceAll(/\\(.)/gs, '$1') : text
+}
+
+function hstoreForm(settings: Settings): Form {
+  const isMap = settings['hstore.handling.mode'] === 'map'
+  const valueOf = (pairs: [string, string | null][]): Value =>
+    isMap ? Object.fromEntries(pairs) : JSON.stringify(Object.fromEntries(pairs))
+  const read = (text: string): Value =>
+    valueOf([...text.matchAll(PAIRS)].map(([, key, value]) => [unquoted(key!)!, unquoted(value!)]))
+  const placeholder = String(placeholderOf(settings))
+  const schema: Schema = isMap ? { type: 'map', keys: STRING, values: optional(STRING) } : JSON_TEXT
+  return { ...form(schema, read, ''), unavailable: valueOf([[placeholder, placeholder]]) }
+}
+
+function arrayForm(element: PostgresType, settings: Settings): Form | undefined {
+  const item = formOf(element, settings)
+  if (!item) return undefined
+  const read = (text: string): Value => {
+    const list = text.slice(text.indexOf('{') + 1, -1)
+    if (list.startsWith('{')) throw new Error('The array has more than one dimension.')
+    const texts = (list.match(ITEMS) ?? []).map(unquoted)
+    if (element.labels && texts.includes(null)) throw new Error('The array of an enum has a null.')
+    return texts.map((one) => (one === null ? null : item.read(one)))
+  }
+  const hasNumbers = typeof item.zero === 'number'
+  return {
+    ...form({ type: 'array', items: element.labels ? item.schema : optional(item.schema) }, read, '{}'),
+    unavailable: hasNumbers ? [...placeholderOf(settings)] : item.unavailable && [item.unavailable],
+  }
+}

@@ -1,0 +1,288 @@
+/** The task against a real server. Each test has its own database and slot. */
+import { writeFileSync } from 'node:fs'
+
+import type { Client } from 'pg'
+
+import type { Position } from '../../../../connect/plugin/data.ts'
+import type { Properties } from '../../../../connect/plugin/settings.ts'
+import { postgres } from '../../../setup/postgres.ts'
+import { testAuthority } from '../../../support/certificates.ts'
+import { type PostgresServer, startPostgres } from '../../../support/postgres.ts'
+import { describeWith } from '../../../support/requires.ts'
+import { tempFolder } from '../../../support/temp-folder.ts'
+import { waitUntil } from '../../../support/wait-until.ts'
+import { connectorOf } from './scenario.ts'
+import { Task } from './task.ts'
+
+const newPath = tempFolder()
+const created = (from: number, to: number): string[] =>
+  Array.from({ length: to - from + 1 }, (_unused, index) => `c ${from + index}`)
+
+await describeWith(postgres, 'change capture', (programs) => {
+  const authority = newPath('ca.pem')
+  let server: PostgresServer
+  let db: Client
+  let name: string
+  let count = 0
+  const tasks: Task[] = []
+
+  const start = (more: Properties = {}, stored?: Position): Task => {
+    tasks.push(new Task(connectorOf(server, name, { 'database.dbname': name, ...more }), stored))
+    return tasks.at(-1)!
+  }
+  const slotHas = async (condition: string): Promise<boolean> => {
+    const slots = 'pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid'
+    return (
+      (await server.query(`SELECT FROM ${slots} WHERE slot_name = '${name}' AND ${condition}`)).length > 0
+    )
+  }
+  const stop = async (task: Task): Promise<Position> => {
+    await task.stop()
+    await waitUntil(async () => !(await slotHas('active')), 'the slot is free')
+    return task.position!
+  }
+  const valueOf = async (sql: string): Promise<string> =>
+    (await server.query<{ it: string }>(`SELECT (${sql})::text AS it`))[0]!.it
+
+  beforeAll(async () => {
+    const tls = await (await testAuthority()).issue('postgres')
+    writeFileSync(authority, tls.ca)
+    server = await startPostgres(programs, { tls })
+  }, 60_000)
+  afterAll(() => server.stop())
+  beforeEach(async () => {
+    name = `shop${(count += 1)}`
+    await server.query(`CREATE DATABASE ${name}`)
+    db = await server.connect(name)
+    await db.query('CREATE TABLE t (id int PRIMARY KEY)')
+  })
+  afterEach(() => Promise.all([db.end(), ...tasks.splice(0).map((task) => task.stop())]))
+
+  test('a row that is written as the task starts is in the snapshot or in the stream, and not in both', async () => {
+    const task = start()
+    const reading = task.until(() => task.events.at(-1) === 'c 0')
+    let rows = 0
+    while (!task.events.at(-1)?.startsWith('c')) await db.query(`INSERT INTO t VALUES (${(rows += 1)})`)
+    await db.query('INSERT INTO t VALUES (0)')
+    await reading
+    expect(task.events[0]).toBe('r 1')
+    expect(task.events.map((event) => event.replace('r', 'c'))).toEqual([...created(1, rows), 'c 0'])
+  })
+
+  test('it goes on exactly within a COPY, and within transactions that overlap', async () => {
+    let position = await stop(await start().streaming())
+    const early = await server.connect(name)
+    await early.query('BEGIN; INSERT INTO t SELECT generate_series(2501, 4000)')
+    await db.query(`COPY t FROM PROGRAM 'seq 2500'`)
+    await early.query('INSERT INTO t VALUES (4001); COMMIT')
+    const events: string[] = []
+    const counts: number[] = []
+    while (events.length < 4001) {
+      const task = start({}, position)
+      events.push(...(await task.take(Math.min(600, 4001 - events.length))))
+      position = await stop(task)
+      counts.push(Number(position.offset['lsn_events_processed'] ?? 0))
+      await db.query(`SELECT pg_replication_slot_advance($1, '0/0'::pg_lsn + $2)`, [
+        name,
+        position.offset['lsn_commit'],
+      ])
+    }
+    expect(events).toEqual(created(1, 4001))
+    expect(Math.max(...counts)).toBeGreaterThan(1)
+  })
+
+  test('a row of an interrupted snapshot gets its delete before the next snapshot', async () => {
+    await db.query('INSERT INTO t VALUES (1), (2)')
+    const first = start()
+    expect(await first.take(1)).toEqual(['r 1'])
+    const position = await stop(first)
+    await db.query('DELETE FROM t WHERE id = 1')
+    const second = await start({}, position).streaming()
+    await db.query('INSERT INTO t VALUES (3)')
+    expect(await second.take(4)).toEqual(['d 1', 'tombstone', 'r 2', 'c 3'])
+    expect(await server.query('SELECT FROM pg_replication_slots WHERE temporary')).toEqual([])
+  })
+
+  test('the slot moves only to stored offsets, and also while only another database changes', async () => {
+    const task = await start().streaming()
+    const began = await valueOf('pg_current_wal_lsn()')
+    await server.query('CREATE TABLE elsewhere AS SELECT 1')
+    const end = Number(await valueOf(`pg_current_wal_lsn() - '0/0'`))
+    await task.until(() => Number(task.position!.offset['lsn_commit']) >= end)
+    await waitUntil(() => slotHas(`write_lsn - '0/0' >= ${end}`), 'the task has reported')
+    expect(await slotHas(`confirmed_flush_lsn <= '${began}'`)).toBe(true)
+    task.context.store(task.position!)
+    await waitUntil(() => slotHas(`confirmed_flush_lsn - '0/0' >= ${end}`), 'the slot has moved')
+    expect(task.records).toEqual([])
+  })
+
+  test('while Kafka takes nothing, the changes wait in Postgres and the connection stays', async () => {
+    await db.query(`ALTER DATABASE ${name} SET wal_sender_timeout = '3s'; ALTER TABLE t ADD body text`)
+    const task = await start().streaming()
+    await db.query(`INSERT INTO t SELECT generate_series(1, 500), repeat('x', 100000)`)
+    const later = await valueOf(`now() + '3.5s'`)
+    await waitUntil(() => slotHas(`reply_time > '${later}'`), "the server's timeout has passed")
+    expect(
+      await slotHas(`pid IN (SELECT pid FROM pg_stat_activity WHERE wait_event = 'WalSenderWriteData')`),
+    ).toBe(true)
+    await task.until(() => task.records.length === 500)
+  })
+
+  test('a lost slot is an error each time, until snapshot.mode allows a new snapshot', async () => {
+    const position = await stop(await start().streaming())
+    await db.query(`SELECT pg_drop_replication_slot('${name}'); INSERT INTO t VALUES (1)`)
+    await expect(start({}, position).take(1)).rejects.toThrow(/does not exist.*snapshot.mode=when_needed/)
+    expect(await slotHas('true')).toBe(false)
+    expect(await start({ 'snapshot.mode': 'when_needed' }, position).take(1)).toEqual(['r 1'])
+  })
+
+  test('a slot that is ahead of the offset is an error, unless the user trusts it', async () => {
+    const position = await stop(await start().streaming())
+    await db.query('INSERT INTO t VALUES (1)')
+    await db.query(
+      `SELECT pg_replication_slot_advance('${name}', pg_current_wal_lsn()); INSERT INTO t VALUES (2)`,
+    )
+    await expect(start({}, position).take(1)).rejects.toThrow(/ahead of the stored offset.*trust_slot/)
+    await expect(start({}, { ...position, offset: { lsn: 2 ** 40 } }).take(1)).rejects.toThrow(
+      'before the stored offset 100/0',
+    )
+    expect(await start({ 'offset.mismatch.strategy': 'trust_slot' }, position).take(1)).toEqual(['c 2'])
+  })
+
+  test('the snapshot modes', async () => {
+    await db.query('INSERT INTO t VALUES (1)')
+    const only = start({ 'snapshot.mode': 'initial_only' })
+    expect(await only.take(Infinity)).toEqual(['r 1'])
+    expect(await start({ 'snapshot.mode': 'initial_only' }, only.position).take(Infinity)).toEqual([])
+    expect(await slotHas('true')).toBe(false)
+    const none = await start({ 'snapshot.mode': 'no_data' }).streaming()
+    await db.query('INSERT INTO t VALUES (2)')
+    expect(await none.take(1)).toEqual(['c 2'])
+    expect(await start({ 'snapshot.mode': 'always' }, await stop(none)).take(2)).toEqual(['r 1', 'r 2'])
+  })
+
+  test("a snapshot follows the publication's filter and the user's SELECT", async () => {
+    await db.query(`ALTER TABLE t ADD secret text DEFAULT 's'; INSERT INTO t VALUES (1), (2); CREATE TABLE u AS TABLE t;
+      CREATE PUBLICATION ${name} FOR TABLE t (id) WHERE (id > 1)`)
+    const key = 'snapshot.select.statement.overrides'
+    const task = await start({
+      [key]: 'public.u',
+      [`${key}.public.u`]: 'SELECT id FROM u WHERE id = 1;',
+    }).streaming()
+    expect(task.events).toEqual(['r 2', 'r 1,null'])
+    expect(task.context.lines.join()).toContain(`ALTER PUBLICATION "${name}" ADD TABLE "public"."u"`)
+  })
+
+  test('odd names and values stay data, and a filtered publication follows the list', async () => {
+    const table = `"a""; DROP TABLE t; --'\\"`
+    const text = 'tab\t line\n \\N \\'
+    await db.query(
+      `CREATE TABLE ${table} ("x""y" text, __proto__ text); INSERT INTO ${table} VALUES ('${text}', 'p')`,
+    )
+    const filtered = { 'publication.autocreate.mode': 'filtered', 'publication.name': `It's "a", b` }
+    const task = await start({ ...filtered, 'table.exclude.list': 'public.t' }).streaming()
+    await db.query(`INSERT INTO t VALUES (1); INSERT INTO ${table} TABLE ${table}`)
+    expect(await task.take(2)).toEqual([`r ${text},p`, `c ${text},p`])
+    const wider = await start(filtered, await stop(task)).streaming()
+    await db.query('INSERT INTO t VALUES (2)')
+    expect(await wider.take(1)).toEqual(['c 2'])
+  })
+
+  test('changes keep their values and keys if a migration came after them', async () => {
+    const position = await stop(await start().streaming())
+    await db.query(`ALTER TABLE t ADD n int; INSERT INTO t VALUES (1); UPDATE t SET n = 5; ALTER TABLE t ALTER n SET NOT NULL;
+      CREATE TYPE e AS ENUM ('a'); CREATE TABLE gone (k e PRIMARY KEY); INSERT INTO gone VALUES ('a'); DROP TABLE gone; DROP TYPE e`)
+    const task = start({}, position)
+    expect(await task.take(3)).toEqual(['c 1,null', 'u 1,5', 'c a'])
+    expect(task.records[2]!.key).toEqual({ k: 'a' })
+  })
+
+  test('a value that does not fit its schema names its column', async () => {
+    await db.query(`ALTER TABLE t ADD n numeric(5,2); INSERT INTO t VALUES (1, 'NaN')`)
+    await expect(start({ 'event.converting.failure.handling.mode': 'fail' }).take(1)).rejects.toThrow(
+      /public.t.n .*decimal.handling.mode=string/,
+    )
+  })
+
+  test('a heartbeat runs its query', async () => {
+    const task = start({
+      'heartbeat.interval.ms': '60000',
+      'heartbeat.action.query': 'INSERT INTO t VALUES (7)',
+    })
+    await task.take(2)
+    expect(task.records.map(({ topic }) => topic)).toEqual([
+      `__debezium-heartbeat.${name}`,
+      `${name}.public.t`,
+    ])
+  })
+
+  test('each missing right and wrong key has its advice', async () => {
+    const fails = (more: Properties, advice: string) =>
+      expect(start(more).streaming()).rejects.toThrow(advice)
+    await fails({ 'database.password': 'wrong' }, 'Check database.user and database.password.')
+    await fails({ 'database.dbname': 'none' }, 'Check database.dbname.')
+    await fails({ 'database.sslmode': 'verify-full' }, 'Check database.sslmode')
+    await fails({ 'publication.autocreate.mode': 'disabled' }, 'Run: CREATE PUBLICATION')
+    const app = {
+      'database.user': 'app',
+      'database.sslmode': 'verify-full',
+      'database.sslrootcert': authority,
+    }
+    await db.query(`CREATE USER app PASSWORD '${server.password}'`)
+    await fails(app, 'ALTER ROLE … REPLICATION')
+    await db.query('ALTER ROLE app REPLICATION')
+    await fails(app, `Let a superuser run: CREATE PUBLICATION "${name}" FOR ALL TABLES`)
+    await db.query(`CREATE PUBLICATION ${name} FOR ALL TABLES`)
+    await fails(app, 'SELECT on the table')
+    await db.query('GRANT SELECT ON t TO app; ALTER TABLE t ENABLE ROW LEVEL SECURITY')
+    await fails(app, 'BYPASSRLS')
+    await db.query('ALTER ROLE app BYPASSRLS')
+    await start(app).streaming()
+    await fails(app, 'Each connector needs its own slot.name.')
+  })
+
+  test('a task that waits for an open transaction stops at once', async () => {
+    await db.query('BEGIN; INSERT INTO t VALUES (1)')
+    const task = start()
+    const reading = task.take(1)
+    await waitUntil(() => slotHas('active'), 'the slot is being created')
+    await task.stop()
+    expect(await reading).toEqual([])
+  })
+
+  test('a silent server ends in a timeout', async () => {
+    const position = await stop(await start().streaming())
+    const task = await start({ 'database.query.timeout.ms': '1500' }, position).streaming()
+    const pid = Number(
+      await valueOf(`SELECT active_pid FROM pg_replication_slots WHERE slot_name = '${name}' AND active`),
+    )
+    expect(pid).toBeGreaterThan(0)
+    process.kill(pid, 'SIGSTOP')
+    await expect(task.take(1).finally(() => process.kill(pid, 'SIGCONT'))).rejects.toThrow(
+      'The server was silent',
+    )
+  })
+
+  test('Postgres can shut down before the last offset is stored', async () => {
+    const task = await start().streaming()
+    const position = task.position!
+    task.context.store(position)
+    await db.query('INSERT INTO t VALUES (1)')
+    await waitUntil(() => slotHas('flush_lsn IS NOT NULL'), 'the task has reported')
+    await server.restart()
+    await expect(task.take(2)).rejects.toThrow('Check that Postgres runs')
+    expect(await start({}, position).take(1)).toEqual(['c 1'])
+  })
+
+  test('a slot whose WAL Postgres has removed is replaced only with a snapshot', async () => {
+    const position = await stop(await start().streaming())
+    await db.query('INSERT INTO t VALUES (1)')
+    await db.query('ALTER SYSTEM SET max_slot_wal_keep_size = 0')
+    await waitUntil(async () => {
+      await db.query('SELECT pg_reload_conf(), pg_switch_wal(); CHECKPOINT')
+      return slotHas(`wal_status = 'lost'`)
+    }, 'the slot is lost')
+    await expect(start({}, position).take(1)).rejects.toThrow('max_slot_wal_keep_size')
+    expect(await start({ 'snapshot.mode': 'when_needed' }, position).take(1)).toEqual(['r 1'])
+  })
+})
