@@ -108,7 +108,7 @@ export const TOPIC_KEYS = {
     default: LONG_MAX,
     min: 1,
     broker: [{ key: 'log.flush.interval.messages' }],
-    doc: 'The broker flushes a partition to disk when the partition has this many unflushed records.',
+    doc: 'The broker flushes a partition to disk when the partition has this many unflushed records. With 1, it acknowledges only records that are on disk. Partitions share their syncs.',
   },
   'flush.ms': {
     type: 'long',

@@ -190,6 +190,9 @@ export class FollowerFetcher {
   #want(followed: Followed): void {
     this.#wanted.set(followed.key, followed)
     this.#session.touch(followed.key)
+    // A fetch confirms the whole log. But the sync of its last records may have failed.
+    const { log } = followed.partition
+    if (log.confirmableOffset < log.logEndOffset) this.#pauseUntilFlushed(followed)
   }
 
   /** Leaves the partition out of requests for `delayMs`. */
@@ -212,9 +215,16 @@ export class FollowerFetcher {
     if (state === undefined || !isReassigned(state) || state.isr.includes(brokerId)) return
     if (log.recoveryPoint >= log.logEndOffset || clock.monotonicMs() - followed.syncedMs < SYNC_COUNTS_MS)
       return
+    this.#pauseUntilFlushed(followed, () => {
+      if (hasCaughtUp) followed.syncedMs = clock.monotonicMs()
+    })
+  }
+
+  #pauseUntilFlushed(followed: Followed, flushed = (): void => {}): void {
+    const { clock } = this.#options
     this.#pausePartition(followed, Infinity)
     const resume = (): void => {
-      if (hasCaughtUp) followed.syncedMs = clock.monotonicMs()
+      flushed()
       followed.retryAtMs = 0
       this.#wake()
     }

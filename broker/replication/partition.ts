@@ -9,6 +9,7 @@
  *   count.
  * - The high watermark does not move while the ISR has fewer members than min.insync.replicas. It also does not move
  *   while the partition has eligible replicas outside the ISR, because those have every acknowledged record.
+ * - With flush.messages=1, the high watermark passes only records that are durable on all those replicas.
  * - acks=all is answered when the high watermark has passed the records. So it never depends on the metadata quorum.
  *   While the quorum does not answer, the ISR does not change.
  */
@@ -72,6 +73,7 @@ export class Partition {
   #role: Role = 'none'
   #state: PartitionImage | undefined
   #isOnlyReplica = false
+  #isSyncing = false
   /** Set while this broker leads the partition. */
   #leadership: Leadership | undefined
   /** Writes that were handed to the log and are not finished. */
@@ -313,6 +315,8 @@ export class Partition {
     }
     this.#writes.begin()
     this.log.beginAppend(records, this.leaderEpoch, options, {
+      // Followers fetch and sync the batch while this broker syncs it.
+      syncing: () => this.#notify(),
       resolve: (info) => {
         this.#writes.end()
         this.#acknowledge(info, options, outcome)
@@ -512,7 +516,21 @@ export class Partition {
 
   #advanceHighWatermark(): void {
     if (this.#leadership === undefined || this.isUnderMinIsr || hasEligible(this.#state)) return
-    this.#raiseHighWatermark(this.#leadership.replicatedOffset(this.highWatermark))
+    const replicated = this.#leadership.replicatedOffset(this.highWatermark)
+    const { confirmableOffset } = this.log
+    this.#raiseHighWatermark(Math.min(replicated, confirmableOffset))
+    if (confirmableOffset < replicated && !this.#isSyncing) void this.#syncAndAdvance()
+  }
+
+  /** No append may be waiting for this sync: its own has failed, or `flush.messages` was set after it. */
+  async #syncAndAdvance(): Promise<void> {
+    this.#isSyncing = true
+    try {
+      await this.log.sync().finally(() => (this.#isSyncing = false))
+      this.#advanceHighWatermark()
+    } catch (error) {
+      this.#logger.debug({ error }, 'cannot sync the log; the high watermark waits')
+    }
   }
 
   /** Proposes a change to the ISR if one is due. */

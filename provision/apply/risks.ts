@@ -38,6 +38,7 @@ const OF_TOPICS = [
   ['delete.retention.ms', 'deletes-records', isLower],
   ['unclean.leader.election.enable', 'may-lose-records', turnsOn],
   ['min.insync.replicas', 'may-lose-records', isLower],
+  ['flush.messages', 'may-lose-records', (before, after) => before === '1' && isHigher(before, after)],
   ['encryption.key', 'weakens-security', ends],
 ] as const
 

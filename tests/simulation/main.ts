@@ -1,5 +1,5 @@
 /**
- * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--story] [--plant BUG]`
+ * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--story] [--plant BUG]`
  * runs simulations with the seeds N, N+1, … The exit code is 1 if a run found a violation. The last line of the output
  * is then a command that repeats the first such run exactly.
  */
@@ -19,6 +19,7 @@ interface Options {
   readonly processes: number
   readonly work?: readonly Work[]
   readonly faults?: readonly string[]
+  readonly durable?: boolean
   readonly story?: boolean
   readonly plant?: string
 }
@@ -58,6 +59,7 @@ const program = new Command('npm run sim --')
       Object.keys(PLANTS),
     ),
   )
+  .option('--durable', 'set log.flush.interval.messages=1 with every seed, not only with every third')
   .option('--story', 'print all that happened, also of runs that are fine')
   .parse()
 
@@ -97,6 +99,7 @@ for (
     processes,
     work: work && new Set(work),
     faults,
+    isDurable: options.durable,
     ...(plant !== undefined && { plant: PLANTS[plant]! }),
   }).run()
   report(result, performance.now() - startedMs)
@@ -108,9 +111,10 @@ if (failed.length > 0) {
   const { seconds, partitions, processes, work, faults } = options
   const several = processes === 1 ? '' : ` --processes ${processes}`
   const only = faults === undefined ? '' : ` --faults '${faults.join()}'`
+  const durable = options.durable === true ? ' --durable' : ''
   const busy = work === undefined ? '' : ` --work ${work.join()}`
   console.log(
-    `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${several}${busy}${only} --story`,
+    `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${several}${busy}${only}${durable} --story`,
   )
 }
 // A pipe may not have taken all of a long story yet.

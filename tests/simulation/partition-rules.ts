@@ -64,12 +64,17 @@ function checkHighWatermarks(): void {
   })
 }
 
+function isDurable(log: PartitionLog): boolean {
+  return log.topicConfig.get('flush.messages') === 1
+}
+
 function checkMove(leader: Partition, offset: number): void {
   const { log, leaderEpoch } = leader
   const state = leader.state!
   const moves = `the high watermark moves to ${offset}`
   must(offset > log.highWatermark, leader, `${moves}, which is back`)
   must(offset <= log.logEndOffset, leader, `${moves}, beyond the log`)
+  must(!isDurable(log) || offset <= log.durableOffset, leader, `${moves}, beyond what is synced`)
   must(!leader.isUnderMinIsr, leader, `${moves} while too few replicas are in sync`)
   must(!hasEligible(state), leader, `${moves} while replicas are eligible`)
   for (const id of state.isr) {
@@ -85,6 +90,7 @@ function checkAppends(): void {
       if (partition === undefined) return begin.call(this, records, epoch, append, outcome)
       must(partition.isLeader && epoch === partition.leaderEpoch, partition, `appends in epoch ${epoch}`)
       begin.call(this, records, epoch, append, {
+        syncing: () => outcome.syncing?.(),
         reject: (error) => outcome.reject(error),
         resolve: (info) => {
           must(info.lastOffset < this.logEndOffset, partition, `offset ${info.lastOffset} is not written`)

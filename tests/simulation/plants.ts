@@ -9,6 +9,7 @@ import { BatchView } from '../../common/protocol/record-batch.ts'
 import { Leadership } from '../../broker/replication/leadership.ts'
 import { Partition } from '../../broker/replication/partition.ts'
 import { appendInfo, PartitionLog } from '../../broker/storage/log/partition-log.ts'
+import { Journal } from '../../broker/storage/log/journal.ts'
 import { NewestOffsets } from '../../broker/storage/cleaner/newest-offsets.ts'
 import { RecentBatches } from '../../broker/storage/log/recent-batches.ts'
 import { replace } from './replace.ts'
@@ -43,6 +44,10 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
         return replicated.call(this, highWatermark) + Math.max(0, ...lags)
       }
     })
+  },
+  /** A power cut of all machines loses acknowledged records of a durable run. */
+  'the journal keeps nothing': () => {
+    replace(Journal.prototype, 'offer', () => async (log) => log.unsynced()?.synced())
   },
   /** A member that has lost its partitions goes on committing their offsets. */
   'members of any generation commit': () => {

@@ -48,6 +48,20 @@ test(
 )
 
 test(
+  'with flush.messages=1, a power cut of all machines loses no record, committed offset or transaction',
+  async () => {
+    const options = ['--seed', '1', '--durable', '--faults', 'power cut everywhere']
+    const report = await simulate('records,groups,copies', ...options, '--runs', '2', '--story')
+    expect(report).toContain('restored records from the journal')
+    const planted = simulate('records', ...options, '--runs', '20', '--plant', 'the journal keeps nothing')
+    await expect(planted).rejects.toThrow(
+      /^ {2}at [\d.]+ s: .*(LOST|acknowledged as|read as|out of range|end is told as|ends at)/m,
+    )
+  },
+  TIMEOUT_MS,
+)
+
+test(
   'a seed repeats its run exactly, and another seed does not',
   async () => {
     const digest = async (seed: number): Promise<string> =>

@@ -41,6 +41,8 @@ export interface SimulationOptions {
   readonly processes?: number
   /** What clients do. Default: the seed decides. */
   readonly work?: ReadonlySet<Work> | undefined
+  /** Whether brokers acknowledge only what is on disk. Default: with every third seed. */
+  readonly isDurable?: boolean | undefined
   readonly plant?: Plant
   /** The names of the only faults to make. Default: all. */
   readonly faults?: readonly string[] | undefined
@@ -66,6 +68,7 @@ export class Simulation extends Cluster {
   readonly #options: SimulationOptions
   readonly #operator: Operator
   readonly #work: ReadonlySet<Work>
+  readonly #isDurable: boolean
   /** When a log last moved to another directory of its broker, keyed by broker. */
   readonly #movedMs = new Map<number, number>()
   #groups: GroupReaders | undefined
@@ -77,6 +80,8 @@ export class Simulation extends Cluster {
     this.#operator = new Operator({ ...this.ground, nodes: this.nodes })
     const { random } = this.world
     this.#work = options.work ?? new Set(random() < 0.5 ? WORK : ['records', 'keys'])
+    this.#isDurable = options.isDurable ?? options.seed % 3 === 0
+    if (this.#isDurable) this.settings['log.flush.interval.messages'] = '1'
     // A client clock that is days ahead or behind also writes records that are older than their retention.
     if (random() < 0.5) this.client.clockOffsetMs = Math.round(between(random, -5, 5) * DAY_MS)
     for (const broker of this.brokers) {
@@ -92,6 +97,7 @@ export class Simulation extends Cluster {
   /** Resolves with the result. A run that does not end in time counts as a violation. */
   async run(): Promise<SimulationResult> {
     const { world, network, quorum, brokers, story } = this
+    const mayTear = !this.#isDurable && (this.#work.has('groups') || this.#work.has('copies'))
     const faults = new Faults({
       world,
       network,
@@ -102,7 +108,7 @@ export class Simulation extends Cluster {
       holdsAlone: ({ node }) => this.#holdsAlone(node),
       powerWentEverywhere: () => this.#forgetWhatNoDiskHas(),
       only: this.#options.faults,
-      without: this.#work.has('groups') || this.#work.has('copies') ? ['power cut everywhere'] : [],
+      without: mayTear ? ['power cut everywhere'] : [],
     })
     const onStray = (error: unknown): void => {
       if (!(error instanceof DeadProcessError))
@@ -309,6 +315,7 @@ export class Simulation extends Cluster {
 
   /** After a power cut of all machines, the in-sync replica with the longest log decides which records remain. */
   #forgetWhatNoDiskHas(): void {
+    if (this.#isDurable) return
     const { topics } = this.quorum.image
     for (const { plan, topicId, histories } of this.#present()) {
       for (const [index, history] of histories.entries()) {

@@ -12,7 +12,8 @@
  *         together, or one machine has damaged bytes while another has lost its disk
  *
  * Acknowledged records survive every spell. The exception is a power cut of all machines, which loses the records that no
- * disk held intact. It may also tear transactions and committed offsets, so runs with these leave it out. If
+ * disk held intact. It may also tear transactions and committed offsets, so runs with these leave it out. Durable
+ * runs (`log.flush.interval.messages=1`) have no such exception. If
  * `min.insync.replicas` is 1, a machine may hold the only copy of a record. The spell then spares the data of that machine.
  *
  * Faults that take nothing from brokers may strike at any time.

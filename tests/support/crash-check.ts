@@ -23,10 +23,15 @@ export interface CrashPoint {
   readonly crashAt: number
 }
 
+/** Every fourth seed from 16 on uses the journal. Tests name crash points of the lower ones. */
+function workloadOf(files: CrashingFiles, seed: number): CrashWorkload {
+  return new CrashWorkload(files, randomFrom(seed), seed >= 16 && seed % 4 === 0)
+}
+
 /** Counts the changes that the workload makes when nothing fails. */
 export async function changesOf(seed: number, steps: number): Promise<number> {
   const files = new CrashingFiles()
-  await new CrashWorkload(files, randomFrom(seed)).run(steps)
+  await workloadOf(files, seed).run(steps)
   return files.changeCount
 }
 
@@ -34,7 +39,7 @@ export async function changesOf(seed: number, steps: number): Promise<number> {
 export async function checkCrash({ seed, steps, crashAt }: CrashPoint): Promise<void> {
   try {
     const files = new CrashingFiles(crashAt)
-    const workload = new CrashWorkload(files, randomFrom(seed))
+    const workload = workloadOf(files, seed)
     await runUntilCrash(workload, files, steps)
     const random = randomFrom(seed * 1_000_003 + crashAt)
     // The power may fail once more while the log recovers.

@@ -36,6 +36,8 @@ export class CrashWorkload {
   nextLogStart = 0
   readonly #files: CrashingFiles
   readonly #random: () => number
+  /** Whether each append is followed by a sync, as with `flush.messages=1`. */
+  readonly #isDurable: boolean
   readonly #steps: readonly (readonly [number, Step])[]
   #manager!: LogManager
   #log!: PartitionLog
@@ -44,7 +46,8 @@ export class CrashWorkload {
   #epoch = 1
   #count = 0
 
-  constructor(files: CrashingFiles, random: () => number) {
+  constructor(files: CrashingFiles, random: () => number, isDurable = false) {
+    this.#isDurable = isDurable
     this.#files = files
     this.#random = random
     this.#steps = [
@@ -148,6 +151,9 @@ export class CrashWorkload {
     const batch = new BatchView(records)
     if (batch.leaderEpoch === this.#epoch) this.batches.push(batch)
     await appended
+    if (!this.#isDurable) return
+    await log.sync()
+    this.flushedEnd = Math.max(this.flushedEnd, batch.lastOffset + 1)
   }
 
   /** Half of the transactions commit. Some markers raise the producer epoch, as in KIP-890. */

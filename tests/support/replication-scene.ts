@@ -13,6 +13,7 @@ import type { FetchedRecords } from '../../broker/replication/partition-read.ts'
 import { Partition } from '../../broker/replication/partition.ts'
 import { silentLogger } from '../../common/runtime/logger.ts'
 import { LogManager } from '../../broker/storage/directories/log-manager.ts'
+import { nodeFiles } from '../../broker/storage/files.ts'
 import { ManualClock } from './manual-clock.ts'
 import { recordingLogger } from './recording-logger.ts'
 
@@ -135,7 +136,10 @@ export class ReplicationScene {
 }
 
 /** Opens a partition without a role. `topicConfigs` has keys such as `min.insync.replicas`. */
-export async function openScene(topicConfigs: Record<string, string> = {}): Promise<ReplicationScene> {
+export async function openScene(
+  topicConfigs: Record<string, string> = {},
+  files = nodeFiles,
+): Promise<ReplicationScene> {
   const directory = await mkdtemp(path.join(tmpdir(), 'replication-'))
   const config = loadConfig({
     'node.id': '1',
@@ -151,6 +155,7 @@ export async function openScene(topicConfigs: Record<string, string> = {}): Prom
     config,
     clusterId: 'Y2x1c3Rlcm9mdGhlc2V0cw',
     nodeId: 1,
+    files,
     clock,
     logger: silentLogger,
   })

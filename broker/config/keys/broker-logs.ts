@@ -86,7 +86,7 @@ export const LOG_KEYS = {
     default: LONG_MAX,
     min: 1,
     dynamic: 'cluster',
-    doc: 'The broker flushes a partition to disk when the partition has this many unflushed records.',
+    doc: 'The broker flushes a partition to disk when the partition has this many unflushed records. With 1, it acknowledges only records that are on disk. Partitions share their syncs.',
   },
   'log.flush.interval.ms': {
     type: 'long',

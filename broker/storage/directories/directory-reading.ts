@@ -6,6 +6,7 @@
 import { readOffsets } from '../checkpoint-file.ts'
 import { disuseOf, parsePartitionDirectory, type TopicPartition } from '../file-names.ts'
 import type { Files } from '../files.ts'
+import { journalKey, readJournal } from '../log/journal-file.ts'
 import {
   CLEAN_SHUTDOWN,
   COMPACTION_ENDS,
@@ -14,7 +15,7 @@ import {
   START_OFFSETS,
 } from './log-directory.ts'
 import { type LogEnd, readLogEnd } from './log-end.ts'
-import { CorruptPartitionMetadataError, readPartitionMetadata } from './partition-metadata.ts'
+import { CorruptPartitionMetadataError, readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 
 export interface PartitionReading extends TopicPartition, LogEnd {
   /** Undefined if the partition directory has no readable topic id. */
@@ -39,19 +40,21 @@ export function readLogDirectory(files: Files, path: string): DirectoryReading {
   const [recoveryPoints, startOffsets] = [offsets(RECOVERY_POINTS), offsets(START_OFFSETS)]
   const [compactionEnds, highWatermarks] = [offsets(COMPACTION_ENDS), offsets(HIGH_WATERMARKS)]
   const stoppedCleanly = files.exists(`${path}/${CLEAN_SHUTDOWN}`)
+  const journal = readJournal(files, path)
   const partitions = names.flatMap((name): PartitionReading[] => {
     const at = disuseOf(name) === undefined ? parsePartitionDirectory(name) : undefined
     if (at === undefined) return []
     const directory = `${path}/${name}`
+    const topicId = topicIdOf(files, directory)
     const end = readLogEnd({
       files,
       directory,
       stoppedCleanly,
+      journaled: journal.get(journalKey({ ...at, topicId: topicId ?? ZERO_TOPIC_ID })) ?? [],
       recoveryPoint: recoveryPoints.get(name) ?? 0,
       logStartOffset: startOffsets.get(name) ?? 0,
       compactedUpTo: compactionEnds.get(name) ?? 0,
     })
-    const topicId = topicIdOf(files, directory)
     const highWatermark = highWatermarks.get(name) ?? 0
     const madeMs = files.stat(`${directory}/partition.metadata`)?.modifiedMs ?? 0
     return [{ ...at, ...end, highWatermark, madeMs, ...(topicId !== undefined && { topicId }) }]

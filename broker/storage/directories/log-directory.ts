@@ -22,6 +22,7 @@ import {
   uniqueHex,
 } from '../file-names.ts'
 import { type Files, isNoSpace, replaceFile } from '../files.ts'
+import { Journal } from '../log/journal.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { writePartitionMetadata } from './partition-metadata.ts'
 
@@ -46,6 +47,9 @@ export class LogDirectory {
   beingMade = 0
   readonly stoppedCleanly: boolean
   readonly completeness: Completeness
+  readonly journal: Journal
+  /** What the journal had at the start of the broker, until the logs are open. */
+  journaled = new Map<string, Buffer[]>()
   /** The content of the checkpoints at the start of the broker, by partition directory name. */
   readonly recoveryPoints: Map<string, number>
   readonly startOffsets: Map<string, number>
@@ -86,6 +90,7 @@ export class LogDirectory {
     this.#lock = o.lock
     this.#random = o.random
     this.#pieces = o.pieces
+    this.journal = new Journal(o)
     this.recoveryPoints = this.#readOffsets(RECOVERY_POINTS)
     this.startOffsets = this.#readOffsets(START_OFFSETS)
     this.highWatermarks = this.#readOffsets(HIGH_WATERMARKS)
@@ -291,6 +296,7 @@ export class LogDirectory {
     this.#isOver = true
     try {
       if (!this.health.isOnline) return
+      await this.journal.clear()
       await this.checkpoint()
       const mark = JSON.stringify({ version: 0, brokerEpoch })
       await replaceFile(this.#files, `${this.path}/${CLEAN_SHUTDOWN}`, mark)
@@ -314,6 +320,7 @@ export class LogDirectory {
    */
   async release(): Promise<void> {
     for (const log of [...this.logs.values(), ...this.futures.values()]) await log.settle()
+    await this.journal.stop()
     await this.#checkpoints.close()
     this.abandon()
   }

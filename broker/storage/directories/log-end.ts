@@ -8,6 +8,7 @@ import { CorruptCheckpointError } from '../checkpoint-file.ts'
 import { offsetFileName, offsetOfFile } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { EpochRecovery } from '../log/epoch-recovery.ts'
+import { continuation } from '../log/journal-file.ts'
 import { LeaderEpochs } from '../log/leader-epochs.ts'
 import { CorruptSnapshotError, decodeSnapshot } from '../log/producer-snapshot.ts'
 import { Segment } from '../segment/segment.ts'
@@ -20,6 +21,8 @@ export interface LogEndOptions {
   readonly recoveryPoint: number
   readonly compactedUpTo: number
   readonly stoppedCleanly: boolean
+  /** The log's batches in the journal. */
+  readonly journaled: readonly Buffer[]
 }
 
 export interface LogEnd {
@@ -39,6 +42,7 @@ interface Walk {
   endOffset: number
   /** -1 before the first batch. */
   lastOffset: number
+  lastEpoch: number
   maxProducerId: number
   problem?: string
 }
@@ -52,6 +56,7 @@ export function readLogEnd(o: LogEndOptions): LogEnd {
     epochs: new EpochRecovery(epochs, o),
     endOffset: bases[0] ?? 0,
     lastOffset: -1,
+    lastEpoch: -1,
     maxProducerId: newestProducerId(o, names),
   }
   const firstUnflushed = bases.findIndex((_, index) => !isFlushed(bases[index + 1], o))
@@ -122,6 +127,8 @@ function walkUnflushed(bases: readonly number[], walk: Walk, o: LogEndOptions): 
       file.close()
     }
     const next = bases[index + 1]
+    const copies = walk.lastOffset < base ? [] : continuation(o.journaled, walk.endOffset, walk.lastEpoch)
+    for (const batch of copies) if (batch.baseOffset < (next ?? Infinity)) take(batch, walk)
     if (problem === undefined && next !== undefined && next !== walk.endOffset && next > o.compactedUpTo)
       problem = `the records from ${walk.endOffset} to ${next - 1} are missing`
     if (problem === undefined) continue
@@ -140,6 +147,7 @@ function walkIntact(scanner: BatchScanner, walk: Walk): string | undefined {
 function take(batch: BatchView, walk: Walk): void {
   walk.endOffset = batch.lastOffset + 1
   walk.lastOffset = batch.lastOffset
+  walk.lastEpoch = batch.leaderEpoch
   walk.epochs.take(batch)
   walk.maxProducerId = Math.max(walk.maxProducerId, batch.producerId)
 }

@@ -25,6 +25,7 @@ import { type LogToOpen, LogMoves, type OpenAt } from './log-moves.ts'
 import { claimDefaultDirectory, takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
+import { journalKey, readJournal } from '../log/journal-file.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { RecentBatches } from '../log/recent-batches.ts'
 import type { SealingOf } from '../log/sealing.ts'
@@ -250,6 +251,7 @@ export class LogManager {
     const startedMs = this.#options.clock.monotonicMs()
     const partitions = directory.partitions()
     await this.#files.syncDirectory(directory.path)
+    if (!directory.stoppedCleanly) directory.journaled = readJournal(this.#files, directory.path)
     const overridesOf = this.#options.overridesOf ?? (() => new Map<string, string>())
     await atOnce(OPENED_AT_ONCE, partitions, async (at) => {
       if (!(await this.moves.isCurrent(directory, at))) return
@@ -265,6 +267,8 @@ export class LogManager {
         this.#addLog(directory, log)
       }
     })
+    directory.journaled.clear()
+    await directory.journal.clear()
     if (!directory.stoppedCleanly && partitions.length > 0) await directory.checkpoint()
     this.#logger.info(
       {
@@ -292,6 +296,8 @@ export class LogManager {
       producerExpirationMs: () => this.#options.config.get('producer.id.expiration.ms'),
       files: this.#files,
       health: directory.health,
+      journal: directory.journal,
+      journaled: () => directory.journaled.get(journalKey({ ...at, topicId })) ?? [],
       recent: this.#recent,
       sealingOf: this.#options.sealingOf,
       clock: this.#options.clock,
@@ -339,6 +345,7 @@ export class LogManager {
 
   #checkpoint(): void {
     for (const directory of this.#directories) {
+      void directory.journal.retire()
       directory.checkpoint().catch((error: unknown) => {
         this.#logger.error({ directory: directory.path, err: error }, 'checkpoint failed')
       })
@@ -494,6 +501,7 @@ export class LogManager {
 
   async #closeDirectory(directory: LogDirectory, brokerEpoch: number): Promise<void> {
     let failed: { readonly reason: unknown } | undefined
+    await directory.journal.stop()
     await atOnce(CLOSED_AT_ONCE, [...directory.logs.values(), ...directory.futures.values()], (log) =>
       log.close().catch((reason: unknown) => {
         failed ??= { reason }

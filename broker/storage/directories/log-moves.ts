@@ -195,6 +195,8 @@ export class LogMoves {
     }
     const { log: future, directory: to } = found
     const closedWithStart = future.logStartOffset
+    // A start may leave a marked log unopened, and the journal does not outlast a start.
+    if (current.durableOffset > current.recoveryPoint) await current.flush()
     await this.#mark(from, current, to.path)
     to.futures.delete(name)
     let log: PartitionLog

@@ -4,17 +4,25 @@
  *
  * Everything before the recovery point is flushed, with its indexes, leader epochs and producer snapshot. Before
  * records below the recovery point are removed, it is lowered, and the lower value is made durable.
+ *
+ * Everything before the durable offset survives a crash, too. But its batches may be on disk only as copies in the
+ * journal (journal.ts), from which recovery continues the segment.
  */
 import type { TopicConfig } from '../../config/topic-config.ts'
+import { continuation, journalKey } from './journal-file.ts'
+import type { Copy, JournaledLog } from './journal.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { PartitionLogOptions } from './partition-log.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 
+/** More bytes than this are cheaper to flush in their segment than to write twice. */
+export const MAX_COPY_BYTES = 128 * 1024
+
 export interface LogFlusherOptions extends Pick<
   PartitionLogOptions,
-  'directory' | 'clock' | 'logger' | 'checkpoint' | 'health'
+  'directory' | 'clock' | 'logger' | 'checkpoint' | 'health' | 'journal' | 'topicId' | 'topic' | 'partition'
 > {
   readonly epochs: LeaderEpochs
   readonly snapshots: ProducerSnapshots
@@ -26,7 +34,12 @@ export interface LogFlusherOptions extends Pick<
 
 export class LogFlusher {
   readonly #options: LogFlusherOptions
+  readonly #journaled: JournaledLog
   #recoveryPoint: number
+  #durableOffset: number
+  /** How often the end of the log was removed, and how many of these times a flush has covered. */
+  #cuts = 0
+  #flushedCuts = 0
   #queued: Promise<void> | undefined
   #cancelTimed: (() => void) | undefined
   #isStopped = false
@@ -35,6 +48,21 @@ export class LogFlusher {
   constructor(options: LogFlusherOptions, recoveryPoint: number) {
     this.#options = options
     this.#recoveryPoint = recoveryPoint
+    this.#durableOffset = recoveryPoint
+    this.#journaled = {
+      key: journalKey(options),
+      unsynced: () => this.#unsynced(),
+      flush: () => (this.#isStopped ? Promise.resolve() : this.flush()),
+    }
+  }
+
+  get durableOffset(): number {
+    return this.#durableOffset
+  }
+
+  /** The disk may still have batches that were removed, and recovery would prefer them to copies. So a flush is due. */
+  noteCut(): void {
+    this.#cuts += 1
   }
 
   get recoveryPoint(): number {
@@ -43,6 +71,13 @@ export class LogFlusher {
 
   /** Call this inside a task, before records from `offset` on are removed. */
   async lowerTo(offset: number): Promise<void> {
+    const { journal, health, directory } = this.#options
+    const { key } = this.#journaled
+    const hasCopies = journal.has(key)
+    if (hasCopies) await health.repeatable(directory, () => this.flushNow())
+    this.noteCut()
+    if (hasCopies) await journal.forget(key)
+    this.#durableOffset = Math.min(this.#durableOffset, offset)
     const before = this.#recoveryPoint
     if (before <= offset) return
     this.#recoveryPoint = offset
@@ -80,17 +115,51 @@ export class LogFlusher {
   async flushNow(): Promise<void> {
     this.#options.writer.write()
     const end = this.#options.writer.logEndOffset
+    const cuts = this.#cuts
     for (const segment of this.#options.segments.all.filter(({ isDirty }) => isDirty)) await segment.flush()
     await this.#options.snapshots.flush()
     await this.#options.segments.syncNames()
+    // A full disk may refuse the epochs, but recovery finds them in the batches.
+    this.#durableOffset = Math.max(this.#durableOffset, end)
+    this.#flushedCuts = cuts
     await this.#options.epochs.flush(end)
     this.#recoveryPoint = Math.max(this.#recoveryPoint, end)
   }
 
-  /** Call this after an append. Flushes immediately or starts a timer, according to the topic's configuration. */
+  /** Makes everything that was written so far durable: by the journal if it can, or else by a flush. */
+  async sync(): Promise<void> {
+    const { writer, journal, health } = this.#options
+    const end = writer.logEndOffset
+    // A flush may succeed where the journal has no space. A failed sync has taken the directory offline.
+    if (this.#mayCopy) await journal.offer(this.#journaled).catch(() => {})
+    health.mustBeOnline()
+    if (this.#durableOffset < end) await this.flush()
+  }
+
+  /** Recovery continues only a segment that has a batch on disk. */
+  get #mayCopy(): boolean {
+    const hasBatch = this.#durableOffset > this.#options.segments.active.baseOffset
+    return hasBatch && this.#cuts === this.#flushedCuts && !this.#isStopped
+  }
+
+  #unsynced(): Copy | undefined {
+    const { segments, writer, epochs } = this.#options
+    const [from, end] = [this.#durableOffset, writer.logEndOffset]
+    if (from >= end || !this.#mayCopy) return undefined
+    const position = segments.active.positionOf(from)
+    const sizeBytes = segments.active.sizeBytes - position
+    if (sizeBytes > MAX_COPY_BYTES) return undefined
+    const batches = segments.active.read(position, sizeBytes, (size) => Buffer.allocUnsafe(size))
+    // Recovery must be able to use the copy. It cannot after a gap, or in a new leader epoch.
+    if (continuation([batches], from, epochs.epochAt(from - 1)).at(-1)?.lastOffset !== end - 1)
+      return undefined
+    return { batches, synced: () => (this.#durableOffset = Math.max(this.#durableOffset, end)) }
+  }
+
+  /** Call this after an append. Syncs immediately or starts a timer, according to the topic's configuration. */
   flushIfDue(topicConfig: TopicConfig): Promise<void> | undefined {
-    const unflushed = this.#options.writer.logEndOffset - this.#recoveryPoint
-    if (unflushed >= topicConfig.get('flush.messages')) return this.flush()
+    const unflushed = this.#options.writer.logEndOffset - this.#durableOffset
+    if (unflushed >= topicConfig.get('flush.messages')) return this.sync()
     const flushMs = topicConfig.get('flush.ms')
     const isTimed = flushMs < Number.MAX_SAFE_INTEGER && this.#cancelTimed === undefined
     if (!isTimed || this.#isStopped) return undefined

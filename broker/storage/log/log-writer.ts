@@ -33,6 +33,8 @@ export interface LogWriterOptions {
   readonly loadProducers: () => ProducerState
   /** Called after a segment was closed, which should then be flushed. */
   readonly onRoll: () => void
+  /** Called when a failed write is removed from the file. */
+  readonly onUndo: () => void
 }
 
 /** The appends that wait for the staged batches. */
@@ -182,6 +184,7 @@ export class LogWriter {
   }
 
   #undo(): void {
+    this.#options.onUndo()
     this.#options.segments.active.undoAppend(this.#logEndOffset)
     this.#options.epochs.truncateEnd(this.#logEndOffset + 1)
     this.restartAt(this.#logEndOffset, this.#options.loadProducers())

@@ -17,6 +17,7 @@ import { type EpochEnd, LeaderEpochs } from './leader-epochs.ts'
 import { LogBounds, SegmentsChangedError } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
 import { isInPlace } from './damage.ts'
+import type { Journal } from './journal.ts'
 import { LogFlusher } from './log-flusher.ts'
 import {
   abortedTransactionsIn,
@@ -62,6 +63,9 @@ export interface PartitionLogOptions {
   readonly producerExpirationMs: () => number
   readonly files: Files
   readonly health: DirectoryHealth
+  readonly journal: Journal
+  /** The log's batches in the journal that the last process has left. Only recovery calls this. */
+  readonly journaled: () => readonly Buffer[]
   /** Shared by all logs of the broker. */
   readonly recent: RecentBatches
   readonly sealingOf?: SealingOf | undefined
@@ -90,6 +94,11 @@ export interface AppendInfo {
   /** The producer has sent this batch before. The offsets are those of the first time. */
   readonly duplicate: boolean
   readonly sizeBytes: number
+}
+
+export interface AppendOutcome extends Outcome<AppendInfo> {
+  /** Called if the batch is in the file, and the append now waits for the disk. */
+  syncing?(): void
 }
 
 /** The result for a batch that was appended now, so not for a duplicate. */
@@ -181,6 +190,7 @@ export class PartitionLog {
         mustBeUsable: () => this.#guard.mustBeUsable(),
         loadProducers: () => this.#loadProducers(),
         onRoll: () => this.#flusher.flushInBackground(),
+        onUndo: () => this.#flusher.noteCut(),
       },
       endOffset,
       this.#loadProducers(),
@@ -238,6 +248,16 @@ export class PartitionLog {
     return this.#flusher.recoveryPoint
   }
 
+  /** The records before this offset survive a power cut. */
+  get durableOffset(): number {
+    return this.#flusher.durableOffset
+  }
+
+  /** The end of the records that this replica may confirm. With `flush.messages=1` they must be durable. */
+  get confirmableOffset(): number {
+    return this.#topicConfig.get('flush.messages') === 1 ? this.durableOffset : this.logEndOffset
+  }
+
   /** -1 if no epoch is known. */
   get latestEpoch(): number {
     return this.#epochs.latest
@@ -275,12 +295,7 @@ export class PartitionLog {
    * If an idempotent producer sends a batch again, returns the offsets of the first time. Rejects with the errors of
    * AppendPreparation and ProducerState, or with KAFKA_STORAGE_ERROR.
    */
-  beginAppend(
-    records: Buffer,
-    leaderEpoch: number,
-    append: ProducerAppend,
-    outcome: Outcome<AppendInfo>,
-  ): void {
+  beginAppend(records: Buffer, leaderEpoch: number, append: ProducerAppend, outcome: AppendOutcome): void {
     try {
       this.#guard.mustBeUsable()
       const { origin = 'client' } = append
@@ -307,7 +322,7 @@ export class PartitionLog {
     leaderEpoch: number,
     append: ProducerAppend,
     nowMs: number,
-    outcome: Outcome<AppendInfo>,
+    outcome: AppendOutcome,
   ): void {
     this.#guard.mustBeUsable()
     const { logStartOffset } = this
@@ -330,7 +345,7 @@ export class PartitionLog {
     if (append.endsTurn === true) this.#writer.write()
   }
 
-  #whenWritten(batch: BatchView, info: AppendInfo, outcome: Outcome<AppendInfo>): Outcome<void> {
+  #whenWritten(batch: BatchView, info: AppendInfo, outcome: AppendOutcome): Outcome<void> {
     const reject = (error: unknown): void => outcome.reject(error)
     const resolve = (): void => {
       const flushed = this.#flusher.flushIfDue(this.#topicConfig)
@@ -339,6 +354,7 @@ export class PartitionLog {
       // Without followers, the high watermark has passed the batch by now.
       const isAwaited = this.#highWatermark <= info.lastOffset && info.lastOffset + 1 === this.logEndOffset
       if (isAwaited && !info.duplicate && !this.#guard.isClosed) this.#options.recent.keep(this, batch)
+      if (flushed !== undefined) outcome.syncing?.()
     }
     return { resolve, reject }
   }
@@ -515,6 +531,11 @@ export class PartitionLog {
   /** Makes everything that was appended so far survive a crash of the machine. */
   flush(): Promise<void> {
     return this.#flusher.flush()
+  }
+
+  /** Raises the durable offset to the log end. Cheaper than `flush`, because many logs share one sync. */
+  sync(): Promise<void> {
+    return this.#flusher.sync()
   }
 
   /**

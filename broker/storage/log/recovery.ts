@@ -4,7 +4,7 @@
  * Otherwise it reads every segment from the recovery point on, because only earlier ones were flushed. It truncates a
  * segment at the first batch that is torn, damaged or out of order. It rebuilds the indexes, the leader epochs and
  * the producer state. Segments after such a batch or after a gap are renamed to *.log.lost: they are not served, but
- * kept for people to look at.
+ * kept for people to look at. If the journal has the batches that a segment has lost, it appends them again.
  */
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
@@ -13,6 +13,7 @@ import { offsetFileName, offsetOfFile, type OffsetSuffix, SEGMENT_SUFFIXES } fro
 import type { Files } from '../files.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { finishInterrupted } from './interrupted-swap.ts'
+import { continuation } from './journal-file.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
@@ -34,6 +35,7 @@ export interface RecoveryOptions {
   readonly compactedUpTo: number
   readonly stoppedCleanly: boolean
   readonly indexIntervalBytes: number
+  readonly journaled: () => readonly Buffer[]
 }
 
 /** The segments in order, if any. With `changed`, files and file names still need a sync. */
@@ -67,7 +69,7 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
         logger.warn({ file: segment.path, problem }, 'segment is not as it was left, reading all of it')
       }
       producers ??= loadProducers(segments, snapshots, base)
-      const wasCut = rebuildSegment(segment, producers, epochs, options)
+      const wasCut = rebuildSegment(segment, next ?? Infinity, producers, epochs, options)
       if (wasCut || (next !== undefined && isLostBefore(next, segment, options))) {
         segments.push(segment)
         dropLater(bases.slice(index + 1), options)
@@ -125,17 +127,29 @@ function openSegment(baseOffset: number, options: RecoveryOptions): Segment {
 /** Returns whether the segment was truncated. */
 function rebuildSegment(
   segment: Segment,
+  nextBase: number,
   producers: ProducerState,
   epochs: EpochRecovery,
   options: RecoveryOptions,
 ): boolean {
   const { logger } = options
   epochs.beginSegment(segment.baseOffset)
+  let lastEpoch: number | undefined
   const takeNote = (batch: BatchView): AbortedTransaction | undefined => {
+    lastEpoch = batch.leaderEpoch
     epochs.take(batch)
     return producers.update(batch)
   }
   const result = segment.rebuild(options.indexIntervalBytes, takeNote)
+  const copies =
+    lastEpoch === undefined ? [] : continuation(options.journaled(), segment.endOffset, lastEpoch)
+  const lost = copies.filter(({ baseOffset }) => baseOffset < nextBase)
+  if (lost.length > 0) {
+    segment.append(lost, options)
+    for (const aborted of lost.map(takeNote)) if (aborted !== undefined) segment.addAborted(aborted)
+    const fields = { file: segment.path, from: lost[0]!.baseOffset, endOffset: segment.endOffset }
+    logger.info(fields, 'restored records from the journal')
+  }
   if (result.problem === undefined) return false
   logger.warn(
     {

@@ -236,7 +236,11 @@ export class Segment {
   }
 
   /** Appends batches that have their offsets, in one write. `writeAhead` has already written `aheadBytes` of them. */
-  append(batches: readonly BatchView[], limits: SegmentLimits, aheadBytes = 0): void {
+  append(
+    batches: readonly BatchView[],
+    limits: Pick<SegmentLimits, 'indexIntervalBytes'>,
+    aheadBytes = 0,
+  ): void {
     this.writeAhead(batches, aheadBytes, Infinity)
     this.#newFrom ??= batches[0]?.baseOffset
     for (const batch of batches) this.#account(batch, limits.indexIntervalBytes)

@@ -18,6 +18,8 @@ import {
   settle,
   TOPIC_ID,
 } from '../../support/replication-scene.ts'
+import { systemError } from '../../support/faulty-files.ts'
+import { storageConfig } from '../../support/log-scene.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
 interface Asked {
@@ -169,6 +171,24 @@ test('sends its broker epoch, leader epoch and fetch offset, and continues after
   const second = await next(Fetch)
   expect(partitionsIn(second)).toMatchObject([{ fetchOffset: 3, lastFetchedEpoch: 5 }])
   expect(scene.partition.highWatermark).toBe(2)
+})
+
+test('with flush.messages=1, does not confirm records whose sync has failed', async () => {
+  const { log } = scene.partition
+  log.updateConfig(storageConfig.topic(new Map([['flush.messages', '1']])))
+  const segment = log.segments()[0]!
+  const flush = segment.flush.bind(segment)
+  let attempts = 0
+  segment.flush = () =>
+    ++attempts < 3 ? Promise.reject(systemError('EMFILE', 'open', segment.path)) : flush()
+  fetcher.follow(scene.partition)
+  ;(await next(Fetch)).answer(fetched({ records: batchOf(3, { leaderEpoch: 5 }), highWatermark: 0 }))
+  await waitUntil(() => {
+    scene.clock.advance(100)
+    return leader.asked.length > 0
+  }, 'it fetches')
+  expect(log.durableOffset).toBe(3)
+  expect(partitionsIn(await next(Fetch))).toMatchObject([{ fetchOffset: 3 }])
 })
 
 describe('a replica that a reassignment adds', () => {

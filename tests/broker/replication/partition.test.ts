@@ -1,6 +1,7 @@
 import { StoreUnavailableError } from '../../../broker/metadata/store.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { AppendInfo } from '../../../broker/storage/log/partition-log.ts'
+import { FaultyFiles } from '../../support/faulty-files.ts'
 import {
   batchOf,
   LAG_MAX_MS,
@@ -8,6 +9,7 @@ import {
   type ReplicationScene,
   settle,
 } from '../../support/replication-scene.ts'
+import { waitUntil } from '../../support/wait-until.ts'
 
 let scene: ReplicationScene
 
@@ -42,6 +44,39 @@ function errorOf(action: () => unknown): string {
     return error instanceof KafkaError ? error.error : String(error)
   }
 }
+
+describe('a leader with flush.messages=1', () => {
+  const files = new FaultyFiles()
+
+  beforeEach(async () => {
+    scene = await openScene({ 'flush.messages': '1' }, files)
+    await scene.decide()
+  })
+
+  afterEach(() => files.heal())
+
+  test('wakes its followers while it syncs, and shows the records to consumers only afterwards', async () => {
+    const { partition } = scene
+    const { changes } = partition
+    files.holdSyncs('/')
+    const appended = partition.append(batchOf(3), all)
+    await waitUntil(() => partition.changes > changes, 'followers are woken')
+    for (const id of [2, 3]) scene.fetchAs(id, 3)
+    expect([await follow(appended)(), partition.highWatermark]).toEqual(['waits', 0])
+    files.heal()
+    await appended
+    expect(partition.highWatermark).toBe(3)
+  })
+
+  test('syncs records whose append found too many open files, without another append', async () => {
+    files.fail('/', 'EMFILE', ['sync'])
+    await expect(scene.partition.append(batchOf(3), all)).rejects.toThrow('too many files')
+    files.heal()
+    for (const id of [2, 3]) scene.fetchAs(id, 3)
+    expect(scene.partition.highWatermark).toBe(0)
+    await waitUntil(() => scene.partition.highWatermark === 3, 'the high watermark moves')
+  })
+})
 
 describe('a leader', () => {
   beforeEach(async () => {

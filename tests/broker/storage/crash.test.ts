@@ -11,6 +11,7 @@ test.each([
   { seed: 2, every: 1 },
   { seed: 3, every: 7 },
   { seed: 15, every: 9 },
+  { seed: 16, every: 11 },
 ])(
   'seed $seed: a power loss leaves all flushed records, no gaps, and indexes that match them',
   async ({ seed, every }) => {

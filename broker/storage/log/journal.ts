@@ -1,0 +1,192 @@
+/**
+ * Lets one sync serve all logs of a log directory. A round copies the new batches of the waiting logs into one file,
+ * and syncs that file. Logs that ask meanwhile share the next round. Only recovery reads the copies (journal-file.ts).
+ *
+ * A file is retired when it is full, and at each checkpoint: its logs flush their segments, and then it is removed.
+ * There are at most two files. If both are full, logs flush for themselves.
+ */
+import { atOnce } from '../../../common/runtime/at-once.ts'
+import type { Logger } from '../../../common/runtime/logger.ts'
+import type { DirectoryHealth } from '../directory-health.ts'
+import type { Files, OpenFile } from '../files.ts'
+import { encodeRound, type JournalEntry, journalPath, journalPaths } from './journal-file.ts'
+
+export const JOURNAL_FILE_BYTES = 32 * 1024 * 1024
+/** A round takes no more logs once it has this size, because the event loop copies it. */
+const ROUND_BYTES = 4 * 1024 * 1024
+/**
+ * A small round that makes the file grow writes these after itself. The next rounds then change neither its size nor
+ * its blocks, so their syncs need no commit of the file system.
+ */
+const ZEROS = Buffer.alloc(256 * 1024)
+const SMALL_ROUND_BYTES = ZEROS.length / 4
+/** Leaves threads of Node's pool to the rounds. */
+const FLUSHED_AT_ONCE = 2
+
+/** A log, as the journal sees it. */
+export interface JournaledLog {
+  readonly key: string
+  /** Returns the batches that are not durable yet. Undefined if there are none, or if only a flush will do. */
+  unsynced(): Copy | undefined
+  /** Makes the log's copies needless. */
+  flush(): Promise<void>
+}
+
+export interface Copy {
+  readonly batches: Buffer
+  /** Called when the copy is on disk. */
+  synced(): void
+}
+
+interface JournalFile {
+  readonly file: OpenFile
+  readonly logs: Map<string, JournaledLog>
+  position: number
+  sizeBytes: number
+  hasDurableName: boolean
+}
+
+interface Round {
+  readonly logs: Set<JournaledLog>
+  readonly voided: Set<string>
+  readonly ended: Promise<void>
+}
+
+export class Journal {
+  readonly #files: Files
+  readonly #health: DirectoryHealth
+  readonly #logger: Logger
+  #made = 0
+  #current: JournalFile | undefined
+  /** The file that is being retired. */
+  #former: JournalFile | undefined
+  #retiring: Promise<void> | undefined
+  #next: Round | undefined
+  /** Resolves when all rounds so far have ended. */
+  #rounds: Promise<void> = Promise.resolve()
+  #isStopped = false
+
+  constructor(options: { files: Files; health: DirectoryHealth; logger: Logger }) {
+    this.#files = options.files
+    this.#health = options.health
+    this.#logger = options.logger
+  }
+
+  /** Resolves after the next round. It may have left the log out: only `synced` counts. Rejects with KAFKA_STORAGE_ERROR. */
+  offer(log: JournaledLog): Promise<void> {
+    const round = this.#nextRound()
+    round.logs.add(log)
+    return round.ended
+  }
+
+  has(key: string): boolean {
+    return this.#current?.logs.has(key) === true || this.#former?.logs.has(key) === true
+  }
+
+  /** Resolves when recovery would no longer use the log's copies. Rejects with KAFKA_STORAGE_ERROR. */
+  forget(key: string): Promise<void> {
+    const round = this.#nextRound()
+    round.voided.add(key)
+    return round.ended
+  }
+
+  #nextRound(): Round {
+    if (this.#next !== undefined) return this.#next
+    // The other logs of a request are written in the same turn of the event loop.
+    const begun = this.#rounds.then(() => new Promise((resolve) => setImmediate(resolve)))
+    const ended = begun.then(() => this.#health.repeatable(this.#health.path, () => this.#run()))
+    this.#rounds = ended.catch(() => {})
+    this.#next = { logs: new Set(), voided: new Set(), ended }
+    return this.#next
+  }
+
+  async #run(): Promise<void> {
+    const { logs, voided } = this.#next!
+    this.#next = undefined
+    this.#health.mustBeOnline()
+    if (this.#isFull) void this.retire()
+    const copies = this.#isFull || this.#isStopped ? [] : copiesOf(logs)
+    const entries: JournalEntry[] = [...voided].map((key) => ({ key, batches: Buffer.alloc(0) }))
+    for (const [{ key }, { batches }] of copies) entries.push({ key, batches })
+    if (entries.length === 0) return
+    const target = (this.#current ??= this.#create())
+    for (const [log] of copies) target.logs.set(log.key, log)
+    write(target, encodeRound(entries))
+    await target.file.sync()
+    if (!target.hasDurableName) await this.#files.syncDirectory(this.#health.path)
+    target.hasDurableName = true
+    for (const [, copy] of copies) copy.synced()
+  }
+
+  get #isFull(): boolean {
+    return (this.#current?.position ?? 0) >= JOURNAL_FILE_BYTES
+  }
+
+  #create(): JournalFile {
+    const file = this.#files.open(journalPath(this.#health.path, this.#made++), { create: true })
+    return { file, logs: new Map(), position: 0, sizeBytes: 0, hasDurableName: false }
+  }
+
+  /** Retires the oldest file. Never rejects: after a failure the file stays, and the next call tries again. */
+  retire(): Promise<void> {
+    this.#retiring ??= this.#retire()
+      .catch((err: unknown) => this.#logger.debug({ err }, 'a file of the journal stays for now'))
+      .finally(() => (this.#retiring = undefined))
+    return this.#retiring
+  }
+
+  async #retire(): Promise<void> {
+    if (this.#former === undefined) [this.#former, this.#current] = [this.#current, undefined]
+    const former = this.#former
+    if (former === undefined) return
+    await this.#rounds
+    await atOnce(FLUSHED_AT_ONCE, former.logs.values(), (log) => log.flush())
+    this.#health.mustBeOnline()
+    if (this.#isStopped) return
+    former.file.close()
+    await this.#health.repeatable(former.file.path, () => this.#remove(former.file.path))
+    this.#former = undefined
+  }
+
+  /** Files go one by one, oldest first, because a later one may void entries of an earlier one. */
+  async #remove(path: string): Promise<void> {
+    await this.#files.removeAside(path)
+    await this.#files.syncDirectory(this.#health.path)
+  }
+
+  /** Removes all files, also those of an earlier process. All logs must be flushed, and none may be in use. */
+  async clear(): Promise<void> {
+    for (const path of journalPaths(this.#files, this.#health.path)) await this.#remove(path)
+  }
+
+  /** Takes no more copies, and keeps the files. Call this before the logs close, because they may fail to flush. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    await this.#rounds
+    await this.#retiring
+    this.#former?.file.close()
+    this.#current?.file.close()
+  }
+}
+
+function copiesOf(logs: Iterable<JournaledLog>): [JournaledLog, Copy][] {
+  const copies: [JournaledLog, Copy][] = []
+  let sizeBytes = 0
+  for (const log of logs) {
+    const copy = log.unsynced()
+    if (copy === undefined) continue
+    copies.push([log, copy])
+    sizeBytes += copy.batches.length
+    if (sizeBytes >= ROUND_BYTES) break
+  }
+  return copies
+}
+
+/** If the disk is full, the next round overwrites what was written of this one. */
+function write(target: JournalFile, round: Buffer): void {
+  const end = target.position + round.length
+  const isPadded = end > target.sizeBytes && round.length < SMALL_ROUND_BYTES
+  target.file.write(isPadded ? [round, ZEROS] : [round], target.position)
+  if (isPadded) target.sizeBytes = end + ZEROS.length
+  target.position = end
+}
