@@ -24,6 +24,7 @@ type IsWorse = (before: string, after: string) => boolean
 const limitOf = (value: string): number => (Number(value) < 0 ? Infinity : Number(value))
 const isLower: IsWorse = (before, after) => limitOf(after) < limitOf(before)
 const isHigher: IsWorse = (before, after) => Number(after) > Number(before)
+const wasOne: IsWorse = (before) => before === '1'
 const turnsOn: IsWorse = (_before, after) => after.toLowerCase() === 'true'
 const itemsOf = (list: string): string[] => list.split(/[,;]/).flatMap((item) => item.trim() || [])
 const gains: IsWorse = (before, after) => itemsOf(after).some((item) => !itemsOf(before).includes(item))
@@ -38,7 +39,7 @@ const OF_TOPICS = [
   ['delete.retention.ms', 'deletes-records', isLower],
   ['unclean.leader.election.enable', 'may-lose-records', turnsOn],
   ['min.insync.replicas', 'may-lose-records', isLower],
-  ['flush.messages', 'may-lose-records', (before, after) => before === '1' && isHigher(before, after)],
+  ['flush.messages', 'may-lose-records', wasOne],
   ['encryption.key', 'weakens-security', ends],
 ] as const
 
@@ -150,6 +151,7 @@ function worse(key: string, kind: Risk['kind'], isWorse: IsWorse, ...values: rea
 
 function shown(key: string, value: string): string {
   if (value === '' || value === '-1') return value === '' ? '(none)' : 'no limit'
+  if (Number(value) >= Number.MAX_SAFE_INTEGER) return 'no limit'
   const hours = key.endsWith('.ms') ? Number(value) / 3_600_000 : 0
   if (hours === 0 || !Number.isInteger(hours)) return value
   return `${value} (${hours > 48 && hours % 24 === 0 ? `${hours / 24} days` : `${hours} h`})`
@@ -179,7 +181,7 @@ function risksOfAccess({ changes }: ClusterLook, { users = {} }: Pick<ClusterFil
 /** Takes only the keys that are compared. Leaves out a value that somebody has damaged on a host. */
 function configOf(settings: Settings): Config {
   const isCompared = (key: string): boolean =>
-    /^(log\.(retention|cleanup|cleaner)|unclean|min\.insync)/.test(key) ||
+    /^(log\.(retention|cleanup|cleaner|flush)|unclean|min\.insync)/.test(key) ||
     OF_BROKERS.some(([name]) => name === key)
   const compared = [...settings].filter(([key, value]) => {
     const row = rowOfSetting(key)

@@ -38,6 +38,13 @@ test('a shorter retention is marked with its topics, by whichever key it comes',
   ])
 })
 
+test('the end of durable acknowledgements is marked', async () => {
+  const trial = await withTopics({ settings: { 'log.flush.interval.messages': '1' } })
+  expect(await marks(trial, {})).toEqual([
+    'MAY LOSE RECORDS: flush.messages: 1 → no limit, for topics clicks, orders',
+  ])
+})
+
 test('no change, a longer retention and a new cluster have no marks', async () => {
   const trial = await withTopics()
   for (const retentionHours of ['72', '720', '-1']) expect(await marks(trial, { retentionHours })).toEqual([])

@@ -179,6 +179,7 @@ describe('on a real disk', () => {
       () => journalPaths(files, directory).join() === `${directory}/.journal-1`,
       'only the second file is left',
     )
+    expect(scene.log.recoveryPoint).toBeGreaterThan(1)
   })
 })
 
