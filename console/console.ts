@@ -131,7 +131,10 @@ async function startParts(
     audit,
     sessions,
     calls: kept('calls', new Calls(web, sessions, audit)),
-    handlers: [...served.flatMap((part) => part.handlers), handler(listAudit, fields(), () => audit.list())],
+    handlers: [
+      ...[watch, ...served].flatMap((part) => part.handlers ?? []),
+      handler(listAudit, fields(), () => audit.list()),
+    ],
     failed,
     metrics: () => served.map((part) => metricsOf(part, logger)).join(''),
   }

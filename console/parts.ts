@@ -49,6 +49,8 @@ export interface Watch extends Part, Changing<readonly Finding[]> {
   canSee?(finding: Finding): boolean
   /** True while the cluster starts after a boot of all its hosts. */
   isBooting?(): boolean
+  /** The calls for facts that only the watch has. */
+  readonly handlers?: readonly Handler[]
 }
 
 /**

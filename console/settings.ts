@@ -19,6 +19,8 @@ export interface ConsoleSettings {
   readonly nodes: readonly ExpectedNode[]
   /** On hosts: the node that this console runs on. */
   readonly self?: OwnNode
+  /** Set if the nodes run workers of Connect. `healthUrl` belongs to the worker on this node. */
+  readonly connect?: { readonly statusTopic: string; readonly healthUrl: string }
   /** The users whose rights cluster.yaml decides. Provisioning would undo a change from the page. */
   readonly managedUsers: readonly string[]
   /** The topics that cluster.yaml lists, each with the names of the settings that it gives. Provisioning would restore both. */

@@ -9,10 +9,16 @@ interface Effects {
   readonly any?: readonly ProblemKind[]
 }
 
-const GROUPS = ['group-still', 'group-late'] as const
+const CLIENTS = ['group-still', 'group-late', 'worker-down', 'connector-failed'] as const
 const PARTITIONS = ['partitions-offline', 'partitions-under-min-isr', 'partitions-under-replicated'] as const
 const MEMBER = ['quorum-down', 'quorum-member-unwell'] as const
-const PARTS_OF_NODE = ['console-down', 'extra-broker-missing', 'broker-silent', 'leaders-changed'] as const
+const PARTS_OF_NODE = [
+  'console-down',
+  'worker-down',
+  'extra-broker-missing',
+  'broker-silent',
+  'leaders-changed',
+] as const
 const DISK_SIGNS = ['disk-fills', 'disk-nearly-full', 'leaders-changed'] as const
 
 /** No kind follows from itself, not even through others. */
@@ -26,10 +32,10 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
       ...PARTS_OF_NODE,
       ...MEMBER,
       ...PARTITIONS,
-      ...GROUPS,
+      ...CLIENTS,
     ],
   },
-  'no-broker-answers': { any: ['node-gone', 'no-controller', ...PARTITIONS, ...GROUPS] },
+  'no-broker-answers': { any: ['node-gone', 'no-controller', ...PARTITIONS, ...CLIENTS] },
   'node-gone': { same: [...PARTS_OF_NODE, ...MEMBER], any: ['no-controller', ...PARTITIONS] },
   'extra-broker-missing': { same: ['leaders-changed'], any: ['partitions-under-replicated'] },
   'quorum-without-majority': { any: ['no-controller', ...MEMBER] },
@@ -37,7 +43,7 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
   'disk-failing': { same: ['leaders-changed'], any: PARTITIONS },
   'disk-full': { same: DISK_SIGNS, any: PARTITIONS },
   'disk-below-reserve': { same: DISK_SIGNS },
-  'partitions-offline': { any: ['partitions-under-replicated', ...GROUPS] },
+  'partitions-offline': { any: ['partitions-under-replicated', ...CLIENTS] },
   'partitions-under-min-isr': { any: ['partitions-under-replicated'] },
   'group-still': { same: ['group-late'] },
 } satisfies Partial<Record<ProblemKind, Effects>>

@@ -579,6 +579,19 @@ export const KNOWN_PROBLEMS = {
     why: 'its results get later and later. Once retention deletes unread records, the group has lost them.',
     command: () => 'add consumers, up to one for each partition, or make them faster',
   },
+  'worker-down': {
+    severity: 'warning',
+    cause: 'connect.service was stopped, has exited, or cannot reach the brokers.',
+    why: 'the other workers take its tasks, and need memory for them.',
+    command: (_on, { id }) =>
+      `${PROVISION} start --node ${id}; if that does not help: ${LOGS} --unit connect --node ${id}`,
+  },
+  'connector-failed': {
+    severity: 'warning',
+    cause: 'the other system is away or refuses the connector, or a record cannot be converted.',
+    why: 'a failed task copies nothing. It tries again by itself, at least every 5 minutes, from its stored offsets.',
+    command: () => `${LOGS} --unit connect`,
+  },
   'console-down': {
     severity: 'notice',
     cause: 'console.service was stopped or has exited.',

@@ -32,6 +32,7 @@ const WITHOUT_SECRETS: ReadonlySet<string> = new Set([
   'ui',
   'alert-test',
   'silence',
+  'connector',
   'monitoring',
   'logs',
   'bundle',

@@ -93,7 +93,7 @@ export type SinkSettings = ValuesOf<typeof OF_ALL & typeof OF_SINKS>
 
 const IGNORED =
   `*.converter.* transforms.* predicates.* producer.override.* consumer.override.* admin.override.* errors.retry.*
-  errors.log.include.messages config.action.reload tasks.max.enforce connector.plugin.version task.class`.split(
+  errors.log.include.messages config.action.reload tasks.max.enforce connector.plugin.version task.class managed.by`.split(
     /\s+/,
   )
 

@@ -9,8 +9,8 @@ export interface Rule {
   readonly after: string
   /** Its findings are about the whole cluster. */
   readonly hasNoNode?: true
-  /** With this, each group, broker or channel gets its own alert. */
-  readonly each?: 'group' | 'broker' | 'channel' | 'kind'
+  /** With this, each group, broker, connector or channel gets its own alert. */
+  readonly each?: 'group' | 'broker' | 'connector' | 'channel' | 'kind'
   /** The finding reports something that happened, and goes away by itself. */
   readonly isEvent?: true
   /** Planned work explains the finding: work on the finding's node, or work on at least half of the nodes. */
@@ -171,6 +171,23 @@ export const RULES: readonly Rule[] = [
     kinds: ['console-down'],
     after: '5m',
     planned: 'node',
+    needsHosts: true,
+  },
+  {
+    name: 'worker-down',
+    summary: "A node's worker of Connect is not ready",
+    kinds: ['worker-down'],
+    after: '1m',
+    planned: 'node',
+    needsHosts: true,
+  },
+  {
+    name: 'connector-failed',
+    summary: 'A task of a connector fails',
+    kinds: ['connector-failed'],
+    after: '30s',
+    hasNoNode: true,
+    each: 'connector',
     needsHosts: true,
   },
   {

@@ -1,4 +1,4 @@
-/** Sorts findings into the subjects of alerts. A subject is a rule with a node, a group, a broker or a channel. */
+/** Sorts findings into the subjects of alerts. A subject is a rule with a node, a group, a broker, a connector or a channel. */
 import { createHash } from 'node:crypto'
 
 import type { Finding } from '../../diagnosis/finding.ts'

@@ -5,6 +5,8 @@ import type { Right, Role } from './rights.ts'
 export interface Session {
   readonly cluster: string
   readonly place: 'hosts' | 'local' | 'other'
+  /** Set if the nodes run workers of Connect. */
+  readonly hasConnect?: true
   /** How the user types `npm run provision --`. It differs for an installed package. */
   readonly provision: string
   /** How the user types `bin/kafka-console-consumer.sh`. */

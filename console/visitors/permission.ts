@@ -22,6 +22,7 @@ export function sessionOf(rules: Rules, visitor: Visitor | undefined): Session {
   return {
     cluster: name,
     place,
+    ...(rules.settings.connect && { hasConnect: true }),
     provision: asTyped('npm run provision --'),
     consumer: asTyped('bin/kafka-console-consumer.sh'),
     visitor: visitor ? { name: visitor.ticket.who, role: visitor.role } : null,

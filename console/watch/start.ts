@@ -5,12 +5,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { asTyped } from '../../common/runtime/as-typed.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
 import { clockProblems } from '../../diagnosis/clock-problems.ts'
+import { connectProblems } from '../../diagnosis/connect-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import type { Place } from '../../diagnosis/places.ts'
 import type { Changing, Context, Neighbours, Watch } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
 import { canSee } from './blind-spots.ts'
+import { ConnectWatch } from './connect-watch.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { GroupWatch } from './group-watch.ts'
 import { thisHost, type HostSources } from './host-sources.ts'
@@ -43,6 +45,7 @@ export function startWatch(
       : undefined
   const reports = new NodeReports(context, neighbours, own)
   const [partitions, groups, disks] = [new PartitionWatch(), new GroupWatch(context), new DiskWatch()]
+  const connect = settings.connect && new ConnectWatch(context, settings.connect, neighbours)
   const listeners = new Set<(findings: readonly Finding[]) => void>()
   let current: readonly Finding[] = []
   let scene: Scene
@@ -59,6 +62,7 @@ export function startWatch(
         ...partitions.problems(scene, atMs),
         ...disks.problems(scene, atMs),
         ...groups.problems(scene.picture),
+        ...(connect ? connectProblems(connect.current, settings.nodes) : []),
         ...clockProblems(reports.clocks()),
         ...(certificates?.problems(scene) ?? []),
       ]
@@ -76,7 +80,7 @@ export function startWatch(
   }
 
   const looks = own === undefined ? (certificates ? [certificates] : []) : looksAt(own, context, picture)
-  const starts = looks.map((look) => whenDue(context, look, diagnose))
+  const starts = [...looks, ...(connect?.looks ?? [])].map((look) => whenDue(context, look, diagnose))
   function update(): void {
     for (const start of starts) start()
     diagnose()
@@ -93,13 +97,15 @@ export function startWatch(
       listeners.add(listener)
       return () => void listeners.delete(listener)
     },
-    canSee: (finding) => canSee(finding, scene, reports, groups),
+    handlers: connect ? [connect.handler] : [],
+    canSee: (finding) => connect?.canSee(finding) ?? canSee(finding, scene, reports, groups),
     isBooting: () =>
       own?.report().isBooting === true && scene.nodes.every(({ report }) => report?.isBooting !== false),
     async stop() {
       stopping.abort()
       unsubscribe()
       cancel()
+      await connect?.stop()
     },
   }
 }

@@ -31,6 +31,8 @@ export function valuesOf(file: ClusterFile): Values {
     ui: ui && { ...ui, tls: ui.tls && 'your own certificate' },
     alerts,
     monitoring,
+    connectors: file.connectors,
+    connect: file.connect && { ...file.connect, plugins: file.connect.plugins && 'your own plugins' },
     kafkaUser,
     broker,
     quorum: {

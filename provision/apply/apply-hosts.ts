@@ -28,6 +28,7 @@ import type { ServiceStart, PlannedHost, ReleasedHost, ServiceChange } from '../
 import type { Node } from '../hosts/node.ts'
 import { admitFirstUser, firstUserDifference } from './users-on-hosts.ts'
 import type { Credentials } from '../users/manage.ts'
+import { wantedWorkers } from './wanted-workers.ts'
 import { rollOptions, withHosts, type ChangingOptions } from './with-hosts.ts'
 import { plannedMode, processesOf } from '../plan/plan.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
@@ -52,6 +53,8 @@ export interface ProvisionHostsResult {
   readonly restarted: readonly UnitOnNode[]
   /** Users, topics and secrets that differ from cluster.yaml, and are left to the operator. */
   readonly remarks: readonly string[]
+  /** Why changes of workers or connectors have failed, if any have. The cluster itself is complete. */
+  readonly connectFailures?: readonly string[]
   /** Only from the run that has created a secure cluster. */
   readonly firstUser?: Credentials
 }
@@ -99,6 +102,7 @@ export async function provisionHosts(
   target: HostsTarget,
   options: ChangingOptions,
 ): Promise<ProvisionHostsResult> {
+  await checkConnectors(target)
   return withHosts(target, options, (nodes) =>
     whileRecorded(nodes, target, options, 'apply', async (run, roll) => {
       await run.refuseStaleFile()
@@ -111,7 +115,14 @@ export async function provisionHosts(
       const risks = risksOf(hosts, look, settingsOf(target), back)
       for (const risk of risks) options.progress.line(`  ${riskLine(risk)}`)
       run.applies()
-      const { changes, deeds, clusterId } = await carryOut(hosts, look, roll, 'apply')
+      const connectFailures: string[] = []
+      const onConnectFailure = (message: string): void => void connectFailures.push(message)
+      const { changes, deeds, clusterId } = await carryOut(
+        hosts,
+        look,
+        { ...roll, onConnectFailure },
+        'apply',
+      )
       const bootstrap = bootstrapOf(target.inventory)
       const others = bootstrapByListener(target.inventory)
       const { firstUser, remarks = [] } = look.users ?? {}
@@ -127,7 +138,8 @@ export async function provisionHosts(
         risks,
         ...sorted(deeds),
         ...users,
-        remarks: [...users.remarks, ...(look.consoleRemarks ?? [])],
+        remarks: [...users.remarks, ...(look.companionRemarks ?? [])],
+        ...(connectFailures.length > 0 && { connectFailures }),
       }
     }),
   )
@@ -141,6 +153,7 @@ export async function planHosts(
   target: HostsTarget,
   options: HostsOptions & { readonly verify?: boolean },
 ): Promise<HostsPlan> {
+  await checkConnectors(target)
   return withHosts(target, options, async (nodes) => {
     const file = settingsOf(target)
     const run = await RecordedRun.on(nodes, target, options, 'plan')
@@ -211,6 +224,11 @@ export async function restartHosts(
       return sorted(restarted).restarted
     })
   return withHosts(target, options, restart, (id) => only !== undefined && id !== only)
+}
+
+/** A mistake in a connector shows even if no host can be reached. */
+async function checkConnectors(target: HostsTarget): Promise<void> {
+  await wantedWorkers(target, (settingsOf(target).security ?? 'none') !== 'none')
 }
 
 function brokersOf(

@@ -7,7 +7,7 @@ import { audited } from '../hosts/audit.ts'
 import { brokerProblems, quorumProblems } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { refuseUnsafeNumber } from './changed-processes.ts'
-import { changeConsoles } from './consoles.ts'
+import { changeCompanions } from './companions.ts'
 import { describeDifference, type Difference } from '../plan/difference.ts'
 import { lookAtCluster, type ClusterLook, type PlannedChange } from './look.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
@@ -111,7 +111,7 @@ async function carryOutAll(
     else clusterId = await startAndWait(hosts, stage, options, done)
   }
   if (look.withheld !== undefined) throw new ProvisionError(look.withheld)
-  if (done.deeds.length > 0 || done.changes.some(({ step }) => step !== 'console')) {
+  if (done.deeds.length > 0 || done.changes.some(({ step }) => step !== 'console' && step !== 'connect')) {
     await options.progress.step('records', async (result) => {
       const { brokers } = await probeBrokers(hosts)
       result(`a test record written and read through each of ${brokers.length} brokers`)
@@ -129,9 +129,9 @@ async function change(
   await options.progress.step(step, async (result) => {
     // The settings of running brokers belong to the cluster, so their order counts across hosts.
     if (step === 'runtime') return inOrder(changes, options, done.changes)
-    if (step === 'console') {
+    if (step === 'console' || step === 'connect') {
       const due = changes.map(({ host, pending }) => ({ node: host.inventory.id, pending }))
-      return changeConsoles(due, options, done.changes)
+      return changeCompanions(step, due, options, done.changes)
     }
     await onAllHosts(hosts, (host) =>
       inOrder(

@@ -9,6 +9,7 @@
 import path from 'node:path'
 
 import { systemClock } from '../../common/runtime/clock.ts'
+import { removeCompanionUser } from '../commands/companion.ts'
 import { audited } from '../hosts/audit.ts'
 import { ALL_LOG_FOLDERS, logFoldersOf } from '../commands/data-disks.ts'
 import { KEY_FILE } from '../commands/encryption.ts'
@@ -19,8 +20,7 @@ import { UNIT_FOLDER } from '../commands/units.ts'
 import * as users from '../commands/users.ts'
 import { describeDifference, type Difference, type Pending } from '../plan/difference.ts'
 import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
-import { removeConsoleUser } from '../commands/console.ts'
-import { CONSOLE_FILES, CONSOLE_FOLDER, CONSOLE_UNIT } from '../commands/host-layout.ts'
+import { COMPANIONS, CONNECT_STATE_FOLDER, CONSOLE_FOLDER } from '../commands/host-layout.ts'
 import { FOOTPRINT } from './footprint.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
@@ -110,13 +110,22 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
   const files: readonly string[] = FOOTPRINT.files
   const folders: readonly string[] = FOOTPRINT.folders
   const states = await Promise.all(STOPPED.map((unit) => unitState(node, unit)))
+  const companions = Object.values(COMPANIONS)
   const look = removal.lookForPaths(
-    [...files, ...folders, KERNEL_BEFORE, LEFT_KEYS_FOLDER, CONSOLE_FILES.settings],
+    [
+      ...files,
+      ...folders,
+      KERNEL_BEFORE,
+      LEFT_KEYS_FOLDER,
+      CONNECT_STATE_FOLDER,
+      ...companions.map(({ settings }) => settings),
+    ],
     [KEYS_FOLDER, ...ALL_DATA],
   )
   const found = new Set(removal.parsePaths((await host.run(look)).stdout))
   // Another program may have a unit of that name.
-  const isOurs = (unit: string): boolean => unit !== CONSOLE_UNIT || found.has(CONSOLE_FILES.settings)
+  const isOurs = (unit: string): boolean =>
+    companions.every((one) => one.unit !== unit || found.has(one.settings))
   const running = STOPPED.filter(
     (unit, index) => isOurs(unit) && !['inactive', 'failed'].includes(states[index]!.active),
   )
@@ -147,7 +156,11 @@ async function lookAtHost(node: Node, deleteData: boolean): Promise<Removal> {
   ))
     goes('file', path, removal.removePath(path))
   if (found.has(CONSOLE_FOLDER))
-    goes('user', 'of the console', removeConsoleUser(), "removed the console's user")
+    goes('user', 'of the console', removeCompanionUser(COMPANIONS.console), "removed the console's user")
+  if (deleteData && found.has(CONNECT_STATE_FOLDER)) {
+    goes('user', 'of the worker', removeCompanionUser(COMPANIONS.connect), "removed the worker's user")
+    goes('folder', CONNECT_STATE_FOLDER, removal.removePath(CONNECT_STATE_FOLDER))
+  }
   for (const path of folders.filter((path) => found.has(path))) goes('folder', path, removal.removePath(path))
   pending.push(
     ...(await lookAtData(
@@ -297,7 +310,7 @@ async function leftOn(nodes: readonly Node[], deleteData: boolean): Promise<stri
   const { audit, user } = FOOTPRINT
   const look = removal.lookForPaths(
     [audit, KEY_FILE, ...(deleteData ? [user.home] : [])],
-    [...ALL_DATA, LEFT_KEYS_FOLDER],
+    [...ALL_DATA, LEFT_KEYS_FOLDER, CONNECT_STATE_FOLDER],
   )
   const found = await Promise.all(
     nodes.map(async ({ host }) => [host.name, removal.parsePaths((await host.run(look)).stdout)] as const),

@@ -4,7 +4,8 @@
  *
  * Some things are not listed, because they are removed in other ways: the line of the data device in /etc/fstab
  * (commands/device.ts), its line in /etc/crypttab and its key (steps/encryption.ts), kernel values (commands/kernel.ts),
- * the console's user (commands/console.ts), the master keys that `destroy` leaves with the records (commands/topic-keys.ts), and
+ * the users of console and worker (commands/companion.ts), the files that connectors have written (destroy-hosts.ts),
+ * the master keys that `destroy` leaves with the records (commands/topic-keys.ts), and
  * /run/brokerkit*, which a reboot removes.
  */
 import { GUARD_UNIT } from '../applied/old-kits.ts'
@@ -15,6 +16,8 @@ import { sudoersFile } from '../commands/users.ts'
 import {
   BACKUP_FOLDER,
   BROKER_UNIT,
+  CONNECT_FOLDER,
+  CONNECT_UNIT,
   CONSOLE_FOLDER,
   CONSOLE_STATE_FOLDER,
   CONSOLE_STATE_LINK,
@@ -38,6 +41,7 @@ export const FOOTPRINT = {
   /** In the order in which they are stopped. */
   units: [
     CONSOLE_UNIT,
+    CONNECT_UNIT,
     AWS_LOGIN_TIMER,
     BACKUP_TIMER,
     DEFRAGMENTATION_TIMER,
@@ -58,6 +62,7 @@ export const FOOTPRINT = {
     `${UNIT_FOLDER}/${ROTATION_TIMER}`,
     ...AWS_LOGIN_FILES,
     `${UNIT_FOLDER}/${CONSOLE_UNIT}`,
+    `${UNIT_FOLDER}/${CONNECT_UNIT}`,
     `${UNIT_FOLDER}/${GUARD_UNIT}`,
     FAILED_UNIT_FILE,
     ROTATION_FILE,
@@ -79,6 +84,7 @@ export const FOOTPRINT = {
     CONSOLE_STATE_FOLDER,
     CONSOLE_STATE_LINK,
     CONSOLE_FOLDER,
+    CONNECT_FOLDER,
   ],
   /** The audit log. It is kept when everything else is removed. */
   audit: AUDIT_FOLDER,

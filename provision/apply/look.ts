@@ -11,7 +11,8 @@ import { BROKER_UNIT, CONFIG_FILES, QUORUM_FOLDER } from '../commands/host-layou
 import { lookAtAnonymous } from '../steps/anonymous.ts'
 import { lookAtBackups } from '../steps/backups.ts'
 import { lookAtCertificates } from '../steps/certificates.ts'
-import { lookAtConsoles, readConsole, type ConsolesLook } from '../steps/console.ts'
+import { NOTHING_DUE, type CompanionHost, type CompanionsLook, type NodeChange } from '../steps/companion.ts'
+import { lookAtConsoles, readConsole } from '../steps/console.ts'
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
@@ -37,6 +38,7 @@ import type { Node } from '../hosts/node.ts'
 import { UNITS, lookAtUnits, startedSettings, unitStates, type UnitStates } from '../steps/units.ts'
 import { lookAtUser } from '../steps/user.ts'
 import { lookAtUsers, type UsersLook } from '../steps/users.ts'
+import { lookAtWorkers, readWorker } from '../steps/workers.ts'
 
 export const STEPS = [
   'user',
@@ -55,6 +57,7 @@ export const STEPS = [
   'runtime',
   'users',
   'console',
+  'connect',
 ] as const
 export type StepName = (typeof STEPS)[number]
 
@@ -72,9 +75,9 @@ export interface ClusterLook {
   readonly remarks: readonly string[]
   /** Its changes and remarks are among those above. Only a new cluster has a first user. */
   readonly users?: UsersLook
-  /** The remarks about the consoles, which are among those above. */
-  readonly consoleRemarks?: readonly string[]
-  /** The changes of the consoles that weaken security, in words. */
+  /** The remarks about consoles and connectors, which are among those above. */
+  readonly companionRemarks?: readonly string[]
+  /** The changes of consoles and workers that weaken security, in words. */
   readonly weakened?: readonly string[]
   /** Why some quorum members, and all brokers, must not start. Undefined if all may start. */
   readonly withheld?: string
@@ -89,9 +92,10 @@ export async function lookAtCluster(
   options: LookOptions,
 ): Promise<ClusterLook> {
   const viewed = firstView(hosts)
-  const [view, consoles, ...looks] = await Promise.all([
+  const [view, consoles, workers, ...looks] = await Promise.all([
     viewed,
     consolesOn(hosts, viewed),
+    workersOn(hosts, viewed),
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
   for (const { release } of hosts) if (release.lacksTopicKeys) refuseEncryptedTopics(release.id, view?.image)
@@ -106,9 +110,13 @@ export async function lookAtCluster(
     view?.image === undefined
       ? undefined
       : lookAtRuntimeSettings(hosts, view.image, { startedWith: runsOnWith, formerKeys: formerKeys(looks) })
-  const settings = (runtime?.pending ?? []).map(({ node, pending }): PlannedChange => {
-    return { host: hosts.find(({ inventory }) => inventory.id === node)!, step: 'runtime', pending }
-  })
+  const inStep = (step: StepName, due: readonly NodeChange[]): PlannedChange[] =>
+    due.map(({ node, pending }) => ({
+      host: hosts.find(({ inventory }) => inventory.id === node)!,
+      step,
+      pending,
+    }))
+  const settings = inStep('runtime', runtime?.pending ?? [])
   const members = (view === undefined ? [] : lookAtMembers(hosts, view)).map((due): PlannedChange => ({
     ...due,
     step: 'members',
@@ -120,9 +128,7 @@ export async function lookAtCluster(
   }))
   const users = lookAtUsers(hosts, file, view?.image)
   const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
-  const ofConsoles = consoles.changes.map(({ node, pending }): PlannedChange => {
-    return { host: hosts.find(({ inventory }) => inventory.id === node)!, step: 'console', pending }
-  })
+  const companionRemarks = [...consoles.remarks, ...workers.remarks]
   return {
     changes: [
       ...looks.flatMap(({ changes }) => changes),
@@ -130,7 +136,8 @@ export async function lookAtCluster(
       ...anonymous,
       ...settings,
       ...rights,
-      ...ofConsoles,
+      ...inStep('console', consoles.changes),
+      ...inStep('connect', workers.changes),
     ],
     services,
     remarks: [
@@ -138,11 +145,11 @@ export async function lookAtCluster(
       ...(runtime?.remarks ?? []),
       ...users.remarks,
       ...unnamedKeys,
-      ...consoles.remarks,
+      ...companionRemarks,
       ...unenforcedRanges(file),
     ],
-    weakened: consoles.weakened,
-    consoleRemarks: consoles.remarks,
+    weakened: [...consoles.weakened, ...workers.weakened],
+    companionRemarks,
     users: looks.some(({ hasServed }) => hasServed) ? { ...users, firstUser: undefined } : users,
     ...(withheld !== undefined && { withheld }),
     view,
@@ -152,17 +159,43 @@ export async function lookAtCluster(
 async function consolesOn(
   hosts: readonly ReleasedHost[],
   viewed: Promise<ClusterView | undefined>,
-): Promise<ConsolesLook> {
+): Promise<CompanionsLook> {
   const wanted = hosts[0]!.consoles
-  if (wanted === undefined) return { changes: [], remarks: [], weakened: [] }
-  const found = await Promise.all(
+  if (wanted === undefined) return NOTHING_DUE
+  const found = await withFound(hosts, 'lacksConsole', readConsole)
+  return lookAtConsoles(found, wanted, (await viewed)?.image, systemClock.now())
+}
+
+async function workersOn(
+  hosts: readonly ReleasedHost[],
+  viewed: Promise<ClusterView | undefined>,
+): Promise<CompanionsLook> {
+  const wanted = hosts[0]!.workers
+  if (wanted === undefined) return NOTHING_DUE
+  return lookAtWorkers(
+    await withFound(hosts, 'lacksConnect', readWorker),
+    wanted,
+    (await viewed)?.image,
+    systemClock.now(),
+  )
+}
+
+function withFound<Found>(
+  hosts: readonly ReleasedHost[],
+  lack: 'lacksConsole' | 'lacksConnect',
+  read: (node: Node) => Promise<Found>,
+): Promise<CompanionHost<Found>[]> {
+  return Promise.all(
     hosts.map(async (host) => {
       const { release, authority } = host
-      const releaseId = release.lacksConsole ? undefined : release.id
-      return { ...host, releaseId, trust: authority.trust, found: await readConsole(host) }
+      return {
+        ...host,
+        releaseId: release[lack] ? undefined : release.id,
+        trust: authority.trust,
+        found: await read(host),
+      }
     }),
   )
-  return lookAtConsoles(found, wanted, (await viewed)?.image, systemClock.now())
 }
 
 /** Only the stack on AWS has a firewall. */
@@ -284,7 +317,7 @@ async function lookAtHost(host: ReleasedHost, file: ClusterFile, options: LookOp
     kernel.then(({ pending }) => pending),
     device.then(({ pending }) => pending),
     lookAtRelease(host, host.release, options),
-    lookAtSettings(host, host.plan),
+    lookAtSettings(host, host.plan, Boolean(host.workers)),
     certificates.then(({ pending }) => pending),
     Promise.all([lookAtUnits(host, host.plan, states), lookAtKeyServices(host, file)]).then((all) =>
       all.flat(),

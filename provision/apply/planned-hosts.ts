@@ -4,6 +4,7 @@ import path from 'node:path'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { authorityOf, authorityPlace, usersAuthorityOf } from '../certificates/cluster-authority.ts'
 import { ACCEPTABLE_FINDINGS, type ClusterFile } from '../cluster-file/cluster-file.ts'
+import { connectOf } from '../cluster-file/connectors.ts'
 import { clusterSettings, settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { usedBy } from '../steps/kept-host.ts'
@@ -12,7 +13,7 @@ import { lacksProcesses } from '../steps/kept-processes.ts'
 import { planNode, processesOf, type ClusterSettings } from '../plan/plan.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { wantedConsoles } from './consoles.ts'
+import { wantedConsoles } from './companions.ts'
 import { releaseMeant } from './release-meant.ts'
 import type { Architecture } from '../commands/facts.ts'
 import { DEFAULT_ETCD } from '../release/sources.ts'
@@ -35,6 +36,7 @@ import { BROKERS_PORT } from '../commands/host-layout.ts'
 import type { SecuritySettings } from '../plan/security.ts'
 import { wantedMasterKeys } from '../steps/master-keys.ts'
 import { readOwnCertificate } from '../steps/client-certificates.ts'
+import { wantedWorkers } from './wanted-workers.ts'
 
 export interface HostsOptions {
   readonly progress: Progress
@@ -69,6 +71,7 @@ export async function plannedHosts(
   const security = await wantedSecurity(nodes, file, verb === 'secure')
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
   const consoles = await wantedConsoles(target, security !== undefined)
+  const workers = await wantedWorkers(target, security !== undefined)
   const masterKeys = await wantedMasterKeys(nodes, file, (line) => progress.line(line))
   const { architectures, processes, isChosen, automatic } = await progress.step('preflight', (result) =>
     preflight(nodes, file, security, progress, result),
@@ -91,6 +94,7 @@ export async function plannedHosts(
         ...automatic,
         masterKeys,
         consoles,
+        workers,
         release,
         authority,
         plan: plans[index]!,
@@ -150,7 +154,7 @@ async function preflight(
   const wish = await wantedProcesses(nodes, file, surveys)
   const brokers = await withOpenPorts(nodes, file, wish, { isSecure: security !== undefined, progress })
   const wanted = {
-    memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB,
+    memoryMiB: file.broker.memoryMiB + file.quorum.memoryMiB + (connectOf(file)?.memoryMiB ?? 0),
     brokerPorts: [
       ...Object.values(file.listeners).map(({ port }) => port),
       ...(security ? [BROKERS_PORT] : []),

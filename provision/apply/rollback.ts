@@ -17,7 +17,7 @@ import { firstView, type ClusterLook, type PlannedChange, type StepName } from '
 import { HOME } from '../commands/host-layout.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { refreshConsoles } from './consoles.ts'
+import { refreshCompanions } from './companions.ts'
 import { whileRecorded } from './recorded-run.ts'
 import { whileNamed } from './release-meant.ts'
 import { isHalfWay, rollbackTarget, type HostReleases } from '../release/rollback-target.ts'
@@ -43,7 +43,7 @@ export function rollbackHosts(target: HostsTarget, options: ChangingOptions): Pr
     const missing = away.size === 0 ? undefined : needsHosts(away, options)
     const done = await whileRecorded(nodes, target, options, 'rollback', async (_run, roll) => {
       const result = await rollBack(nodes, roll, target.inventory.nodes, missing, target.clusterFile)
-      return { ...result, changes: [...result.changes, ...(await refreshConsoles(nodes, target, roll))] }
+      return { ...result, changes: [...result.changes, ...(await refreshCompanions(nodes, target, roll))] }
     })
     tellLeft([...away.keys()], options.progress)
     return done

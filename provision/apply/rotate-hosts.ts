@@ -5,7 +5,7 @@ import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { audited } from '../hosts/audit.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
-import { refreshConsoles } from './consoles.ts'
+import { refreshCompanions } from './companions.ts'
 import { plannedHosts, type HostsOptions } from './planned-hosts.ts'
 import { below, whileRecorded } from './recorded-run.ts'
 import { withHosts } from './with-hosts.ts'
@@ -54,13 +54,13 @@ export async function rotateCertificatesOfHosts(
       // The certificates get their names from cluster.yaml.
       await run.refuseStaleFile(below('nodes', 'listeners', 'tls'))
       const hosts = await plannedHosts(nodes, target, options)
-      const afterTrust = (): Promise<unknown> => refreshConsoles(nodes, target, roll)
+      const afterTrust = (): Promise<unknown> => refreshCompanions(nodes, target, roll)
       const rotated = await withAudit(nodes, meant, (tell) =>
         rotate(hosts, { ...roll, newAuthority: newCa, clientsReady, tell, afterTrust }),
       )
       // If the key of the old authority has got out, so may the key of the consoles.
       if (!newUsersCa)
-        await refreshConsoles(nodes, target, roll, { renewsCertificate: true, renewsKey: newCa })
+        await refreshCompanions(nodes, target, roll, { renewsCertificate: true, renewsKey: newCa })
       if (rotated.changes.length > 0) run.hasChanged()
       return rotated
     }),

@@ -70,8 +70,9 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     // A setting of running brokers can only be changed once they run.
     ...stageOf('runtime'),
     ...stageOf('users'),
-    // By now the hosts use their new release, and brokers can make the consoles' user.
+    // By now the hosts use their new release, and brokers can make the users of consoles and workers.
     ...stageOf('console'),
+    ...stageOf('connect'),
   ]
 }
 

@@ -31,7 +31,7 @@ import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import { lookAtServiceSettings } from '../steps/settings.ts'
 import { startedSettings, unitState } from '../steps/units.ts'
 import { carryOut, inOrder, lookAtAll, type Done } from './apply.ts'
-import { refreshConsoles } from './consoles.ts'
+import { refreshCompanions } from './companions.ts'
 import { whileWritten } from './file-edit.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { plannedHosts } from './planned-hosts.ts'
@@ -63,7 +63,7 @@ export function secureHosts(target: HostsTarget, options: ChangingOptions, wish?
       if (wish !== undefined || present === 'required') {
         run.applies(below('security'))
         // An earlier run may have ended before the consoles got their login.
-        const prepare = (): Promise<unknown> => refreshConsoles(nodes, target, roll)
+        const prepare = (): Promise<unknown> => refreshCompanions(nodes, target, roll)
         return switchMode(nodes, target.clusterFile, wish ?? { mode: 'required' }, roll, prepare)
       }
       await run.refuseStaleFile((key) => key !== 'security')

@@ -4,7 +4,7 @@
  */
 import { systemClock } from '../../common/runtime/clock.ts'
 import { carryOut, type Done } from './apply.ts'
-import { switchConsoles } from './consoles.ts'
+import { switchCompanions } from './companions.ts'
 import { audited } from '../hosts/audit.ts'
 import { viewCluster } from '../cluster/cluster-view.ts'
 import { isRunning } from '../commands/units.ts'
@@ -42,7 +42,7 @@ export function startHosts(
         return await startThese(hosts, nodes, roll)
       } finally {
         // If a broker does not start, its console must report that.
-        await switchConsoles(hosts, 'start', roll)
+        await switchCompanions(hosts, 'start', roll)
       }
     })
   return withHosts(target, options, start, (id) => id !== only)
@@ -83,7 +83,7 @@ export function stopHosts(
     whileLocked(nodes, 'stop', async (assertLocked) => {
       const roll = rollOptions(options, assertLocked)
       if (only !== undefined) return stopOne(nodes, only, all, roll)
-      await switchConsoles(nodes, 'stop', roll)
+      await switchCompanions(nodes, 'stop', roll)
       return stopThese(nodes, roll)
     })
   return withHosts(target, options, stop, (id) => only !== undefined && id !== only)

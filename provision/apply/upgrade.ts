@@ -14,8 +14,8 @@ import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
 import type { ClusterLook, PlannedChange } from './look.ts'
 import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
-import { refreshConsoles } from './consoles.ts'
-import { CONFIG_FILES, CONSOLE_FILES } from '../commands/host-layout.ts'
+import { refreshCompanions } from './companions.ts'
+import { CONFIG_FILES, CONNECT_FILES, CONNECT_FOLDER, CONSOLE_FILES } from '../commands/host-layout.ts'
 import { settingsWithoutTrust } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { propertiesOf } from '../plan/plan.ts'
@@ -48,8 +48,8 @@ export function upgradeHosts(target: HostsTarget, options: ChangingOptions): Pro
       run.applies(below('broker', 'quorum', 'listeners', 'oauth', 'security'))
       const edits = look.changes.some(isSetting) ? await editsOf(nodes, target) : []
       const upgraded = await upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
-      const ofConsoles = await refreshConsoles(nodes, target, roll, { installs: true })
-      return { ...upgraded, changes: [...upgraded.changes, ...ofConsoles] }
+      const ofCompanions = await refreshCompanions(nodes, target, roll, { installs: true })
+      return { ...upgraded, changes: [...upgraded.changes, ...ofCompanions] }
     }),
   )
 }
@@ -113,8 +113,10 @@ function isOfRelease({ step }: PlannedChange): boolean {
   return step === 'release' || step === 'units'
 }
 
-/** The consoles get their release afterwards. Only edits of what cluster.yaml wishes of them are left. */
-function followsRelease({ step, pending: { name, before } }: PlannedChange): boolean {
+/** Consoles and workers get their release afterwards. Only edits of what cluster.yaml wishes of them are left. */
+function followsRelease({ step, pending: { kind, name, before } }: PlannedChange): boolean {
+  if (step === 'connect')
+    return kind !== 'connector' && name !== CONNECT_FILES.wishes && name !== CONNECT_FOLDER
   return step === 'console' && (name !== CONSOLE_FILES.wishes || before === null)
 }
 

@@ -8,6 +8,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
+import type { ConnectSettings, WrittenKeys } from './connectors.ts'
 import type { MonitoringSettings, UiSettings } from './console.ts'
 import { ruleMistakes } from './rules.ts'
 import { schemaMistakes } from './schema.ts'
@@ -65,6 +66,9 @@ export interface ClusterFile {
   readonly ui?: UiSettings
   readonly alerts?: Partial<AlertSettings>
   readonly monitoring?: MonitoringSettings
+  /** The keys of each connector, or the path of its file as it was written. `readConnectors` reads those. */
+  readonly connectors?: Readonly<Record<string, string | WrittenKeys>>
+  readonly connect?: Partial<ConnectSettings>
   readonly kafkaUser: { readonly sudo?: boolean }
   readonly accept: readonly AcceptedFinding[]
 }
@@ -292,6 +296,9 @@ function withPaths(checked: Checked, file: string): ClusterFile {
         ...ui,
         ...(ui.tls && { tls: { certificate: absolute(ui.tls.certificate), key: absolute(ui.tls.key) } }),
       },
+    }),
+    ...(rest.connect?.plugins !== undefined && {
+      connect: { ...rest.connect, plugins: absolute(rest.connect.plugins) },
     }),
     ...(aws && { aws: { ...aws, publicKeyFile: absolute(publicKeyFile) } }),
     broker: {

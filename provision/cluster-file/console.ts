@@ -130,25 +130,30 @@ function checkPage({ ui = {}, users = {} }: Checked, report: Report): void {
   }
 }
 
-function checkPorts(file: Checked, report: Report): void {
-  const { ui = {}, broker } = file
-  const page = partsOf(ui.listen ?? '').port
-  const brokers = broker.processes === 'auto' ? Infinity : Number(broker.processes)
-  const holderOf = (port: number): string | undefined =>
+/** Which part of a node's brokers or system has this port. */
+export function holderOfPort(file: Checked, port: number): string | undefined {
+  const brokers = file.broker.processes === 'auto' ? Infinity : Number(file.broker.processes)
+  return (
     RESERVED_PORTS.get(port) ??
     [...brokerPorts(file)].find(([first]) => {
       const index = (port - first) / BROKER_STEP
       return Number.isInteger(index) && index >= 0 && index < brokers
     })?.[1]
+  )
+}
+
+function checkPorts(file: Checked, report: Report): void {
+  const { ui = {} } = file
+  const page = partsOf(ui.listen ?? '').port
   if (page !== undefined && (page < 1024 || page > 65_535))
     report(
       ['ui', 'listen'],
       `the port must be 1024 to 65535, not ${page}, because the console does not run as root`,
     )
-  else if (page !== undefined && holderOf(page) !== undefined)
-    report(['ui', 'listen'], `${page} is for ${holderOf(page)}; take another port`)
+  else if (page !== undefined && holderOfPort(file, page) !== undefined)
+    report(['ui', 'listen'], `${page} is for ${holderOfPort(file, page)}; take another port`)
   if (ui.neighbourPort === undefined) return
-  const holder = ui.neighbourPort === page ? 'the page' : holderOf(ui.neighbourPort)
+  const holder = ui.neighbourPort === page ? 'the page' : holderOfPort(file, ui.neighbourPort)
   if (holder !== undefined)
     report(['ui', 'neighbourPort'], `${ui.neighbourPort} is for ${holder}; take another`)
 }

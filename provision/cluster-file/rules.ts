@@ -12,6 +12,7 @@ import { disksOf } from '../commands/data-disks.ts'
 import { USER } from '../commands/host-layout.ts'
 import { cidrProblem, isAnywhere } from './cidr.ts'
 import type { Checked } from './cluster-file.ts'
+import { checkConnect } from './connectors.ts'
 import { checkConsole } from './console.ts'
 import { disksProblem, ONE_VOLUME_ON_AWS } from './disks.ts'
 import { checkListeners } from './listeners.ts'
@@ -35,6 +36,7 @@ export function ruleMistakes(file: Checked, source: YamlSource): Mistake[] {
   checkProcesses(file, report)
   checkSecurity(file, report)
   checkConsole(file, report)
+  checkConnect(file, report)
   return mistakes
 }
 

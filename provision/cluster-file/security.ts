@@ -25,6 +25,8 @@ export interface UserSettings {
   readonly transactions?: readonly string[]
   /** The ids of Streams applications. They cannot be prefixes. */
   readonly streams?: readonly string[]
+  /** The `group.id` of each cluster of Connect's workers that the user runs. */
+  readonly connect?: readonly string[]
   readonly admin?: boolean
   /** By default, password. */
   readonly login?: Login

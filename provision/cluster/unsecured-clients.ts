@@ -4,6 +4,7 @@ import {
   UNSECURED_CLIENTS_FILE,
   type UnsecuredClient,
 } from '../../broker/security/unsecured-clients.ts'
+import { CONNECT_USER } from '../cluster-file/connectors.ts'
 import { LOG_FOLDER, USER } from '../commands/host-layout.ts'
 import { asUser, script } from '../commands/shell.ts'
 import type { Node } from '../hosts/node.ts'
@@ -40,8 +41,10 @@ done`,
  */
 export async function unsecuredClientsOn(nodes: readonly Node[]): Promise<UnsecuredClient[]> {
   const clients = (await Promise.all(nodes.map(readLists))).flat()
-  // `secure` gives the consoles their login after the brokers have restarted.
-  return mergeClients(clients.filter(({ clientId }) => !clientId.startsWith(CONSOLE_USER)))
+  // `secure` gives the consoles and the workers their login after the brokers have restarted.
+  return mergeClients(
+    clients.filter(({ clientId }) => ![CONSOLE_USER, CONNECT_USER].some((own) => clientId.startsWith(own))),
+  )
 }
 
 async function readLists(node: Node): Promise<UnsecuredClient[]> {

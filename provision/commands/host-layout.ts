@@ -68,7 +68,42 @@ export const CONSOLE_STATE_LINK = '/var/lib/brokerkit-console'
 /** systemd keeps the folder of a dynamic user here, and links to it. */
 export const CONSOLE_STATE_FOLDER = '/var/lib/private/brokerkit-console'
 export const CONSOLE_OUTPUT = `${HOME}/console.log`
-export const ALL_OUTPUT_FILES = { ...OUTPUT_FILES, [CONSOLE_UNIT]: CONSOLE_OUTPUT } as const
+/** The worker of Connect. Only a cluster with connectors has it. */
+export const CONNECT_UNIT = 'connect.service'
+export const CONNECT_FOLDER = '/etc/brokerkit-connect'
+export const CONNECT_FILES = {
+  /** What cluster.yaml said of the workers at the last `apply`. */
+  wishes: `${CONNECT_FOLDER}/from-cluster-file.json`,
+  settings: `${CONNECT_FOLDER}/worker.properties`,
+  /** With the time at which each secret was set. `references` and `restUsers` follow from it. */
+  secrets: `${CONNECT_FOLDER}/secrets.json`,
+  references: `${CONNECT_FOLDER}/secrets.properties`,
+  restUsers: `${CONNECT_FOLDER}/rest-users.properties`,
+  trust: `${CONNECT_FOLDER}/ca.pem`,
+} as const
+export const CONNECT_PLUGINS = `${CONNECT_FOLDER}/plugins`
+/** The only lasting folder in which connectors can write. */
+export const CONNECT_STATE_FOLDER = '/var/lib/brokerkit-connect'
+export const CONNECT_OUTPUT = `${HOME}/connect.log`
+/** A release with this file has Connect. */
+export const CONNECT_PROGRAM = 'provision/on-host/ask-worker.ts'
+
+/** A service that is a client of the cluster, and runs as its own Unix user. A host without `settings` does not have ours. */
+export interface Companion {
+  readonly unit: string
+  readonly user: string
+  readonly settings: string
+}
+
+export const COMPANIONS = {
+  console: { unit: CONSOLE_UNIT, user: 'brokerkit-console', settings: CONSOLE_FILES.settings },
+  connect: { unit: CONNECT_UNIT, user: 'brokerkit-connect', settings: CONNECT_FILES.settings },
+} as const satisfies Record<string, Companion>
+export const ALL_OUTPUT_FILES = {
+  ...OUTPUT_FILES,
+  [CONSOLE_UNIT]: CONSOLE_OUTPUT,
+  [CONNECT_UNIT]: CONNECT_OUTPUT,
+} as const
 export type LoggingUnit = keyof typeof ALL_OUTPUT_FILES
 /** Tells the console the users and topics of cluster.yaml. */
 export const MANAGED_FILE = '/var/lib/brokerkit/managed.json'

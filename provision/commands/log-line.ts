@@ -1,5 +1,5 @@
 /**
- * Parses the output of the services. Both write JSON: the broker {"level","time","part",…,"msg"}, etcd
+ * Parses the output of the services. Most write JSON: the broker {"level","time","part",…,"msg"}, etcd
  * {"level","ts","caller", "msg",…}. Other lines, such as a stack or V8's last message, belong to the JSON line before
  * them and get its time.
  */
@@ -26,7 +26,18 @@ export interface ParsedLine {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
+/** A worker of Connect writes as Kafka's does. Its unit sets the zone to UTC. */
+const OF_WORKER = /^\[(\d{4}-\d\d-\d\d) ([\d:]{8}),(\d{3})\] ([A-Z]+) (.*)$/s
+
 export function parseLine(text: string): ParsedLine {
+  const [, day, clock, ms, word, message] = OF_WORKER.exec(text) ?? []
+  if (message !== undefined)
+    return {
+      timeMs: Date.parse(`${day}T${clock}.${ms}Z`) || undefined,
+      level: word!.toLowerCase(),
+      message,
+      fields: {},
+    }
   const json = text.startsWith('{') ? parseJson(text) : undefined
   if (json === undefined) return { timeMs: undefined, level: undefined, message: text, fields: {} }
   const { level, time, ts, msg, ...fields } = json

@@ -84,7 +84,7 @@ export function parseRelease(stdout: string): FoundRelease {
  */
 const COMPILE = `import { globSync } from "node:fs"
 const inline = (text) => "data:text/javascript," + encodeURIComponent(text)
-const sources = globSync("{broker,cli,client,common,console,diagnosis,provision,streams,tools}/**/*.ts").map((file) => import.meta.resolve("./" + file))
+const sources = globSync("{broker,cli,client,common,connect,console,diagnosis,provision,streams,tools}/**/*.ts").map((file) => import.meta.resolve("./" + file))
 await import(inline([inline("throw 0"), ...sources].map((url) => "import " + JSON.stringify(url)).join(";"))).catch(() => {})
 for (const module of ["./broker/server.ts", "./broker/metadata/open-store.ts", "commander"]) await import(module)`
 

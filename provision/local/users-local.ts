@@ -9,6 +9,7 @@ import { asTyped } from '../../common/runtime/as-typed.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { silentLogger } from '../../common/runtime/logger.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
+import { CONSOLE_USER } from '../cluster-file/console.ts'
 import { carryOutRequest } from '../on-host/users.ts'
 import { replaceFile } from '../apply/file-edit.ts'
 import { parseUsersFile } from '../cluster-file/cluster-file.ts'
@@ -17,9 +18,9 @@ import { hostAndPort } from '../operator/host-and-port.ts'
 import { silentProgress, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { BROKERS, CLIENTS } from '../plan/security.ts'
-import { consoleLogin, consoleUserChanges } from '../users/console-user.ts'
 import { differencesFrom, firstUserOf, remarksOn } from '../users/differences.ts'
 import { addFirstUser, type Credentials } from '../users/manage.ts'
+import { CONSOLE_GRANTS, serviceLogin, serviceUserChanges } from '../users/service-users.ts'
 import { changeInSteps, type UserCluster } from '../users/user-cluster.ts'
 import { settingsOf } from './broker-settings.ts'
 import { withFolderLock } from './folder-lock.ts'
@@ -82,8 +83,8 @@ export async function ensureConsoleUser(
   password: string,
 ): Promise<Record<string, string>> {
   const users = await usersHere(cluster, silentProgress)
-  await users.change(await consoleUserChanges(await users.image(), password))
-  return consoleLogin(password)
+  await users.change(await serviceUserChanges(CONSOLE_USER, CONSOLE_GRANTS, await users.image(), password))
+  return serviceLogin(CONSOLE_USER, password)
 }
 
 async function usersHere(cluster: LocalCluster, progress: Progress): Promise<UserCluster> {

@@ -27,7 +27,7 @@ import { awaitServices, hasAllLogs, hasMemberData, nodesOf, restart } from '../s
 import type { PlannedHost, ReleasedHost } from '../steps/services.ts'
 import { refuseUntrusted } from '../steps/certificates.ts'
 import { unitState } from '../steps/units.ts'
-import { refreshConsoles } from '../apply/consoles.ts'
+import { refreshCompanions } from '../apply/companions.ts'
 import { below, whileRecorded } from '../apply/recorded-run.ts'
 import { withHosts, type Away, type ChangingOptions } from '../apply/with-hosts.ts'
 import type { Move } from './assignment.ts'
@@ -79,8 +79,8 @@ export async function replaceNode(
       const replaced = await takePlace(hosts, id, settingsOf(target), options, roll)
       run.hasChanged()
       // The disk of the lost machine may be in other hands.
-      const ofConsoles = await refreshConsoles(nodes, target, roll, { installs: true, renewsKey: true })
-      return { ...replaced, changes: [...replaced.changes, ...ofConsoles] }
+      const ofCompanions = await refreshCompanions(nodes, target, roll, { installs: true, renewsKey: true })
+      return { ...replaced, changes: [...replaced.changes, ...ofCompanions] }
     })
   }
   return withHosts(target, options, replace, (node) => node === id)

@@ -12,7 +12,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { carryOut, type Done } from '../apply/apply.ts'
-import { refreshConsoles } from '../apply/consoles.ts'
+import { refreshCompanions } from '../apply/companions.ts'
 import { backUpBefore } from '../cluster/backups.ts'
 import type { Authority } from '../certificates/authority.ts'
 import { authorityOf } from '../certificates/cluster-authority.ts'
@@ -64,7 +64,7 @@ export async function setAddress(
       run.applies(below(`nodes.${id}.address`))
       const authority = await authorityOf(move.target, nodes, systemClock.now())
       const moved = await fulfil(move, nodes, authority, roll)
-      return { ...moved, changes: [...moved.changes, ...(await refreshConsoles(nodes, move.target, roll))] }
+      return { ...moved, changes: [...moved.changes, ...(await refreshCompanions(nodes, move.target, roll))] }
     }),
   )
 }

@@ -4,6 +4,7 @@ import type { AlertSettings } from '../../console/alerts/settings.ts'
 import { ROLES } from '../../console/api/rights.ts'
 import type { ConsoleSettings, ExpectedNode, WebSettings } from '../../console/settings.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { CONNECT_USER, connectOf } from '../cluster-file/connectors.ts'
 import {
   CONSOLE_USER,
   OWN_ADDRESS,
@@ -16,6 +17,7 @@ import type { InventoryNode } from '../cluster-file/inventory.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
 import { CONSOLE_STATE_LINK, MANAGED_FILE, PLANNED_FILE } from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
+import { storageTopicsOf } from './connect-rights.ts'
 import { plannedMode, processesOf, type NodePlan } from './plan.ts'
 
 /**
@@ -27,6 +29,7 @@ export interface ConsoleWishes {
   readonly ui: Omit<UiSettings, 'from' | 'tls'> & { readonly tls?: true }
   readonly alerts: Partial<AlertSettings>
   readonly ports: { readonly page: number; readonly neighbours: number; readonly metrics?: number }
+  readonly connect?: NonNullable<ConsoleSettings['connect']>
   /** The authorities of the operator's own certificate for clients, as PEM. Null stands for the system's authorities. */
   readonly trust?: string | null
 }
@@ -50,10 +53,17 @@ const CLIENT_PORT = 9092
 export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishes {
   const { from: _, tls, ...ui } = file.ui ?? {}
   const { page, neighbours, consoleMetrics } = consolePorts(file)
+  const workers = connectOf(file)
   return {
     ui: { ...ui, ...(tls && { tls: true }) },
     alerts: file.alerts ?? {},
     ports: { page, neighbours, ...(file.monitoring && { metrics: consoleMetrics }) },
+    ...(workers && {
+      connect: {
+        statusTopic: storageTopicsOf(CONNECT_USER).status,
+        healthUrl: `http://127.0.0.1:${workers.port}/health`,
+      },
+    }),
     ...(trust !== undefined && { trust }),
   }
 }
@@ -61,8 +71,7 @@ export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishe
 export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): ConsoleSettings {
   const { plan, known } = facts
   const { id, address } = plan.node
-  const members = plan.settings.get('quorum.connect')?.split(',') ?? []
-  const nodes = facts.nodes.filter((node) => members.includes(hostAndPort(node.address, 2379)))
+  const nodes = joinedNodes(facts)
   const ports = portsOfBrokers(CLIENT_PORT, processesOf(plan.settings))
   const brokersOf = (node: number): ExpectedNode['brokers'] =>
     ports.map((port, index) => ({ id: node + index * BROKER_STEP, port }))
@@ -73,9 +82,7 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
     name: facts.cluster,
     place: 'hosts',
     kafka: {
-      'bootstrap.servers': nodes
-        .map((node) => hostAndPort(node.hostName ?? node.address, CLIENT_PORT))
-        .join(','),
+      'bootstrap.servers': bootstrapServersOf(facts),
       'client.id': CONSOLE_USER,
       ...(isSecure && { 'security.protocol': 'SASL_SSL' }),
       ...(isSecure &&
@@ -99,12 +106,24 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
       ...(metrics !== undefined && { metricsListener: { host: address, port: metrics } }),
       plannedFile: PLANNED_FILE,
     },
+    ...(wishes.connect && { connect: wishes.connect }),
     managedUsers: [CONSOLE_USER],
     managedFile: MANAGED_FILE,
     alerts: { channels: {}, rules: {}, ...wishes.alerts },
     stateFolder: CONSOLE_STATE_LINK,
     secretsFile: CREDENTIALS.secrets,
   }
+}
+
+function joinedNodes({ nodes, plan }: Pick<ConsoleFacts, 'nodes' | 'plan'>): InventoryNode[] {
+  const members = plan.settings.get('quorum.connect')?.split(',') ?? []
+  return nodes.filter((node) => members.includes(hostAndPort(node.address, 2379)))
+}
+
+export function bootstrapServersOf(facts: Pick<ConsoleFacts, 'nodes' | 'plan'>): string {
+  return joinedNodes(facts)
+    .map((node) => hostAndPort(node.hostName ?? node.address, CLIENT_PORT))
+    .join(',')
 }
 
 function webSettingsOf({ ui, ports }: ConsoleWishes, { node }: NodePlan): WebSettings {

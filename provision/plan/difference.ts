@@ -23,6 +23,7 @@ export type DifferenceKind =
   | 'setting'
   | 'acl'
   | 'topic'
+  | 'connector'
 
 /** What a look found. `before` and `after` are a file's text or a description, with secrets masked. */
 export interface Found {
@@ -35,7 +36,7 @@ export interface Found {
   readonly after: string | null
   /** Only if the owner or mode of a file or folder differs. */
   readonly access?: { readonly before: Access; readonly after: Access }
-  /** Only for files: the lines of a unified diff. */
+  /** Only for files and connectors: the lines of a unified diff. */
   readonly diff?: readonly string[]
   /** The report after the change: "changed /etc/…". */
   readonly done: string

@@ -26,7 +26,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { awaitServices, restart, stopWhereRunning } from '../steps/services.ts'
 import type { Node } from '../hosts/node.ts'
 import { unitState } from '../steps/units.ts'
-import { refreshConsoles } from '../apply/consoles.ts'
+import { refreshCompanions } from '../apply/companions.ts'
 import { withHosts } from '../apply/with-hosts.ts'
 import { describeReport, reportOf, type RecoveryReport } from './describe.ts'
 import { beginQuorum, settleLater, type FreshQuorum } from './fresh-quorum.ts'
@@ -100,7 +100,7 @@ export async function recoverQuorum(
           const made = await carryOut(nodes, target, { ...options, source }, assertLocked)
           deeds.push(`rebuilt the quorum with ${made.topics.length} topics`)
           // The new metadata may lack the consoles' user.
-          await refreshConsoles(nodes, target, { progress, assertLocked })
+          await refreshCompanions(nodes, target, { progress, assertLocked })
           return made
         },
       )

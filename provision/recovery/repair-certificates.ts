@@ -6,7 +6,7 @@ import { certificatesIn } from '../../common/runtime/pem.ts'
 import type { HostsOptions } from '../apply/planned-hosts.ts'
 import { withAudit, type Rotated } from '../apply/rotate-hosts.ts'
 import { NO_CERTIFICATES, withoutEmptyMachines, type RotationOptions } from '../apply/rotation.ts'
-import { refreshConsoles } from '../apply/consoles.ts'
+import { refreshCompanions } from '../apply/companions.ts'
 import { rollOptions, withHosts, type Away } from '../apply/with-hosts.ts'
 import { Authority } from '../certificates/authority.ts'
 import { authorityOf, authorityPlace } from '../certificates/cluster-authority.ts'
@@ -49,7 +49,7 @@ export function repairCertificatesOfHosts(target: HostsTarget, options: HostsOpt
       for (const why of away.values()) options.progress.line(`  left out: ${why}`)
       return withAudit(nodes, 'repair certificates', async (tell) => {
         await repairCertificates(nodes, target, { ...rollOptions(options, assertLocked), tell })
-        await refreshConsoles(nodes, target, { ...options, assertLocked })
+        await refreshCompanions(nodes, target, { ...options, assertLocked })
         return 'done'
       })
     })

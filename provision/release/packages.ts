@@ -48,7 +48,7 @@ export function importedPackages(source: string): string[] {
 /** Returns every module that a TypeScript source imports at run time, as written there. */
 export function importedModules(source: string): string[] {
   const statements =
-    /^\s*(?:import|export)\s+(?!type\b)(?:[\w*{}\s,$]*?\bfrom\s+)?'([^']+)'|\bimport\(\s*'([^']+)'\s*\)/gm
+    /^\s*(?:import|export)\s+(?!type\b)(?:[\w*{}\s,$]*?\bfrom\s+)?'([^']+)'|\b(?:import|createRequire\(import\.meta\.filename\))\(\s*'([^']+)'\s*\)/gm
   return [...source.matchAll(statements)].map((match) => match[1] ?? match[2]!)
 }
 

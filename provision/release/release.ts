@@ -6,6 +6,7 @@
  *   bin/             node, etcd, and the scripts of Kafka's tools with and without .sh; packaging/ has what they start
  *   broker/ cli/ client/ common/ provision/   our sources, and package.json, which makes them ES modules
  *   console/ diagnosis/ lib/console/          the console, and its page as browsers get it
+ *   connect/         the worker and its connectors
  *   streams/         for the word count that kafka-run-class starts
  *   tools/           the paths by which kits start two programs of provision/on-host/
  *   systemd/         the units that it is started with, before they are rendered
@@ -40,6 +41,7 @@ export interface Release {
   readonly lacksTopicKeys?: true
   /** Set for an earlier release without the page and the alerts. */
   readonly lacksConsole?: true
+  readonly lacksConnect?: true
 }
 
 export interface BuiltRelease extends Release {
@@ -64,7 +66,7 @@ export interface ReleaseOptions {
 }
 
 /** Their programs load modules by computed names, so a release has all their sources. */
-const WHOLE_FOLDERS = ['broker', 'cli', 'console']
+const WHOLE_FOLDERS = ['broker', 'cli', 'connect', 'console']
 /** Browsers get these files, which are built from the sources in that folder. */
 const PAGE = { sources: 'console/page/', built: ['lib/console/page.js', 'lib/console/page.css'] }
 /** Kits of all releases start these programs of provision/on-host/ as tools/NAME. */
@@ -78,14 +80,15 @@ const ENTRY_POINTS = [
   'provision/on-host/defragment.ts',
   'provision/on-host/anonymous-rights.ts',
   'provision/on-host/plan-program.ts',
+  'provision/on-host/ask-worker.ts',
 ]
 const UNITS = ['systemd/broker.service', 'systemd/quorum.service']
 const LAUNCHERS = ['packaging/launch.sh', 'packaging/brokerkit.cjs']
 const ARCHITECTURES: readonly Architecture[] = ['x64', 'arm64']
 const RELEASE_LOCK = 'packaging/release-lock.json'
 const KEPT_ARCHIVES = 3
-/** Files that a running program does not need. All others stay, licences included. */
-const SUPERFLUOUS = /\.(d\.[cm]?ts|map|flow)$/
+/** Files that a running program does not need. Only bundlers read dist-es of the AWS SDK. Licences stay. */
+const SUPERFLUOUS = /\.(d\.[cm]?ts|map|flow)$|^@(aws-sdk|smithy)\/[^/]+\/dist-es\//
 
 /** Returns the id of the release that a checkout makes, without building it. */
 export async function releaseIdOf(options: ReleaseOptions): Promise<string> {
@@ -276,7 +279,7 @@ async function packageEntries(
   downloads: Downloads,
 ): Promise<ArchiveEntry[]> {
   const folder = await packageFolder(root, wanted, downloads)
-  const files = (await filesBelow(folder)).filter((file) => !SUPERFLUOUS.test(file))
+  const files = (await filesBelow(folder)).filter((file) => !SUPERFLUOUS.test(`${wanted.name}/${file}`))
   return files.map((file) => ({
     path: `${wanted.place}/${file}`,
     mode: 0o644,

@@ -15,6 +15,7 @@ const KINDS = {
   'recovery-key': /^recovery-keys\/[\w%-]+\.key$/,
   'host-key': /^host-keys\/\w[\w-]*(?:\.pub)?$/,
   'alert-secret': /^alert-secrets\/\w[\w.-]*\.secret$/,
+  'connector-secret': /^connector-secrets\/\w[\w.-]*\.secret$/,
   'ui-password': /^ui-passwords\/\w(?:[\w.-]|%40)*\.secret$/,
   'set-aside': /^set-aside\/[\w%-][\w%.-]*\.[\da-f]{16}$/,
 } as const
@@ -27,6 +28,7 @@ export const FOLDERS = [
   'recovery-keys',
   'host-keys',
   'alert-secrets',
+  'connector-secrets',
   'ui-passwords',
   SET_ASIDE,
 ] as const

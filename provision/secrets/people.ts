@@ -93,6 +93,8 @@ function rotationOf(folder: string, secret: string): string | undefined {
     return `npm run provision -- master-key ${name} --rotate; a minute later: npm run provision -- master-key ${name} --retire`
   if (kind === 'alert-secret')
     return `make a new URL or key at the service; then: npm run provision -- alert-secret ${name}`
+  if (kind === 'connector-secret')
+    return `make a new password or key in the other system; then: npm run provision -- connector-secret ${name}`
   if (kind === 'ui-password') return `npm run provision -- ui-password ${decodeURIComponent(name)}`
   if (kind === 'recovery-key') return 'see "Replace a recovery key" in docs/security/encryption-at-rest.md'
   if (kind !== 'host-key' || ext === '.pub') return undefined

@@ -18,7 +18,7 @@ import { keptHost, lacksSecurity, usedBy } from './kept-host.ts'
 import { SIGN_OF_TOPIC_KEYS } from './kept-topic-keys.ts'
 import { refuseOtherDisks } from './kept-disks.ts'
 import { releaseHas } from './files.ts'
-import { CONSOLE_PROGRAM, HOME, USER } from '../commands/host-layout.ts'
+import { CONNECT_PROGRAM, CONSOLE_PROGRAM, HOME, USER } from '../commands/host-layout.ts'
 import { planFromTexts, plannedMode, type ClusterSettings, type NodePlan } from '../plan/plan.ts'
 import type { Answer } from '../on-host/plan-program.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -58,8 +58,8 @@ export async function namedRelease(
     first === undefined
       ? whileUnpacked(archive.file, id, async (folder) => answerOf(id, await askHere(folder, settings)))
       : plannedBy(first, id, settings)
-  const signs = [SIGN_OF_TOPIC_KEYS, CONSOLE_PROGRAM]
-  const [hasTopicKeys, hasConsole] = await (first === undefined
+  const signs = [SIGN_OF_TOPIC_KEYS, CONSOLE_PROGRAM, CONNECT_PROGRAM]
+  const [hasTopicKeys, hasConsole, hasConnect] = await (first === undefined
     ? whileUnpacked(archive.file, id, (folder) =>
         Promise.all(signs.map((sign) => exists(path.join(folder, sign)))),
       )
@@ -71,6 +71,7 @@ export async function namedRelease(
       ...archive,
       ...(!hasTopicKeys && { lacksTopicKeys: true }),
       ...(!hasConsole && { lacksConsole: true }),
+      ...(!hasConnect && { lacksConnect: true }),
     },
     async plan(those, settings) {
       const answer = await ask(settings)

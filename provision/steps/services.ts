@@ -40,6 +40,7 @@ import { memberLoss } from './member-data.ts'
 import type { Node } from '../hosts/node.ts'
 import { announceWork } from '../hosts/planned-work.ts'
 import { UNITS, startedSettings, startedText, unitState, type UnitStates } from './units.ts'
+import type { WantedWorkers } from './workers.ts'
 
 /** A host with its plan. */
 export interface PlannedHost extends Node {
@@ -59,6 +60,8 @@ export interface ReleasedHost extends PlannedHost {
   readonly masterKeys?: readonly KeptKey[]
   /** The same for all hosts. Without it, a run leaves the consoles alone. */
   readonly consoles?: WantedConsoles
+  /** Likewise for Connect. Null if the cluster must have no workers. */
+  readonly workers?: WantedWorkers | null
 }
 
 const START_TIMEOUT_MS = 90_000

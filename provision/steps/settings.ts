@@ -10,6 +10,7 @@ import {
   BROKER_UNIT,
   CONFIG_FILES,
   CONFIG_FOLDER,
+  CONNECT_OUTPUT,
   CONSOLE_OUTPUT,
   LOG_ACCESS,
   OUTPUT_FILES,
@@ -40,7 +41,7 @@ export const PROFILE_FILE = '/etc/profile.d/brokerkit.sh'
 
 const OWN = `${USER}:${USER}`
 
-export async function lookAtSettings(node: Node, plan: NodePlan): Look {
+export async function lookAtSettings(node: Node, plan: NodePlan, hasWorker = false): Look {
   const { host } = node
   const rooted = { owner: 'root:root', mode: '0644' }
   const isSecure = plannedMode(plan) !== 'none'
@@ -59,7 +60,7 @@ export async function lookAtSettings(node: Node, plan: NodePlan): Look {
     lookAtDropIn(host),
     refuseMissingAddresses(node, plan),
     lookAtNeedrestart(host),
-    lookAtFile(host, { path: ROTATION_FILE, text: rotation(), ...rooted }),
+    lookAtFile(host, { path: ROTATION_FILE, text: rotation(hasWorker), ...rooted }),
     lookAtFile(host, { path: PROFILE_FILE, text: PROFILE, ...rooted }),
     lookAtTimer(node, ROTATION_TIMER, {
       [ROTATION_SERVICE]: { settings: ROTATION_FILE },
@@ -135,9 +136,9 @@ async function configFile(host: Host, unit: Unit, text: string): Look {
 }
 
 /** Uses copytruncate, because systemd keeps the output files open. */
-function rotation(): string {
+function rotation(hasWorker: boolean): string {
   return `# Written by brokerkit.
-${OUTPUT_FILES[BROKER_UNIT]} ${OUTPUT_FILES[QUORUM_UNIT]} ${CONSOLE_OUTPUT} {
+${OUTPUT_FILES[BROKER_UNIT]} ${OUTPUT_FILES[QUORUM_UNIT]} ${CONSOLE_OUTPUT}${hasWorker ? ` ${CONNECT_OUTPUT}` : ''} {
     su root root
     size 100M
     rotate 5

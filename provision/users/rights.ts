@@ -4,6 +4,7 @@ import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../..
 import { streamsRights } from '../../common/security/streams-rights.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { inLine } from '../operator/printable.ts'
+import { toConsumeAs, toWrite, workerGrants, type Grant } from '../plan/connect-rights.ts'
 
 /** What each list of an entry allows. In Kafka, both `read` and `write` include `describe`. */
 export const GRANTS = [
@@ -23,28 +24,51 @@ export function withGroup(name: string, user: UserSettings): UserSettings {
 }
 
 export function wantedAcls(name: string, user: UserSettings): Acl[] {
-  const toUser = { principal: `User:${name}`, host: '*', permission: 'allow' } as const
-  const allow = (operation: Acl['operation'], resourceType: ResourceType, pattern: string): Acl => {
+  if (user.admin === true) {
+    const types = Object.keys(RESOURCE_CODES) as ResourceType[]
+    return aclsOf(
+      name,
+      types.map((type) => ['all', type, type === 'Cluster' ? CLUSTER_NAME : '*']),
+    )
+  }
+  const lists = withGroup(name, user)
+  return aclsOf(name, [
+    ...GRANTS.flatMap(({ list, operation, type }) =>
+      (lists[list] ?? []).map((pattern): Grant => [operation, type, pattern]),
+    ),
+    ...(user.streams ?? [])
+      .flatMap(streamsRights)
+      .map(({ operation, resourceType, resourceName, patternType }): Grant => [
+        operation,
+        resourceType,
+        patternType === 'prefixed' ? `${resourceName}*` : resourceName,
+      ]),
+    ...grantsForWorkers(user),
+  ])
+}
+
+/** Connectors create the topics that they write, and a sink's group is connect-NAME. */
+function grantsForWorkers({ connect = [], write = [], groups = [] }: UserSettings): Grant[] {
+  if (connect.length === 0) return []
+  const ofSinks = groups.filter((group) => group.startsWith('connect-'))
+  return [...connect.flatMap(workerGrants), ...write.flatMap(toWrite), ...ofSinks.flatMap(toConsumeAs)]
+}
+
+/** A grant that is repeated gives one ACL. */
+export function aclsOf(user: string, grants: readonly Grant[]): Acl[] {
+  const distinct = new Map(grants.map((grant) => [grant.join(' '), grant]))
+  return [...distinct.values()].map(([operation, resourceType, pattern]) => {
     const isPrefix = pattern !== '*' && pattern.endsWith('*')
     return {
       resourceType,
       resourceName: isPrefix ? pattern.slice(0, -1) : pattern,
       patternType: isPrefix ? 'prefixed' : 'literal',
       operation,
-      ...toUser,
+      principal: `User:${user}`,
+      host: '*',
+      permission: 'allow',
     }
-  }
-  if (user.admin === true) {
-    const types = Object.keys(RESOURCE_CODES) as ResourceType[]
-    return types.map((type) => allow('all', type, type === 'Cluster' ? CLUSTER_NAME : '*'))
-  }
-  const lists = withGroup(name, user)
-  const acls = GRANTS.flatMap(({ list, operation, type }) =>
-    (lists[list] ?? []).map((pattern) => allow(operation, type, pattern)),
-  )
-  for (const right of (user.streams ?? []).flatMap(streamsRights)) acls.push({ ...right, ...toUser })
-  // An application's rights may also be in another list.
-  return [...new Map(acls.map((acl) => [`${acl.operation} ${scopeText(acl)}`, acl])).values()]
+  })
 }
 
 /** The cluster's ACLs by user. The user `*` stands for all users. */

@@ -24,7 +24,7 @@ export const alertSecret = verb({
   options: [clusterNameOption()],
   async hosts({ target, ...options }, _, [name = '']) {
     const secret = await channelSecret(name, target.clusterFile?.alerts?.channels ?? {}, 'cluster.yaml')
-    const { setChannelSecret } = await import('../apply/console-secret.ts')
+    const { setChannelSecret } = await import('../apply/service-secret.ts')
     const next = `If the channel is new, run apply. ${TRY_IT}`
     return secretOutcome(`the secret ${name}`, await setChannelSecret(target, options, name, secret), next)
   },

@@ -48,8 +48,10 @@ function provisioned(result: ProvisionHostsResult): Outcome {
   const changed = result.changes.length + result.started.length + result.restarted.length
   const changes = result.changes.map(({ node, step, what }) => `  node ${node}, ${step}: ${what}`)
   const counts = `${result.changes.length} changed, ${result.started.length} started, ${result.restarted.length} restarted`
+  const failed = (result.connectFailures ?? []).map((message) => `  ${message}`)
+  const ok = failed.length === 0
   return {
-    exitCode: EXIT_CODES.done,
+    exitCode: ok ? EXIT_CODES.done : EXIT_CODES.failed,
     text: [
       ...changes,
       `${counts}. Clients connect to\n\n  ${result.bootstrap.join(',')}`,
@@ -59,8 +61,14 @@ function provisioned(result: ProvisionHostsResult): Outcome {
       ...(result.changes.some(({ what }) => what === `started ${CONSOLE_UNIT}`)
         ? ['\nTo open the page of the cluster: npm run provision -- ui']
         : []),
+      ...(ok
+        ? []
+        : [
+            '\nThe cluster runs, but its connectors are not as cluster.yaml says. Mend this, and apply again:',
+            ...failed,
+          ]),
     ].join('\n'),
-    json: { ok: true, ...result, changed },
+    json: { ok, ...result, changed },
   }
 }
 

@@ -1,7 +1,7 @@
 /** What the verbs for the page and the alerts share. */
 import { systemClock } from '../../common/runtime/clock.ts'
 import type { Call } from '../../console/api/call.ts'
-import type { SetSecret } from '../apply/console-secret.ts'
+import type { SetSecret } from '../apply/service-secret.ts'
 import type { ReachedConsole } from '../cluster/console-calls.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import type { LocalPlace, Place } from './verb.ts'

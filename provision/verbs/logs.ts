@@ -6,7 +6,7 @@ import type { Writable } from 'node:stream'
 import { InvalidArgumentError, Option } from 'commander'
 
 import { systemClock } from '../../common/runtime/clock.ts'
-import { CONSOLE_UNIT } from '../commands/host-layout.ts'
+import { COMPANIONS } from '../commands/host-layout.ts'
 import { AUDIT_MARK } from '../commands/log-line.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { untilTold } from './interruptible.ts'
@@ -14,7 +14,7 @@ import { nodeOption, verb } from './verb.ts'
 
 interface LogsOptions {
   readonly node?: number
-  readonly unit?: 'broker' | 'quorum' | 'console'
+  readonly unit?: 'broker' | 'quorum' | 'console' | 'connect'
   readonly audit?: true
   readonly lines?: number
   /** In milliseconds since 1970. */
@@ -35,7 +35,7 @@ export const logs = verb<LogsOptions>({
     'With --json: one object per line.',
   options: [
     nodeOption('show only this node'),
-    new Option('--unit <unit>', 'show only this service').choices(['broker', 'quorum', 'console']),
+    new Option('--unit <unit>', 'show only this service').choices(['broker', 'quorum', 'console', 'connect']),
     new Option(
       '--audit',
       "show only the brokers' audit lines: logins, refusals, and who changed what",
@@ -71,8 +71,8 @@ export const logs = verb<LogsOptions>({
     await untilTold(process.stdout, (signal) =>
       streamLogs(nodes, {
         units:
-          service === 'console'
-            ? [CONSOLE_UNIT]
+          service === 'console' || service === 'connect'
+            ? [COMPANIONS[service].unit]
             : UNITS.filter((name) => service === undefined || name === `${service}.service`),
         ...(audit && { only: AUDIT_MARK }),
         start: since === undefined ? { lines } : { sinceMs: since },

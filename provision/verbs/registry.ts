@@ -4,6 +4,7 @@ import { alertSecret, alertTest, silence } from './alerts.ts'
 import { apply } from './apply.ts'
 import { backup } from './backup.ts'
 import { bundle } from './bundle.ts'
+import { connector, connectorSecret } from './connectors.ts'
 import { destroy } from './destroy.ts'
 import { doctor } from './doctor.ts'
 import { history } from './history.ts'
@@ -61,6 +62,8 @@ export const VERBS: readonly Verb[] = [
   alertSecret,
   alertTest,
   silence,
+  connector,
+  connectorSecret,
   monitoring,
   history,
   logs,

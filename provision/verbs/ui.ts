@@ -88,7 +88,7 @@ export const uiPassword = verb({
       )
     }
     const [{ setAccountPassword }, { readSecret }] = await Promise.all([
-      import('../apply/console-secret.ts'),
+      import('../apply/service-secret.ts'),
       import('../operator/secret-input.ts'),
     ])
     const password = await readSecret(`the password of ${account}`, true)

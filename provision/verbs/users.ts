@@ -73,7 +73,16 @@ interface PasswordOptions extends Wishes {
   readonly passwordStdin?: true
 }
 
-const ENTRY_FIELDS = ['write', 'read', 'groups', 'transactions', 'streams', 'admin', 'login'] as const
+const ENTRY_FIELDS = [
+  'write',
+  'read',
+  'groups',
+  'transactions',
+  'streams',
+  'connect',
+  'admin',
+  'login',
+] as const
 
 export const addUser = userVerb<UserSettings & PasswordOptions>({
   name: 'add-user',
@@ -93,6 +102,7 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
     ),
     listOption('--transactions <ids>', 'transactional ids that the user may use'),
     listOption('--streams <ids>', 'Streams applications that the user may run and reset'),
+    listOption('--connect <ids>', 'the group.id of workers of Connect that the user may run'),
     new Option('--admin', 'the user may do everything'),
     new Option('--login <kind>', 'how the user logs in, if not by password').choices(LOGINS),
     passwordOption(),

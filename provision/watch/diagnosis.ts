@@ -3,6 +3,7 @@
  * diagnosis/ has the checks that the console shares, and the explanation of each kind of problem. A problem that only follows from another one is left out, so
  * that the first finding is the one to fix first. Equal problems of a node are one finding.
  */
+import { connectProblems } from '../../diagnosis/connect-problems.ts'
 import { runText } from '../applied/record.ts'
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
@@ -27,6 +28,7 @@ import { quorumState } from './quorum-state.ts'
 import { hasExpiredBetweenNodes, modeInEffect, securityProblems } from './security-problems.ts'
 import { hasEnded, lastSaid, serviceProblems } from './service-problems.ts'
 import { throttleProblems } from './throttle-problems.ts'
+import { connectStatusOf } from './workers.ts'
 
 /** How an expired certificate looks from the other nodes. */
 const AFTER_EXPIRY: ReadonlySet<ProblemKind> = new Set([
@@ -76,6 +78,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
         node.host?.console === undefined ? [] : [{ ...node.host.console, node }],
       ),
     ),
+    ...connectProblems(connectStatusOf(facts) ?? { workers: [], connectors: null }, facts.nodes),
     ...accessProblems(facts),
     ...unfinishedAuthority(facts),
     ...unfinishedRun(facts),

@@ -19,6 +19,7 @@ import type { Forecast } from '../../diagnosis/disk-forecast.ts'
 import type { BlockedPort } from './extra-ports.ts'
 import type { TriedPort } from './gather-ports.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
+import type { WorkerFacts } from './workers.ts'
 
 export { namesOf } from '../../diagnosis/words.ts'
 
@@ -97,6 +98,7 @@ export interface HostFacts {
   readonly backups?: FoundBackups & { readonly service: UnitState }
   /** By their names. */
   readonly timers?: Readonly<Record<string, UnitState>>
+  readonly worker?: WorkerFacts | undefined
   /** Undefined if the host has no console. */
   readonly console?: ConsoleFacts | undefined
   /** The versions of the master keys. Undefined if they are not known. */

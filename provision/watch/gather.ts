@@ -56,6 +56,7 @@ import { blockedExtraPorts } from './extra-ports.ts'
 import type { ClusterFacts, HostFacts, NodeFacts } from './facts.ts'
 import { tryClientPorts, unreachedMembers } from './gather-ports.ts'
 import { lookAtSecurity } from './gather-security.ts'
+import { lookAtWorker } from './workers.ts'
 
 /** What the services read when they start. */
 const READ_AT_START = [
@@ -153,6 +154,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
   const { host } = node
   const records = recordsOn([node]).catch(() => [])
   const keyFiles = keyFilesOn(node).catch(() => undefined)
+  const worker = lookAtWorker(node).catch(() => undefined)
   const console = lookAtConsole(node).catch(() => undefined)
   const [units, certificates, vitals, clock, loss, meta, file, use, security, upkeep, ...lastWords] =
     await Promise.all([
@@ -185,6 +187,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     memberLoss: loss,
     keyFiles: await keyFiles,
     console: await console,
+    worker: await worker,
     record: (await records)[0],
     logCluster: /^cluster\.id=(\S+)/m.exec(meta.stdout)?.[1],
     use,

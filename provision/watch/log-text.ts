@@ -1,7 +1,6 @@
 /** Formats a line of the merged log stream for people, or as JSON. */
 import { styleText } from 'node:util'
 
-import { BROKER_UNIT } from '../commands/host-layout.ts'
 import type { LogEntry } from './log-stream.ts'
 import { parseLine } from '../commands/log-line.ts'
 import { inLine } from '../operator/printable.ts'
@@ -39,7 +38,7 @@ export function entryJson(entry: LogEntry): object {
 }
 
 function service({ unit }: LogEntry): string | undefined {
-  return unit === undefined ? undefined : unit === BROKER_UNIT ? 'broker' : 'quorum'
+  return unit?.replace('.service', '')
 }
 
 function stamp({ timeMs }: LogEntry): string {

@@ -1,4 +1,6 @@
 /** Formats a status for a screen of 80 columns. */
+import { nodesText, runningText, worstOf } from '../../diagnosis/connect-problems.ts'
+import { inLine } from '../../diagnosis/words.ts'
 import type { HostsStatus, NodeStatus } from './status.ts'
 import { runText } from '../applied/record.ts'
 import { formatUnsecuredClients } from '../cluster/unsecured-clients.ts'
@@ -28,6 +30,7 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
     '',
     nodeTable(status),
     ...diskTable(status),
+    ...connectorTable(status),
     '',
     formatTable(summary(status)),
     ...checkedLines(status),
@@ -72,6 +75,16 @@ function diskTable({ nodes }: HostsStatus): string[] {
     ]),
   )
   return rows.length === 0 ? [] : ['', formatTable([['node', 'disk', 'used', 'free', 'replicas'], ...rows])]
+}
+
+function connectorTable({ connect }: HostsStatus): string[] {
+  const rows = (connect?.connectors ?? []).map((one) => [
+    inLine(one.name, 40),
+    worstOf(one).state.toLowerCase(),
+    runningText(one),
+    nodesText(one),
+  ])
+  return rows.length === 0 ? [] : ['', formatTable([['connector', 'state', 'tasks', 'on node'], ...rows])]
 }
 
 function brokerWord({ id, broker, registered }: NodeStatus, controller: number | null): string {
@@ -121,6 +134,7 @@ function summary(status: HostsStatus): string[][] {
   const { quorum, nodes, partitions, underReplicated, underMinIsr, offline, drift, security } = status
   const brokers = nodes.flatMap((node) => node.brokers)
   const healthy = quorum.members.filter((member) => member.healthy).length
+  const workers = status.connect?.workers
   const sizes = quorum.members.flatMap(({ dbBytes }) => dbBytes ?? [])
   const size = sizes.length === 0 ? '' : `, database ${sizeText(Math.max(...sizes))}`
   const releases = [...new Set(nodes.flatMap(({ release }) => release ?? []))]
@@ -137,6 +151,9 @@ function summary(status: HostsStatus): string[][] {
       'partitions',
       `${partitions}; ${underReplicated} under-replicated, ${underMinIsr} below min.insync, ${offline} without leader`,
     ],
+    ...(workers
+      ? [['connect', `${workers.filter(({ ready }) => ready).length} of ${workers.length} workers ready`]]
+      : []),
     ['security', security.mode === null ? 'not known' : MODES[security.mode]],
     [
       'drift',

@@ -3,6 +3,7 @@
  * add fields. Never remove one or change its meaning.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import type { ConnectStatus } from '../../diagnosis/connect-problems.ts'
 import type { AppliedRun } from '../applied/record.ts'
 import { mergeClients } from '../cluster/unsecured-clients.ts'
 import { quorumLeader } from '../cluster/cluster-view.ts'
@@ -21,6 +22,7 @@ import { countPartitions, type PartitionCounts } from './partition-problems.ts'
 import { clientPortsOf, type ClientPortStatus } from './port-problems.ts'
 import { certificatesOn, modeInEffect } from './security-problems.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
+import { connectStatusOf } from './workers.ts'
 
 export interface HostsStatus extends PartitionCounts {
   readonly cluster: string
@@ -37,6 +39,8 @@ export interface HostsStatus extends PartitionCounts {
   readonly nodes: readonly NodeStatus[]
   /** Null if the quorum does not answer. */
   readonly clientPorts: readonly ClientPortStatus[] | null
+  /** Null if no host shows a worker of Connect. */
+  readonly connect: ConnectStatus | null
   /** What was applied last. Null if no host has a record of that. */
   readonly lastRun: AppliedRun | null
   /** Null if no host can be reached. */
@@ -174,6 +178,7 @@ export function statusFrom(
     security: securityStatus(facts),
     nodes: nodes.map((node) => nodeStatus(node, facts)),
     ...checkedIn(facts),
+    connect: connectStatusOf(facts),
     lastRun: lastRunOf(facts) ?? null,
     ...countPartitions(image, facts),
     drift,

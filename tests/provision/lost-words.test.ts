@@ -45,6 +45,8 @@ const NEEDED: Readonly<Record<string, readonly string[]>> = {
   'ui-password': ['ann'],
   'alert-secret': ['slack-ops'],
   'alert-test': ['ops'],
+  connector: ['pause', 'shop'],
+  'connector-secret': ['shop-db'],
 }
 
 test.each(VERBS.map(({ name }) => name).filter((name) => name !== 'set'))(

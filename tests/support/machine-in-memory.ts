@@ -37,6 +37,7 @@ import { HostError, type Held, type Host, type Output, type RunOptions } from '.
 import type { QuorumView } from '../../provision/on-host/quorum-view.ts'
 import {
   CERTIFICATE_FILES,
+  COMPANIONS,
   CONFIG_FILES,
   HOME,
   STARTED_WITH,
@@ -49,8 +50,8 @@ import { encodedBroker } from './fake-brokers.ts'
 import { aclKey, encodeAcls, encodeCredential, userKey } from '../../broker/metadata/security-keys.ts'
 import type { Acl } from '../../common/protocol/acl-codes.ts'
 import { credentialFrom } from '../../common/security/scram.ts'
-import { restartConsole } from '../../provision/commands/console.ts'
-import { removeUnit } from '../../provision/commands/removal.ts'
+import { restartCompanion } from '../../provision/commands/companion.ts'
+import { removePath, removeUnit } from '../../provision/commands/removal.ts'
 import type { AdminRequest, SaltedPassword } from '../../provision/on-host/users.ts'
 import { ANONYMOUS_ACLS } from '../../provision/plan/security.ts'
 
@@ -335,8 +336,9 @@ export class MachineInMemory implements Host {
       [units.startTimer(''), () => this.#startTimer(command.argv.at(-1)!)],
       [units.restartUnit(''), () => this.#start(unit)],
       [units.stopUnit(''), () => this.processes.delete(command.argv.at(-1)!)],
-      [restartConsole(), () => this.#startConsole(first)],
+      [restartCompanion(COMPANIONS.console), () => this.#startCompanion(first)],
       [removeUnit('', ''), () => void (this.enabled.delete(first), this.entries.delete(second))],
+      [removePath(''), () => this.#removeAll(first)],
       [appendAudit(), () => this.#append(`${first}/audit.log`, input)],
       [
         tool(HOME, USER, 'broker-admin', []),
@@ -427,7 +429,7 @@ export class MachineInMemory implements Host {
     }
   }
 
-  #startConsole(unit: string): void {
+  #startCompanion(unit: string): void {
     const { text } = this.entries.get(`${units.UNIT_FOLDER}/${unit}`)!
     this.enabled.add(unit)
     this.loaded.set(unit, text)
@@ -438,6 +440,10 @@ export class MachineInMemory implements Host {
       startedWith: [],
       settings: '',
     })
+  }
+
+  #removeAll(folder: string): void {
+    for (const path of this.entries.keys()) if (`${path}/`.startsWith(`${folder}/`)) this.entries.delete(path)
   }
 
   #startTimer(timer: string): void {

@@ -45,6 +45,7 @@ export const CHECKOUT = [
   'cli',
   'client',
   'common',
+  'connect',
   'console',
   'diagnosis',
   'lib',

@@ -25,6 +25,7 @@ import type { WantedConsoles } from '../../provision/steps/console.ts'
 import type { ReleasedHost } from '../../provision/steps/services.ts'
 import { fulfil, requestOf, type SetResult } from '../../provision/apply/set.ts'
 import { upgradeTo, type Keeping, type UpgradeResult } from '../../provision/apply/upgrade.ts'
+import type { WantedWorkers } from '../../provision/steps/workers.ts'
 import { ManualClock } from './manual-clock.ts'
 import { issuingOnce } from './issuing-once.ts'
 import { Fate, MachineInMemory } from './machine-in-memory.ts'
@@ -74,6 +75,7 @@ export interface Wanted extends Pick<ClusterSettings, 'security' | 'processes'> 
   readonly nodes?: readonly number[]
   /** Default: the run leaves the consoles alone. */
   readonly consoles?: WantedConsoles
+  readonly workers?: WantedWorkers | null
 }
 
 const noHost: Pick<Host, 'hold' | 'close'> = {
@@ -143,6 +145,7 @@ export class ProvisioningTrial {
     security,
     processes = 1,
     consoles,
+    workers,
   }: Wanted = {}): ReleasedHost[] {
     const release = {
       id: releaseId,
@@ -168,6 +171,7 @@ export class ProvisioningTrial {
       inventory: inventory.nodes[index]!,
       release,
       authority: this.authority,
+      ...(workers !== undefined && { workers }),
       ...(consoles && { consoles }),
       plan: planNode(node, settings, release, TEMPLATES),
     }))

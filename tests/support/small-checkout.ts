@@ -40,6 +40,8 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
   write('cli/main.ts', `await import(\`./kafka/\${process.argv[2]}.ts\`)\n`)
   write('cli/kafka/kafka-topics.ts', `import '../../client/cluster.ts'\nimport('../../provision/large.ts')\n`)
   write('provision/large.ts', `import 'cdktf'\n`)
+  write('connect/child.ts', `export {}\n`)
+  write('provision/on-host/ask-worker.ts', `export {}\n`)
   write('console/main.ts', `export {}\n`)
   write('console/page/kit.ts', `import 'preact'\n`)
   for (const name of ['page.js', 'page.css']) write(`lib/console/${name}`, `${name}\n`)

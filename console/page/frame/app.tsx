@@ -9,7 +9,6 @@ import {
   href,
   Icon,
   Loading,
-  may,
   overview,
   Page,
   route,
@@ -20,7 +19,7 @@ import { Bar, Staleness } from './bar.tsx'
 import { entryError } from './entry.ts'
 import { Overlay } from './help.tsx'
 import { Brand, Login, PermitDialog } from './login.tsx'
-import { type Section, SECTIONS } from './sections.tsx'
+import { SECTIONS, offeredSections, type Section } from './sections.tsx'
 
 export function App() {
   if (session.value === null) {
@@ -50,7 +49,7 @@ function Frame() {
       </button>
       <nav class="side" aria-label="Views" onClick={() => setMenuOpen(false)}>
         <Brand />
-        {SECTIONS.filter(({ right = 'view' }) => may(right)).map((section) => (
+        {offeredSections().map((section) => (
           <SectionLink key={section.path} section={section} />
         ))}
       </nav>
@@ -92,7 +91,7 @@ function SectionLink({ section }: { section: Section }) {
 function View() {
   const [fault, retry] = useErrorBoundary((error) => reportError(error)) as [unknown, () => void]
   const [first = '', name] = route.value.path
-  const section = SECTIONS.find(({ path }) => path === first)
+  const section = SECTIONS.find(({ path, exists }) => path === first && exists?.() !== false)
   if (fault) return <ErrorState error={asFailed(fault)} retry={retry} />
   if (section) return section.detail && name !== undefined ? section.detail(name) : <section.View />
   return (

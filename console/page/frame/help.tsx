@@ -8,7 +8,6 @@ import {
   go,
   groups,
   href,
-  may,
   overview,
   Segments,
   Table,
@@ -17,7 +16,7 @@ import {
 } from '../kit/index.ts'
 import { shortcuts, theme, zone } from '../kit/preferences.ts'
 import { overlay } from './keys.ts'
-import { SECTIONS } from './sections.tsx'
+import { offeredSections } from './sections.tsx'
 
 const close = (): void => void (overlay.value = null)
 
@@ -31,9 +30,7 @@ function Help() {
     ['/', 'Filter the table'],
     ['Ctrl K', 'Find a topic, group or node'],
     ['↓ ↑ Enter', 'Choose a row, and open it'],
-    ...SECTIONS.filter(({ right = 'view' }) => may(right)).map(
-      ({ key, title }) => [`g ${key}`, title] as const,
-    ),
+    ...offeredSections().map(({ key, title }) => [`g ${key}`, title] as const),
     ['?', 'This help'],
   ] as const
   const caps = (names: string) => (

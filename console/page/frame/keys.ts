@@ -1,9 +1,9 @@
 /** The keys that work in every view. */
 import { signal } from '@preact/signals'
 
-import { go, href, may, session } from '../kit/index.ts'
+import { go, href, session } from '../kit/index.ts'
 import { shortcuts } from '../kit/preferences.ts'
-import { SECTIONS } from './sections.tsx'
+import { offeredSections } from './sections.tsx'
 
 export const overlay = signal<'help' | 'search' | null>(null)
 
@@ -16,7 +16,7 @@ export function listenToKeys(): void {
     const isCommand = event.ctrlKey || event.metaKey
     const isTyping = (event.target as Element).matches('input:not([type=checkbox]), textarea, select')
     const isSecondKey = event.timeStamp < goUntilMs
-    const section = SECTIONS.find(({ key, right = 'view' }) => key === event.key && may(right))
+    const section = offeredSections().find(({ key }) => key === event.key)
     goUntilMs = 0
     if (isCommand && event.key === 'k') overlay.value = 'search'
     else if (isCommand || event.altKey || isTyping || shortcuts.value === 'off') return

@@ -3,9 +3,10 @@ import type { FunctionComponent, JSX } from 'preact'
 
 import type { Right } from '../../api/rights.ts'
 import { AccessView, MovesView, SettingsView } from '../changes/index.tsx'
-import { AclsOf, type IconName } from '../kit/index.ts'
+import { AclsOf, may, session, type IconName } from '../kit/index.ts'
 import { AlertsView } from '../views/alerts.tsx'
 import { AuditView } from '../views/audit.tsx'
+import { ConnectorsView } from '../views/connectors.tsx'
 import { GroupView } from '../views/group.tsx'
 import { GroupsView } from '../views/groups.tsx'
 import { NodeView } from '../views/node.tsx'
@@ -25,6 +26,8 @@ export interface Section {
   /** Begins a group in the menu. */
   readonly heading?: string
   readonly right?: Right
+  /** For a part that only some clusters have. */
+  readonly exists?: () => boolean
   readonly View: FunctionComponent
   /** The view of one row. `name` is the second part of the address. */
   readonly detail?: (name: string) => JSX.Element
@@ -65,6 +68,14 @@ export const SECTIONS: readonly Section[] = [
       </AclsOf>
     ),
   },
+  {
+    path: 'connectors',
+    title: 'Connectors',
+    icon: 'plug',
+    key: 'c',
+    exists: () => session.value?.hasConnect === true,
+    View: ConnectorsView,
+  },
   { path: 'problems', title: 'Problems', icon: 'warning', key: 'p', heading: 'Watch', View: ProblemsView },
   { path: 'alerts', title: 'Alerts', icon: 'bell', key: 'a', View: AlertsView },
   { path: 'settings', title: 'Settings', icon: 'settings', key: 's', heading: 'Manage', View: SettingsView },
@@ -72,3 +83,8 @@ export const SECTIONS: readonly Section[] = [
   { path: 'access', title: 'Access', icon: 'shield', key: 'u', View: AccessView },
   { path: 'audit', title: 'Audit log', icon: 'audit', key: 'l', right: 'audit', View: AuditView },
 ]
+
+/** The sections that this visitor can use. */
+export function offeredSections(): Section[] {
+  return SECTIONS.filter(({ right = 'view', exists }) => may(right) && exists?.() !== false)
+}

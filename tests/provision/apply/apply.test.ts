@@ -22,6 +22,7 @@ import {
   type Wanted,
 } from '../../support/provisioning-trial.ts'
 import { deathsAmong } from '../../support/deaths.ts'
+import { serveWorkers, workersWith } from '../../support/workers-in-memory.ts'
 
 test('apply sets up three fresh hosts completely, and a second run changes nothing', async () => {
   const trial = new ProvisioningTrial()
@@ -47,7 +48,10 @@ test('the footprint names every path that apply writes, so that destroy finds it
     // A run installs it with its record (recorded-run.test.ts).
     '/etc/systemd/system/kit-guard.service',
   ]
-  const { entries } = (await provisioned({ consoles: consolesWith() })).machine(1)
+  const trial = new ProvisioningTrial()
+  serveWorkers(trial)
+  await trial.apply({ consoles: consolesWith(), workers: await workersWith({ connectors: {} }) })
+  const { entries } = trial.machine(1)
   expect([...entries.keys()].filter((name) => !isNamed(name))).toEqual([])
   expect([...entries.keys()]).toEqual(
     expect.arrayContaining(files.filter((file) => !unneeded.includes(file))),

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 
 import { asTyped } from '../../../common/runtime/as-typed.ts'
 import type { ConsoleSecrets, ConsoleSettings } from '../../../console/settings.ts'
-import { refreshConsoles, type Refresh } from '../../../provision/apply/consoles.ts'
+import { refreshCompanions, type Refresh } from '../../../provision/apply/companions.ts'
 import { differencesOf } from '../../../provision/apply/look.ts'
 import { wantedSecurity } from '../../../provision/apply/wanted-security.ts'
 import { isVouchedFor } from '../../../provision/certificates/authority.ts'
@@ -14,7 +14,7 @@ import {
   HOME,
 } from '../../../provision/commands/host-layout.ts'
 import type { Difference } from '../../../provision/plan/difference.ts'
-import { secretName } from '../../../provision/secrets/console-secrets.ts'
+import { secretName } from '../../../provision/secrets/service-secrets.ts'
 import { CONSOLE_UNIT_FILE } from '../../../provision/steps/console.ts'
 import {
   CLUSTER_FILE,
@@ -51,7 +51,7 @@ async function secure(): Promise<[ProvisioningTrial, Wanted]> {
 function refresh(trial: ProvisioningTrial, how: Refresh, ids = [1, 2, 3]): Promise<Difference[]> {
   for (const { entries } of trial.machines) entries.set(PROGRAM, A_FILE)
   const nodes = trial.hosts().filter(({ inventory }) => ids.includes(inventory.id))
-  return refreshConsoles(
+  return refreshCompanions(
     nodes,
     { inventory: PLAIN.consoles, clusterFile: CLUSTER_FILE },
     trial.options(),
@@ -235,7 +235,7 @@ describe('a verb that applies no edit of cluster.yaml', () => {
   test('removes the unit for a release without a console, and keeps the key for the next upgrade', async () => {
     const trial = await provisioned(PLAIN)
     const before = secretsOn(trial)
-    await refreshConsoles(trial.hosts(), { inventory: PLAIN.consoles }, trial.options())
+    await refreshCompanions(trial.hosts(), { inventory: PLAIN.consoles }, trial.options())
     expect(running(trial)).toEqual([false, false, false])
     await refresh(trial, { installs: true })
     expect([running(trial), secretsOn(trial)]).toEqual([[true, true, true], before])

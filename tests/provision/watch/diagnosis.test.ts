@@ -168,6 +168,16 @@ test('a healthy cluster has no findings', () => {
 })
 
 const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[] = [
+  ['worker-down', facts(host({ worker: { connectors: undefined } })), { node: 2, severity: 'warning' }],
+  [
+    'connector-failed',
+    facts(
+      host({
+        worker: { connectors: [{ name: 'shop', state: 'FAILED', node: 1, error: 'no login', tasks: [] }] },
+      }),
+    ),
+    { node: null, problem: 'the connector shop fails: no login' },
+  ],
   [
     'console-down',
     facts(host({ console: { down: 'is stopped', health: undefined } })),
@@ -839,5 +849,13 @@ test('a log line without a time gets the time of the line before it', () => {
     level: 'warn',
     message: 'm',
     fields: { caller: 'x' },
+  })
+})
+
+test("a line of a worker's log has its time and its level", () => {
+  expect(parseLine('[2026-01-02 03:04:05,678] WARN [shop] slow')).toMatchObject({
+    timeMs: Date.parse('2026-01-02T03:04:05.678Z'),
+    level: 'warn',
+    message: '[shop] slow',
   })
 })

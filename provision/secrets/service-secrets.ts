@@ -1,5 +1,6 @@
 /**
- * The secrets of the consoles: their shared key, the secrets of channels, and the hashes of accounts' passwords.
+ * The secrets of the consoles: their shared key, the secrets of channels, and the hashes of accounts' passwords. The workers
+ * keep their own key and the secrets of connectors in the same way, in another file.
  *
  * The hosts decide, so a checkout that lacks a secret, or has an older one, changes nothing. Each secret has the time at which it was
  * set, because a host may have been away then. The cluster's folder has a copy for hosts that are new.
@@ -12,7 +13,11 @@ import { putIntoFolder, readFolder } from './folder.ts'
 export type KeptSecrets = ReadonlyMap<string, { readonly text: string; readonly setMs: number }>
 
 export const KEY = 'key'
-const PARTS = { channels: 'alert-secrets', passwordHashes: 'ui-passwords' } as const
+const PARTS = {
+  channels: 'alert-secrets',
+  passwordHashes: 'ui-passwords',
+  connectors: 'connector-secrets',
+} as const
 export type SecretPart = keyof typeof PARTS
 
 export function secretName(part: SecretPart, name: string): string {
@@ -23,9 +28,9 @@ export function newKey(setMs: number): KeptSecrets {
   return new Map([[KEY, { text: randomBytes(32).toString('hex'), setMs }]])
 }
 
-/** The password of the consoles' Kafka user. It follows from the key, so the two are kept and replaced together. */
-export function passwordOf(secrets: KeptSecrets): string {
-  return createHmac('sha256', secrets.get(KEY)!.text).update('kafka password').digest('hex')
+/** The password of the service's Kafka user, or of its REST API. It follows from the key, so the two are kept and replaced together. */
+export function passwordOf(secrets: KeptSecrets, use: 'kafka' | 'rest' = 'kafka'): string {
+  return createHmac('sha256', secrets.get(KEY)!.text).update(`${use} password`).digest('hex')
 }
 
 /** Takes the newest text of each secret, or the first among equals. */
@@ -34,27 +39,43 @@ export function newestOf(copies: readonly KeptSecrets[]): KeptSecrets {
   return new Map(all.toReversed())
 }
 
-/** The text of the file that the console reads as its `ConsoleSecrets`. `kafka` is its login. */
+/** The secrets that all hosts must have. `files` are the texts of theirs. A key is made if none has one. */
+export function agreedSecrets(
+  files: readonly (string | undefined)[],
+  wanted: KeptSecrets,
+  nowMs: number,
+): KeptSecrets {
+  const known = newestOf([...files.map((text) => parseSecrets(text ?? '')), wanted])
+  return known.has(KEY) ? known : newestOf([known, newKey(nowMs)])
+}
+
+/** The secrets of one part, by the names that the operator has given them. */
+export function textsOf(secrets: KeptSecrets, part: SecretPart): Record<string, string> {
+  return Object.fromEntries(
+    sorted(secrets).flatMap(([name, { text }]) => {
+      const [, folder, own] = /^(.+)\/(.+)\.secret$/.exec(name) ?? []
+      return folder === PARTS[part] ? [[decodeURIComponent(own!), text]] : []
+    }),
+  )
+}
+
+/** The text of a host's file. The console reads it as its `ConsoleSecrets`, with `kafka` as its login. */
 export function secretsText(
   secrets: KeptSecrets,
-  kafka: Readonly<Record<string, string>> | undefined,
+  parts: readonly SecretPart[],
+  kafka?: Readonly<Record<string, string>>,
 ): string {
-  const sorted = [...secrets].toSorted(([a], [b]) => (a < b ? -1 : 1))
-  const textsOf = (part: SecretPart): Record<string, string> =>
-    Object.fromEntries(
-      sorted.flatMap(([name, { text }]) => {
-        const [, folder, own] = /^(.+)\/(.+)\.secret$/.exec(name) ?? []
-        return folder === PARTS[part] ? [[decodeURIComponent(own!), text]] : []
-      }),
-    )
   const file = {
     key: secrets.get(KEY)!.text,
     kafka,
-    passwordHashes: textsOf('passwordHashes'),
-    channels: textsOf('channels'),
-    setAt: Object.fromEntries(sorted.map(([name, { setMs }]) => [name, setMs])),
+    ...Object.fromEntries(parts.map((part) => [part, textsOf(secrets, part)])),
+    setAt: Object.fromEntries(sorted(secrets).map(([name, { setMs }]) => [name, setMs])),
   }
   return `${JSON.stringify(file, undefined, 2)}\n`
+}
+
+function sorted<T>(secrets: ReadonlyMap<string, T>): [string, T][] {
+  return [...secrets].toSorted(([a], [b]) => (a < b ? -1 : 1))
 }
 
 /** A file that is missing or damaged has no secrets. */

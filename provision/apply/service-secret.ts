@@ -1,22 +1,22 @@
-/** Sets the secret of a channel, or the password of an account, on the hosts and in the cluster's folder. */
+/** Sets the secret of a channel or a connector, or the password of an account, on the hosts and in the cluster's folder. */
 import { systemClock } from '../../common/runtime/clock.ts'
 import { hashPassword } from '../../console/http/passwords.ts'
 import { clusterFolder } from '../cluster-file/inventory.ts'
 import { securityModeOn } from '../cluster/security-mode.ts'
-import { CONSOLE_FILES } from '../commands/host-layout.ts'
+import { CONNECT_FILES, CONSOLE_FILES } from '../commands/host-layout.ts'
 import { audited } from '../hosts/audit.ts'
 import { settingsOf, whileLocked, type HostsTarget } from '../hosts/fleet.ts'
 import type { Node } from '../hosts/node.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { keepInFolder, parseSecrets, secretName } from '../secrets/console-secrets.ts'
+import { keepInFolder, parseSecrets, secretName } from '../secrets/service-secrets.ts'
 import { assertShareable } from '../secrets/guard.ts'
 import { readIfThere } from '../steps/files.ts'
-import { refreshConsoles } from './consoles.ts'
+import { refreshCompanions } from './companions.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import { withHosts } from './with-hosts.ts'
 
 export interface SetSecret {
-  /** The nodes whose consoles use it now. */
+  /** The nodes that use it now. */
   readonly nodes: readonly number[]
   /** The other nodes. They get it with the next `apply`. */
   readonly later: readonly number[]
@@ -30,6 +30,16 @@ export function setChannelSecret(
   secret: string,
 ): Promise<SetSecret> {
   return setSecret(target, options, 'alert-secret', secretName('channels', name), secret)
+}
+
+/** The workers restart. Throws ProvisionError. */
+export function setConnectorSecret(
+  target: HostsTarget,
+  options: HostsOptions,
+  name: string,
+  secret: string,
+): Promise<SetSecret> {
+  return setSecret(target, options, 'connector-secret', secretName('connectors', name), secret)
 }
 
 /** Throws ProvisionError. */
@@ -56,7 +66,7 @@ export async function setAccountPassword(
   )
 }
 
-/** `name` is the secret's name in the folder. It works while some hosts are down, and before they have a console. */
+/** `name` is the secret's name in the folder. It works while some hosts are down, and before they have the service. */
 async function setSecret(
   target: HostsTarget,
   options: HostsOptions,
@@ -65,6 +75,10 @@ async function setSecret(
   text: string,
   check?: (nodes: readonly Node[]) => Promise<void>,
 ): Promise<SetSecret> {
+  const [only, files] =
+    verb === 'connector-secret'
+      ? (['connect', CONNECT_FILES] as const)
+      : (['console', CONSOLE_FILES] as const)
   const folder = clusterFolder(settingsOf(target))
   await assertShareable(folder, 'the secret')
   const set = (nodes: readonly Node[]): Promise<SetSecret> =>
@@ -73,18 +87,18 @@ async function setSecret(
       await keepInFolder(folder, name, text)
       const having = await nodesWhere(
         nodes,
-        async ({ host }) => (await readIfThere(host, CONSOLE_FILES.settings)) !== undefined,
+        async ({ host }) => (await readIfThere(host, files.settings)) !== undefined,
       )
       const deed = (): string[] => [`set ${name}`]
       if (having.length > 0) {
         await audited(having, verb, systemClock, deed, deed, async () => {
-          await refreshConsoles(
+          await refreshCompanions(
             having,
             target,
             { ...options, assertLocked },
-            { secrets: new Map([[name, text]]) },
+            { only, secrets: new Map([[name, text]]) },
           )
-          await refuseUnchanged(having, name, text)
+          await refuseUnchanged(having, files.secrets, name, text)
         })
       }
       const ids = having.map(({ inventory }) => inventory.id)
@@ -96,9 +110,14 @@ async function setSecret(
   return withHosts(target, options, set, () => true)
 }
 
-async function refuseUnchanged(nodes: readonly Node[], name: string, text: string): Promise<void> {
+async function refuseUnchanged(
+  nodes: readonly Node[],
+  path: string,
+  name: string,
+  text: string,
+): Promise<void> {
   const lacking = await nodesWhere(nodes, async ({ host }) => {
-    const file = await readIfThere(host, CONSOLE_FILES.secrets)
+    const file = await readIfThere(host, path)
     return parseSecrets(file?.text ?? '').get(name)?.text !== text
   })
   if (lacking.length === 0) return

@@ -1,0 +1,127 @@
+import { useState } from 'preact/hooks'
+
+import {
+  type ConnectorStatus,
+  type ConnectStatus,
+  nodesText,
+  runningText,
+  type WorkerStatus,
+  type WorkStatus,
+  worstOf,
+} from '../../../diagnosis/connect-problems.ts'
+import { shellWord } from '../../../diagnosis/words.ts'
+import { getConnectors } from '../../api/connectors.ts'
+import {
+  Command,
+  Dialog,
+  Empty,
+  Facts,
+  Loaded,
+  Notice,
+  Page,
+  Stat,
+  Stats,
+  Status,
+  Table,
+  Text,
+  type Tone,
+  useLoad,
+} from '../kit/index.ts'
+import { names, OPTIONAL } from './common.tsx'
+
+const TONES = new Map<string, Tone>([
+  ['RUNNING', 'ok'],
+  ['FAILED', 'critical'],
+  ['PAUSED', 'neutral'],
+  ['STOPPED', 'neutral'],
+])
+
+export function ConnectorsView() {
+  const load = useLoad(getConnectors, {}, 2000)
+  return (
+    <Page
+      title="Connectors"
+      about="They copy records between topics and other systems. cluster.yaml lists them."
+    >
+      <Loaded load={load}>{(status) => <Connectors {...status} />}</Loaded>
+    </Page>
+  )
+}
+
+function Connectors({ workers, connectors }: ConnectStatus) {
+  const [openedName, open] = useState<string | null>(null)
+  const opened = connectors?.find(({ name }) => name === openedName)
+  return (
+    <>
+      <Stats>
+        {workers.map((worker) => (
+          <Worker key={worker.node} {...worker} />
+        ))}
+      </Stats>
+      {connectors === null ? (
+        <Notice tone="warning">
+          The connectors are not known, because the console cannot read the status topic of the workers now.
+        </Notice>
+      ) : (
+        <Table<ConnectorStatus>
+          label="connectors"
+          rows={connectors}
+          rowKey={({ name }) => name}
+          onOpen={({ name }) => open(name)}
+          filter={({ name }) => name}
+          address=""
+          empty={<Empty icon="plug" title="No connectors yet" />}
+          columns={[
+            names('Connector', ({ name }) => name),
+            names('State', (one) => worstOf(one).state, {
+              width: 128,
+              cell: (one) => <State {...worstOf(one)} />,
+            }),
+            names('Tasks running', runningText, { width: 128, optional: true }),
+            names('On node', nodesText, { width: 104, optional: true }),
+            names('Cause', (one) => worstOf(one).error ?? '–', OPTIONAL),
+          ]}
+        />
+      )}
+      {opened && <Details connector={opened} onClose={() => open(null)} />}
+    </>
+  )
+}
+
+function Worker({ node, ready }: WorkerStatus) {
+  return (
+    <Stat label={`Worker on node ${node}`} tone={ready ? 'neutral' : 'warning'}>
+      {ready === null ? 'Not known' : ready ? 'Ready' : 'Not ready'}
+    </Stat>
+  )
+}
+
+function State({ state }: WorkStatus) {
+  return (
+    <Status tone={TONES.get(state) ?? 'warning'}>{state.slice(0, 1) + state.slice(1).toLowerCase()}</Status>
+  )
+}
+
+function Details({ connector, onClose }: { connector: ConnectorStatus; onClose: () => void }) {
+  const { name, state, tasks } = connector
+  const actions = state === 'PAUSED' || state === 'STOPPED' ? ['resume'] : ['restart', 'pause']
+  const errors = new Set([connector, ...tasks].flatMap(({ error }) => error ?? []))
+  return (
+    <Dialog title={<Text value={name} />} size="side" onClose={onClose}>
+      <Facts
+        facts={tasks.map((task) => [
+          `Task ${task.id}${task.node === null ? '' : ` on node ${task.node}`}`,
+          <State {...task} />,
+        ])}
+      />
+      {[...errors].map((error) => (
+        <Notice key={error} tone="critical">
+          <Text value={error} lines max={2000} />
+        </Notice>
+      ))}
+      {actions.map((action) => (
+        <Command key={action} text={`npm run provision -- connector ${action} ${shellWord(name)}`} />
+      ))}
+    </Dialog>
+  )
+}

@@ -1,0 +1,63 @@
+/** Pauses, resumes, restarts, resets or deletes one connector. It works while some hosts are down. */
+import { systemClock } from '../../common/runtime/clock.ts'
+import { askWorker, firstWorker, pathOf } from '../cluster/worker-calls.ts'
+import { audited } from '../hosts/audit.ts'
+import { settingsOf, type HostsTarget } from '../hosts/fleet.ts'
+import type { Node } from '../hosts/node.ts'
+import { inLine } from '../operator/printable.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import type { HostsOptions } from './planned-hosts.ts'
+import { withHosts } from './with-hosts.ts'
+
+const CALLS = {
+  pause: [['PUT', '/pause']],
+  resume: [['PUT', '/resume']],
+  restart: [['POST', '/restart?includeTasks=true']],
+  reset: [
+    ['PUT', '/stop'],
+    ['DELETE', '/offsets'],
+  ],
+  delete: [['DELETE', '']],
+} as const
+
+export type ConnectorAction = keyof typeof CALLS
+
+/** It takes no lock, so that a connector can be paused during a long run. Throws ProvisionError. */
+export async function steerConnector(
+  target: HostsTarget,
+  options: HostsOptions,
+  action: ConnectorAction,
+  name: string,
+): Promise<void> {
+  if (action === 'delete' && Object.hasOwn(settingsOf(target).connectors ?? {}, name))
+    throw new ProvisionError(
+      `cluster.yaml lists the connector ${name}. Take it out there, and run: npm run provision -- apply`,
+    )
+  const steer = async (nodes: readonly Node[]): Promise<void> => {
+    const asked = await firstWorker(nodes)
+    if (asked === undefined)
+      throw new ProvisionError(
+        'no worker answers. The nodes have workers once apply has found connectors in cluster.yaml. See: npm run provision -- status',
+      )
+    const { node, present } = asked
+    if (!present.has(name))
+      throw new ProvisionError(
+        `there is no connector ${inLine(name)}. The workers have: ${inLine([...present.keys()].join(', '), 1_000) || 'none'}`,
+      )
+    const made: string[] = []
+    await audited(
+      [node],
+      'connector',
+      systemClock,
+      () => [`${action} ${name}`],
+      () => made,
+      async () => {
+        for (const [method, rest] of CALLS[action]) {
+          await askWorker(node, method, pathOf(name, rest))
+          made.push(`${method} ${pathOf(name, rest)}`)
+        }
+      },
+    )
+  }
+  return withHosts(target, options, steer, () => true)
+}

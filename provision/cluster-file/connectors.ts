@@ -1,0 +1,160 @@
+/** The parts of cluster.yaml for Connect: `connectors` and `connect`. Reads the connectors' files, and checks what needs no plugin. */
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+
+import { parseProperties } from '../../common/properties/properties-file.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
+import type { Properties } from '../../connect/plugin/settings.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import type { Checked, ClusterFile } from './cluster-file.ts'
+import { consolePorts, holderOfPort } from './console.ts'
+import type { ValuePath } from './yaml-source.ts'
+
+export type WrittenKeys = Readonly<Record<string, string | number | boolean>>
+
+export interface ConnectSettings {
+  /** For the worker of a node, with all its connectors. */
+  readonly memoryMiB: number
+  /** The port of the REST API, on loopback. */
+  readonly port: number
+  readonly settings?: WrittenKeys
+  /** A folder. */
+  readonly plugins?: string
+  /** Topics beside those that the connectors' keys name. A name that ends in `*` is a prefix. */
+  readonly read?: readonly string[]
+  readonly write?: readonly string[]
+}
+
+type Report = (path: ValuePath, message: string) => void
+
+/** The workers' Kafka user and their group. The names of their topics begin with it. */
+export const CONNECT_USER = 'brokerkit-connect'
+export const SECRET_REFERENCE = /\$\{secret:(\w[\w.-]*)\}/g
+
+/** Not 8083, because a worker of the operator's own may have that port. */
+const DEFAULTS = { memoryMiB: 1024, port: 9408 }
+const SECRET_KEY =
+  /(password|passphrase|secret|token|(secret|secret\.access|api|private|keystore)\.key|jaas\.config|user\.info)$/i
+const SECRET_IN_VALUE =
+  /:\/\/[^/@:\s]*:[^/@\s]+@|[?&;]\w*password=[^&;]|(authorization|api-key|-token)\s*:(?!\s*(basic|bearer)?\s*([|,]|$))/i
+const OWN_SETTING =
+  /^((producer|consumer|admin)\.)?(bootstrap\.servers$|(group|client)\.id$|security\.|sasl\.|ssl\.)|^(listeners|rest\.|config\.providers|plugin\.path$|\w+\.storage\.topic$)/
+
+/** Undefined if the cluster has no workers. */
+export function connectOf({
+  connect,
+  connectors,
+}: Pick<ClusterFile, 'connect' | 'connectors'>): ConnectSettings | undefined {
+  return (connect ?? connectors) && { ...DEFAULTS, ...connect }
+}
+
+/** The names of the secrets to which these values refer. */
+export function secretsIn(...all: readonly Properties[]): string[] {
+  const references = all
+    .flatMap((keys) => Object.values(keys))
+    .flatMap((value) => [...value.matchAll(SECRET_REFERENCE)])
+  return [...new Set(references.map(([, name]) => name!))]
+}
+
+export function asProperties(keys: WrittenKeys = {}): Properties {
+  return Object.fromEntries(Object.entries(keys).map(([key, value]) => [key, String(value)]))
+}
+
+/** Checks the rules that a schema cannot express. */
+export function checkConnect(file: Checked, report: Report): void {
+  const connect = connectOf(file)
+  if (connect === undefined) return
+  const { port, settings } = connect
+  for (const [name, user] of Object.entries(file.users ?? {})) {
+    if (name === CONNECT_USER)
+      report(['users', name], 'the workers of Connect log in with this name; take another')
+    for (const list of ['connect', 'streams'] as const) {
+      const id = user[list]?.find((one) => `${CONNECT_USER}-`.startsWith(`${one}-`))
+      if (id !== undefined)
+        report(
+          ['users', name, list],
+          `the rights of ${id} would cover the workers on the nodes; take another name`,
+        )
+    }
+  }
+  for (const [name, entry] of Object.entries(file.connectors ?? {})) {
+    if (typeof entry !== 'string')
+      checkKeys(name, asProperties(entry), (key, message) => report(['connectors', name, key], message))
+  }
+  const holder = Object.values(consolePorts(file)).includes(port)
+    ? 'the console or the metrics'
+    : holderOfPort(file, port)
+  if (holder !== undefined) report(['connect', 'port'], `${port} is for ${holder}; take another`)
+  for (const [key, value] of Object.entries(asProperties(settings))) {
+    const where = ['connect', 'settings', key]
+    if (OWN_SETTING.test(key)) report(where, 'provisioning sets this key; leave it out')
+    else if (secretsIn({ value }).length > 0 || secretProblem(key, value) !== undefined)
+      report(where, 'only the keys of a connector can have a secret or a reference; move this key there')
+  }
+}
+
+/** Returns the keys of each connector. Throws ProvisionError with all mistakes in the connectors' own files. */
+export function readConnectors({ path: file, connectors = {} }: ClusterFile): Record<string, Properties> {
+  const mistakes: string[] = []
+  const read = Object.entries(connectors).map(([name, entry]): [string, Properties] => {
+    if (typeof entry !== 'string') return [name, asProperties(entry)]
+    try {
+      const keys = asProperties(keysIn(path.resolve(path.dirname(file), entry)))
+      checkKeys(name, keys, (key, message) => mistakes.push(`${entry}: ${key}: ${message}`))
+      return [name, keys]
+    } catch (error) {
+      mistakes.push(`${path.basename(file)}: connectors.${name}: ${(error as Error).message}`)
+      return [name, {}]
+    }
+  })
+  if (mistakes.length > 0) throw new ProvisionError(mistakes.join('\n'))
+  return Object.fromEntries(read)
+}
+
+function checkKeys(name: string, keys: Properties, report: (key: string, message: string) => void): void {
+  if ((keys['name'] ?? name) !== name)
+    report(
+      'name',
+      `is ${keys['name']}, but the connector is listed as ${name}. Offsets belong to the name, so use the same in both places`,
+    )
+  for (const [key, value] of Object.entries(keys)) {
+    const problem = secretProblem(key, value)
+    if (problem !== undefined) report(key, problem)
+  }
+}
+
+/** Takes a properties file, or JSON in either form of the REST API. */
+function keysIn(file: string): WrittenKeys {
+  let keys: Readonly<Record<string, unknown>>
+  try {
+    const text = decodeText(readFileSync(file))
+    if (!/^\s*[{[]/.test(text)) return Object.fromEntries(parseProperties(text))
+    const whole = JSON.parse(text) as Record<string, unknown>
+    const { name, config } = whole
+    keys = typeof config === 'object' ? { ...config, ...(name !== undefined && { name }) } : whole
+  } catch (cause) {
+    // The parser's message quotes the text, which may have a secret.
+    const { code, message } = cause as NodeJS.ErrnoException
+    const why =
+      cause instanceof SyntaxError
+        ? `is not JSON${/ \(line \d+ column \d+\)$/.exec(message)?.[0] ?? ''}`
+        : `cannot be read (${code})`
+    throw new Error(`${file} ${why}. Name a .properties or .json file with the connector's keys`, { cause })
+  }
+  const nested = Object.keys(keys).find((key) => typeof keys[key] === 'object')
+  if (nested !== undefined) throw new Error(`in ${file}, ${nested} must be a text, a number, true or false`)
+  return keys as WrittenKeys
+}
+
+/** The message never shows the value. */
+export function secretProblem(
+  key: string,
+  value: string,
+  isSecret = SECRET_KEY.test(key),
+): string | undefined {
+  const rest = value.replaceAll(SECRET_REFERENCE, '')
+  const advice = 'Write ${secret:NAME}, and run: npm run provision -- connector-secret NAME'
+  if (/\$\{[^}:]*:[^}]*\}/.test(rest)) return `the workers on hosts cannot resolve this reference. ${advice}`
+  const isPlain = (isSecret && value !== '' && rest === value) || SECRET_IN_VALUE.test(rest)
+  return isPlain ? `has a secret, which does not belong in this file. ${advice}` : undefined
+}
