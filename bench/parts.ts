@@ -4,6 +4,7 @@
  */
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
 import { CLIENT } from './client/part.ts'
+import { CONNECT } from './connect/part.ts'
 import { CONSOLE } from './console/part.ts'
 import { CORES } from './cores/part.ts'
 import { LOOP } from './loop.ts'
@@ -63,5 +64,6 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   TOOLS,
   CLIENT,
   STREAMS,
+  CONNECT,
   CONSOLE,
 ]

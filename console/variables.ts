@@ -12,7 +12,8 @@ import { ROLES } from './api/rights.ts'
 import { hashPassword } from './http/passwords.ts'
 import { DEFAULTS, newKey, pathOf, type Setup } from './settings-file.ts'
 import type { WebSettings } from './settings.ts'
-import { isExposed, isLoopback } from './web-address.ts'
+import { isLoopback } from '../common/runtime/loopback.ts'
+import { isExposed } from './web-address.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 

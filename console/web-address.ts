@@ -1,11 +1,8 @@
 /** Where the page may listen, and by which names browsers may ask for it. */
 import { isIP } from 'node:net'
 
+import { isLoopback } from '../common/runtime/loopback.ts'
 import type { WebSettings } from './settings.ts'
-
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || (isIP(host) !== 0 && /^(::ffff:)?127\./.test(host))
-}
 
 /** Whether the settings would open the page, or passwords, to a network without saying so. */
 export function isExposed({ host, accounts, anonymous, tls }: WebSettings): boolean {

@@ -5,10 +5,15 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { readParts, writePages } from '../bench/pages.ts'
 import { configurationPage } from './configuration-page.ts'
+import { connectKeysPage } from './connect-keys-page.ts'
 import { EXAMPLES } from './examples.ts'
 import { metricsPage } from './metrics-page.ts'
 
-const PAGES = { 'configuration.md': configurationPage, 'metrics.md': metricsPage }
+const PAGES = {
+  'configuration.md': configurationPage,
+  'connect-keys.md': connectKeysPage,
+  'metrics.md': metricsPage,
+}
 
 for (const [name, textOf] of Object.entries(PAGES)) {
   const page = fileURLToPath(new URL(name, import.meta.url))

@@ -3,6 +3,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { ROUTES } from '../broker/handlers/registry.ts'
 import { configurationPage } from '../docs/configuration-page.ts'
+import { connectKeysPage } from '../docs/connect-keys-page.ts'
 import { metricsPage } from '../docs/metrics-page.ts'
 import { brokerProperties } from '../provision/plan/plan.ts'
 import { defaultText } from '../provision/plan/settings-in-effect.ts'
@@ -26,6 +27,7 @@ const unformatted = (text: string): string => text.replaceAll(/[ ]+/g, ' ').repl
 
 test.each([
   ['configuration.md', 'the tables of keys', configurationPage],
+  ['connect-keys.md', 'the keys of the plugins', connectKeysPage],
   ['metrics.md', 'the table of metrics', metricsPage],
 ])('docs/%s matches %s (`npm run docs` updates it)', (name, _tables, page) => {
   const written = readFileSync(new URL(`../docs/${name}`, import.meta.url), 'utf8')

@@ -182,7 +182,6 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   koffi: ['common/runtime/notify-socket.ts', 'broker/network/file-sender.ts'],
   'node:sqlite': [
     'broker/metadata/drivers/embedded-database.ts',
-    'broker/storage/directories/directory-lock.ts',
     'console/history/',
     'streams/state/sqlite.ts',
   ],

@@ -1,18 +1,16 @@
 /**
- * Locks `.lock` in each log directory, so that only one broker uses it. This is a lock of the kernel (POSIX), so it
- * ends with the process, even after a crash. SQLite, which is part of Node, takes it on an empty file and writes
- * nothing to it. Apache Kafka locks the same file in the same way, so neither starts on a directory that the other
+ * Locks `.lock` in each log directory, so that only one broker uses it.
+ * Apache Kafka locks the same file in the same way, so neither starts on a directory that the other
  * one uses.
  */
 import { readFileSync, statSync } from 'node:fs'
-import { DatabaseSync } from 'node:sqlite'
+
+import { type FileLock, lockFile } from '../../../common/runtime/file-lock.ts'
 
 const FILE = '.lock'
-const SQLITE_BUSY = 5
+const SQLITE_CANTOPEN = 14
 
-export interface DirectoryLock {
-  release(): void
-}
+export type DirectoryLock = FileLock
 
 /** Another process uses the directory. */
 export class DirectoryLockedError extends Error {
@@ -22,33 +20,27 @@ export class DirectoryLockedError extends Error {
 /** Locks the directory. Throws DirectoryLockedError, whose message names the directory and, if known, the process. */
 export function lockDirectory(directory: string): DirectoryLock {
   const path = `${directory}/${FILE}`
-  const database = open(path)
-  try {
-    database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
-  } catch (error) {
-    database.close()
-    if ((error as { errcode?: number }).errcode !== SQLITE_BUSY) {
-      const advice =
-        statSync(path).size > 0 ? ': it should be empty, remove it while no broker runs here' : ''
-      throw new Error(`${path} cannot be locked: ${(error as Error).message}${advice}`, { cause: error })
-    }
-    throw new DirectoryLockedError(
-      `${directory} is in use by ${ownerOf(path)}: two brokers must not share a log directory. ` +
-        'Stop that one first, or give this one another log.dirs',
-    )
-  }
-  return { release: () => database.close() }
+  const lock = tryToLock(path)
+  if (lock !== undefined) return lock
+  throw new DirectoryLockedError(
+    `${directory} is in use by ${ownerOf(path)}: two brokers must not share a log directory. ` +
+      'Stop that one first, or give this one another log.dirs',
+  )
 }
 
-/** Opens the lock file. Adds the path and advice to errors, because SQLite gives neither. */
-function open(path: string): DatabaseSync {
+/** Adds the path and advice to errors, because SQLite gives neither. */
+function tryToLock(path: string): DirectoryLock | undefined {
   try {
-    return new DatabaseSync(path, { timeout: 0 })
-  } catch (error) {
-    throw new Error(
-      `${path} cannot be made: ${(error as Error).message}. Does the folder belong to the user that the broker runs as?`,
-      { cause: error },
-    )
+    return lockFile(path)
+  } catch (cause) {
+    const { errcode = 0, message } = cause as Error & { errcode?: number }
+    if ((errcode & 0xff) === SQLITE_CANTOPEN)
+      throw new Error(
+        `${path} cannot be made: ${message}. Does the folder belong to the user that the broker runs as?`,
+        { cause },
+      )
+    const advice = statSync(path).size > 0 ? ': it should be empty, remove it while no broker runs here' : ''
+    throw new Error(`${path} cannot be locked: ${message}${advice}`, { cause })
   }
 }
 

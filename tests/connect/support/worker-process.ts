@@ -56,10 +56,11 @@ export async function startWorkerProcess(
   mode: Mode,
   folder: string,
   settings: Properties,
+  connectorFiles: readonly string[] = [],
 ): Promise<WorkerProcess> {
   const file = path.join(folder, `worker-${(started += 1)}.properties`)
   writeFileSync(file, propertiesText({ ...usualSettings(mode, folder, settings['group.id']), ...settings }))
-  const child = execa(process.execPath, [LAUNCHER, `connect-${mode}`, file], {
+  const child = execa(process.execPath, [LAUNCHER, `connect-${mode}`, file, ...connectorFiles], {
     cwd: folder,
     env: { AWS_EC2_METADATA_DISABLED: 'true' },
     reject: false,

@@ -65,6 +65,25 @@ test.each([
   expect(exitCode).toBe(code)
 })
 
+test('the plugins of the manual work', async () => {
+  const blocks = readFileSync(`${ROOT}/docs/connect.md`, 'utf8').matchAll(
+    /```ts\n(\/\/ plugins\/(\w+\.ts).*?)```/gs,
+  )
+  const worker = await scene.process(
+    'standalone',
+    plugins(Object.fromEntries(blocks.map(([, text, name]) => [name!, text!]))),
+  )
+  await worker.rest.put('in', {
+    'connector.class': 'Ticks',
+    topic: 'ticks',
+    transforms: 'wrap',
+    'transforms.wrap.type': 'Wrap',
+  })
+  await worker.rest.put('out', { 'connector.class': 'Print', topics: 'ticks' })
+  await waitUntil(() => worker.output().includes('[out|task-0] {'), 'the sink has a record')
+  expect(worker.output()).toContain('{"inner":{"tick":1}}')
+})
+
 test('a plugin that crashes, blocks or leaks ends alone', async () => {
   const settings = plugins({
     'package.json': '{ "type": "commonjs" }',
