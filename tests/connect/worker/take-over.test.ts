@@ -29,7 +29,7 @@ await describeWith(kafkaConnect, "Kafka's worker, ours, and Kafka's again", (jar
         await rest.until('source', 'RUNNING')
         await rest.put(name, { 'connector.class': 'FileStreamSink', file: output, topics: name })
       } else if (turn === 1) {
-        await rest.put('source', { ...source, 'batch.size': '10' })
+        await rest.put('source', { ...source, 'errors.log.enable': 'true' })
         await rest.call('POST', '/connectors', { name: 'paused', config: source, initial_state: 'PAUSED' })
       } else await rest.until('paused', 'PAUSED')
       await waitUntil(
