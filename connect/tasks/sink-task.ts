@@ -72,7 +72,9 @@ class SinkTask {
     try {
       await this.#letters.open()
       const reject = (record: SinkRecord, error: Error): Promise<void> => this.#reject(record, error)
-      writer = await this.#sink.open({ ...contextOf(this.#sink, order, link, signal), reject })
+      const done = ({ origin }: SinkRecord): void =>
+        void this.#safe.set(partitionName(origin), { ...origin, offset: origin.offset + 1 })
+      writer = await this.#sink.open({ ...contextOf(this.#sink, order, link, signal), reject, done })
       this.#subscribe(writer)
       await this.#work(writer)
     } catch (error) {

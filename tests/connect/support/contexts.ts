@@ -67,6 +67,7 @@ export function sinkContext<S extends Settings>(
   return {
     ...taskContext(sink, properties),
     rejected,
+    done() {},
     async reject(record, error) {
       if (properties['errors.tolerance'] !== 'all') throw error
       rejected.push({ record, message: error.message })
