@@ -1,4 +1,5 @@
 /** A task of the HTTP sinks. It holds nothing: when `write` resolves, the destination has taken or refused each record. */
+import { partitionName } from '../../../client/admin/leaders.ts'
 import { ClientProperties } from '../../../client/properties.ts'
 import { tlsOf } from '../../../client/tls-properties.ts'
 import { atOnce } from '../../../common/runtime/at-once.ts'
@@ -37,6 +38,8 @@ class HttpWriter implements SinkWriter {
   readonly #destination: Destination
   readonly #client: HttpClient
   readonly #token: (() => Promise<Token>) | undefined
+  /** The items that the destination has taken, or that are dead letters. */
+  readonly #settled = new WeakSet<Item>()
 
   constructor(context: HttpContext, destination: Destination, client: HttpClient) {
     this.#context = context
@@ -57,12 +60,30 @@ class HttpWriter implements SinkWriter {
     }
     const lanes = lanesOf(items, this.#context.settings['concurrency.limit'], this.#destination.batch.size)
     await atOnce(lanes.length, lanes, async (batches) => {
-      for (const batch of batches) await this.#deliver(batch)
+      for (const batch of batches) await this.#settle(batch)
+    }).catch((error: unknown) => {
+      this.#keepProgress(items)
+      throw error
     })
   }
 
   async close(): Promise<void> {
     this.#client.close()
+  }
+
+  /** Otherwise each restart would repeat the requests before the one that fails. */
+  #keepProgress(items: readonly Item[]): void {
+    const stuck = new Set<string>()
+    for (const item of items) {
+      const partition = partitionName(item.record.origin)
+      if (!this.#settled.has(item)) stuck.add(partition)
+      if (!stuck.has(partition)) this.#context.done(item.record)
+    }
+  }
+
+  async #settle(batch: readonly Item[]): Promise<void> {
+    await this.#deliver(batch)
+    for (const item of batch) this.#settled.add(item)
   }
 
   async #deliver(batch: readonly Item[]): Promise<void> {
@@ -82,7 +103,7 @@ class HttpWriter implements SinkWriter {
     }
     if (batch.length === 1)
       return this.#context.reject(record, new Error(`${summary} ${excerptOf(text, sent)}`.trim()))
-    for (const item of batch) await this.#deliver([item])
+    for (const item of batch) await this.#settle([item])
   }
 
   async #send(request: Request, mayRenew = true): Promise<Answer & { readonly sent: Request }> {

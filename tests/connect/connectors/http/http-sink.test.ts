@@ -15,6 +15,7 @@ import { type Receiver, startReceiver } from './receiver.ts'
 const file = tempFolder()
 const JSON_BODY = { 'request.body.format': 'json' }
 let server: Receiver
+let done: number[]
 let context: ReturnType<typeof sinkContext>
 
 beforeEach(async () => void (server = await startReceiver()))
@@ -33,7 +34,8 @@ async function write(
     'errors.tolerance': 'all',
     ...more,
   })
-  const writer = await sink.open(context)
+  done = []
+  const writer = await sink.open({ ...context, done: ({ origin }) => void done.push(origin.offset) })
   await writer
     .write(
       values.map((value, offset) => ({
@@ -118,6 +120,12 @@ test('with concurrency, a slow record delays its own key and not another', async
   slow!.end()
   await writing
   expect(bodies().at(-1)).toBe('a2')
+})
+
+test('a failed write keeps its progress only up to the first record that has not arrived', async () => {
+  server.answer = ({ body }) => (body === '1' ? 503 : 200)
+  await expect(write({ 'concurrency.limit': '2' }, [0, 1, 2], ['a', 'b', 'a'])).rejects.toThrow('503')
+  expect([bodies().includes('2'), done]).toEqual([true, [0]])
 })
 
 describe('a refusal', () => {
