@@ -97,9 +97,13 @@ class SinkTask {
     }
     this.#consumer.subscribe(pattern ? (topic) => pattern.matches(topic) : topics, {
       onAssigned: async (partitions) => {
-        if (partitions.length === 0) return
-        for (const start of (await writer.assigned?.(partitions)) ?? [])
-          this.#consumer.seek(start, start.offset)
+        if (partitions.length === 0 || !writer.assigned) return
+        await this.#cluster.metadata([...new Set(partitions.map(({ topic }) => topic))])
+        const assigned = partitions.map((one) => {
+          const known = this.#cluster.topic(one.topic)
+          return { ...one, topicId: known?.errorCode ? undefined : known?.topicId }
+        })
+        for (const start of await writer.assigned(assigned)) this.#consumer.seek(start, start.offset)
       },
       onRevoked: (partitions) => this.#commit().then(() => drop(partitions)),
       onLost: drop,

@@ -59,6 +59,10 @@ export interface SinkContext<S extends Settings> extends TaskContext<S> {
      */
     readonly reject: (record: SinkRecord, error: Error) => Promise<void>;
 }
+export interface AssignedPartition extends TopicPartition {
+    /** Changes when the topic is deleted and made again. Stored offsets are void then. */
+    readonly topicId?: string | undefined;
+}
 /** The worker makes one call at a time. If a call throws, the task starts again from the committed offsets. */
 export interface SinkWriter {
     /** Resolves when the records are safe, except for those that `firstHeld` names. No more records are read meanwhile. */
@@ -68,7 +72,7 @@ export interface SinkWriter {
     /** The lowest offset that `write` has taken, and that is not safe yet. The worker commits only up to it. */
     firstHeld?(partition: TopicPartition): number | undefined;
     /** A destination that stores offsets returns the next offset to read. The other partitions start at the group's offsets. */
-    assigned?(partitions: readonly TopicPartition[]): Promise<readonly Origin[]>;
+    assigned?(partitions: readonly AssignedPartition[]): Promise<readonly Origin[]>;
     /** Another task gets these partitions, or this task stops. The worker has committed up to `firstHeld`: drop what is held. */
     revoked?(partitions: readonly TopicPartition[]): Promise<void>;
     /** Always runs last, also after a failure. */
