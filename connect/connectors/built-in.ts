@@ -4,6 +4,8 @@ import { fileSink } from './file/sink.ts'
 import { fileSource } from './file/source.ts'
 import { aivenHttpSink } from './http/aiven-sink.ts'
 import { httpSink } from './http/http-sink.ts'
+import { jdbcSink } from './jdbc/jdbc-sink.ts'
+import { jdbcSource } from './jdbc/jdbc-source.ts'
 import { s3Sink } from './s3/s3-sink.ts'
 import { postgresConnector } from './postgres/connector.ts'
 
@@ -11,6 +13,8 @@ export const CONNECTORS: readonly Plugin[] = [
   postgresConnector,
   fileSource,
   fileSink,
+  jdbcSource,
+  jdbcSink,
   s3Sink,
   httpSink,
   aivenHttpSink,

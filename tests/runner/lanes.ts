@@ -13,6 +13,7 @@ export const SLOW = [
   'broker/worst-clients',
   'chaos/chaos',
   'connect/connectors/postgres/take-over',
+  'connect/connectors/jdbc/crashes',
   'console/changes/apache-kafka',
   'hosts/{certificates,killed,membership,one-host-away,set-address,several-brokers,watching}',
   'hosts/{alerts,aws-login,console,lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',

@@ -1,0 +1,95 @@
+/** What differs between the databases. Values travel as text or bytes, so no driver rounds a number or a time. */
+import type { Socket } from 'node:net'
+
+import type { PrimitiveType } from '../../../plugin/data.ts'
+import type { TimeZone } from './time-zone.ts'
+import type { Tls } from './tls.ts'
+import type { JdbcUrl } from './url.ts'
+
+export type Cell = string | Buffer | null
+export type Row = readonly Cell[]
+export type Parameter = Cell | readonly Parameter[]
+
+/** The kinds of columns that a sink creates. */
+export type FieldKind = PrimitiveType | 'decimal' | 'date' | 'time' | 'timestamp'
+/** An instant is a timestamp with a time zone. As in Java, `numeric.mapping` applies to a numeric and not to a decimal. */
+export type Kind = FieldKind | 'numeric' | 'instant' | 'year' | 'bits' | 'json'
+
+/** A column of a result. */
+export interface Column {
+  readonly name: string
+  readonly kind: Kind
+  readonly isOptional: boolean
+  /** Whether the database numbers the rows in it. */
+  readonly isSerial: boolean
+  /** 0 if the column has no limit. */
+  readonly precision: number
+  readonly scale: number
+}
+
+export interface TableColumn {
+  readonly name: string
+  /** For an array, the kind of its items. */
+  readonly kind: Kind
+  readonly isArray: boolean
+  readonly isGenerated: boolean
+}
+
+export interface Table {
+  readonly columns: readonly TableColumn[]
+  readonly canRollBack: boolean
+}
+
+export interface OpenTransaction {
+  readonly id: string
+  /** The id under which the last look may have shown it. */
+  readonly formerId?: string
+  readonly session: string
+  readonly isWriting: boolean
+  readonly startMicros?: bigint | undefined
+}
+
+export interface Login {
+  readonly url: JdbcUrl
+  readonly user: string
+  readonly password: string
+  readonly tls: Tls | undefined
+  readonly zone: TimeZone
+  readonly role: 'source' | 'sink'
+}
+
+export interface Session {
+  query(sql: string, values?: readonly Parameter[]): Promise<(string | null)[][]>
+  /** The server sends more rows only when they are asked for. */
+  stream(sql: string, batchRows: number): AsyncIterator<Row[]>
+  columnsOf(select: string): Promise<Column[]>
+  table(path: readonly string[]): Promise<Table | undefined>
+  /** Those of other sessions. Undefined if the user may not see them. */
+  openTransactions(): Promise<OpenTransaction[] | undefined>
+  end(): Promise<void>
+}
+
+/** A 'row' failure lies in the data. A 'conflict' with another transaction may pass at the next attempt. */
+export type Failure = 'row' | 'conflict' | 'right' | 'no TLS' | 'other'
+
+export interface Dialect {
+  /** The socket is not connected yet. */
+  connect(socket: Socket, login: Login): Promise<Session>
+  failureOf(error: unknown): Failure
+  quote(name: string): string
+  /** What a name without quotes means. */
+  fold(name: string): string
+  /** For defaults of columns, which cannot be parameters. */
+  literal(value: string | Buffer): string
+  /** Counts from 1. */
+  placeholder(position: number): string
+  /** The end of an INSERT that makes it an upsert. The names are quoted. */
+  onConflict(keys: readonly string[], others: readonly string[]): string
+  typeOf(kind: FieldKind, column: { isKey?: boolean; isArray?: boolean; scale?: number }): string
+  /** Selects the schema (in MySQL, the database), the name and JDBC's type of each table. Both patterns are for LIKE. */
+  listTables(catalog: string | undefined, schema: string | undefined): [sql: string, values: Parameter[]]
+  readonly begin: string
+}
+
+/** A frozen sink must not hold its locks against the next owner of its partitions. */
+export const IDLE_TRANSACTION_SECONDS = 60

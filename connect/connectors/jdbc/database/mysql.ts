@@ -1,0 +1,253 @@
+/** The dialect of MySQL and MariaDB. */
+import { randomUUID } from 'node:crypto'
+
+import mysql, { type Connection, type FieldPacket, type QueryError } from 'mysql2'
+
+import {
+  type Cell,
+  type Column,
+  type Dialect,
+  type FieldKind,
+  IDLE_TRANSACTION_SECONDS,
+  type Kind,
+  type OpenTransaction,
+  type Row,
+  type Session,
+} from './dialect.ts'
+
+const { Types } = mysql
+const [NOT_NULL, UNSIGNED, AUTO_INCREMENT] = [1, 32, 512]
+const BINARY_CHARSET = 63
+
+/** By the type in a result. The second kind is for an unsigned column. */
+const RESULT_KINDS: Readonly<Record<number, readonly Kind[]>> = {
+  [Types.TINY]: ['int8', 'int16'],
+  [Types.SHORT]: ['int16', 'int32'],
+  [Types.INT24]: ['int32', 'int64'],
+  [Types.LONG]: ['int32', 'int64'],
+  [Types.LONGLONG]: ['int64'],
+  [Types.FLOAT]: ['float32'],
+  [Types.DOUBLE]: ['float64'],
+  [Types.NEWDECIMAL]: ['decimal'],
+  [Types.DATE]: ['date'],
+  [Types.TIME]: ['time'],
+  [Types.DATETIME]: ['timestamp'],
+  [Types.TIMESTAMP]: ['timestamp'],
+  [Types.YEAR]: ['year'],
+  [Types.BIT]: ['bits'],
+  [Types.JSON]: ['json'],
+}
+
+/** By the type in the catalog. A sink treats all numbers alike. */
+const TABLE_KINDS: readonly (readonly [RegExp, Kind])[] = [
+  [/^((tiny|small|medium|big)?int|decimal|float|double)$/, 'decimal'],
+  [/blob|binary/, 'bytes'],
+  [/datetime|timestamp/, 'timestamp'],
+  [/date/, 'date'],
+  [/time/, 'time'],
+  [/year/, 'year'],
+  [/bit/, 'bits'],
+  [/json/, 'json'],
+]
+
+const TYPES: Readonly<Record<Exclude<FieldKind, 'decimal'>, string>> = {
+  int8: 'TINYINT',
+  int16: 'SMALLINT',
+  int32: 'INT',
+  int64: 'BIGINT',
+  float32: 'FLOAT',
+  float64: 'DOUBLE',
+  boolean: 'TINYINT',
+  string: 'LONGTEXT CHARACTER SET utf8mb4',
+  bytes: 'LONGBLOB',
+  date: 'DATE',
+  time: 'TIME(3)',
+  timestamp: 'DATETIME(6)',
+}
+
+/** A truncated value, a missing value, a bad value, no partition, and a check. Their SQL states say nothing. */
+const ROW_ERRORS = new Set([1265, 1364, 1366, 1526, 3819])
+const RIGHT_ERRORS = new Set([1044, 1142, 1143, 1227])
+
+const TABLES = `SELECT table_schema, table_name, IF(table_type = 'VIEW', 'VIEW', 'TABLE') FROM information_schema.tables
+  WHERE table_type <> 'SEQUENCE' AND table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')
+    AND COALESCE(table_schema LIKE ?, table_schema = DATABASE(), TRUE) ORDER BY 1, 2`
+const OF_TABLE = 'WHERE table_schema = COALESCE(?, DATABASE()) AND table_name = ?'
+const RUNNING_WRITES = `SELECT id FROM information_schema.processlist
+  WHERE command IN ('Query', 'Execute', 'Bulk_execute') AND id <> CONNECTION_ID() AND LOWER(info) NOT REGEXP '^[[:space:]]*(select|show)'`
+const LOOK_ATTEMPTS = 50
+
+function columnOf({
+  name,
+  columnType,
+  columnLength = 0,
+  characterSet,
+  decimals,
+  flags,
+}: FieldPacket): Column {
+  const isUnsigned = (Number(flags) & UNSIGNED) !== 0
+  const kind =
+    RESULT_KINDS[columnType!]?.at(isUnsigned ? -1 : 0) ??
+    (characterSet === BINARY_CHARSET ? 'bytes' : 'string')
+  // The length counts the sign and the point.
+  const precision = columnLength - Number(!isUnsigned) - Number(decimals > 0)
+  return {
+    name,
+    kind,
+    isOptional: (Number(flags) & NOT_NULL) === 0,
+    isSerial: (Number(flags) & AUTO_INCREMENT) !== 0,
+    precision,
+    scale: decimals,
+  }
+}
+
+/**
+ * InnoDB renews its list only after 100 ms in which nobody read it. So all tasks read at the same ticks of the server's clock, and
+ * share one renewal. The list is fresh if it shows the statement that reads it.
+ */
+async function writingTransactions(query: Session['query']): Promise<OpenTransaction[]> {
+  for (let attempt = 1; attempt <= LOOK_ATTEMPTS; attempt += 1) {
+    await query('START TRANSACTION WITH CONSISTENT SNAPSHOT')
+    const rows = await query(`SELECT 0, 0, 0, SLEEP(0.2 - MICROSECOND(NOW(6)) % 200000 / 1e6)
+      UNION ALL SELECT trx_query LIKE '%${randomUUID()}%', trx_lock_structs + trx_rows_modified, trx_mysql_thread_id, trx_id
+      FROM information_schema.innodb_trx`)
+    await query('COMMIT')
+    if (rows.some(([isOwn]) => isOwn === '1'))
+      return rows
+        .filter(([, work]) => work !== '0')
+        .map(([, , session, id]) => ({
+          id: id === '0' ? session! : `transaction ${id}`,
+          formerId: session!,
+          session: session!,
+          isWriting: true,
+        }))
+  }
+  throw new Error(
+    'information_schema.innodb_trx stays out of date, because another program reads it all the time. Slow that program down, or set wait.for.transactions=false',
+  )
+}
+
+function sessionOf(connection: Connection): Session {
+  const calls = connection.promise()
+  const query: Session['query'] = async (sql, values) => {
+    const [rows] = await (values ? calls.execute(sql, values as Cell[]) : calls.query(sql))
+    return Array.isArray(rows)
+      ? (rows as unknown as Row[]).map((row) => row.map((cell) => cell?.toString() ?? null))
+      : []
+  }
+  return {
+    query,
+    async *stream(sql, batchRows) {
+      let isBinary: boolean[] = []
+      const running = connection.query({ sql, typeCast: false }).on('fields', (fields: FieldPacket[]) => {
+        isBinary = fields.map((field) => ['bytes', 'bits'].includes(columnOf(field).kind))
+      })
+      let rows: Row[] = []
+      for await (const row of running.stream() as AsyncIterable<Row>) {
+        rows.push(row.map((cell, index) => (cell === null || isBinary[index] ? cell : cell.toString())))
+        if (rows.length < batchRows) continue
+        yield rows
+        rows = []
+      }
+      if (rows.length > 0) yield rows
+    },
+    columnsOf: async (select) => (await calls.query(`${select} LIMIT 0`))[1].map(columnOf),
+    async table(path) {
+      const names = [path.slice(0, -1).join('.') || null, path.at(-1)!]
+      const rows = await query(
+        `SELECT column_name, data_type, extra FROM information_schema.columns ${OF_TABLE}`,
+        names,
+      )
+      if (rows.length === 0) return undefined
+      const [engine] = await query(
+        `SELECT transactions FROM information_schema.tables JOIN information_schema.engines USING (engine) ${OF_TABLE}`,
+        names,
+      )
+      const columns = rows.map(([name, type, extra]) => ({
+        name: name!,
+        kind: TABLE_KINDS.find(([pattern]) => pattern.test(type!))?.[1] ?? 'string',
+        isArray: false,
+        isGenerated: /(VIRTUAL|STORED) GENERATED/.test(extra ?? ''),
+      }))
+      return { columns, canRollBack: engine?.[0] !== 'NO' }
+    },
+    async openTransactions() {
+      try {
+        // A statement takes its time and its ids before InnoDB knows it.
+        const running = (await query(RUNNING_WRITES)).map(([id]) => ({
+          id: id!,
+          session: id!,
+          isWriting: true,
+        }))
+        const known = await writingTransactions(query)
+        return [...known, ...running.filter(({ id }) => !known.some(({ session }) => session === id))]
+      } catch (error) {
+        if (dialect.failureOf(error) !== 'right') throw error
+        await query('ROLLBACK')
+        return undefined
+      }
+    },
+    end: () => calls.end(),
+  }
+}
+
+export const dialect: Dialect = {
+  async connect(socket, { url, user, password, tls, role }) {
+    const connection = mysql.createConnection({
+      // The driver does not pass an IP address on to TLS. Node then checks the certificate against `_host`, or else "localhost".
+      stream: Object.assign(socket.connect(url.port, url.host), { _host: url.host }),
+      host: url.host,
+      database: url.database,
+      user,
+      password,
+      ...(tls && { ssl: { ...tls, verifyIdentity: url.tls === 'verify-full' } }),
+      flags: ['-LOCAL_FILES'],
+      connectTimeout: 0,
+      rowsAsArray: true,
+      dateStrings: true,
+      supportBigNumbers: true,
+      maxPreparedStatements: 32,
+    })
+    // The next call reports a lost connection.
+    await connection
+      .on('error', () => {})
+      .promise()
+      .connect()
+    const session = sessionOf(connection)
+    if (url.parameters.has('sessionvariables'))
+      await session.query(`SET ${url.parameters.get('sessionvariables')}`)
+    if (role === 'source') {
+      // The server must wait while Kafka has no room.
+      await session.query('SET autocommit = 1, net_write_timeout = 3600')
+      await session.query('SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ')
+    } else {
+      // Without the strict mode, the server cuts a value that does not fit. Only MariaDB runs the comment.
+      await session.query(`SET autocommit = 1, sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')
+        /*M!100300 , idle_transaction_timeout = ${IDLE_TRANSACTION_SECONDS} */`)
+    }
+    return session
+  },
+  failureOf(error) {
+    const { code, errno = 0, sqlState = '' } = error as QueryError
+    if (code === 'HANDSHAKE_NO_SSL_SUPPORT') return 'no TLS'
+    if (/^(22|23|44|45)/.test(sqlState) || ROW_ERRORS.has(errno)) return 'row'
+    if (sqlState === '40001') return 'conflict'
+    return RIGHT_ERRORS.has(errno) ? 'right' : 'other'
+  },
+  quote: (name) => `\`${name.replaceAll('`', '``')}\``,
+  fold: (name) => name,
+  // MariaDB parses a default twice, and loses the quoting of _utf8mb4 X'..' on the way.
+  literal: (value) =>
+    `(CONVERT(X'${Buffer.from(value).toString('hex')}' USING ${typeof value === 'string' ? 'utf8mb4' : 'binary'}))`,
+  placeholder: () => '?',
+  onConflict: (keys, others) =>
+    `ON DUPLICATE KEY UPDATE ${(others.length > 0 ? others : keys).map((name) => `${name} = VALUES(${name})`).join()}`,
+  typeOf(kind, { isKey, isArray, scale = 0 }) {
+    if (isArray) return 'JSON'
+    if (kind === 'decimal') return `DECIMAL(65,${Math.max(0, Math.min(scale, 30))})`
+    if (isKey && kind === 'string') return 'VARCHAR(255) COLLATE utf8mb4_bin'
+    return isKey && kind === 'bytes' ? 'VARBINARY(1024)' : TYPES[kind]
+  },
+  listTables: (catalog) => [TABLES, [catalog ?? null]],
+  begin: 'START TRANSACTION',
+}

@@ -1,0 +1,92 @@
+/** The keys of the sink. */
+import { setting, type ValuesOf } from '../../../plugin/settings.ts'
+import { CONNECTION } from '../connection-settings.ts'
+
+function tablesByTopic(text: string): Map<string, string> {
+  return new Map(
+    setting
+      .list()
+      .parse(text)
+      .map((entry) => {
+        const [, topic, table] = /^([\w.-]+)\s*:\s*(.+)$/.exec(entry) ?? []
+        if (!topic || !table) throw new Error('Each entry must be TOPIC:TABLE.')
+        return [topic, table]
+      }),
+  )
+}
+
+export const SETTINGS = {
+  ...CONNECTION,
+  'table.name.format': setting.text({
+    default: '${topic}',
+    doc: 'The table, where `${topic}` stands for the topic and a dot ends the schema.',
+  }),
+  'table.name.normalize': setting.boolean({
+    default: false,
+    doc: "Replaces the dots and dashes of a topic with underscores in the table's name.",
+  }),
+  'topics.to.tables.mapping': setting.custom(tablesByTopic, {
+    default: '',
+    doc: 'Exceptions from `table.name.format`, as entries `TOPIC:TABLE`.',
+  }),
+  'insert.mode': setting.choice(['insert', 'upsert', 'update', 'multi'], {
+    default: 'insert',
+    doc: 'The statement for a record; `multi` is the same as `insert`.',
+  }),
+  'pk.mode': setting.choice(['none', 'kafka', 'record_key', 'record_value'], {
+    default: 'none',
+    doc: 'Where the primary key comes from; `kafka` is the topic, the partition and the offset.',
+  }),
+  'pk.fields': setting.list({
+    default: '',
+    doc: 'The fields of the primary key, or the names of its columns for a plain key and for `pk.mode=kafka`.',
+  }),
+  'delete.enabled': setting.boolean({ default: false, doc: 'Deletes the row of a tombstone.' }),
+  'fields.whitelist': setting.list({
+    default: '',
+    doc: 'Writes only these fields of the value, and the primary key.',
+  }),
+  'string.output.value.column.name': setting.text({
+    default: 'record_value',
+    doc: 'The column for a value that is a plain string.',
+  }),
+  'replace.null.with.default': setting.boolean({
+    default: true,
+    doc: "Writes the default of a field's schema in place of null.",
+  }),
+  'auto.create': setting.boolean({
+    default: false,
+    doc: 'Creates a missing table from the schema of a record.',
+  }),
+  'auto.evolve': setting.boolean({
+    default: false,
+    doc: 'Adds missing columns from the schema of a record.',
+  }),
+  'quote.sql.identifiers': setting.choice(['always', 'never', 'true', 'false'], {
+    default: 'always',
+    doc: 'With `never` or `false`, Postgres gets the names of tables and columns in lower case.',
+  }),
+  'date.timezone': setting.choice(['DB_TIMEZONE', 'UTC'], {
+    default: 'UTC',
+    doc: 'The zone in which a Date, which is midnight in UTC, becomes a day.',
+  }),
+  'timestamp.fields.list': setting.list({
+    default: '',
+    doc: 'The fields whose numbers or strings are timestamps.',
+  }),
+  'timestamp.precision.mode': setting.choice(['microseconds', 'nanoseconds'], {
+    default: 'microseconds',
+    doc: 'What the numbers of `timestamp.fields.list` count.',
+  }),
+  'batch.size': setting.integer({ default: 3000, doc: 'The most rows in one statement.' }),
+  'exactly.once': setting.boolean({
+    default: false,
+    doc: 'Stores the offsets in the database, in one transaction with the rows (only in brokerkit).',
+  }),
+  'exactly.once.table': setting.text({
+    default: 'connect_sink_offsets',
+    doc: 'The table for those offsets, which connectors may share.',
+  }),
+}
+
+export type SinkSettings = ValuesOf<typeof SETTINGS>

@@ -1,0 +1,135 @@
+/**
+ * Exactly once: a table in the destination has the next offset of each partition, and changes in the transaction of the rows.
+ *
+ * A task that gets a partition first writes its own id into that row. A transaction first locks the row and checks the id. So a
+ * former owner either commits before the new one reads the offset, or fails.
+ */
+import { randomUUID } from 'node:crypto'
+
+import type { Origin, SinkRecord, TopicPartition } from '../../../plugin/data.ts'
+import type { AssignedPartition, TaskContext } from '../../../plugin/plugins.ts'
+import { Database } from '../database/database.ts'
+import type { SETTINGS } from './settings.ts'
+import { type Shape, statementOf } from './statements.ts'
+
+type Context = TaskContext<typeof SETTINGS>
+
+const KEYS = ['connector', 'topic', 'kafka_partition']
+
+export class StoredOffsets {
+  readonly #database: Database
+  readonly #context: Context
+  readonly #path: readonly string[]
+  readonly #table: string
+  readonly #purpose: string
+  readonly #owner = randomUUID()
+
+  constructor(database: Database, context: Context) {
+    this.#database = database
+    this.#context = context
+    this.#path = context.settings['exactly.once.table'].split('.')
+    this.#table = database.quote(...this.#path)
+    this.#purpose = `keep the offsets of exactly.once in ${this.#table}`
+  }
+
+  async claim(partitions: readonly AssignedPartition[]): Promise<Origin[]> {
+    if (!(await this.#exists())) await this.#create()
+    const origins: Origin[] = []
+    await this.#database.query(this.#purpose, this.#database.dialect.begin)
+    for (const claimed of partitions) {
+      const { topic, partition, topicId } = claimed
+      await this.#set('upsert', claimed, { owner: this.#owner })
+      const [, offset, storedId] = await this.#lock(claimed)
+      const isNewTopic = Boolean(storedId && topicId && storedId !== topicId)
+      if (isNewTopic)
+        this.#context.log.warn(
+          `The topic ${topic} was made again. The task reads partition ${partition} from its group's offset.`,
+        )
+      const next = isNewTopic ? null : offset
+      if (topicId && topicId !== storedId)
+        await this.#set('update', claimed, { topic_id: topicId, next_offset: next ?? null })
+      if (next) origins.push({ topic, partition, offset: Number(next) })
+    }
+    await this.#database.query(this.#purpose, 'COMMIT')
+    return origins
+  }
+
+  /** Runs in the transaction of the records. */
+  async advance(records: readonly SinkRecord[]): Promise<void> {
+    for (const [name, own] of Map.groupBy(records, ({ origin }) => `${origin.topic}-${origin.partition}`)) {
+      const last = own.at(-1)!.origin
+      const [owner, next] = await this.#lock(last)
+      if (owner !== this.#owner)
+        throw new Error(
+          `Another task has taken over ${name} in ${this.#table}, so this task wrote nothing. If this repeats, two clusters run a connector called ${this.#context.connector}: give each its own exactly.once.table.`,
+        )
+      // Offsets go back when the topic is made again while the task runs. They no longer belong to the stored id.
+      const wentBack = own[0]!.origin.offset < Number(next)
+      await this.#set('update', last, {
+        next_offset: String(last.offset + 1),
+        ...(wentBack && { topic_id: null }),
+      })
+    }
+  }
+
+  async forget(partitions: readonly TopicPartition[] | 'all'): Promise<void> {
+    if (partitions.length === 0 || !(await this.#exists())) return
+    const rows =
+      partitions === 'all' ? [[this.#context.connector]] : partitions.map((one) => this.#keyOf(one))
+    const shape = {
+      table: this.#table,
+      action: 'delete',
+      keys: KEYS.slice(0, rows[0]!.length),
+      others: [],
+    } as const
+    await this.#database.query(this.#purpose, ...statementOf(this.#database.dialect, shape, rows))
+  }
+
+  async #exists(): Promise<boolean> {
+    return (await this.#database.call(this.#purpose, (session) => session.table(this.#path))) !== undefined
+  }
+
+  async #create(): Promise<void> {
+    const text = this.#database.dialect.typeOf('string', { isKey: true })
+    const sql = `CREATE TABLE ${this.#table} (connector ${text}, topic ${text}, kafka_partition INT, topic_id ${text}, next_offset BIGINT, owner ${text}, PRIMARY KEY (${KEYS.join(', ')}))`
+    await this.#database.query(this.#purpose, sql).catch(async (cause: Error) => {
+      // Another task may have been faster.
+      if (!(await this.#exists()))
+        throw new Error(`${cause.message} You can also create the table yourself: ${sql}`, { cause })
+    })
+  }
+
+  async #lock(partition: TopicPartition): Promise<(string | null)[]> {
+    const where = KEYS.map(
+      (name, index) => `${name} = ${this.#database.dialect.placeholder(index + 1)}`,
+    ).join(' AND ')
+    const sql = `SELECT owner, next_offset, topic_id FROM ${this.#table} WHERE ${where} FOR UPDATE`
+    return (await this.#database.query(this.#purpose, sql, this.#keyOf(partition)))[0] ?? []
+  }
+
+  async #set(
+    action: Shape['action'],
+    partition: TopicPartition,
+    values: Readonly<Record<string, string | null>>,
+  ): Promise<void> {
+    const shape = { table: this.#table, action, keys: KEYS, others: Object.keys(values) }
+    const row = [...this.#keyOf(partition), ...Object.values(values)]
+    await this.#database.query(this.#purpose, ...statementOf(this.#database.dialect, shape, [row]))
+  }
+
+  #keyOf({ topic, partition }: TopicPartition): string[] {
+    return [this.#context.connector, topic, String(partition)]
+  }
+}
+
+export async function forgetOffsets(
+  context: Context,
+  partitions: readonly TopicPartition[] | 'all',
+): Promise<void> {
+  const database = await Database.open(context.settings, 'sink', context.signal)
+  try {
+    await new StoredOffsets(database, context).forget(partitions)
+  } finally {
+    await database.close()
+  }
+}

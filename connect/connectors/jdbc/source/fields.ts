@@ -1,0 +1,158 @@
+/** Turns columns into the schemas of Confluent's connector, and rows into their values. */
+import { decimalSchema } from '../../../convert/decimal.ts'
+import { type Fields, LOGICAL, type Schema, type Value } from '../../../plugin/data.ts'
+import type { Column, Row } from '../database/dialect.ts'
+import { millisOf, restOf, type TimeZone, UTC } from '../database/time-zone.ts'
+import type { SourceSettings } from './settings.ts'
+
+export interface RowFormat {
+  readonly schema: Schema
+  read(row: Row): Fields
+}
+
+/** The kind of the column tells whether the function gets text or bytes. */
+type Mapping = readonly [Schema, ((text: string) => Value) | ((bytes: Buffer) => Value)]
+
+const DATE: Schema = { type: 'int32', name: LOGICAL.date, version: 1 }
+const TIME: Schema = { type: 'int32', name: LOGICAL.time, version: 1 }
+const TIMESTAMP: Schema = { type: 'int64', name: LOGICAL.timestamp, version: 1 }
+const DAY_MICROS = 86_400_000_000n
+const INT64_DIGITS = 18
+/** Java's scale for a NUMERIC without limits. */
+const OPEN_SCALE = 127
+const ENDS_OF_TIME = new Map([
+  ['infinity', '9999-12-31'],
+  ['-infinity', '0001-01-01'],
+])
+
+export function rowFormat(
+  table: string | undefined,
+  columns: readonly Column[],
+  settings: SourceSettings,
+): RowFormat {
+  const twice = columns.find((column, index) => columns.findIndex(({ name }) => name === column.name) < index)
+  if (twice) throw new Error(`The query has two columns called ${twice.name}. Rename one with AS.`)
+  const mappings = columns.map((column) => mappingOf(column, settings))
+  const fields = columns.map(({ name, isOptional }, index) => ({
+    name,
+    schema: { ...mappings[index]![0], optional: isOptional },
+  }))
+  const valueAt = (row: Row, index: number): Value => {
+    const cell = row[index] ?? null
+    try {
+      return cell === null ? null : mappings[index]![1](cell as never)
+    } catch (cause) {
+      const { name, isOptional } = columns[index]!
+      if (isOptional && String(cell).startsWith('0000-00-00')) return null
+      throw new Error(`In the column ${name}, ${(cause as Error).message}`, { cause })
+    }
+  }
+  return {
+    schema: { type: 'struct', name: table, fields },
+    read: (row) => Object.fromEntries(columns.map(({ name }, index) => [name, valueAt(row, index)])),
+  }
+}
+
+function mappingOf(column: Column, settings: SourceSettings): Mapping {
+  const { kind } = column
+  switch (kind) {
+    case 'int8':
+    case 'int16':
+    case 'int32':
+    case 'float32':
+    case 'float64':
+      return [{ type: kind }, Number]
+    case 'int64':
+      return [{ type: kind }, int64Of]
+    case 'boolean':
+      return [{ type: kind }, (text: string) => text === 't' || text === '1']
+    case 'bits':
+    case 'bytes':
+      return kind === 'bits' && column.precision <= 8
+        ? [{ type: 'int8' }, (bytes: Buffer) => bytes.readInt8()]
+        : [{ type: 'bytes' }, (bytes: Buffer) => bytes]
+    case 'decimal':
+      return decimalMapping(column)
+    case 'numeric':
+      return numericMapping(column, settings)
+    case 'year':
+      return [DATE, (text: string) => dateOf(instantOf(`${text}-01-01`, UTC))]
+    case 'date':
+      return [DATE, (text: string) => dateOf(instantOf(text, UTC))]
+    case 'time':
+      return [
+        TIME,
+        (text: string) =>
+          dateOf(
+            restOf(
+              settings['db.timezone'].instantOf(`1970-01-01 ${text}`) ?? unfit(text, 'a time of day'),
+              DAY_MICROS,
+            ),
+          ),
+      ]
+    case 'timestamp':
+    case 'instant':
+      return timestampMapping(settings)
+    case 'string':
+    case 'json':
+    default:
+      return [{ type: 'string' }, String]
+  }
+}
+
+function decimalMapping({ precision, scale }: Column): Mapping {
+  const schema = decimalSchema(precision === 0 ? OPEN_SCALE : scale)
+  const parameters = { ...schema.parameters, 'connect.decimal.precision': String(precision) }
+  return [{ ...schema, parameters }, (text: string) => (/\d$/.test(text) ? text : unfit(text, 'a Decimal'))]
+}
+
+function numericMapping(column: Column, settings: SourceSettings): Mapping {
+  const mapping =
+    settings['numeric.mapping'] ?? (settings['numeric.precision.mapping'] ? 'precision_only' : 'none')
+  const digits = column.precision - Math.min(column.scale, 0)
+  const isWhole = digits > 0 && column.scale <= 0
+  const fits = digits > 0 && digits <= INT64_DIGITS
+  if (mapping !== 'none' && isWhole && fits)
+    return [{ type: digits > 9 ? 'int64' : digits > 4 ? 'int32' : digits > 2 ? 'int16' : 'int8' }, int64Of]
+  if (!isWhole && (mapping === 'best_fit_eager_double' || (mapping === 'best_fit' && fits)))
+    return [{ type: 'float64' }, Number]
+  return decimalMapping(column)
+}
+
+function timestampMapping({ 'timestamp.granularity': form, 'db.timezone': zone }: SourceSettings): Mapping {
+  if (form === 'connect_logical') return [TIMESTAMP, (text: string) => dateOf(instantOf(text, zone))]
+  const isNanos = form.startsWith('nanos')
+  if (form.includes('iso'))
+    return [
+      { type: 'string' },
+      (text: string) => zone.textOf(instantOf(text, zone)).replace(' ', 'T') + (isNanos ? '000' : ''),
+    ]
+  const count = (text: string): string => String(instantOf(text, zone) * (isNanos ? 1000n : 1n))
+  return form.endsWith('long')
+    ? [{ type: 'int64' }, (text: string) => int64Of(count(text))]
+    : [{ type: 'string' }, count]
+}
+
+export function int64Of(text: string): number | bigint {
+  const number = Number(text)
+  if (Number.isSafeInteger(number)) return number
+  return Number.isInteger(number) && BigInt.asIntN(64, BigInt(text)) === BigInt(text)
+    ? BigInt(text)
+    : unfit(text, 'an int64')
+}
+
+function instantOf(text: string, zone: TimeZone): bigint {
+  return (
+    zone.instantOf(text) ??
+    UTC.instantOf(ENDS_OF_TIME.get(text) ?? '') ??
+    unfit(text, 'a date of the years 1 to 9999')
+  )
+}
+
+function dateOf(micros: bigint): Date {
+  return new Date(millisOf(micros))
+}
+
+function unfit(text: string, what: string): never {
+  throw new Error(`${text} is not ${what}.`)
+}

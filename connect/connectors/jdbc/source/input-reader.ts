@@ -1,0 +1,137 @@
+/** Reads one table or query, poll after poll. */
+import { isDeepStrictEqual } from 'node:util'
+
+import type { Position, SourceRecord } from '../../../plugin/data.ts'
+import type { SourceContext, SourceItem } from '../../../plugin/plugins.ts'
+import type { Database } from '../database/database.ts'
+import type { Column, OpenTransaction, Row } from '../database/dialect.ts'
+import { millisOf } from '../database/time-zone.ts'
+import { type RowFormat, rowFormat } from './fields.ts'
+import { Horizon } from './horizon.ts'
+import type { Input } from './inputs.ts'
+import { type Place, RowOrder } from './row-order.ts'
+import { queryOf, type SETTINGS } from './settings.ts'
+
+export class InputReader {
+  readonly #database: Database
+  readonly #input: Input
+  readonly #context: SourceContext<typeof SETTINGS>
+  readonly #purpose: string
+  readonly #horizon = new Horizon()
+  #columns: readonly Column[] | undefined
+  #format!: RowFormat
+  #order!: RowOrder
+  #mark: bigint | undefined
+  #place: Place | undefined
+
+  constructor(database: Database, input: Input, context: SourceContext<typeof SETTINGS>) {
+    this.#database = database
+    this.#input = input
+    this.#context = context
+    this.#purpose = `read ${input.name}`
+  }
+
+  /** The first step of a poll. It must come before the look at the open transactions. */
+  async takeMark(): Promise<void> {
+    const { mode, 'db.timezone': zone } = this.#context.settings
+    await this.#describe()
+    if (mode === 'incrementing') {
+      const highest = await this.#select(`MAX(${this.#order.idSql}) FROM ${this.#input.from}`)
+      this.#mark = highest === null ? undefined : BigInt(highest)
+    } else if (mode !== 'bulk') this.#mark = zone.instantOf((await this.#select('CURRENT_TIMESTAMP(6)'))!)
+  }
+
+  async *read(open: readonly OpenTransaction[]): AsyncGenerator<SourceItem[], 'done' | 'more' | 'blocked'> {
+    const { settings } = this.#context
+    const select = `SELECT ${this.#columns!.map(({ name }) => this.#database.quote(name)).join()} FROM ${this.#input.from}`
+    if (settings.mode === 'bulk') {
+      for await (const rows of this.#stream(queryOf(settings) ?? select)) yield this.#recordsOf(rows)
+      return 'done'
+    }
+    if (this.#place === undefined) yield* this.#start()
+    const horizon = this.#horizon.advance(this.#mark, open)
+    if (horizon === undefined) return this.#mark === undefined ? 'done' : 'blocked'
+    const before = this.#place!
+    yield* this.#withPositions(this.#stream(`${select} ${this.#order.between(before, horizon)}`))
+    // The suffix may be a LIMIT.
+    return this.#place !== before && settings['query.suffix'] !== '' ? 'more' : 'done'
+  }
+
+  async #describe(): Promise<void> {
+    const { settings } = this.#context
+    const columns = await this.#database.call(this.#purpose, (session) =>
+      session.columnsOf(`SELECT * FROM ${this.#input.from}`),
+    )
+    if (isDeepStrictEqual(columns, this.#columns)) return
+    this.#columns = columns
+    this.#format = rowFormat(this.#input.path?.at(-1), columns, settings)
+    this.#order = new RowOrder(this.#database, this.#input, columns, settings)
+  }
+
+  *#start(): Generator<SourceItem[]> {
+    const { offsets, settings } = this.#context
+    const stored = this.#input.partitions.map((partition) => offsets.get(partition)).find(Boolean)
+    const initial = settings['timestamp.initial']
+    if (stored || initial === undefined || settings.mode === 'incrementing')
+      this.#place = this.#order.placeAt(stored ?? {})
+    // The offset is stored at once. Otherwise "now" would move with each restart.
+    else
+      yield [
+        this.#moveTo(this.#order.placeAt({ timestamp: initial === -1 ? millisOf(this.#mark!) : initial })),
+      ]
+  }
+
+  /** Several rows may have one place. The offset moves there only with the last of them, so a crash between them loses none. */
+  async *#withPositions(batches: AsyncIterable<Row[]>): AsyncGenerator<SourceItem[]> {
+    const finish = (rows: Row[]): SourceItem[] => [
+      ...this.#recordsOf(rows),
+      this.#moveTo(this.#order.placeOf(rows.at(-1)!)),
+    ]
+    let held: Row[] = []
+    for await (const rows of batches) {
+      held = held.concat(rows)
+      const last = this.#order.placeOf(held.at(-1)!)
+      const finished = held.findLastIndex((row) => !isDeepStrictEqual(this.#order.placeOf(row), last)) + 1
+      if (finished > 0) yield finish(held.splice(0, finished))
+      else if (held.length > this.#context.settings['batch.max.rows'])
+        yield this.#recordsOf(held.splice(0, held.length - 1))
+    }
+    if (held.length > 0) yield finish(held)
+  }
+
+  #moveTo(place: Place): Position {
+    this.#place = place
+    return { partition: this.#input.partitions[0], offset: this.#order.offsetOf(place) }
+  }
+
+  #recordsOf(rows: readonly Row[]): SourceRecord[] {
+    const records: SourceRecord[] = []
+    for (const row of rows) {
+      try {
+        records.push({
+          topic: this.#input.topic,
+          value: this.#format.read(row),
+          valueSchema: this.#format.schema,
+        })
+      } catch (error) {
+        const { id, time } = this.#order.placeOf(row)
+        const which = id ?? time ?? `with ${this.#columns![0]!.name}=${String(row[0]).slice(0, 50)}`
+        this.#context.reject(
+          new Error(
+            `Cannot read the row ${which} of ${this.#input.name}. ${(error as Error).message} Correct the row, or cast the column to text in a query.`,
+          ),
+        )
+      }
+    }
+    return records
+  }
+
+  async #select(what: string): Promise<string | null> {
+    return (await this.#database.query(this.#purpose, `SELECT ${what}`))[0]![0] ?? null
+  }
+
+  #stream(sql: string): AsyncIterable<Row[]> {
+    const { 'query.suffix': suffix, 'batch.max.rows': batchRows } = this.#context.settings
+    return this.#database.stream(this.#purpose, `${sql}\n${suffix}`, batchRows)
+  }
+}

@@ -1,0 +1,81 @@
+/** The loop of a source task. */
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import type { SourceContext, SourceItem } from '../../../plugin/plugins.ts'
+import { Database } from '../database/database.ts'
+import type { OpenTransaction } from '../database/dialect.ts'
+import { InputReader } from './input-reader.ts'
+import { findInputs, taskOf } from './inputs.ts'
+import type { SETTINGS } from './settings.ts'
+
+type Context = SourceContext<typeof SETTINGS>
+
+const LONG_TRANSACTION_MS = 60_000
+/** A poll that an open transaction blocked wholly does not wait for a long `poll.interval.ms`. */
+const BLOCKED_PAUSE_MS = 1000
+
+export async function* poll(context: Context): AsyncGenerator<SourceItem[]> {
+  const { settings, signal, task, log } = context
+  const database = await Database.open(settings, 'source', signal)
+  const look = transactionWatch(database, context)
+  // A table may vanish for a while. Its reader stays, because the context has only the offsets of the task's start.
+  const known = new Map<string, InputReader>()
+  let readers: InputReader[] = []
+  let listedMs = -Infinity
+  try {
+    for (;;) {
+      if (performance.now() - listedMs >= settings['table.poll.interval.ms']) {
+        const inputs = await findInputs(database, settings, task.index === 0 ? log.warn : log.debug)
+        const own = inputs.filter((input) => taskOf(input, settings, task.count) === task.index)
+        for (const input of own.filter(({ from }) => !known.has(from))) {
+          log.info(`The task reads ${input.name} into the topic ${input.topic}.`)
+          known.set(input.from, new InputReader(database, input, context))
+        }
+        readers = own.map(({ from }) => known.get(from)!)
+        listedMs = performance.now()
+      }
+      for (const reader of readers) await reader.takeMark()
+      const open = readers.length > 0 ? await look() : []
+      let pauseMs = settings['poll.interval.ms']
+      for (const reader of readers) {
+        const outcome = yield* reader.read(open)
+        if (outcome === 'blocked') pauseMs = Math.min(pauseMs, BLOCKED_PAUSE_MS)
+        if (outcome === 'more') pauseMs = 0
+      }
+      await sleep(pauseMs, undefined, { signal })
+    }
+  } finally {
+    await database.close()
+  }
+}
+
+/** The function returns the transactions that hold rows back, and warns of those that do so for long. */
+function transactionWatch(database: Database, { settings, log }: Context): () => Promise<OpenTransaction[]> {
+  let isOn = settings['wait.for.transactions'] && settings.mode !== 'bulk'
+  let warnAtMs = new Map<string, number>()
+  return async () => {
+    if (!isOn) return []
+    const all = await database.call('list the open transactions', (session) => session.openTransactions())
+    if (all === undefined) {
+      isOn = false
+      log.warn(
+        "The database hides its open transactions, so rows of a slow transaction can be missed. Run GRANT PROCESS ON *.* for the connector's user, and restart the task.",
+      )
+      return []
+    }
+    // An id is taken at the write. A timestamp may be that of the transaction's start.
+    const open =
+      settings.mode === 'incrementing'
+        ? all.filter(({ isWriting }) => isWriting).map((one) => ({ ...one, startMicros: undefined }))
+        : all
+    const nowMs = performance.now()
+    warnAtMs = new Map(open.map(({ id }) => [id, warnAtMs.get(id) ?? nowMs + LONG_TRANSACTION_MS]))
+    for (const { id, session } of open.filter((one) => warnAtMs.get(one.id)! <= nowMs)) {
+      warnAtMs.delete(id)
+      log.warn(
+        `New rows wait for a transaction that has been open for over a minute. Its session in the database is ${session}. End it, or set wait.for.transactions=false and risk missing its rows.`,
+      )
+    }
+    return open
+  }
+}

@@ -1,0 +1,48 @@
+import { mariadb } from '../../../setup/mariadb.ts'
+import { testAuthority } from '../../../support/certificates.ts'
+import { startMariadb } from '../../../support/mariadb.ts'
+import { describeWith } from '../../../support/requires.ts'
+import { connectionCases } from './connection-cases.ts'
+import { recordsOf, Scene, TOLERANT } from './scene.ts'
+import { sinkCases } from './sink-cases.ts'
+import { sourceCases } from './source-cases.ts'
+import { typeCases } from './type-cases.ts'
+
+const tls = await (await testAuthority()).issue('database', { addresses: ['127.0.0.1'] })
+
+await describeWith(mariadb, 'JDBC with MariaDB', (programs) => {
+  const scene = new Scene(() => startMariadb(programs, { tls }))
+  sourceCases(scene)
+  sinkCases(scene)
+  connectionCases(scene, tls)
+  typeCases(scene, [
+    ['BOOLEAN', 'true', 'int8', 1],
+    ['BIT', '1', 'int8', 1],
+    ['BIT(16)', '258', 'bytes', Buffer.of(1, 2)],
+    ['TINYINT UNSIGNED', '255', 'int16', 255],
+    ['INT UNSIGNED', '4294967295', 'int64', 2 ** 32 - 1],
+    ['BLOB', "X'00ff'", 'bytes', Buffer.of(0, 255)],
+    ['TEXT CHARACTER SET latin1', "'é'", 'string', 'é'],
+    ["ENUM('a', 'b')", "'b'", 'string', 'b'],
+    ["SET('a', 'b')", "'a,b'", 'string', 'a,b'],
+    ['YEAR', '2024', 'Date', new Date('2024-01-01')],
+    ['DATETIME', "'0000-00-00'", 'Timestamp', null],
+  ])
+
+  test('a source without the right PROCESS reads, and says what it risks', async () => {
+    await scene.sql('CREATE TABLE blind (id SERIAL); INSERT INTO blind VALUES (1)')
+    const source = scene.source(await scene.reader('blind'))
+    expect(await source.ids(1)).toEqual([1])
+    expect(source.context.lines.filter((line) => line.includes('GRANT PROCESS'))).toHaveLength(1)
+  })
+
+  test('a table without transactions gets no row twice, and cannot have exactly.once', async () => {
+    await scene.sql('CREATE TABLE old (id INT) ENGINE=MyISAM')
+    const records = recordsOf('old', [{ id: 1 }, { id: 'bad' }, { id: 2 }])
+    await (await scene.sink(TOLERANT)).write(records)
+    await expect((await scene.sink({ 'exactly.once': 'true' })).write(records)).rejects.toThrow(
+      'ENGINE=InnoDB',
+    )
+    expect(await scene.sql('SELECT id FROM old')).toEqual(['1', '2'])
+  })
+})

@@ -1,0 +1,197 @@
+/** What the sink promises for every database. */
+import { jdbcSink } from '../../../../connect/connectors/jdbc/jdbc-sink.ts'
+import { type Field, LOGICAL, type Schema } from '../../../../connect/plugin/data.ts'
+import { recordsOf, type Scene, TOLERANT } from './scene.ts'
+
+const BY_KEY = {
+  'insert.mode': 'upsert',
+  'pk.mode': 'record_key',
+  'pk.fields': 'id',
+  'delete.enabled': 'true',
+}
+const ID: Field = { name: 'id', schema: { type: 'int32' } }
+
+function struct(...fields: Field[]): { valueSchema: Schema } {
+  return { valueSchema: { type: 'struct', fields } }
+}
+
+export function sinkCases(scene: Scene): void {
+  test('upserts and deletes keep the order of each key', async () => {
+    await scene.sql('CREATE TABLE ordered (id BIGINT PRIMARY KEY, n INT)')
+    const values = Array.from({ length: 300 }, (_, n) => (n % 11 < 2 ? null : { n }))
+    const records = recordsOf('ordered', values).map((record, n) => ({
+      ...record,
+      key: 2n ** 62n + BigInt(n % 7),
+    }))
+    await (await scene.sink(BY_KEY)).write(records)
+    expect(await scene.sql('SELECT n FROM ordered ORDER BY n')).toEqual(['293', '294', '295', '296', '299'])
+  })
+
+  test('an update changes only existing rows and listed fields', async () => {
+    await scene.sql(
+      'CREATE TABLE t_a_b (id INT PRIMARY KEY, a INT, b INT); INSERT INTO t_a_b VALUES (1, 0, 0)',
+    )
+    const sink = await scene.sink({
+      'insert.mode': 'update',
+      'pk.mode': 'record_value',
+      'pk.fields': 'id',
+      'fields.whitelist': 'a',
+      'table.name.format': `${scene.either('public', 'shop')}.t_\${topic}`,
+      'table.name.normalize': 'true',
+    })
+    await sink.write(
+      recordsOf(
+        'a.b',
+        [1, 2].map((id) => ({ id, a: 5, b: 6 })),
+      ),
+    )
+    expect(await scene.sql('SELECT * FROM t_a_b')).toEqual(['1,5,0'])
+  })
+
+  test('JSON without a schema fits the columns of a table', async () => {
+    await scene.sql(
+      `CREATE TABLE plain (id INT, at TIMESTAMP NULL, ok BOOLEAN, doc JSON, note VARCHAR(9) DEFAULT 'usual', twice INT GENERATED ALWAYS AS (id * 2) STORED)`,
+    )
+    const sink = await scene.sink({ 'db.timezone': 'Europe/Berlin' })
+    const times = ['2024-07-01T10:00:00Z', Date.UTC(2024, 6, 1, 10), '2024-07-01 12:00:00']
+    await sink.write(
+      recordsOf(
+        'plain',
+        times.map((at) => ({ ID: 2, at, ok: true, doc: { a: [1] }, twice: 0 })),
+      ),
+    )
+    expect(
+      await scene.sql('SELECT CAST(at AS CHAR(19)), CAST(doc AS CHAR(9)), note, twice FROM plain WHERE ok'),
+    ).toEqual(times.map(() => '2024-07-01 12:00:00,{"a":[1]},usual,4'))
+  })
+
+  test('each refused record is a dead letter, and the others are written once', async () => {
+    await scene.sql(
+      `CREATE TABLE picky (id BIGINT UNIQUE ${scene.either('INITIALLY DEFERRED', '')} NOT NULL CHECK (id <> 13), s VARCHAR(2))`,
+    )
+    const bad = [
+      { id: 2n ** 63n },
+      { id: NaN },
+      { id: null },
+      { id: 0 },
+      { id: 13 },
+      { id: 50, s: 'long' },
+      { id: 51, dropped: 1 },
+      { s: '' },
+      null,
+      [1],
+      {},
+    ]
+    const records = recordsOf(
+      'picky',
+      bad.flatMap((value, id) => [{ id }, value]),
+    )
+    await expect((await scene.sink()).write(records.slice(0, 3))).rejects.toThrow(/picky.*out of range/i)
+    expect(await scene.sql('SELECT id FROM picky')).toEqual([])
+    const sink = await scene.sink(TOLERANT)
+    await sink.write(records)
+    expect(sink.rejected()).toEqual(bad.map((_, index) => 2 * index + 1))
+    expect(await scene.sql('SELECT id FROM picky ORDER BY id')).toEqual(Object.keys(bad))
+  })
+
+  test('a missing right, a missing table and a lock that stays make no dead letter', async () => {
+    await scene.sql('CREATE TABLE guarded (id INT PRIMARY KEY)')
+    const records = recordsOf('guarded', [{ id: 1 }])
+    const weak = await scene.sink({ ...TOLERANT, ...(await scene.reader('guarded')) })
+    await expect(weak.write(records)).rejects.toThrow('Grant this right to the user of_guarded')
+    await expect(weak.write(recordsOf('absent', [{ id: 1 }]))).rejects.toThrow('auto.create=true')
+    const waiting = await scene.sink({
+      ...TOLERANT,
+      ...scene.login(`socketTimeout=${scene.either(1, 1000)}`),
+    })
+    await scene.sql('BEGIN; INSERT INTO guarded VALUES (1)')
+    await expect(waiting.write(records)).rejects.toThrow('did not answer within 1000 ms')
+    expect([...weak.rejected(), ...waiting.rejected()]).toEqual([])
+  })
+
+  test('two tasks create and widen one table, and quotes stay data', async () => {
+    const odd = 'O\'Neil "a" `b` ? $1 \\; --'
+    const properties = {
+      'auto.create': 'true',
+      'auto.evolve': 'true',
+      'table.name.format': odd,
+      'pk.mode': 'kafka',
+      'insert.mode': 'upsert',
+    }
+    const sinks = [await scene.sink(properties), await scene.sink(properties)]
+    const wider = struct(ID, { name: odd, schema: { type: 'string', default: odd } })
+    for (const records of [
+      recordsOf('a', [{ id: 1 }], struct(ID)),
+      recordsOf('b', [{ id: 2, [odd]: `${odd}!` }], wider),
+    ])
+      await Promise.all(sinks.map((sink) => sink.write(records)))
+    expect(await scene.source({ 'table.whitelist': odd, 'incrementing.column.name': 'id' }).rows(2)).toEqual([
+      { __connect_topic: 'a', __connect_partition: 0, __connect_offset: 0, id: 1, [odd]: odd },
+      { __connect_topic: 'b', __connect_partition: 0, __connect_offset: 0, id: 2, [odd]: `${odd}!` },
+    ])
+  })
+
+  test('a created table has the defaults of the schema, and JSON for what is nested', async () => {
+    const schemas: Schema[] = [
+      { type: 'int32', default: -7 },
+      { type: 'boolean', default: true },
+      { type: 'bytes', default: Buffer.from("a'b") },
+      { type: 'int32', name: LOGICAL.date, default: new Date(0) },
+      { type: 'struct', fields: [ID] },
+    ]
+    const shape = struct(...schemas.map((schema, index) => ({ name: `c${index}`, schema })))
+    await (await scene.sink({ 'auto.create': 'true' })).write(recordsOf('usual', [{ c4: { id: 1 } }], shape))
+    await scene.sql(`INSERT INTO usual (c4) VALUES ('{"id":1}')`)
+    const row = `-7,a'b,1970-01-01,{"id":1}`
+    expect(
+      await scene.sql('SELECT c0, c2, CAST(c3 AS CHAR(10)), CAST(c4 AS CHAR(8)) FROM usual WHERE c1'),
+    ).toEqual([row, row])
+  })
+
+  test('tasks that lock rows in opposite orders both finish', async () => {
+    await scene.sql('CREATE TABLE crossed (id INT PRIMARY KEY, n INT)')
+    const properties = { ...BY_KEY, 'batch.size': '1' }
+    const sinks = [await scene.sink(properties), await scene.sink(properties)]
+    const records = Array.from({ length: 100 }, (_, key) => recordsOf('crossed', [{ n: 1 }], { key })).flat()
+    await Promise.all([sinks[0]!.write(records), sinks[1]!.write(records.toReversed())])
+    expect(await scene.sql('SELECT COUNT(*) FROM crossed')).toEqual(['100'])
+  })
+
+  test('exactly.once shuts out a former owner, and its offsets move only with rows', async () => {
+    await scene.sql('CREATE TABLE once (id INT)')
+    const partition = { topic: 'once', partition: 0 }
+    const [former, next] = [
+      await scene.sink({ 'exactly.once': 'true' }),
+      await scene.sink({ 'exactly.once': 'true' }),
+    ]
+    const records = recordsOf('once', [{ id: 1 }, { id: 2 }, { id: 'bad' }])
+    expect(await former.assigned([partition])).toEqual([])
+    await former.write(records.slice(0, 1))
+    await expect(former.write(records.slice(1))).rejects.toThrow('bad')
+    expect(await next.assigned([partition])).toEqual([{ ...partition, offset: 1 }])
+    await expect(former.write(records.slice(1, 2))).rejects.toThrow('Another task has taken over once-0')
+    await next.write(records.slice(1, 2))
+    expect(await scene.sql('SELECT id FROM once ORDER BY id')).toEqual(['1', '2'])
+  })
+
+  test('exactly.once forgets offsets that are reset, and those of a deleted topic', async () => {
+    await scene.sql('CREATE TABLE again (id INT)')
+    const sink = await scene.sink({ 'exactly.once': 'true' })
+    const partition = { topic: 'again', partition: 0 }
+    const write = (): Promise<void> => sink.write(recordsOf('again', [{ id: 1 }]))
+    const startIn = async (topicId: string): Promise<number | undefined> =>
+      (await sink.assigned([{ ...partition, topicId }]))[0]?.offset
+    await startIn('first')
+    for (const which of ['all', [partition]] as const) {
+      await write()
+      expect(await startIn('first')).toBe(1)
+      await jdbcSink.forgetOffsets!(sink.context, which)
+      expect(await startIn('first')).toBeUndefined()
+    }
+    await write()
+    expect(await startIn('second')).toBeUndefined()
+    await write()
+    await write()
+    expect(await startIn('made while the task ran')).toBe(1)
+  })
+}
