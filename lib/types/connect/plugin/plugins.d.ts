@@ -58,6 +58,8 @@ export interface SinkContext<S extends Settings> extends TaskContext<S> {
      * `errors.tolerance=none` it rejects: let that error end `write`. The worker adds topic, partition and offset to the message.
      */
     readonly reject: (record: SinkRecord, error: Error) => Promise<void>;
+    /** Says during `write` that a record is safe, with all before it in its partition. If `write` then throws, they do not come again. */
+    readonly done: (record: SinkRecord) => void;
 }
 export interface AssignedPartition extends TopicPartition {
     /** Changes when the topic is deleted and made again. Stored offsets are void then. */
