@@ -55,7 +55,7 @@ async function* snapshotAndChanges(context: Context, partition: Flat): Batches {
   const isHeartbeatDue = every(heartbeatMs)
   const isPositionDue = every(QUIET_POSITION_MS)
   let reported = 0
-  // Only the end of a batch has a position. So no offset lies between a delete and its tombstone.
+  // The worker stores only the last position of a batch. So no offset lies between a delete and its tombstone.
   const position = (): Position => {
     reported = progress.boundary
     return { partition, offset: progress.offset }
@@ -75,7 +75,7 @@ async function* snapshotAndChanges(context: Context, partition: Flat): Batches {
       const isNew = progress.pass(message)
       // The events that are not new still count in their transaction.
       const records = changes.recordsOf(message, progress.boundary)
-      if (isNew) items.push(...records)
+      if (isNew) for (const record of records) items.push(Object.assign(record, position()))
     }
     if (heartbeatMs > 0 && !progress.owesSnapshot && isHeartbeatDue()) {
       if (action) await session.query(action)

@@ -5,7 +5,7 @@ import type { Column, Description } from './catalog.ts'
 import type { ColumnRule } from './column-rules.ts'
 import { adjusted, fullName, type TableName } from './names.ts'
 import type { Row } from './pgoutput.ts'
-import type { Context, Settings } from './settings.ts'
+import type { Context } from './settings.ts'
 import type { Form } from './types/form.ts'
 import { formOf, unknownForm } from './types/forms.ts'
 import { sourceTypeOf, widthOf } from './types/source-type.ts'
@@ -80,11 +80,16 @@ export function withRules(
   field: ColumnField,
   table: TableName,
   rules: readonly ColumnRule[],
-  settings: Settings,
+  { settings, log }: Context,
 ): ColumnField {
   const { column, schema } = field
   const path = `${fullName(table)}.${column.name}`
-  const rule = schema.type === 'string' ? rules.find(({ columns }) => columns(path)) : undefined
+  const wanted = rules.find(({ columns }) => columns(path))
+  const rule = schema.type === 'string' ? wanted : undefined
+  if (wanted && !rule)
+    log.warn(
+      `${path} is not text, so it is not masked or truncated. To hide it, add it to column.exclude.list.`,
+    )
   const namesType =
     settings['column.propagate.source.type']?.(path) ||
     settings['datatype.propagate.source.type']?.(`${fullName(table)}.${column.type.name}`)

@@ -45,7 +45,7 @@ export class Table {
     this.#keys = key.flatMap((name) => fields.filter(({ column }) => column.name === name))
     this.#values = fields
       .filter(({ column }) => isInValue(column.name))
-      .map((field) => withRules(field, this, rules, settings))
+      .map((field) => withRules(field, this, rules, context))
     this.#required = fields.filter(({ column }) => column.isRequired)
 
     const prefix = this.topic

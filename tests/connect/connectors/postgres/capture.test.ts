@@ -204,6 +204,11 @@ await describeWith(postgres, 'change capture', (programs) => {
     )
   })
 
+  test('a mask that cannot hide its column causes a warning', async () => {
+    const task = await start({ 'column.mask.with.3.chars': 'public.t.id' }).streaming()
+    expect(task.context.lines.join()).toContain('public.t.id is not text')
+  })
+
   test('a heartbeat runs its query', async () => {
     const task = start({
       'heartbeat.interval.ms': '60000',

@@ -13,6 +13,8 @@ export class Pipeline {
   /** The events that the topic must have, and those that it has. No two changes look the same. */
   readonly expected = ['r 0']
   readonly seen: string[] = []
+  /** The last event that each run of the task wrote. */
+  readonly lastOfRuns = new Map<string, string>()
   readonly #workers: JavaWorker[] = []
   readonly #endReading: () => Promise<void>
   #rows = 0
@@ -27,8 +29,9 @@ export class Pipeline {
   private constructor(server: PostgresServer, broker: BrokerProcess) {
     this.server = server
     this.broker = broker
-    this.#endReading = readTopics(broker.address, /shop\.public\.t/, ({ key, value }) => {
+    this.#endReading = readTopics(broker.address, /shop\.public\.t/, ({ key, value, headers }) => {
       this.seen.push(`${value ? /"op":"(.)"/.exec(value)![1] : 'tombstone'} ${/\d+/.exec(key!)![0]}`)
+      this.lastOfRuns.set(new Map(headers).get('__debezium.context.runId')!, this.seen.at(-1)!)
     })
   }
 
