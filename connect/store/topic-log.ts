@@ -49,9 +49,10 @@ export class TopicLog implements Log {
   }
 
   async open(reader: Reader): Promise<void> {
-    const { name, configs, needsOnePartition } = this.#topic
+    const { needsOnePartition, ...topic } = this.#topic
+    const { name, configs } = topic
     const count = await ensureTopic(this.#cluster, {
-      ...this.#topic,
+      ...topic,
       configs: { ...configs, 'cleanup.policy': 'compact' },
     })
     if (needsOnePartition && count > 1)

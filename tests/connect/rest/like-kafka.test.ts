@@ -39,7 +39,7 @@ function comparable(name: string, { status, body }: Answer): Answer {
 }
 
 test("the answers and the three topics are those of Kafka's worker", async () => {
-  const { rest } = await scene.worker('distributed')
+  const { rest, output } = await scene.worker('distributed')
   const ours = await makeCalls(rest, scene.bootstrap, scene.folder)
   const expected = Object.entries(kafka.calls).map(([name, answer]) => {
     const words = OUR_WORDS[/\((.*)\)/.exec(name)?.[1] ?? '']
@@ -52,5 +52,6 @@ test("the answers and the three topics are those of Kafka's worker", async () =>
   expect(Object.entries(ours.calls).map(([name, answer]) => [name, comparable(name, answer)])).toEqual(
     expected,
   )
+  expect(output()).not.toMatch(/WARN|ERROR/)
   expect(ours.topics).toEqual(kafka.topics)
 })
