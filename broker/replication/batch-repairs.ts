@@ -26,8 +26,10 @@ const FETCH_VERSION = 17
 const TIMEOUT_MS = 10_000
 /** Bytes to check, and to fetch, at a time. */
 const MAX_BYTES = 1024 * 1024
-/** After a failed repair, the partition is not checked again for this long. */
+/** After a failed repair, the partition is not checked again for this long in the same leader epoch. */
 const PAUSE_MS = 10_000
+/** The pause if this broker was elected again. Without one, damaged replicas would hand over to each other without rest. */
+const ELECTED_PAUSE_MS = 500
 
 export interface BatchRepairsOptions {
   readonly brokerId: number
@@ -38,8 +40,9 @@ export interface BatchRepairsOptions {
 }
 
 interface Look {
-  /** The next check does not start before this time. */
-  nextMs: number
+  /** When the last check failed. Infinity while one is running. */
+  failedMs: number
+  leaderEpoch: number
   /** Offset of the damage that was last logged as an error. */
   toldOffset: number
 }
@@ -57,12 +60,16 @@ export class BatchRepairs {
    * once if a check is running, or if one has failed a short time ago.
    */
   suspect(partition: Partition, offset: number): void {
-    const look = this.#looks.get(partition) ?? { nextMs: Number.NEGATIVE_INFINITY, toldOffset: -1 }
-    if (this.#options.clock.monotonicMs() < look.nextMs) return
+    const { clock } = this.#options
+    const { leaderEpoch } = partition
+    const look = this.#looks.get(partition) ?? { failedMs: -Infinity, leaderEpoch, toldOffset: -1 }
+    const pauseMs = leaderEpoch === look.leaderEpoch ? PAUSE_MS : ELECTED_PAUSE_MS
+    if (clock.monotonicMs() < look.failedMs + pauseMs) return
     this.#looks.set(partition, look)
-    look.nextMs = Infinity
+    look.failedMs = Infinity
+    look.leaderEpoch = leaderEpoch
     void this.#mend(partition, offset, look).then((isMended) => {
-      look.nextMs = isMended ? Number.NEGATIVE_INFINITY : this.#options.clock.monotonicMs() + PAUSE_MS
+      look.failedMs = isMended ? -Infinity : clock.monotonicMs()
     })
   }
 
