@@ -6,6 +6,7 @@
  * written in several turns, so that other requests do not wait.
  */
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
 import type { Outcome } from '../../../common/runtime/outcome.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -13,6 +14,7 @@ import type { LogSegments } from './log-segments.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
+import { countWrite, writesRest } from './write-pace.ts'
 import type { SegmentLimits } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 
@@ -21,6 +23,7 @@ const MAX_BYTES_AT_ONCE = 4 * 1024 * 1024
 
 export interface LogWriterOptions {
   readonly directory: string
+  readonly clock: Clock
   readonly segments: LogSegments
   readonly epochs: LeaderEpochs
   readonly snapshots: ProducerSnapshots
@@ -130,9 +133,17 @@ export class LogWriter {
     }
   }
 
-  /** Writes the staged batches. If they are large, writes one part now and the rest in the next turns. */
   readonly #endTurn = (turn: Turn): void => {
     if (this.#turn !== turn) return
+    if (writesRest()) return void setImmediate(this.#endTurn, turn)
+    const { clock } = this.#options
+    const startedMs = clock.monotonicMs()
+    this.#writeTurn(turn)
+    countWrite(clock.monotonicMs() - startedMs)
+  }
+
+  /** Writes the staged batches. If they are large, writes one part now and the rest in the next turns. */
+  #writeTurn(turn: Turn): void {
     if (this.#stagedBytes - this.#aheadBytes <= MAX_BYTES_AT_ONCE) return settle(turn, this.#writeStaged())
     const to = this.#aheadBytes + MAX_BYTES_AT_ONCE
     try {
