@@ -285,6 +285,7 @@ async function serve(
   const { BrokerServer } = await import('./server.ts')
   const server = new BrokerServer({
     metricsFolder: process.env['BROKERKIT_METRICS_FOLDER'] || undefined,
+    ownsProcess: true,
     config,
     store,
     clock: systemClock,

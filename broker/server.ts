@@ -63,6 +63,8 @@ import { watchProcess } from '../common/runtime/process-metrics.ts'
 import { reportClock } from '../common/runtime/report-clock.ts'
 import { Security } from './security/security.ts'
 import { checkBrokerRights, checkSecuritySettings } from './security/start-checks.ts'
+import type { CountWrites } from './stalls/device-writes.ts'
+import { Stalls } from './stalls/stalls.ts'
 import { startCleaning } from './storage/cleaner/start-cleaning.ts'
 import { recallClock, rememberClock } from './storage/directories/clock-memory.ts'
 import type { DirectoryLock } from './storage/directories/directory-lock.ts'
@@ -90,6 +92,7 @@ export interface Surroundings {
   readonly files: Files
   readonly lock: (directory: string) => DirectoryLock
   readonly measure: MeasureSpace
+  readonly deviceWrites?: (directory: string) => CountWrites
   /** Id of the machine's current boot. */
   readonly bootId: string
   /** Returns a new id, used in the member ids of groups. */
@@ -110,6 +113,8 @@ export interface BrokerServerOptions {
   readonly onFailure: (error: Error) => void
   /** A folder in which the broker also serves its metrics on the unix socket metrics-ID.sock, for the console of its host. */
   readonly metricsFolder?: string | undefined
+  /** Whether the process runs only this broker. A thread may then close its ports while the event loop hangs. */
+  readonly ownsProcess?: boolean
   /** What a simulation uses instead of the machine. Default: the machine itself. */
   readonly surroundings?: Surroundings
 }
@@ -120,6 +125,7 @@ export class BrokerServer {
   readonly #closers: Closers
   readonly #connections: Connections
   readonly #memory: RequestMemory
+  readonly #stalls: Stalls
   readonly #buffers = new BufferPool(MAX_UNUSED_BUFFER_BYTES)
   #security: Security | undefined
   #quotas: Quotas | undefined
@@ -143,6 +149,7 @@ export class BrokerServer {
       },
       options.clock,
     )
+    this.#stalls = new Stalls({ ...options, logger: this.#logger })
     this.#memory = new RequestMemory(requestMemoryBytes(options.config), options.clock)
   }
 
@@ -208,7 +215,10 @@ export class BrokerServer {
     encryption.start(() => logs.logs())
     await removeFormatMarks(config.logDirs, this.#options.surroundings?.files)
     this.#watchClock(clock, logs)
-    this.#closers.push('copy of the metadata', keepMetadata({ ...this.#options, metadata, logs }))
+    this.#closers.push(
+      'copy of the metadata',
+      keepMetadata({ ...this.#options, files: this.#stalls.files, metadata, logs }),
+    )
     const parts = { ...this.#buildParts(metadata, clusterId, logs, clock), encryption }
     await parts.security.start()
     await this.#serveMetrics(parts, logs)
@@ -233,6 +243,8 @@ export class BrokerServer {
     this.#closers.push('controller', () => controller.close())
     // Pushed late, so that the connections of clients close before the parts that serve them.
     this.#closers.push('connections', () => this.#closeConnections())
+    this.#stalls.start({ ...parts, listeners: this.#listeners, connections: this.#connections })
+    this.#closers.push('watch for stalls', () => this.#stalls.close())
     this.#closers.push('leaderships', () => this.#handOver(metadata, registration))
     const listeners = this.#endpoints.map(({ listener, host, port }) => `${listener}://${host}:${port}`)
     const startMs = Math.round(this.#options.clock.monotonicMs() - startedMs)
@@ -307,8 +319,8 @@ export class BrokerServer {
       overridesOf: (topic) => metadata.image.topics.get(topic)?.configs ?? new Map(),
       knowsTopic: (topicId) => metadata.image.topicNames.has(topicId),
       soleReplicas: () => soleReplicas(metadata.image, config.brokerId),
+      files: this.#stalls.files,
       ...(surroundings && {
-        files: surroundings.files,
         lock: surroundings.lock,
         measure: surroundings.measure,
         bootId: surroundings.bootId,
@@ -323,7 +335,13 @@ export class BrokerServer {
   }
 
   #watchClock(clock: BrokerClock, logs: LogManager): void {
-    const options = { ...this.#options, clock, logger: this.#logger, logs }
+    const options = {
+      ...this.#options,
+      surroundings: { files: this.#stalls.files },
+      clock,
+      logger: this.#logger,
+      logs,
+    }
     this.#closers.push('memory of the clock', rememberClock(options))
     this.#closers.push('report of the clock', reportClock(options))
     this.metrics.watch('kafka_runtime_clock_ahead_seconds', () => clock.aheadMs / 1000)
@@ -525,6 +543,7 @@ export class BrokerServer {
       connections: this.#connections,
       memory: this.#memory,
     })
+    this.metrics.watch('kafka_storage_disk_stalled_seconds_total', () => [...this.#stalls.stalledSeconds])
     this.metrics.watch('kafka_storage_topics_without_key', () => parts.encryption.watch.topicsWithoutKey)
     this.metrics.watch('kafka_network_failed_handshakes_total', () => this.#tls?.failedHandshakes() ?? [])
     this.metrics.watch('kafka_network_certificate_expiry_seconds', () => this.#tls?.secondsToExpiry() ?? [])

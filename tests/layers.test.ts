@@ -23,6 +23,13 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   'broker/security': ['broker/config', 'broker/storage', 'broker/metadata'],
   'broker/encryption': ['broker/config', 'broker/storage/**', 'broker/metadata'],
   'broker/replication': ['broker/config', 'broker/storage/**', 'broker/metadata', 'broker/network'],
+  'broker/stalls': [
+    'broker/config',
+    'broker/storage',
+    'broker/metadata',
+    'broker/network',
+    'broker/replication',
+  ],
   'broker/coordinator': [
     'broker/config',
     'broker/storage/**',
@@ -179,7 +186,11 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
   preact: ['console/page/'],
   uplot: ['console/page/'],
   pino: ['common/runtime/logger.ts'],
-  koffi: ['common/runtime/notify-socket.ts', 'broker/network/file-sender.ts'],
+  koffi: [
+    'common/runtime/notify-socket.ts',
+    'broker/network/file-sender.ts',
+    'broker/stalls/guard-thread.ts',
+  ],
   'node:sqlite': [
     'broker/metadata/drivers/embedded-database.ts',
     'console/history/',

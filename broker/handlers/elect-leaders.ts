@@ -98,6 +98,7 @@ function whyNotLeading(
 ): string {
   if (broker === undefined) return 'is not alive'
   if (!isr.includes(preferred)) return `is not in sync, only [${isr.join(', ')}] are`
+  if (broker.stalled) return 'has a disk that stalls'
   return broker.shortOfSpace ? 'is short of disk space' : 'is shutting down or has only just come back'
 }
 

@@ -21,6 +21,9 @@
  * A broker that is short of disk space refuses the records of clients. So it leads a partition only if no other replica
  * can.
  *
+ * Brokers whose disks stall leave the ISR, but only if `min.insync.replicas` others stay. Otherwise clients that wait
+ * would be refused instead.
+ *
  * A replica whose log directory failed counts like one whose broker is dead. A member that came back without its
  * replica (an empty disk) counts as back, but does not lead. The ISR never becomes empty.
  */
@@ -54,6 +57,8 @@ export interface TopicPartition {
 export interface DecisionOptions {
   /** The broker's `unclean.leader.election.enable`, for topics without a value of their own. */
   readonly uncleanElection: boolean
+  /** Default: 1 for all topics. */
+  readonly minInSyncReplicas?: (topic: TopicImage) => number
 }
 
 /** Returns the changes that partitions need, given the brokers that are alive. Default: partitions of all topics. */
@@ -77,7 +82,12 @@ export function* decideEach(
     const unclean = allowsUncleanElection(topic, options)
     for (const expected of topic.partitions) {
       if (isSettled(image, topic.id, expected)) continue
-      const next = nextState(expected, replicasOf(image, topic.id, expected), unclean)
+      const next = nextState(
+        expected,
+        replicasOf(image, topic.id, expected),
+        unclean,
+        options.minInSyncReplicas?.(topic),
+      )
       yield* decision(name, expected, next)
     }
   }
@@ -92,7 +102,7 @@ function isSettled(image: MetadataImage, topicId: string, partition: PartitionIm
   for (const id of isr) {
     const broker = image.brokers.get(id)
     const isHere = hasReplica(broker, topicId, index) && isCurrent(broker, partition) && replicas.includes(id)
-    if (!isHere || broker.shuttingDown) return false
+    if (!isHere || broker.shuttingDown || broker.stalled) return false
   }
   return isr.includes(leader) && !image.brokers.get(leader)?.shortOfSpace
 }
@@ -106,7 +116,7 @@ export function decidePreferred(image: MetadataImage, partitions?: Iterable<Topi
     const preferred = expected.replicas[0]!
     const broker = replicasOf(image, id, expected).broker(preferred)
     const isHere = expected.isr.includes(preferred) && isCurrent(broker, expected)
-    const ready = isHere && !broker?.shuttingDown && !broker?.shortOfSpace
+    const ready = isHere && !broker?.shuttingDown && !broker?.shortOfSpace && !broker?.stalled
     return decision(name, expected, ready ? withLeader(expected, preferred, expected.isr) : expected)
   })
 }
@@ -176,6 +186,7 @@ function nextState(
   partition: PartitionImage,
   { broker, isMissing, logEnd }: Replicas,
   unclean: boolean,
+  minInSyncReplicas = 1,
 ): PartitionState {
   const { replicas, isr, leader, stateRevision } = partition
   const alive = replicas.filter((id) => broker(id) !== undefined)
@@ -187,7 +198,9 @@ function nextState(
     return staying.length > 0 ? { leader: first(staying), leaderEpoch: 0, isr: staying } : partition
 
   const current = isr.filter((id) => isCurrent(broker(id), partition))
-  const candidates = current.filter((id) => staying.includes(id))
+  const remaining = current.filter((id) => staying.includes(id))
+  const writing = remaining.filter((id) => !broker(id)?.stalled)
+  const candidates = writing.length >= minInSyncReplicas ? writing : remaining
   if (candidates.length > 0) {
     const stays = preferably(candidates, withRoom).includes(leader)
     return withLeader(partition, stays ? leader : first(candidates), candidates)

@@ -139,10 +139,11 @@ export class Controller {
     const unclean = this.#options.config.get('unclean.leader.election.enable')
     const topics = this.#topics === 'all' ? undefined : this.#topics
     this.#topics = new Set()
+    const { minInSyncReplicas } = this.#options.metadata
     const now = this.#options.metadata.image
     const decisions: Decision[] = []
     // A newer image may arrive meanwhile. The conditions of the commit refuse a decision that no longer fits.
-    for (const decision of decideEach(now, { uncleanElection: unclean }, topics)) {
+    for (const decision of decideEach(now, { uncleanElection: unclean, minInSyncReplicas }, topics)) {
       if (decisions.push(decision) % DECISIONS_PER_TURN === 0) await nextTurn()
     }
     await this.#commitAll(now, decisions)

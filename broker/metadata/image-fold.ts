@@ -431,6 +431,7 @@ function brokerImage(
     missingReplicas,
     completeSince: completeSince ?? epoch,
     ...(logEnds !== undefined && { logEnds }),
+    ...(value.stalled && { stalled: true }),
     ...(value.hasTopicKeys && { hasTopicKeys: true }),
     ...(value.missingKeys && { missingKeys: value.missingKeys }),
     revision: unreadable.modRevision,

@@ -47,6 +47,8 @@ export interface BrokerRegistration {
   readonly shuttingDown: boolean
   /** Present while the broker has no disk space for clients' records. Other replicas then lead where they can. */
   readonly shortOfSpace?: true
+  /** Present while writes wait for a disk that stalls. Partitions then go on without the broker where they can. */
+  readonly stalled?: true
   /** Replicas on log directories that failed. */
   readonly offlineReplicas: ReplicaSet
   /** Replicas that were in sync and are gone, because the broker came back with an empty disk. */

@@ -32,7 +32,7 @@ export interface KeptMetadataOptions {
   /** The first working log directory gets the copy. */
   readonly logs: { readonly healths: readonly { readonly path: string; readonly isOnline: boolean }[] }
   /** Default: the machine's files. */
-  readonly surroundings?: { readonly files: Files }
+  readonly files?: Files
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -76,7 +76,7 @@ async function write(o: KeptMetadataOptions, kept: string | undefined): Promise<
     by: `broker ${o.config.brokerId}`,
     entries: [...others, ...topics],
   })
-  await replaceFile(o.surroundings?.files ?? nodeFiles, `${directory}/${KEPT_METADATA}`, parts, {
+  await replaceFile(o.files ?? nodeFiles, `${directory}/${KEPT_METADATA}`, parts, {
     mode: 0o600,
   })
   return state

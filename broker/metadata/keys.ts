@@ -2,7 +2,7 @@
  * The tree's keys, and the JSON in their values. Both are like Kafka's znodes, so `/brokers/ids/1`, `/controller` and
  * the others mean what Kafka's users expect.
  *
- * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `offline_replicas`, `missing_replicas`,
+ * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `stalled`, `offline_replicas`, `missing_replicas`,
  * `complete_since`, `log_ends`, `topic_keys` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
  * partition's state.
  */
@@ -119,6 +119,7 @@ export interface BrokerValue extends Pick<
   | 'node'
   | 'shuttingDown'
   | 'shortOfSpace'
+  | 'stalled'
   | 'offlineReplicas'
   | 'missingReplicas'
   | 'logEnds'
@@ -149,6 +150,7 @@ export function encodeBroker(broker: BrokerValue): string {
     ...(node === undefined ? {} : { node }),
     ...(shuttingDown ? { shutting_down: true } : {}),
     ...(shortOfSpace === undefined ? {} : { short_of_space: true }),
+    ...(broker.stalled && { stalled: true }),
     ...(offlineReplicas.size > 0 ? { offline_replicas: encodeReplicas(offlineReplicas) } : {}),
     ...(missingReplicas.size > 0 ? { missing_replicas: encodeReplicas(missingReplicas) } : {}),
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
@@ -167,6 +169,7 @@ export function decodeBroker(text: string): BrokerValue {
     ...(typeof value['node'] === 'number' && { node: value['node'] }),
     shuttingDown: value['shutting_down'] === true,
     ...(value['short_of_space'] === true && { shortOfSpace: true }),
+    ...(value['stalled'] === true && { stalled: true }),
     offlineReplicas: decodeReplicas(value, 'offline_replicas'),
     missingReplicas: decodeReplicas(value, 'missing_replicas'),
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,

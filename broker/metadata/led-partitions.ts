@@ -1,5 +1,5 @@
 /** Counts or lists partitions of an image by their leader and replicas. */
-import type { MetadataImage, PartitionImage } from './image.ts'
+import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from './image.ts'
 
 const NO_LEADER = -1
 
@@ -16,6 +16,25 @@ export function countLed(
 export function countToHandOver(image: MetadataImage, brokerId: number): number {
   const canLead = (id: number): boolean => id !== brokerId && image.brokers.get(id)?.shuttingDown === false
   return countLed(image, brokerId, ({ isr }) => isr.some(canLead))
+}
+
+/** Lists the brokers with which some partition of `brokerId` would still take acks=all if that broker left. */
+export function successorsOf(
+  { topics, brokers }: MetadataImage,
+  brokerId: number,
+  minInSyncReplicas: (topic: TopicImage) => number,
+): BrokerRegistration[] {
+  const ids = new Set<number>()
+  const isOther = (id: number): boolean => id !== brokerId && brokers.has(id)
+  const isNew = (id: number): boolean => !ids.has(id) && isOther(id)
+  for (const topic of topics.values()) {
+    for (const { replicas, isr } of topic.partitions) {
+      if (!replicas.includes(brokerId) || !isr.some(isNew)) continue
+      const others = isr.filter(isOther)
+      if (others.length >= minInSyncReplicas(topic)) for (const id of others) ids.add(id)
+    }
+  }
+  return [...brokers.values()].filter(({ id }) => ids.has(id))
 }
 
 /** Counts the partitions of the cluster that have no leader. */

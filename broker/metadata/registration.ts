@@ -60,6 +60,7 @@ export class Registration {
   #restored: BrokerRegistration | undefined
   #shuttingDown = false
   #isShortOfSpace = false
+  #isStalled = false
   #missingKeys: readonly MissingKey[] = []
   #offlineReplicas: ReplicaSet
   #missingReplicas: ReplicaSet
@@ -119,6 +120,12 @@ export class Registration {
   /** Tells the controller whether this broker is short of disk space, so that other replicas lead where they can. */
   setShortOfSpace(isShort: boolean): Promise<void> {
     this.#isShortOfSpace = isShort
+    return this.#publish()
+  }
+
+  /** Tells the controller whether writes wait for a stalled disk, so that partitions go on without this broker. */
+  setStalled(isStalled: boolean): Promise<void> {
+    this.#isStalled = isStalled
     return this.#publish()
   }
 
@@ -322,6 +329,7 @@ export class Registration {
       ...broker,
       shuttingDown: this.#shuttingDown,
       ...(this.#isShortOfSpace && { shortOfSpace: true }),
+      ...(this.#isStalled && { stalled: true }),
       offlineReplicas: this.#offlineReplicas,
       missingReplicas: this.#missingReplicas,
       completeSince: this.#completeSince,

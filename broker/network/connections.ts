@@ -138,6 +138,11 @@ export class Connections {
     return sum
   }
 
+  /** Closes the open connections without waiting for their responses. */
+  destroyAll(): void {
+    for (const connection of this.#open.keys()) connection.destroy()
+  }
+
   /** Lets requests in process finish for up to `graceMs`, then closes the remaining connections. */
   async closeAll(graceMs: number): Promise<void> {
     if (this.#open.size === 0) return
@@ -145,9 +150,7 @@ export class Connections {
       this.#onEmpty = resolve
     })
     for (const connection of this.#open.keys()) connection.close()
-    const cancel = this.#clock.after(graceMs, () => {
-      for (const connection of this.#open.keys()) connection.destroy()
-    })
+    const cancel = this.#clock.after(graceMs, () => this.destroyAll())
     await emptied
     cancel()
   }

@@ -65,15 +65,21 @@ export class Listener {
   }
 
   /** Binds the address and accepts connections from then on. Rejects with ListenError. */
-  async open(): Promise<void> {
+  async open(port = this.#options.config.port): Promise<void> {
     const { config, backlog } = this.#options
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', (error: NodeJS.ErrnoException) => reject(listenError(config, error)))
       const host = config.host === '' ? {} : { host: config.host }
-      this.#server.listen({ port: config.port, backlog, ...host }, resolve)
+      this.#server.listen({ port, backlog, ...host }, resolve)
     })
     this.#server.removeAllListeners('error')
     this.#server.on('error', (error) => this.#options.logger.error({ err: error }, 'accepting failed'))
+  }
+
+  /** Listens again after another thread has made the socket refuse connections. Rejects with ListenError. */
+  reopen(port: number): Promise<void> {
+    this.#server.close()
+    return this.open(port)
   }
 
   #accept(socket: AcceptedSocket): void {

@@ -352,7 +352,7 @@ function questionOf(brokerId: number): Buffer {
  * How long the quorum must not have heard of a broker before others may remove it. That is the time of two of
  * the six renewals in a session.
  */
-function neglectedAfterMs(sessionTimeoutMs: number): number {
+export function neglectedAfterMs(sessionTimeoutMs: number): number {
   return sessionTimeoutMs / 3
 }
 

@@ -8,7 +8,7 @@
  *   have lost records that were not flushed.
  * - A follower joins the ISR when it has reached the high watermark and the start of this leader epoch,
  *   unless it would have to leave again at once. Its broker must be registered with the epoch that it fetches
- *   with, and must not be shutting down (KIP-841, KIP-903).
+ *   with, and must not be shutting down (KIP-841, KIP-903) or report a stalled disk.
  *
  * Decisions are stable: with the same facts, the set that was decided needs no other change. Otherwise a
  * leader would change its ISR back and forth for ever.
@@ -89,7 +89,8 @@ export interface IsrView {
 export interface BrokerLiveness {
   /** Epoch of the broker's registration; undefined if the broker is not registered. */
   epoch(brokerId: number): number | undefined
-  shuttingDown(brokerId: number): boolean
+  /** Whether the broker is shutting down, or its disk stalls. */
+  isLeaving(brokerId: number): boolean
 }
 
 /**
@@ -100,7 +101,7 @@ export function isEligible(follower: Follower, brokers: BrokerLiveness): boolean
   return (
     follower.endOffset !== -1 &&
     brokers.epoch(follower.id) === follower.brokerEpoch &&
-    !brokers.shuttingDown(follower.id)
+    !brokers.isLeaving(follower.id)
   )
 }
 

@@ -100,7 +100,7 @@ export class Leadership {
     this.#seenEndOffset = log.logEndOffset
     this.#brokers = {
       epoch: (id) => (metadata.hasReplica(id, log.topicId, log.partition) ? metadata.epoch(id) : undefined),
-      shuttingDown: (id) => metadata.shuttingDown(id),
+      isLeaving: (id) => metadata.isLeaving(id),
     }
     this.#updateFollowers(state)
   }

@@ -230,6 +230,17 @@ export class Partition {
     await this.#writes.settled()
   }
 
+  /** Whether a change of the log is unfinished. */
+  get isWriting(): boolean {
+    return !this.#writes.isEmpty
+  }
+
+  /** Stops leading at once. The partition has no role until the next state is applied. */
+  resign(): void {
+    this.#state &&= { ...this.#state, leader: -1 }
+    this.#stepDown('none')
+  }
+
   /** From here on, only the write that is under way is still appended under the old epoch. */
   #stepDown(role: Role): void {
     this.#role = role

@@ -217,6 +217,24 @@ export class ReplicaManager {
     for (const partition of this.#partitions.values()) partition.sendWritersAway()
   }
 
+  /**
+   * Ends the leaderships that the image gives to other brokers, and returns whether there were any. The tasks of the
+   * partitions do that too, but they wait for the disk.
+   */
+  resignWhereReplaced(): boolean {
+    const { metadata, brokerId } = this.#options
+    const replaced = [...this.#partitions.values()].filter(
+      ({ isLeader, topic, index }) =>
+        isLeader && this.#wanted(metadata.image, topic, index)?.state.leader !== brokerId,
+    )
+    for (const partition of replaced) {
+      partition.resign()
+      this.#announce(partition)
+      this.#reconcile(partition.topic, partition.index)
+    }
+    return replaced.length > 0
+  }
+
   async #reviewIsrs(): Promise<void> {
     const turns = new Turns(this.#options.clock)
     for (const partition of this.#partitions.values()) {
@@ -615,7 +633,10 @@ function partitionMetadata(metadata: ClusterMetadata, detector: () => FailureDet
     countNodes: (ids) => countNodes(ids, metadata.image.brokers),
     epoch: (id) => metadata.image.brokers.get(id)?.epoch,
     hasReplica: (id, topicId, index) => hasReplica(metadata.image.brokers.get(id), topicId, index),
-    shuttingDown: (id) => metadata.image.brokers.get(id)?.shuttingDown ?? false,
+    isLeaving(id) {
+      const broker = metadata.image.brokers.get(id)
+      return broker?.stalled ?? broker?.shuttingDown ?? false
+    },
     logIsCut: (topicId, index) => metadata.registration?.forgetLogEnd(topicId, index),
     async changeIsr(topic, expected, isr) {
       const silentMs = metadata.silentMs()

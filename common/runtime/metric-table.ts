@@ -94,6 +94,11 @@ export const METRICS = {
     help: 'The reserve of each log directory, in bytes. With less free space, the broker refuses the records of clients.',
     labels: ['directory'],
   },
+  kafka_storage_disk_stalled_seconds_total: {
+    type: 'counter',
+    help: 'Time in which the disk of each log directory took no writes, in seconds. Only stalls of 2.5 s or more count.',
+    labels: ['directory'],
+  },
   kafka_storage_log_bytes: {
     type: 'gauge',
     help: 'Size of the records on disk in all log directories, in bytes.',

@@ -3,6 +3,10 @@ export class Pending {
   #count = 0
   #settled: PromiseWithResolvers<void> | undefined
 
+  get isEmpty(): boolean {
+    return this.#count === 0
+  }
+
   /** Counts `promise` until it settles, and returns it. */
   track<T>(promise: Promise<T>): Promise<T> {
     this.begin()

@@ -1,4 +1,4 @@
-/** Disks that are full, slow or replaced by empty ones, files that cannot be opened, log directories that fail, and bytes that change. */
+/** Disks that are full, slow, stalled or replaced by empty ones, files that cannot be opened, log directories that fail, and bytes that change. */
 import { type Begun, durationMs, type Fault, type Ground, runningOne } from './fault.ts'
 import { between, pick } from './random.ts'
 import { LOG_DIRECTORIES, type SimulatedBroker } from './simulated-broker.ts'
@@ -6,6 +6,7 @@ import type { Space } from './simulated-disk.ts'
 import { REPLICATION_FACTOR } from './topics.ts'
 
 const SLOW_MS = { least: 50, most: 4_000 }
+const STALLED_MS = { least: 2_000, most: 25_000 }
 
 type Victims = readonly SimulatedBroker[]
 
@@ -14,6 +15,7 @@ export function diskFaults(ground: Ground): readonly Fault[] {
     { name: 'full disk', weight: 2, harm: 'process', begin: (victims) => fill(ground, victims, 'full') },
     { name: 'short disk', weight: 1, harm: 'process', begin: (victims) => fill(ground, victims, 'short') },
     { name: 'slow disk', weight: 2, harm: 'process', begin: (victims) => slowDown(ground, victims) },
+    { name: 'stalled disk', weight: 3, harm: 'process', begin: (victims) => stall(ground, victims) },
     {
       name: 'too many open files',
       weight: 2,
@@ -57,6 +59,31 @@ function slowDown(ground: Ground, victims: Victims): Begun {
       disk.slowMs = undefined
     },
   }
+}
+
+/** No sync of a machine ends. Some of its brokers hang in a write later, when the kernel takes no more. */
+function stall({ world, story }: Ground, victims: Victims): Begun | undefined {
+  const { node, machine, disk } = pick(world.random, victims)
+  if (disk.isStalled) return undefined
+  const forMs = between(world.random, STALLED_MS.least, STALLED_MS.most)
+  const mends = machine.map((broker) => {
+    let hangs = false
+    broker.disk.isStalled = true
+    const cancel = world.after(between(world.random, 0, 2 * forMs), () => {
+      story.tell(broker.id, 'hangs in a write')
+      hangs = true
+      broker.pause()
+    })
+    return () => {
+      cancel()
+      broker.disk.isStalled = false
+      if (hangs) broker.continue()
+    }
+  })
+  const mend = (): void => {
+    for (const each of mends) each()
+  }
+  return { what: `the disk of node ${node} stalls`, forMs, mend }
 }
 
 /** Connections come and go, so some calls still get a descriptor. */

@@ -143,6 +143,7 @@ export class SimulatedBroker {
             totalBytes: TOTAL_BYTES,
             usableBytes: this.disk.usableBytes,
           }),
+        deviceWrites: () => () => (this.disk.isStalled ? 0 : world.nowMs),
         bootId: `boot ${this.#boots}`,
         newUuid: () => randomUuid(world.random),
       },

@@ -16,6 +16,7 @@ import { between, type Random } from './random.ts'
 import type { SimulatedProcess } from './simulated-process.ts'
 
 const SYNC_MS = { least: 0.5, most: 8 }
+const STALLED_LOOK_MS = 200
 
 type Change = { readonly at: number; readonly bytes: Buffer } | { readonly size: number }
 
@@ -185,6 +186,8 @@ export class SimulatedDisk {
   losesWrite: () => boolean = () => false
   /** How long a sync or a read may take. Undefined for the usual time. */
   slowMs: number | undefined
+  /** While this is set, no sync ends. */
+  isStalled = false
   /** Called when a directory was renamed. */
   onRename: (from: string, to: string) => void = () => {}
   /** Called in the middle of the next write of records. */
@@ -296,11 +299,16 @@ export class SimulatedDisk {
       },
       syncDirectory: async (directory) => {
         openable(directory)
-        await process.clock.sleep(this.#syncMs())
+        await this.#untilSynced(process)
         usable(directory)
         this.#durableNames.copy(directory, this.#names)
       },
     }
+  }
+
+  async #untilSynced({ clock }: SimulatedProcess): Promise<void> {
+    await clock.sleep(this.#syncMs())
+    while (this.isStalled) await clock.sleep(STALLED_LOOK_MS)
   }
 
   #syncMs(): number {
@@ -364,7 +372,7 @@ export class SimulatedDisk {
       sync: async () => {
         usable(file)
         const covered = content.unsynced
-        await process.clock.sleep(this.#syncMs())
+        await this.#untilSynced(process)
         usable(file)
         content.sync(Math.min(covered, content.unsynced))
       },

@@ -64,7 +64,7 @@ export class TestQuorum implements PartitionMetadata {
     return this.brokers.get(brokerId)
   }
 
-  shuttingDown(): boolean {
+  isLeaving(): boolean {
     return false
   }
 

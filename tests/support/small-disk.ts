@@ -3,6 +3,7 @@
  * room.
  */
 import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, statfsSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
@@ -76,6 +77,19 @@ export class SmallDisk {
     await execa('mount', ['--options', 'remount,abort', this.path])
   }
 
+  /** Makes every write wait until `action` has ended, or this process has. For ext4 only. */
+  async frozenDuring(action: () => Promise<void>): Promise<void> {
+    const script = 'fsfreeze --freeze "$0" && echo && { read _; fsfreeze --unfreeze "$0"; }'
+    const freezer = execa('sh', ['-c', script, this.path], { detached: true })
+    try {
+      await Promise.race([once(freezer.stdout, 'data'), freezer])
+      await action()
+    } finally {
+      freezer.stdin.end()
+      await freezer
+    }
+  }
+
   async mount(): Promise<void> {
     const source = this.#image === undefined ? [] : ['--options', 'loop', this.#image]
     await execa('mount', [...source, this.path])
@@ -93,8 +107,8 @@ export class SmallDisk {
     await this.mount()
   }
 
-  async unmount(): Promise<void> {
-    await execa('umount', [this.path])
+  async unmount({ isLazy = false } = {}): Promise<void> {
+    await execa('umount', [...(isLazy ? ['--lazy'] : []), this.path])
     mounted.delete(this.path)
   }
 }

@@ -29,7 +29,7 @@ function view(followers: readonly Follower[], scene: Scene = {}): IsrView {
     lagMaxMs: LAG_MAX_MS,
     brokers: {
       epoch: (id) => brokers[id],
-      shuttingDown: (id) => scene.shuttingDown?.includes(id) ?? false,
+      isLeaving: (id) => scene.shuttingDown?.includes(id) ?? false,
     },
   }
 }
