@@ -66,6 +66,12 @@ groups:
         annotations:
           summary: A disk of node {{ $labels.node }} has failed.
           command: npm run provision -- doctor
+      - alert: KafkaDiskStalled
+        expr: max by (cluster, node, directory) (increase(kafka_storage_disk_stalled_seconds_total[5m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of {{ $labels.directory }} on node {{ $labels.node }} took no writes for seconds.
+          command: npm run provision -- doctor
       - alert: KafkaDiskBelowReserve
         expr: max by (cluster, node) (kafka_storage_short_directories) > 0
         labels: { severity: critical }

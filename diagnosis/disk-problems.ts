@@ -1,5 +1,5 @@
 /**
- * Finds log disks that are full or soon will be. Says how much is free, what takes the space, and whether the broker still accepts
+ * Finds log disks that stall, are full or soon will be. Says how much is free, what takes the space, and whether the broker still accepts
  * records.
  */
 import type { Config } from '../broker/config/config.ts'
@@ -7,7 +7,7 @@ import { LEAD_ABOVE, reserveBytes } from '../broker/storage/directories/disk-res
 import type { Forecast } from './disk-forecast.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import { sshTo, type Place } from './places.ts'
-import { gib } from './words.ts'
+import { gib, inLine } from './words.ts'
 
 export interface LogDisk {
   /** Names the disk if the node has several. */
@@ -52,6 +52,14 @@ export function reserveOf(
 
 export function logDiskName({ id }: NamedNode, folder: string | undefined): string {
   return `the log disk ${folder === undefined ? '' : `${folder} `}on node ${id}`
+}
+
+/** `directories` are log directories of the node's brokers. Those of extra brokers lie inside the first broker's. */
+export function stallProblems(node: NamedNode, directories: readonly string[]): Problem[] {
+  const folders = new Set(directories.map((directory) => inLine(directory.replace(/\/broker\.\d+$/, ''))))
+  if (folders.size === 0) return []
+  const text = `${logDiskName(node, [...folders].toSorted().join(' and '))} has stalled`
+  return [{ kind: 'disk-stalled', node, text }]
 }
 
 /** `node` is undefined for a disk that all nodes share. */

@@ -41,6 +41,7 @@ const EFFECTS: Readonly<Record<string, Effects>> = {
   'quorum-without-majority': { any: ['no-controller', ...MEMBER] },
   'quorum-full': { any: ['no-controller'] },
   'disk-failing': { same: ['leaders-changed'], any: PARTITIONS },
+  'disk-stalled': { same: ['leaders-changed'], any: ['partitions-under-replicated'] },
   'disk-full': { same: DISK_SIGNS, any: PARTITIONS },
   'disk-below-reserve': { same: DISK_SIGNS },
   'partitions-offline': { any: ['partitions-under-replicated', ...CLIENTS] },

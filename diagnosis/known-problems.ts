@@ -160,6 +160,12 @@ export const KNOWN_PROBLEMS = {
     why: 'the log directory is offline, and its partitions have one replica fewer.',
     command: (on) => `${on} sudo dmesg --level=err,warn | tail; replace the disk, then: ${PROVISION} restart`,
   },
+  'disk-stalled': {
+    severity: 'warning',
+    cause: 'it took no writes for seconds. The volume has a fault or is overloaded, or a snapshot froze it.',
+    why: 'clients wait for seconds until other brokers take over. The broker comes back by itself when the disk works.',
+    command: (on) => `${on} sudo journalctl --dmesg --lines=50; docs/runbooks/disks.md has more`,
+  },
   'disk-damages': {
     severity: 'warning',
     cause: 'the disk or the memory damaged records after they were written.',

@@ -21,7 +21,8 @@ import { type Stall, WatchedDisks } from './watched-disks.ts'
 const LEAST_STALL_MS = 2_500
 /** A stall is over when the disk has worked for this long. Otherwise a stuttering disk would rejoin after each sync. */
 const RECOVERY_MS = 5_000
-const STALLED = 'the disk of a log directory has stalled: other brokers take over where they can'
+/** `doctor` looks for this message. */
+export const STALLED = 'the disk of a log directory has stalled: other brokers take over where they can'
 
 export interface StallsOptions {
   readonly config: Config

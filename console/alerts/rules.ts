@@ -131,6 +131,13 @@ export const RULES: readonly Rule[] = [
   },
   { name: 'disk-offline', summary: 'A log directory is offline', kinds: ['disk-failing'], after: '0s' },
   {
+    name: 'disk-stalled',
+    summary: 'A disk took no writes for seconds',
+    kinds: ['disk-stalled'],
+    after: '0s',
+    needsHosts: true,
+  },
+  {
     name: 'certificate',
     summary: 'A certificate expires within 30 days, or has expired',
     kinds: ['certificate-expires', 'authority-expires', 'certificate-expired'],

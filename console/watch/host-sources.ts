@@ -1,6 +1,6 @@
 /** Reads the facts of a host that need no rights: the state of its units, the brokers' metrics, and the date of the last backup. */
 import { execFile } from 'node:child_process'
-import { readFile } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { get, type IncomingMessage } from 'node:http'
 import process from 'node:process'
 import { text as textOf } from 'node:stream/consumers'
@@ -11,6 +11,8 @@ export interface HostSources {
   units(names: readonly string[]): Promise<ReadonlyMap<string, string>[]>
   /** `url` may also be `unix:PATH`. */
   brokerMetrics(url: string): Promise<string>
+  /** The note that a broker keeps beside the socket of its metrics. Rejects if no disk has stalled. */
+  lastStall(url: string): Promise<{ readonly directory: string; readonly atMs: number }>
   backupMetrics(): Promise<string>
   /** The clock of systemd's monotonic timestamps. */
   monotonicMs(): number
@@ -48,6 +50,12 @@ export const thisHost: HostSources = {
     const text = await textOf(response)
     if (response.statusCode !== 200) throw new Error(`${url} answered with the status ${response.statusCode}`)
     return text
+  },
+  async lastStall(url) {
+    const [, folder, broker] = /^unix:(.*)\/metrics-(\d+)\.sock$/.exec(url) ?? []
+    if (broker === undefined) throw new Error(`${url} is no socket of a broker`)
+    const file = `${folder}/stalled-${broker}`
+    return { directory: await readFile(file, 'utf8'), atMs: (await stat(file)).mtimeMs }
   },
   backupMetrics: () => readFile(BACKUP_METRICS, 'utf8'),
   monotonicMs: () => Number(process.hrtime.bigint() / 1_000_000n),

@@ -1,6 +1,7 @@
 /** Puts together what Kafka's protocol and the consoles say of the nodes, and finds the problems of nodes, quorum and controller. */
 import { oldBackupProblems } from '../../diagnosis/backup-problems.ts'
 import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
+import { stallProblems } from '../../diagnosis/disk-problems.ts'
 import type { NamedNode, Problem } from '../../diagnosis/known-problems.ts'
 import { isRefusal, nodeProblems } from '../../diagnosis/node-problems.ts'
 import type { Place } from '../../diagnosis/places.ts'
@@ -180,6 +181,7 @@ function reportedProblems(node: WatchedNode, { picture, nowMs }: Scene): Problem
   }
   return [
     ...restarted,
+    ...stallProblems(node, report.stalledDirectories ?? []),
     ...(extraRestarts === 0 ? [] : [extrasRestarted]),
     ...(keyless === 0 ? [] : [withoutKey]),
     ...(report.certificates ?? []).flatMap((certificate) => certificateProblems(node, certificate, nowMs)),

@@ -19,6 +19,8 @@ export interface NodeReport {
   readonly uncleanAgoMs?: number | undefined
   /** How often the first broker has started an extra broker again in the last hour. systemd does not see that. */
   readonly extraRestarts?: number | undefined
+  /** The log directories whose disks stall, or did so a moment ago. */
+  readonly stalledDirectories?: readonly string[] | undefined
   readonly backup?: BackupAge | undefined
   /** The machine has just booted, and its console has not yet seen all brokers serve. */
   readonly isBooting?: boolean | undefined
@@ -42,6 +44,8 @@ export interface BrokersReport {
 /** sysinit.target gives the time of the boot. In a container, the uptime would belong to the machine around it. */
 const UNITS = ['broker.service', 'quorum.service', 'quorum-backup.timer', 'sysinit.target'] as const
 const BOOT_MS = 2 * 60_000
+/** A stall is reported for this long after its end, so that a stuttering disk makes one alert. */
+const STALL_MS = 5 * 60_000
 const HOUR_MS = 3_600_000
 /** For this long after a restart, a service that is starting counts as one that has crashed. */
 const RESTARTING_MS = 60_000
@@ -56,6 +60,8 @@ export class OwnNodeWatch {
   readonly #quorum = new UnitHistory()
   /** By the address of each broker's metrics. */
   readonly #last = new Map<string, { readonly upMs: number; readonly unclean: number }>()
+  /** When each log directory last stalled. The brokers' notes go when systemd restarts them. */
+  readonly #stalledAtMs = new Map<string, number>()
   #extraRestartsMs: number[] = []
   #uncleanMs: number | undefined
   /** True until the first look knows better. */
@@ -76,6 +82,7 @@ export class OwnNodeWatch {
       nowMs: this.#clock.now(),
       uncleanAgoMs,
       extraRestarts: this.#extraRestartsMs.length,
+      stalledDirectories: [...this.#stalledAtMs.keys()],
       isBooting: this.#isBooting,
     }
   }
@@ -101,6 +108,7 @@ export class OwnNodeWatch {
   }
 
   async lookAtBrokers(): Promise<void> {
+    await this.#lookAtStalls()
     const answers = await Promise.all(
       this.#self.brokerMetricsUrls.map((url) =>
         this.#sources.brokerMetrics(url).then(
@@ -125,6 +133,16 @@ export class OwnNodeWatch {
       topicsWithoutKey: Math.max(...values('kafka_storage_topics_without_key')),
     }
     this.#known = { ...this.#known, brokers, certificates: this.#certificatesIn(texts[0]!) }
+  }
+
+  async #lookAtStalls(): Promise<void> {
+    const notes = await Promise.all(
+      this.#self.brokerMetricsUrls.map((url) => this.#sources.lastStall(url).catch(() => undefined)),
+    )
+    // A note is empty while the broker writes it.
+    for (const note of notes) if (note?.directory) this.#stalledAtMs.set(note.directory, note.atMs)
+    for (const [directory, atMs] of this.#stalledAtMs)
+      if (Math.abs(this.#clock.now() - atMs) > STALL_MS) this.#stalledAtMs.delete(directory)
   }
 
   /** Finds what a broker has done since the last look. The first broker comes first. */

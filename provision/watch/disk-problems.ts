@@ -1,6 +1,7 @@
-/** Finds disks of hosts that are full or soon will be: the log disks, their inodes, and the disk of the quorum. */
+/** Finds disks of hosts that stall, are full or soon will be: the log disks, their inodes, and the disk of the quorum. */
 import { LEAD_ABOVE } from '../../broker/storage/directories/disk-reserve.ts'
-import { logDiskName, spaceProblems, usedProblems } from '../../diagnosis/disk-problems.ts'
+import { logDiskName, spaceProblems, stallProblems, usedProblems } from '../../diagnosis/disk-problems.ts'
+import { parseLine } from '../commands/log-line.ts'
 import { usedPercent } from '../commands/vitals.ts'
 import { failedDisks, type DiskFacts } from './data-disks.ts'
 import type { ClusterFacts, SeenNode } from './facts.ts'
@@ -10,6 +11,8 @@ import { brokersOn } from './node-brokers.ts'
 const NEARLY_FULL_PERCENT = 95
 const EMPTIER_PERCENT = 20
 const INODES_PERCENT = 90
+const STALLED = 'the disk of a log directory has stalled'
+const STALL_REPORTED_MS = 60 * 60_000
 
 export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
   const {
@@ -19,6 +22,7 @@ export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
   const usable = disks?.filter(({ flaw }) => flaw === undefined)
   return [
     ...failedDisks(node, facts),
+    ...stalledDisks(node, facts),
     ...(usable?.flatMap((disk) => oneOfSeveral(node, facts, disk)) ?? logDiskProblems(node, facts)),
     ...(usedPercent(quorum) === usedPercent(logs)
       ? []
@@ -27,6 +31,29 @@ export function diskProblems(node: SeenNode, facts: ClusterFacts): Problem[] {
             usedPercent(quorum) >= NEARLY_FULL_PERCENT ? { ...problem, severity: 'critical' } : problem,
         )),
   ]
+}
+
+/** Lines of earlier processes count too, because systemd kills a broker that hangs for long. A past stall is a notice. */
+function stalledDisks(node: SeenNode, { nowMs, view }: ClusterFacts): Problem[] {
+  const { lastWords, clock } = node.host
+  const stalls = lastWords.flatMap(({ text, timeMs = 0 }) => {
+    if (!text.includes(STALLED)) return []
+    const { message, fields } = parseLine(text)
+    const broker = view?.image?.brokers.get(Number(fields['brokerId']))
+    const isRecent = nowMs + clock.clockOffsetMs - timeMs < STALL_REPORTED_MS
+    if (!message.startsWith(STALLED) || !(isRecent || broker?.stalled)) return []
+    return [{ directory: String(fields['directory']), isOver: broker !== undefined && !broker.stalled }]
+  })
+  const problems = stallProblems(
+    node,
+    stalls.map(({ directory }) => directory),
+  )
+  if (!stalls.every(({ isOver }) => isOver)) return problems
+  return problems.map((problem) => ({
+    ...problem,
+    severity: 'notice',
+    text: `${problem.text} in the last hour`,
+  }))
 }
 
 /** The forecast is for all disks together, so only the fullest one reports it. */

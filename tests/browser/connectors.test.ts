@@ -16,6 +16,7 @@ const absent = (): Promise<never> => Promise.reject(new Error('this test has no 
 const NO_HOST: HostSources = {
   units: absent,
   brokerMetrics: absent,
+  lastStall: absent,
   backupMetrics: absent,
   monotonicMs: () => 0,
 }

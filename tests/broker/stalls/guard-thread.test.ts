@@ -1,8 +1,9 @@
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { GUARD_PROGRAM, type GuardData } from '../../../broker/stalls/guard-thread.ts'
+import { thisHost } from '../../../console/watch/host-sources.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -25,7 +26,9 @@ onLinux(
       if (successorRuns) socket.end()
       socket.unref()
     })
-    const [port, noteFile] = [await portOf(broker), newPath('note')]
+    const [port, folder] = [await portOf(broker), newPath('run')]
+    const noteFile = `${folder}/stalled-2`
+    mkdirSync(folder)
     const client = connect({ host, port })
     const reset = once(client, 'error')
     const workerData: GuardData = {
@@ -47,7 +50,8 @@ onLinux(
       await once(thread, 'message')
       expect(await reset).toMatchObject([{ code: 'ECONNRESET' }])
       expect(await once(connect({ host, port }), 'error')).toMatchObject([{ code: 'ECONNREFUSED' }])
-      await waitUntil(() => readFileSync(noteFile, 'utf8') === '/b', 'the note names the disk')
+      const read = () => thisHost.lastStall(`unix:${folder}/metrics-2.sock`)
+      await waitUntil(async () => (await read()).directory === '/b', 'the console can name the disk')
     } finally {
       await thread.terminate()
       broker.close()

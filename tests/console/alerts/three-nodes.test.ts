@@ -26,6 +26,7 @@ const unread = (): Promise<never> => Promise.reject(new Error('this is no host')
 const NO_HOST: HostSources = {
   units: unread,
   brokerMetrics: unread,
+  lastStall: unread,
   backupMetrics: unread,
   monotonicMs: () => 0,
 }

@@ -40,6 +40,7 @@ function watching(kafka: ClusterOptions, given: Partial<ConsoleSettings>): Watch
   const watch = startWatch(context, picture, neighbours, {
     ...thisHost,
     units: absent,
+    lastStall: absent,
     backupMetrics: absent,
   })
   const stop = watch.stop.bind(watch)

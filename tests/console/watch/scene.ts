@@ -88,6 +88,7 @@ export class Scene {
     broker: Record<string, string> | undefined
     metrics: string | undefined
     extra?: string | undefined
+    stall?: { directory: string; atMs: number } | undefined
     backup: string
     uptimeMs: number
   } = {
@@ -180,6 +181,7 @@ export class Scene {
             (given) => new Map(Object.entries({ ActiveState: 'active', ...given })),
           ),
         brokerMetrics: (url) => known(url === 'first' ? host.metrics : host.extra),
+        lastStall: () => known(host.stall),
         backupMetrics: () => known(host.backup),
         monotonicMs: () => host.uptimeMs,
       },

@@ -346,6 +346,17 @@ describe('what only a host knows', () => {
     expect([scene.found, scene.watch.canSee(missing)]).toEqual([['console-down 3'], false])
   })
 
+  test('a stalled disk, for some minutes after the note of the broker is gone', async () => {
+    const scene = await settled()
+    scene.host.stall = { directory: '/logs/broker.1001', atMs: scene.clock.now() }
+    await scene.pass(10)
+    scene.host.stall = undefined
+    await scene.pass(60)
+    expect(scene.finding('disk-stalled').problem).toBe('the log disk /logs on node 1 has stalled')
+    await scene.pass(240)
+    expect(scene.found).toEqual([])
+  })
+
   test('an old backup, but not on a machine that was off', async () => {
     const scene = await settled()
     scene.host.backup = `brokerkit_backup_newest_timestamp_seconds ${(scene.clock.now() - 4 * HOUR_MS) / 1_000}\n`

@@ -139,10 +139,12 @@ tests:
       - { series: 'kafka_storage_disk_free_bytes{cluster="demo", node="1", instance="a"}', values: '3+0x60' }
       - { series: 'kafka_storage_disk_free_bytes{cluster="demo", node="1", instance="b"}', values: '3+0x60' }
       - { series: 'kafka_storage_topics_without_key{cluster="demo", node="1"}', values: '1+0x60' }
+      - { series: 'kafka_storage_disk_stalled_seconds_total{cluster="demo", node="1"}', values: '0+3x60' }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples:
+          - { labels: '{alertname="KafkaDiskStalled"}', value: 1 }
           - { labels: '{alertname="KafkaLogDirectoryOffline"}', value: 1 }
           - { labels: '{alertname="KafkaDiskBelowReserve"}', value: 1 }
           - { labels: '{alertname="KafkaDiskNearlyFull"}', value: 1 }

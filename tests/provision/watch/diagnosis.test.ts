@@ -3,6 +3,7 @@ import type { ClusterFacts, HostFacts, SecurityFacts } from '../../../provision/
 import type { ConsoleHealth } from '../../../diagnosis/console-problems.ts'
 import { isHealthy, type Finding } from '../../../diagnosis/finding.ts'
 import { diagnose } from '../../../provision/watch/diagnosis.ts'
+import { STALLED } from '../../../broker/stalls/stalls.ts'
 import { PROBLEM_KINDS, type ProblemKind } from '../../../diagnosis/known-problems.ts'
 import { LOG_PATTERNS } from '../../../provision/watch/log-patterns.ts'
 import { parseLastWords, parseLine } from '../../../provision/commands/log-line.ts'
@@ -16,6 +17,7 @@ import {
 import { GIB, NOW_MS, facts, host, node, unit, viewOf, viewWithout } from '../../support/cluster-facts.ts'
 import { encodedBroker } from '../../support/fake-brokers.ts'
 
+const STALL = JSON.stringify({ brokerId: 2, directory: '/logs', msg: STALLED })
 const DAY_MS = 86_400_000
 const disk = host().vitals.logs
 
@@ -589,6 +591,12 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     'disk-failing',
     said(BROKER_UNIT, '{"err":{"message":"EIO: i/o error, fdatasync"},"msg":"log directory taken offline"}'),
     {},
+  ],
+  ['disk-stalled', said(BROKER_UNIT, STALL), { severity: 'notice' }],
+  [
+    'disk-stalled',
+    { ...said(BROKER_UNIT, STALL), view: viewWithout(2) },
+    { severity: 'warning', problem: 'the log disk /logs on node 2 has stalled' },
   ],
   [
     'disk-damages',
