@@ -21,7 +21,7 @@ import { startCluster, type TestCluster } from '../tests/support/start-cluster.t
 import { waitUntil } from '../tests/support/wait-until.ts'
 import { WireClient } from '../tests/support/wire-client.ts'
 import { type ContenderName, KAFKA_JVM, KAFKA_SETTINGS } from './contenders.ts'
-import { cpuSeconds, residentBytes } from './process-usage.ts'
+import { cpuSeconds, residentBytes, withDescendants } from './process-usage.ts'
 import { withTopics } from './topics.ts'
 
 export const NODES: readonly number[] = [1, 2, 3]
@@ -68,15 +68,24 @@ export interface BenchCluster {
    * only checks that the node is the leader.
    */
   makeQuorumLeader(node: number): Promise<void>
+  /** The running processes of the node's brokers. */
+  brokerPids(node: number): number[]
   usage(node: number): NodeUsage
   /** Ends everything and removes the data. */
   stop(): Promise<void>
+}
+
+interface NodeLayout {
+  readonly listener: string
+  readonly logDir: string
 }
 
 export interface BenchClusterOptions {
   readonly tools: KafkaTools
   /** Settings of the brokers, besides the replication settings that both clusters have. */
   readonly overrides?: Readonly<Record<string, string>>
+  /** Gives each node a second listener, and a log directory apart from the quorum's files. Only without `places`. */
+  readonly layoutOf?: (node: number) => NodeLayout
   /** Where nodes 1, 2 and 3 run. Default: the loopback interface. */
   readonly places?: readonly Place[]
   readonly report?: (line: string) => void
@@ -107,7 +116,7 @@ class OurCluster implements BenchCluster {
   /** `release`: the checkout whose code the brokers run. Default: this one. */
   static async start(
     name: ContenderName,
-    { overrides, places = [], report = () => {} }: BenchClusterOptions,
+    { overrides, layoutOf, places = [], report = () => {} }: BenchClusterOptions,
     release?: string,
   ): Promise<OurCluster> {
     const program = await etcd.ensure(report)
@@ -118,6 +127,7 @@ class OurCluster implements BenchCluster {
         brokers: NODES.length,
         quorum: `${quorum.connect}/kafka`,
         overrides: { ...REPLICATED, ...overrides },
+        overridesOf: (node) => settingsOf(layoutOf?.(node), `PLAINTEXT://${LOOPBACK.host}:0`),
         places,
         releaseOf: () => release,
       })
@@ -179,10 +189,14 @@ class OurCluster implements BenchCluster {
     await waitUntil(async () => (await this.#quorum.leader()) === member, `${member.name} leads the quorum`)
   }
 
-  usage(node: number): NodeUsage {
+  brokerPids(node: number): number[] {
     const broker = this.#brokers.broker(node)
+    return broker.hasEnded ? [] : withDescendants(broker.pid)
+  }
+
+  usage(node: number): NodeUsage {
     const quorum = [this.#member(node).pid].filter((pid) => pid !== undefined)
-    return usageOf([...(broker.hasEnded ? [] : [broker.pid]), ...quorum], quorum)
+    return usageOf([...this.brokerPids(node), ...quorum], quorum)
   }
 
   async stop(): Promise<void> {
@@ -255,17 +269,19 @@ class KafkaCluster implements BenchCluster {
 
   async start(node: number): Promise<void> {
     if (this.#servers.get(node)?.hasEnded === false) return
-    const { tools, overrides } = this.#options
+    const { tools, overrides, layoutOf } = this.#options
     const folder = path.join(this.#folder, `node-${node}`)
     mkdirSync(folder, { recursive: true })
     const voters = NODES.map((id) => `${id}@${this.#place(id).host}:${this.#port(id) + 1}`).join(',')
+    const listeners = `PLAINTEXT://${LOOPBACK.host}:${this.#port(node)},CONTROLLER://${LOOPBACK.host}:${this.#port(node) + 1}`
+    const own = { 'metadata.log.dir': path.join(folder, 'logs'), ...settingsOf(layoutOf?.(node), listeners) }
     const server = await startKafkaServer(tools, {
       folder,
       port: this.#port(node),
       place: this.#place(node),
       jvm: KAFKA_JVM,
       member: { nodeId: node, voters },
-      overrides: { ...KAFKA_SETTINGS, ...KAFKA_INTERNAL_TOPICS, ...REPLICATED, ...overrides },
+      overrides: { ...KAFKA_SETTINGS, ...KAFKA_INTERNAL_TOPICS, ...REPLICATED, ...own, ...overrides },
     })
     this.#servers.set(node, server)
   }
@@ -296,15 +312,25 @@ class KafkaCluster implements BenchCluster {
     if (leader !== node) throw new Error(`the quorum is led by node ${leader}, not ${node}`)
   }
 
-  usage(node: number): NodeUsage {
+  brokerPids(node: number): number[] {
     const server = this.#server(node)
-    return usageOf(server.hasEnded ? [] : [server.pid])
+    return server.hasEnded ? [] : [server.pid]
+  }
+
+  usage(node: number): NodeUsage {
+    return usageOf(this.brokerPids(node))
   }
 
   async stop(): Promise<void> {
     await Promise.all([...this.#servers.values()].filter(({ hasEnded }) => !hasEnded).map((s) => s.kill()))
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 })
   }
+}
+
+function settingsOf(layout: NodeLayout | undefined, listeners: string): Record<string, string> {
+  return layout === undefined
+    ? {}
+    : { listeners: `${listeners},${layout.listener}`, 'log.dirs': layout.logDir }
 }
 
 function usageOf(pids: readonly number[], quorum: readonly number[] = []): NodeUsage {

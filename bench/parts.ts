@@ -12,6 +12,7 @@ import { FAILOVER } from './failover/part.ts'
 import type { Goal } from './goals.ts'
 import { GROUPS } from './groups/part.ts'
 import type { PageTable } from './pages.ts'
+import { PROVISIONED } from './provisioned/part.ts'
 import { REPLICATION } from './replication.ts'
 import { SCALE } from './scale.ts'
 import { SECURITY } from './security.ts'
@@ -54,6 +55,7 @@ export interface ClusterPart {
 }
 
 export const CLUSTER_PARTS: readonly ClusterPart[] = [
+  PROVISIONED,
   REPLICATION,
   FAILOVER,
   SCALE,

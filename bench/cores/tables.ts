@@ -19,7 +19,7 @@ import { type ServerKind, titleOf } from './servers.ts'
 export const KINDS: readonly ServerKind[] = [1, 2, 4, 'kafka']
 const OURS = [1, 2, 4] as const
 
-/** The machines that the product is made for, and the processes that `broker.processes=auto` starts on them. */
+/** The machines that the product is made for, with one broker for two cores. */
 const LARGE_MACHINE = { cores: 8, processes: 4 } as const
 
 export interface LoadResult {

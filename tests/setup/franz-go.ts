@@ -63,17 +63,26 @@ async function runs(go: string): Promise<boolean> {
 }
 
 /** Builds another program with the same packages, which Go has in its cache by now. */
-export async function buildWithFranzGo(files: readonly string[], program: string): Promise<void> {
-  const failure = await build((await findGo(() => {})) ?? 'go', files, program)
+export async function buildWithFranzGo(
+  files: readonly string[],
+  program: string,
+  { isOptimized = false } = {},
+): Promise<void> {
+  const failure = await build((await findGo(() => {})) ?? 'go', files, program, isOptimized)
   if (failure !== undefined) throw new Error(`the Go build failed: ${failure}`)
 }
 
 /** Builds beside the final path and renames the result. Returns what went wrong. */
-async function build(go: string, sources: readonly string[], program: string): Promise<string | undefined> {
+async function build(
+  go: string,
+  sources: readonly string[],
+  program: string,
+  isOptimized = false,
+): Promise<string | undefined> {
   const output = `${program}.${process.pid}`
   // The codecs of franz-go are a megabyte of code. Optimizing them would take a quarter of the build time.
-  const quickly = '-gcflags=github.com/twmb/franz-go/...=-N -l'
-  const result = await execa(go, ['build', '-trimpath', quickly, '-o', output, ...sources], {
+  const quickly = isOptimized ? [] : ['-gcflags=github.com/twmb/franz-go/...=-N -l']
+  const result = await execa(go, ['build', '-trimpath', ...quickly, '-o', output, ...sources], {
     cwd: SOURCE,
     env: { CGO_ENABLED: '0', GOGC: '400' },
     reject: false,

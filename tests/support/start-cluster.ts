@@ -17,6 +17,8 @@ export interface ClusterOptions {
   /** The value of quorum.connect. Default: metadata in a file that all brokers share. */
   readonly quorum?: string
   readonly overrides?: Readonly<Record<string, string>>
+  /** Further settings of one broker. */
+  readonly overridesOf?: (id: number) => Readonly<Record<string, string>>
   /** The port of broker 1. The other brokers get the next ports. Default: any free ports. */
   readonly firstPort?: number
   /** The options of node for every broker. */
@@ -82,6 +84,7 @@ export class TestCluster {
         ...defaults(this.#options.brokers ?? 3),
         ...(this.#options.quorum === undefined && LONG_SESSION),
         ...this.#options.overrides,
+        ...this.#options.overridesOf?.(id),
         ...overrides,
       },
       ...(port === undefined ? {} : { port }),
