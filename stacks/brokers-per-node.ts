@@ -1,6 +1,6 @@
 /**
- * Decides for how many brokers on each node the firewall opens ports (`broker.processes`). With `auto`, this is the number that
- * provisioning gives a new cluster of this instance type. A running cluster keeps its brokers when the type or its memory
+ * Decides for how many brokers on each node the firewall opens ports (`broker.processes`). With `auto`, this is the highest number that
+ * provisioning allows on this instance type. A running cluster keeps its brokers when the type or its memory
  * shrinks. So the state has a record of the number, and `auto` may not fall below it (docs/design/aws.md).
  */
 import { DataResource, Fn, Op, TerraformOutput, TerraformSelf, Token } from 'cdktf'

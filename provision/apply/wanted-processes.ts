@@ -16,6 +16,9 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { processesOf } from '../plan/plan.ts'
 import { closedForExtraBrokers } from '../steps/firewall.ts'
 
+/** Few clusters need more brokers, and each costs memory and processor time (docs/design/cores.md). */
+const CORES_PER_NEW_BROKER = 4
+
 /** The facts of each host, as preflight has found them. */
 export type Surveys = ReadonlyMap<Node, Pick<Facts, 'cores' | 'hasServed' | 'brokerFolders'>>
 
@@ -67,10 +70,12 @@ export async function withOpenPorts(
   return { processes: open, isChosen }
 }
 
-/** The number that `auto` would give a new cluster on these hosts. */
-export function automaticOn(surveys: Surveys, file: ClusterFile): number {
-  const cores = [...surveys.values()].map((facts) => facts.cores)
-  return cores.length === 0 ? 1 : automaticFor(Math.min(...cores), limitsOf([...surveys.keys()], file))
+/** The number that `auto` gives on these hosts. A cluster keeps its `present` number if the hosts have room for it. */
+export function automaticOn(surveys: Surveys, file: ClusterFile, present = 1): number {
+  if (surveys.size === 0) return 1
+  const cores = Math.min(...[...surveys.values()].map((facts) => facts.cores))
+  const most = automaticFor(cores, limitsOf([...surveys.keys()], file))
+  return Math.min(most, Math.max(present, Math.floor(cores / CORES_PER_NEW_BROKER)))
 }
 
 /** The highest number in the hosts' settings, so that no node loses a broker. Undefined if no host has settings. */

@@ -19,7 +19,7 @@ const LEAST_MIB = 512
 const AUTOMATIC_MIB = 1024
 const LAST_PORT = 65_535
 
-/** The number that `auto` gives a new cluster. `cores` is the smallest number of cores among the hosts. */
+/** The highest number that `auto` allows. `cores` is the smallest number of cores among the hosts. */
 export function automaticFor(cores: number, file: Limits): number {
   let processes = Math.min(automaticProcesses(cores), Math.floor(file.broker.memoryMiB / AUTOMATIC_MIB))
   while (processes > 1 && processesProblem(processes, file) !== undefined) processes -= 1

@@ -115,7 +115,7 @@ export async function requestOf(
   }
   const surveyed = (node: Node) => survey(node, { names: [] }).then((facts) => [node, facts] as const)
   const processes =
-    wanted === 'auto' ? automaticOn(new Map(await Promise.all(nodes.map(surveyed))), former) : wanted
+    wanted === 'auto' ? automaticOn(new Map(await Promise.all(nodes.map(surveyed))), former, before) : wanted
   const file = parseClusterFile((await editOf(former, processes)).textAfter, former.path, former.environment)
   return { before, processes, ports: portsToReach(file, processes), file }
 }

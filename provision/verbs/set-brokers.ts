@@ -30,9 +30,10 @@ export const setBrokers = verb<AcceptUnavailable & Throttle & { readonly yes?: t
     'Each further broker adds 1000 to the id and the ports of its node: node 2 runs broker 2 on port 9092, broker 1002 on 10092, ' +
     'and so on. Clients must be able to reach all these ports. The command lists them, and asks before it changes anything.',
   arguments: [
-    new Argument('<number>', `1 to ${MAX_PROCESSES}, or auto: one broker for two cores, at most 4`).argParser(
-      parseNumber,
-    ),
+    new Argument(
+      '<number>',
+      `1 to ${MAX_PROCESSES}, or auto: one broker for four cores, at most 4`,
+    ).argParser(parseNumber),
   ],
   options: [
     hostsOnly(new Option('--yes', 'do not ask: clients can reach the new ports')),

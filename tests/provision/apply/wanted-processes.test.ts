@@ -1,7 +1,12 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
-import { wantedProcesses, withOpenPorts, type Surveys } from '../../../provision/apply/wanted-processes.ts'
+import {
+  automaticOn,
+  wantedProcesses,
+  withOpenPorts,
+  type Surveys,
+} from '../../../provision/apply/wanted-processes.ts'
 import { parseClusterFile, type ClusterFile } from '../../../provision/cluster-file/cluster-file.ts'
 import { stateFile } from '../../../provision/cluster-file/inventory.ts'
 import type { Node } from '../../../provision/hosts/node.ts'
@@ -40,14 +45,25 @@ function surveysOf(nodes: readonly Node[], cores: readonly number[], folders?: r
 
 test('auto gives a new cluster the brokers that its smallest host has cores for', async () => {
   const nodes = nodesWith(NEW)
-  expect(await wantedProcesses(nodes, fileWith(), surveysOf(nodes, [16, 6, 8]))).toEqual({
-    processes: 3,
+  expect(await wantedProcesses(nodes, fileWith(), surveysOf(nodes, [16, 8, 12]))).toEqual({
+    processes: 2,
     isChosen: true,
   })
 })
 
 test.each([
+  [2, 1, 1],
+  [8, 1, 2],
+  [64, 1, 4],
+  [8, 4, 4],
+  [4, 4, 2],
+])('on %i cores, set-brokers auto turns %i brokers into %i', (cores, present, processes) => {
+  expect(automaticOn(surveysOf(nodesWith([present]), [cores]), fileWith(), present)).toBe(processes)
+})
+
+test.each([
   [[1, 1, 1], 1],
+  [[4, 4, 4], 4],
   [[2, 2, undefined], 2],
   [[2, 3, 2], 3],
 ])('auto keeps an existing cluster as its hosts are: %j', async (numbers, processes) => {
