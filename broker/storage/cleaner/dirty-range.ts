@@ -8,6 +8,7 @@
  *   holds records younger than min.compaction.lag.ms.
  */
 import { ageMs, type DatedSegment, type PossibleTimes } from './segment-age.ts'
+import { MAX_RELATIVE_OFFSET } from '../segment/batch-scanner.ts'
 
 /** What these rules need to know about a segment. */
 export interface CompactedSegment extends DatedSegment {
@@ -103,8 +104,6 @@ export interface GroupLimits {
   readonly indexBytes: number
   readonly firstUncleanableOffset: number
 }
-
-const MAX_RELATIVE_OFFSET = 0x7fff_ffff
 
 /**
  * Groups neighbouring segments that fit into one segment together, so that compaction does not leave many tiny ones.

@@ -90,7 +90,9 @@ export async function newestOffsets(job: CompactionJob, limits: MapLimits): Prom
     log.abortedTransactions(firstDirtyOffset, firstUncleanableOffset),
   )
   const reached = (batch: BatchView, isIn: boolean): boolean => {
-    if (isIn && batch.lastOffset >= firstDirtyOffset) newest.reached(batch.lastOffset)
+    // The gap before a batch counts too. It may be wider than the offsets that one compaction covers.
+    const offset = isIn ? batch.lastOffset : batch.baseOffset - 1
+    if (offset >= firstDirtyOffset) newest.reached(offset)
     return isIn
   }
   const visit = (batch: BatchView): boolean | Promise<boolean> => {

@@ -12,6 +12,7 @@ import { continuation } from '../log/journal-file.ts'
 import { LeaderEpochs } from '../log/leader-epochs.ts'
 import { CorruptSnapshotError, decodeSnapshot } from '../log/producer-snapshot.ts'
 import { Segment } from '../segment/segment.ts'
+import { isLostBefore } from '../log/recovery.ts'
 
 export interface LogEndOptions {
   readonly files: Files
@@ -129,7 +130,8 @@ function walkUnflushed(bases: readonly number[], walk: Walk, o: LogEndOptions): 
     const next = bases[index + 1]
     const copies = walk.lastOffset < base ? [] : continuation(o.journaled, walk.endOffset, walk.lastEpoch)
     for (const batch of copies) if (batch.baseOffset < (next ?? Infinity)) take(batch, walk)
-    if (problem === undefined && next !== undefined && next !== walk.endOffset && next > o.compactedUpTo)
+    const walked = { baseOffset: base, endOffset: walk.endOffset }
+    if (problem === undefined && next !== undefined && isLostBefore(next, walked, o))
       problem = `the records from ${walk.endOffset} to ${next - 1} are missing`
     if (problem === undefined) continue
     walk.problem = `${path}: ${problem}`

@@ -160,7 +160,7 @@ export function checkReplicated(records: Buffer, endOffset: number): BatchView[]
         `the leader sent a batch at offset ${baseOffset} with a wrong checksum`,
       )
     }
-    if (baseOffset < next) {
+    if (baseOffset < next || !Number.isSafeInteger(batch.lastOffset + 1)) {
       throw new KafkaError('CORRUPT_MESSAGE', `the leader sent offset ${baseOffset} after ${next - 1}`)
     }
     next = batch.lastOffset + 1

@@ -93,7 +93,7 @@ export class LogWriter {
       if (this.#needsNewSegment(batch, nowMs)) {
         const failure = this.write()
         if (failure !== undefined) throw failure
-        this.roll()
+        this.#rollFor(batch)
       }
       this.#options.epochs.assign(batch.leaderEpoch, batch.baseOffset)
       const aborted = this.#producers.update(batch)
@@ -201,9 +201,20 @@ export class LogWriter {
     this.restartAt(this.#logEndOffset, this.#options.loadProducers())
   }
 
-  /** Begins a new segment at the end of the log. The old one is flushed in the background. */
-  roll(): void {
-    const baseOffset = this.#nextOffset
+  /**
+   * A gap that is too wide for one segment leaves an empty segment at its start. So recovery can still tell whether the
+   * segment before the gap has lost its end.
+   */
+  #rollFor(batch: BatchView): void {
+    const { segments } = this.#options
+    if (segments.active.sizeBytes > 0) this.roll()
+    if (segments.active.reaches(batch)) return
+    this.roll(batch.baseOffset)
+    this.restartAt(batch.baseOffset, this.#producers)
+  }
+
+  /** Begins a new segment, by default at the end of the log. The old one is flushed in the background. */
+  roll(baseOffset = this.#nextOffset): void {
     try {
       this.#options.segments.active.seal()
       this.#options.snapshots.write(baseOffset, encodeSnapshot(this.#producers))

@@ -20,6 +20,7 @@ import type { ProducerSnapshots } from './producer-snapshots.ts'
 import { ProducerState } from './producer-state.ts'
 import { Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
+import { MAX_RELATIVE_OFFSET } from '../segment/batch-scanner.ts'
 
 export interface RecoveryOptions {
   readonly files: Files
@@ -191,10 +192,16 @@ export function loadProducers(
 
 /**
  * Whether the end of `segment` is lost, although the rest of it is intact. A new segment begins where the previous
- * one ends, so a gap means a loss. Only compaction leaves gaps, too.
+ * one ends, so a gap means a loss. Only compaction leaves gaps, too: here, or on the leader. A follower's empty
+ * segment cannot have lost more offsets than fit into it.
  */
-function isLostBefore(nextBase: number, segment: Segment, { compactedUpTo }: RecoveryOptions): boolean {
-  return nextBase !== segment.endOffset && nextBase > compactedUpTo
+export function isLostBefore(
+  nextBase: number,
+  { baseOffset, endOffset }: Pick<Segment, 'baseOffset' | 'endOffset'>,
+  { compactedUpTo }: Pick<RecoveryOptions, 'compactedUpTo'>,
+): boolean {
+  const isWideGap = endOffset === baseOffset && nextBase - 1 - baseOffset > MAX_RELATIVE_OFFSET
+  return nextBase !== endOffset && nextBase > compactedUpTo && !isWideGap
 }
 
 function dropLater(bases: readonly number[], options: RecoveryOptions): void {

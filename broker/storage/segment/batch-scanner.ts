@@ -3,7 +3,7 @@ import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../../common/pr
 import type { OpenFile } from '../files.ts'
 
 /** Largest distance between two offsets of a segment. Its indexes store offsets in 32 bits. */
-const MAX_DISTANCE = 0x7fff_ffff
+export const MAX_RELATIVE_OFFSET = 0x7fff_ffff
 
 /** Bytes per read, by default. */
 export const CHUNK_BYTES = 64 * 1024
@@ -82,7 +82,7 @@ export class BatchScanner {
    * has a lower offset, which follows the previous batch.
    */
   #misplaced({ baseOffset, lastOffset }: BatchView): string | undefined {
-    const isInOrder = baseOffset >= this.#nextOffset && lastOffset - this.#firstOffset <= MAX_DISTANCE
+    const isInOrder = baseOffset >= this.#nextOffset && lastOffset - this.#firstOffset <= MAX_RELATIVE_OFFSET
     if (isInOrder && (baseOffset === this.#nextOffset || !this.#goesOnBefore(lastOffset))) return undefined
     return `it begins with offset ${baseOffset}, where ${this.#nextOffset} or one soon after it belongs`
   }

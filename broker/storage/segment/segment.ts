@@ -11,7 +11,7 @@ import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { FilePlace } from '../../../common/protocol/writer.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
-import { BatchScanner, CHUNK_BYTES } from './batch-scanner.ts'
+import { BatchScanner, CHUNK_BYTES, MAX_RELATIVE_OFFSET } from './batch-scanner.ts'
 import type { SegmentState } from '../file-names.ts'
 import type { Files, OpenFile } from '../files.ts'
 import { type OffsetPosition, SegmentIndexes } from './segment-indexes.ts'
@@ -51,7 +51,6 @@ export function segmentLimits(config: TopicConfig): SegmentLimits {
   }
 }
 
-const MAX_RELATIVE_OFFSET = 0x7fff_ffff
 /** Bytes between two index entries when a damaged index is rebuilt. */
 const REPAIR_INTERVAL_BYTES = 4096
 /** Bytes per read when a batch is searched. By default, the index leads to within about 4 KiB of it. */
@@ -192,9 +191,14 @@ export class Segment {
     return this.#indexes.times.file.sizeBytes
   }
 
+  /** Whether the indexes can store the offsets of the batch. */
+  reaches({ lastOffset }: BatchView): boolean {
+    return lastOffset >= this.baseOffset && lastOffset - this.baseOffset <= MAX_RELATIVE_OFFSET
+  }
+
   /** Whether a batch needs a new segment. `pendingBytes` will be added to this one before the batch. */
   isFullFor(batch: BatchView, pendingBytes: number, nowMs: number, limits: SegmentLimits): boolean {
-    if (batch.lastOffset - this.baseOffset > MAX_RELATIVE_OFFSET) return true
+    if (!this.reaches(batch)) return true
     if (this.#sizeBytes + pendingBytes === 0) return false
     return (
       this.#sizeBytes + pendingBytes + batch.sizeBytes > limits.segmentBytes ||
@@ -440,7 +444,9 @@ export class Segment {
     this.#forget()
     const scanner = new BatchScanner(this.#open(), 0, fileBytes, this.baseOffset)
     for (let batch = scanner.nextHeader(); batch !== undefined; batch = scanner.nextHeader()) {
-      this.#account(batch, REPAIR_INTERVAL_BYTES)
+      // Otherwise its offset is damaged.
+      if (this.reaches(batch)) this.#account(batch, REPAIR_INTERVAL_BYTES)
+      else this.#sizeBytes += batch.sizeBytes
     }
     this.#hasDirtyIndexes = true
     this.seal()
