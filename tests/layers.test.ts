@@ -190,6 +190,7 @@ const packageHomes: Readonly<Record<string, readonly string[]>> = {
     'common/runtime/notify-socket.ts',
     'broker/network/file-sender.ts',
     'broker/stalls/guard-thread.ts',
+    'broker/storage/page-cache.ts',
   ],
   'node:sqlite': [
     'broker/metadata/drivers/embedded-database.ts',

@@ -7,6 +7,7 @@
  *   look     at the partitions that are due (fetch-targets.ts), all but the idle ones of a session
  *   read     up to the limits of the request, or where it wants more than one byte see how much there is (fetch-read.ts)
  *   wait     up to maxWaitMs for minBytes, and read then (fetch-wait.ts)
+ *   load     wait for the disk, but only while no partition has records in memory
  *   answer   all partitions, or those of which the session has something to tell
  *
  * v7 adds sessions (KIP-227). v9 checks the leader epoch. v11 lets consumers read from followers, and sends them to a
@@ -33,7 +34,7 @@ import {
 } from './support/fetch-read.ts'
 import type { FetchRound, GivenRecords } from './support/fetch-sessions.ts'
 import type { FetchTarget } from './support/fetch-targets.ts'
-import { type Looked, waitForMore } from './support/fetch-wait.ts'
+import { lacksOnlyLoads, type Looked, waitForMore } from './support/fetch-wait.ts'
 import { isReadCommitted } from './support/isolation-level.ts'
 import { leaderEndpoints, leaderHint, type LeaderHint } from './support/leader-hint.ts'
 
@@ -46,6 +47,8 @@ const FIRST_VERSION_WITH_STORAGE_ERROR = 6
 const FIRST_VERSION_WITH_RACKS = 11
 const FIRST_VERSION_WITH_TOPIC_IDS = 13
 const FIRST_VERSION_WITH_LEADER_HINTS = 16
+/** How much longer than `maxWaitMs` a consumer waits for the disk. Clients allow 10 s or more. */
+const DISK_WAIT_MS = 5000
 const NO_RECORDS = Buffer.alloc(0)
 
 export const fetch: Handler<typeof Fetch> = async (request, context) => {
@@ -64,6 +67,7 @@ export const fetch: Handler<typeof Fetch> = async (request, context) => {
     // If the fetch may wait, first find out only how much there is. Records that are read now would take up memory
     // during the wait.
     const sizeOnly = request.minBytes > 1 && request.maxWaitMs > 0
+    const startedMs = context.clock.monotonicMs()
     let looked = await lookAt(round, reader, context, sizeOnly)
     const hasChanged = await waitForMore(round.targets, looked, request, reader, context)
     // The first log that is written to ends the wait. A follower also wants the records that other logs get in this
@@ -71,6 +75,7 @@ export const fetch: Handler<typeof Fetch> = async (request, context) => {
     if (hasChanged && reader.replica !== undefined) await nextTurn()
     // The reader's rights and quota may have changed during the wait.
     if (hasChanged || sizeOnly) looked = await lookAt(round, readerOf(request, context), context)
+    if (lacksOnlyLoads(looked)) looked = await lookAfterLoads(round, looked, { request, startedMs }, context)
     const throttleTimeMs = throttleTime(looked.outcomes, reader, context)
     if (throttleTimeMs > 0) return { throttleTimeMs, errorCode: 0, sessionId: round.putOff(), responses: [] }
     countThrottled(looked.targets, looked.outcomes, reader, context)
@@ -87,14 +92,42 @@ async function lookAt(
   context: RequestContext,
   sizeOnly = false,
 ): Promise<Looked> {
-  let targets = round.due()
-  // Partitions that changed while other work ran are due too.
-  if (await readAhead(targets, reader, context)) targets = round.due()
-  const outcomes = await readAll(targets, reader, context, sizeOnly)
+  const targets = round.due()
+  let outcomes = await readAll(targets, reader, context, sizeOnly)
   const keys = keysUnderWay(outcomes)
-  if (keys === undefined) return { targets, outcomes }
-  await keys
-  return { targets, outcomes: await readAll(targets, reader, context, sizeOnly) }
+  if (keys !== undefined) {
+    await keys
+    outcomes = await readAll(targets, reader, context, sizeOnly)
+  }
+  return { targets, outcomes, loads: readAhead(outcomes, reader) }
+}
+
+/**
+ * Looks again until there are records. A consumer waits longer than it asked for, because it may take an empty
+ * response for the end. A follower does not, because it must keep hearing from its leader.
+ */
+async function lookAfterLoads(
+  round: FetchRound,
+  first: Looked,
+  { request, startedMs }: { request: Request; startedMs: number },
+  context: RequestContext,
+): Promise<Looked> {
+  const isConsumer = fetchingReplica(request) === undefined
+  const endMs = startedMs + request.maxWaitMs + (isConsumer ? DISK_WAIT_MS : 0)
+  let looked = first
+  while (lacksOnlyLoads(looked)) {
+    const limits = { minBytes: 1, maxWaitMs: endMs - context.clock.monotonicMs() }
+    // The first batch fits even into a response without room.
+    const reader = { ...readerOf(request, context), maxBytes: 1 }
+    if (!(await waitForMore(round.targets, looked, limits, reader, context))) break
+    looked = await lookAt(round, readerOf(request, context), context)
+  }
+  if (!isConsumer || request.maxWaitMs > 0 || !lacksOnlyLoads(looked)) return looked
+  // This reader does not poll. An error makes it ask again.
+  const outcomes = looked.outcomes.map((outcome) =>
+    'read' in outcome && outcome.read.cold ? { error: outcome.read.cold, topic: undefined } : outcome,
+  )
+  return { ...looked, outcomes }
 }
 
 function readerOf(request: Request, context: RequestContext): FetchReader {

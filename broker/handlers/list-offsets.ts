@@ -17,6 +17,7 @@ import { type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
 import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { Partition } from '../replication/partition.ts'
+import { whenInMemory } from '../storage/cold-reads.ts'
 import { withDataKey } from '../storage/log/sealing.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { answerPartition } from './support/each-partition.ts'
@@ -71,7 +72,7 @@ export const listOffsets: Handler<typeof ListOffsets> = async (request, context)
     await byPartition(request.topics),
     (name, [partitionIndex, partitions]) =>
       answerPartition<PartitionResponse>(
-        () => withDataKey(() => listOne(name, partitions, reader, context)),
+        () => whenInMemory(() => withDataKey(() => listOne(name, partitions, reader, context))),
         (error) => ({ partitionIndex, errorCode: error.code }),
         context.logger,
         { topic: name, partition: partitionIndex },

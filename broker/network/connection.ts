@@ -310,6 +310,12 @@ export class Connection {
   async #sendStored(stored: StoredBytes): Promise<void> {
     for (let from = 0; from < stored.sizeBytes && !this.#gone.signal.aborted;) {
       const wanted = Math.min(PIECE_BYTES, stored.sizeBytes - from)
+      // A slow client may take so long that the kernel drops the bytes again.
+      const loading = stored.load?.(from, wanted)
+      if (loading !== undefined) {
+        await loading
+        continue
+      }
       const sent = this.#sendFromFile(stored, from, wanted)
       const copied = sent === undefined ? wanted : Math.min(wanted - sent, WAITING_PIECE_BYTES)
       from += sent ?? 0

@@ -17,6 +17,7 @@ import type { Clock } from '../../common/runtime/clock.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import { type Damage, findDamage, replaceDamaged, restoreEpoch } from '../storage/log/damage.ts'
 import type { Partition } from './partition.ts'
+import { whenInMemory } from '../storage/cold-reads.ts'
 
 /**
  * Version of requests between brokers. Raise it one release after every broker understands it, so that
@@ -78,8 +79,8 @@ export class BatchRepairs {
     const { topic, index, log } = partition
     const fields = { topic, partition: index }
     try {
-      await log.readAhead(offset, MAX_BYTES)
-      const damage = findDamage(log, offset, MAX_BYTES)
+      const damage = await whenInMemory(() => (log.isUsable ? findDamage(log, offset, MAX_BYTES) : undefined))
+      if (!log.isUsable) return false
       if (damage === undefined) {
         this.#options.logger.warn(
           { ...fields, offset },

@@ -1,5 +1,6 @@
 /** Reads the log of a partition for consumers and followers. */
 import { KafkaError } from '../../common/protocol/errors.ts'
+import { ColdReadError, fromMemory } from '../storage/cold-reads.ts'
 import type { EpochEnd } from '../storage/log/leader-epochs.ts'
 import {
   endOfBatches,
@@ -55,6 +56,8 @@ export interface FetchedRecords {
   readonly removedUpTo: number | undefined
   /** A read_committed consumer must skip the records of these transactions. undefined for other readers. */
   readonly abortedTransactions: readonly AbortedTransaction[] | undefined
+  /** Set if there are no records because they must come from the disk first. */
+  readonly cold: ColdReadError | undefined
 }
 
 /** Offset where a reader reaches the end. */
@@ -108,6 +111,7 @@ export function readNothing(log: PartitionLog): FetchedRecords {
     divergingEpoch: undefined,
     removedUpTo: undefined,
     abortedTransactions: undefined,
+    cold: undefined,
   }
 }
 
@@ -147,7 +151,9 @@ export function readLog(
   const startsOver = parted === undefined && hasMissedRemovals(log, request)
   const divergingEpoch = startsOver && !isr.includes(replica!.id) ? NOTHING_IN_COMMON : parted
   const isNothing = startsOver || parted !== undefined || offset >= upTo
-  const { records, sizeBytes } = isNothing ? NO_RECORDS : readRecords(log, request, upTo)
+  const found = isNothing ? NOTHING_FOUND : fromMemory(() => readWithAborted(log, request, upTo))
+  const isCold = found instanceof ColdReadError
+  const { records, sizeBytes, aborted } = isCold ? NOTHING_FOUND : found
   return {
     records,
     sizeBytes,
@@ -157,8 +163,21 @@ export function readLog(
     readableEnd: upTo,
     divergingEpoch,
     removedUpTo: parted === undefined && replica !== undefined ? removedAfter(log, offset) : undefined,
-    abortedTransactions: readCommitted ? abortedIn(log, records, offset) : undefined,
+    abortedTransactions: readCommitted ? aborted : undefined,
+    cold: isCold ? found : undefined,
   }
+}
+
+interface Found extends Pick<FetchedRecords, 'records' | 'sizeBytes'> {
+  readonly aborted: readonly AbortedTransaction[] | undefined
+}
+
+const NOTHING_FOUND: Found = { ...NO_RECORDS, aborted: [] }
+
+function readWithAborted(log: PartitionLog, request: PartitionFetch, upTo: number): Found {
+  const { records, sizeBytes } = readRecords(log, request, upTo)
+  const aborted = request.readCommitted === true ? abortedIn(log, records, request.offset) : undefined
+  return { records, sizeBytes, aborted }
 }
 
 function removedAfter({ removedUpTo }: PartitionLog, offset: number): number | undefined {

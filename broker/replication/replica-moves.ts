@@ -201,6 +201,7 @@ async function copyPiece(
   copy: PartitionLog,
   throttle: ReplicationThrottle,
 ): Promise<boolean> {
+  await log.readAhead(copy.logEndOffset, PIECE_BYTES)
   if (await align(log, copy)) return false
   if (copy.logEndOffset === log.logEndOffset) return true
   const { logEndOffset: upTo } = log

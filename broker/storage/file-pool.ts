@@ -2,13 +2,29 @@
  * Limits how many files storage keeps open. A broker has several files for each segment, and does not touch most of
  * them for days. The first use of a file opens it. If too many files are open, the pool closes one that was not used
  * recently, and its next use opens it again.
+ *
+ * The pool also knows which bytes are in memory, and limits how many threads load the others (cold-reads.ts).
  */
+import { type Clock, systemClock } from '../../common/runtime/clock.ts'
 import { STORAGE_DESCRIPTORS } from '../../common/runtime/descriptors.ts'
+import { TaskPool } from '../../common/runtime/event-loop.ts'
+import { mustBeInMemory } from './cold-reads.ts'
 import { type Files, isOutOfDescriptors, type OpenFile } from './files.ts'
+import { WarmRanges } from './warm-ranges.ts'
+
+/** Node has four threads for files. The others stay free for syncs and compression. */
+const LOADS_AT_ONCE = 2
+/** A large load lets others take their turn after each piece. */
+const PIECE_BYTES = 1024 * 1024
+const ASK_AHEAD_BYTES = 2 * 1024 * 1024
+/** Bytes count as in memory for this long after they were written, loaded, or found there. */
+const WARM_MS = 3000
+/** If the system does not tell what is in memory, a load must count until the reader's other loads have ended. */
+const UNCONFIRMED_WARM_MS = 60_000
 
 /** Returns `files`, but keeps at most `maxOpen` files open. Exceeds that only while other threads use them all. */
-export function pooledFiles(files: Files, maxOpen = STORAGE_DESCRIPTORS): Files {
-  const pool = new FilePool(files, maxOpen)
+export function pooledFiles(files: Files, maxOpen = STORAGE_DESCRIPTORS, clock: Clock = systemClock): Files {
+  const pool = new FilePool(files, maxOpen, clock)
   return {
     open: (path, options) => pool.open(path, options?.create ?? false),
     readFile: (path) => pool.withDescriptor(() => files.readFile(path)),
@@ -25,11 +41,15 @@ export function pooledFiles(files: Files, maxOpen = STORAGE_DESCRIPTORS): Files 
 
 class FilePool {
   readonly files: Files
+  readonly clock: Clock
+  readonly loads: TaskPool
   readonly #maxOpen: number
   /** The open files. The first one is the next candidate for closing. */
   readonly #open = new Set<PooledFile>()
 
-  constructor(files: Files, maxOpen: number) {
+  constructor(files: Files, maxOpen: number, clock: Clock) {
+    this.clock = clock
+    this.loads = new TaskPool(clock, LOADS_AT_ONCE)
     this.files = files
     this.#maxOpen = maxOpen
   }
@@ -71,7 +91,7 @@ class FilePool {
     for (const file of this.#open) {
       if (left-- === 0) return false
       if (file.mayClose()) {
-        file.close()
+        file.release()
         return true
       }
       this.#open.delete(file)
@@ -85,6 +105,8 @@ class PooledFile implements OpenFile {
   readonly path: string
   readonly #pool: FilePool
   #file: OpenFile | undefined
+  readonly #warm = new WarmRanges()
+  #isClosed = false
   #wasUsed = false
   /** Number of calls that are running in another thread. */
   #aside = 0
@@ -125,11 +147,15 @@ class PooledFile implements OpenFile {
   }
 
   read(target: Buffer, position: number): number {
+    mustBeInMemory(this, position, target.length)
     return this.use().read(target, position)
   }
 
   write(parts: readonly Buffer[], position: number): void {
     this.use().write(parts, position)
+    let sizeBytes = 0
+    for (const part of parts) sizeBytes += part.length
+    this.#noteWarm(position, sizeBytes)
   }
 
   truncate(sizeBytes: number): void {
@@ -140,8 +166,35 @@ class PooledFile implements OpenFile {
     return this.#runAside((file) => file.sync())
   }
 
-  readAhead(position: number, sizeBytes: number): Promise<void> {
-    return this.#runAside((file) => file.readAhead(position, sizeBytes))
+  isInMemory(position: number, sizeBytes: number): boolean {
+    if (this.#warm.has(position, position + sizeBytes, this.#pool.clock.monotonicMs())) return true
+    // A reader goes on where it has stopped, so one question may serve its next reads too.
+    for (const bytes of [sizeBytes + ASK_AHEAD_BYTES, sizeBytes]) {
+      if (this.use().isInMemory?.(position, bytes) === false) continue
+      this.#noteWarm(position, bytes)
+      return true
+    }
+    return false
+  }
+
+  /** Afterwards the bytes count as in memory even if this fails, so that the next read meets the error. */
+  async readAhead(position: number, sizeBytes: number): Promise<void> {
+    try {
+      const end = Math.min(position + sizeBytes, this.#isClosed ? 0 : this.size())
+      for (let at = position; at < end; at += PIECE_BYTES) {
+        await this.#pool.loads.run(async () => {
+          if (!this.#isClosed)
+            await this.#runAside((file) => file.readAhead(at, Math.min(PIECE_BYTES, end - at)))
+        })
+      }
+    } finally {
+      const isConfirmed = this.#file?.isInMemory?.(position, 1) === true
+      this.#noteWarm(position, sizeBytes, isConfirmed ? WARM_MS : UNCONFIRMED_WARM_MS)
+    }
+  }
+
+  #noteWarm(position: number, sizeBytes: number, forMs = WARM_MS): void {
+    this.#warm.add(position, position + sizeBytes, this.#pool.clock.monotonicMs(), forMs)
   }
 
   async #runAside(call: (file: OpenFile) => Promise<void>): Promise<void> {
@@ -154,7 +207,14 @@ class PooledFile implements OpenFile {
     }
   }
 
+  /** Loads that wait for their turn do not open the file again. */
   close(): void {
+    this.#isClosed = true
+    this.release()
+  }
+
+  /** Gives the descriptor back until the next use. */
+  release(): void {
     this.#file?.close()
     this.#file = undefined
     this.#pool.forget(this)

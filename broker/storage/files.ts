@@ -3,7 +3,7 @@
  *
  * Reads and writes are synchronous: for the small pieces of the hot path, the thread pool costs more than the call
  * itself. Slow work runs in another thread: `sync`, the removal of large files, and reads for which the kernel has to
- * wait for the disk (`readAhead`, then `read`).
+ * wait for the disk (cold-reads.ts).
  *
  * Written bytes survive a crash after `sync` of their file. File names survive it after `syncDirectory` of their
  * directory.
@@ -29,6 +29,7 @@ import {
 import { rm } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { isInPageCache } from './page-cache.ts'
 
 const fdatasyncAsync = promisify(fdatasync)
 const fsyncAsync = promisify(fsync)
@@ -47,6 +48,8 @@ export interface OpenFile {
   size(): number
   /** Fills `target` with the bytes from `position`, up to the end of the file. Returns the number of bytes read. */
   read(target: Buffer, position: number): number
+  /** Whether `read` is known to find these bytes without the disk. Files that are only in memory lack this. */
+  isInMemory?(position: number, sizeBytes: number): boolean
   /** Makes the kernel load these bytes into memory, so that `read` does not wait for the disk. */
   readAhead(position: number, sizeBytes: number): Promise<void>
   /** Writes all `parts` one after another, beginning at `position`. */
@@ -108,6 +111,10 @@ class NodeFile implements OpenFile {
       done += count
     }
     return done
+  }
+
+  isInMemory(position: number, sizeBytes: number): boolean {
+    return isInPageCache(this.descriptor, position, sizeBytes)
   }
 
   async readAhead(position: number, sizeBytes: number): Promise<void> {

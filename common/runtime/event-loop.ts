@@ -150,13 +150,15 @@ export class TaskPool {
     while (this.#next < this.#tasks.length) {
       const task = this.#tasks[this.#next]!
       this.#next += 1
+      // A pool may be busy for hours, so it must not keep what has started.
+      if (this.#next * 2 >= this.#tasks.length) {
+        this.#tasks = this.#tasks.slice(this.#next)
+        this.#next = 0
+      }
       await task()
       if (this.#clock.monotonicMs() - this.#sliceStartMs >= SLICE_MS) await this.#letOthersRun()
     }
     this.#workers -= 1
-    if (this.#workers > 0) return
-    this.#tasks = []
-    this.#next = 0
   }
 
   /** All workers pause together. */

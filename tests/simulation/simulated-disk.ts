@@ -347,6 +347,8 @@ export class SimulatedDisk {
         usable(file)
         return content.live.view.copy(target, 0, Math.min(position, content.live.size))
       },
+      // The broker trusts what it has just written or loaded. Half of the other reads are cold.
+      isInMemory: (position, sizeBytes) => (position + sizeBytes) % 2 === 0,
       readAhead: async () => {
         usable(file)
         if (this.slowMs !== undefined) await process.clock.sleep(this.#syncMs())

@@ -2,8 +2,8 @@
  * Reads the partitions of a fetch, in their order. Each partition has its own limit, and the response has a limit
  * too. The first batch is returned whole even if it exceeds all limits, so that a reader never gets stuck.
  *
- * Reads are system calls on the event loop. They are cheap while the kernel has the data in memory. If it probably
- * does not, another thread reads the data ahead. Large responses are read in several turns of the event loop.
+ * Reads are system calls on the event loop. They are cheap while the kernel has the data in memory. If it does not,
+ * the partition gives no records until another thread has loaded them. Large responses are read in several turns.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { KafkaError } from '../../../common/protocol/errors.ts'
@@ -108,44 +108,22 @@ function roomFor({ replica }: FetchReader, { responseBytesLeft }: RequestContext
   return replica === undefined ? responseBytesLeft() : Infinity
 }
 
-/**
- * Reads into the kernel's memory what `readAll` would wait for the disk for. Returns whether other work may have run
- * meanwhile.
- */
-export async function readAhead(
-  targets: readonly FetchTarget[],
+/** Starts to load what cold partitions lacked, for one response at most. Returns the loads, if there are any. */
+export function readAhead(
+  outcomes: readonly FetchOutcome[],
   reader: FetchReader,
-  context: RequestContext,
-): Promise<boolean> {
-  const underWay: Promise<void>[] = []
+): Promise<void>[] | undefined {
+  let loads: Promise<void>[] | undefined
   let left = reader.maxBytes
-  let lookedAt = 0
-  for (const target of targets) {
+  for (const outcome of outcomes) {
+    const cold = 'read' in outcome ? outcome.read.cold : undefined
+    if (cold === undefined) continue
+    loads ??= []
+    loads.push(cold.load())
+    left -= cold.sizeBytes
     if (left <= 0) break
-    if (lookedAt > 0 && lookedAt % TARGETS_AT_ONCE === 0) await nextTurn()
-    lookedAt += 1
-    const { fetchOffset, partitionMaxBytes } = target.asked
-    const maxBytes = Math.min(partitionMaxBytes, left)
-    const reading = servedOrNone(target, reader, context)?.log.readAhead(fetchOffset, maxBytes)
-    if (reading === undefined) continue
-    underWay.push(reading)
-    left -= maxBytes
   }
-  if (underWay.length > 0) await Promise.all(underWay)
-  return underWay.length > 0 || lookedAt > TARGETS_AT_ONCE
-}
-
-function servedOrNone(
-  target: FetchTarget,
-  reader: FetchReader,
-  context: RequestContext,
-): Partition | undefined {
-  try {
-    return partitionOf(target, reader, context)
-  } catch {
-    // The read that follows reports the error.
-    return undefined
-  }
+  return loads
 }
 
 function readOne(

@@ -1,5 +1,6 @@
 /** The long poll of Fetch: waits until there are enough bytes, or news that the reader needs at once. */
 import type { Partition } from '../../replication/partition.ts'
+import { ColdReadError, fromMemory } from '../../storage/cold-reads.ts'
 import type { RequestContext } from '../context.ts'
 import { type FetchOutcome, type FetchReader, type PartitionRead, serves } from './fetch-read.ts'
 import type { FetchTarget, FetchTargets } from './fetch-targets.ts'
@@ -13,6 +14,8 @@ export interface PollLimits {
 export interface Looked {
   readonly targets: readonly FetchTarget[]
   readonly outcomes: readonly FetchOutcome[]
+  /** Set if some partitions gave no records because the disk must deliver them first. */
+  readonly loads: readonly Promise<void>[] | undefined
 }
 
 /** Waits if the outcomes are too little for a response. Returns true if another look can have a different result. */
@@ -34,7 +37,18 @@ export async function waitForMore(
   if (missingBytes <= 0) return false
   const anyWillDo = missingBytes === 1
   const progress = new Progress(looked.targets, reads, reader, { anyWillDo, wantsHighWatermarks })
-  return waitForBytes(all, missingBytes, progress, limits.maxWaitMs, context)
+  return waitForBytes(
+    all,
+    missingBytes,
+    progress,
+    { maxWaitMs: limits.maxWaitMs, loads: looked.loads },
+    context,
+  )
+}
+
+/** Whether the response would be empty only because the disk has not delivered yet. */
+export function lacksOnlyLoads({ loads, outcomes }: Looked): boolean {
+  return loads !== undefined && enoughToWaitFor(outcomes)?.every(({ read }) => read.sizeBytes === 0) === true
 }
 
 /**
@@ -67,19 +81,22 @@ function enoughToWaitFor(outcomes: readonly FetchOutcome[]): PartitionRead[] | u
   return reads
 }
 
-/** Resolves to whether any of the partitions has changed. */
+/** Resolves to whether any of the partitions has changed, or a load has ended. */
 function waitForBytes(
   all: FetchTargets,
   missingBytes: number,
   progress: Progress,
-  maxWaitMs: number,
+  { maxWaitMs, loads }: Pick<PollLimits & Looked, 'maxWaitMs' | 'loads'>,
   { clock, signal }: RequestContext,
 ): Promise<boolean> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve(false)
     let missing = missingBytes
     let hasChanged = false
+    let isOver = false
     const finish = (): void => {
+      if (isOver) return
+      isOver = true
       cancelTimer()
       signal.removeEventListener('abort', finish)
       stopWatching()
@@ -93,6 +110,11 @@ function waitForBytes(
     })
     const cancelTimer = clock.after(maxWaitMs, finish)
     signal.addEventListener('abort', finish, { once: true })
+    if (loads === undefined) return
+    void Promise.race(loads).finally(() => {
+      hasChanged = true
+      finish()
+    })
   })
 }
 
@@ -163,7 +185,8 @@ class Progress {
       const target = this.#targets[position]!
       const { fetchOffset, partitionMaxBytes } = target.asked
       const from = Math.max(fetchOffset, read.readableEnd)
-      return [target, { from, left: isHeldBack ? 0 : partitionMaxBytes - read.sizeBytes }] as const
+      const left = isHeldBack || read.cold !== undefined ? 0 : partitionMaxBytes - read.sizeBytes
+      return [target, { from, left }] as const
     })
     return new Map(counted)
   }
@@ -171,7 +194,8 @@ class Progress {
 
 function bytesBetween(partition: Partition, from: number, end: number): number | 'other' {
   try {
-    return partition.log.readableBytes(from, end)
+    const bytes = fromMemory(() => partition.log.readableBytes(from, end))
+    return bytes instanceof ColdReadError ? 'other' : bytes
   } catch {
     // Retention has deleted the records. Another read gives the client the error that it needs.
     return 'other'

@@ -5,6 +5,7 @@
 import { BATCH_HEADER_BYTES, BatchView } from '../../../common/protocol/record-batch.ts'
 import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import type { TimeOfDay } from '../../../common/runtime/broker-clock.ts'
+import { whenInMemory } from '../cold-reads.ts'
 import { correctEpoch } from '../log/damage.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { withDataKey } from '../log/sealing.ts'
@@ -56,6 +57,11 @@ export class CompactionJob {
     this.#sizes = new Map(this.segments.map((segment) => [segment, segment.sizeBytes]))
   }
 
+  /** Runs `lookUp` when what it reads is in memory. Use it only before the first segment is replaced. */
+  async find<T>(lookUp: () => T): Promise<T> {
+    return whenInMemory(lookUp, () => this.mustStillHave(this.segments))
+  }
+
   /** Base offset of the next segment. */
   endOf(segment: Segment): number {
     const next = this.segments[this.segments.indexOf(segment) + 1]
@@ -75,19 +81,25 @@ export class CompactionJob {
     position: number,
     visit: (batch: BatchView) => boolean | Promise<boolean>,
   ): Promise<boolean> {
+    const unchanged = (): void => this.mustStillHave([segment])
+    unchanged()
     const scanner = segment.scan(position)
-    for (let batch = scanner.nextIntact(); batch !== undefined; batch = scanner.nextIntact()) {
+    const next = (): BatchView | undefined => scanner.nextIntact()
+    for (;;) {
+      const reading = whenInMemory(next, unchanged)
+      const batch = reading instanceof Promise ? await reading.finally(unchanged) : reading
+      if (batch === undefined) break
       const { sizeBytes } = batch
       correctEpoch(this.log, batch)
       const visited = isSealed(batch) ? this.#visitSealed(batch, visit) : visit(batch)
       if (typeof visited !== 'boolean') {
         if (!(await visited)) return false
-        this.mustStillHave([segment])
+        unchanged()
       } else if (!visited) return false
       this.slices.spend(sizeBytes)
       if (!this.slices.isOver()) continue
       await this.slices.rest()
-      this.mustStillHave([segment])
+      unchanged()
     }
     if (scanner.problem !== undefined) throw new UncleanableLogError(`${segment.path}: ${scanner.problem}`)
     return true

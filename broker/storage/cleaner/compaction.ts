@@ -16,6 +16,7 @@
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Segment } from '../segment/segment.ts'
+import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { filterBatch, type FilteredBatch, filterLargeBatch, type FilterRules } from './batch-filter.ts'
 import { CleanedTransactions } from './cleaned-transactions.ts'
 import { CleanedWriter } from './cleaned-writer.ts'
@@ -48,7 +49,7 @@ export async function compact(job: CompactionJob, options: CompactionOptions): P
   try {
     const compactedUpTo = newest.latestOffset + 1
     const segments = job.segments.filter(({ baseOffset }) => baseOffset < compactedUpTo)
-    const pass = new CleaningPass(job, options, newest, segments)
+    const pass = new CleaningPass(job, options, newest, await job.find(() => abortedIn(job, segments)))
     const groups = groupSegments(segments, {
       segmentBytes: job.log.limits.segmentBytes,
       indexBytes: job.log.limits.indexBytes,
@@ -59,6 +60,11 @@ export async function compact(job: CompactionJob, options: CompactionOptions): P
   } finally {
     newest.release()
   }
+}
+
+function abortedIn(job: CompactionJob, segments: readonly Segment[]): AbortedTransaction[] {
+  const last = segments.at(-1)
+  return last === undefined ? [] : job.log.abortedTransactions(segments[0]!.baseOffset, job.endOf(last))
 }
 
 /**
@@ -80,7 +86,7 @@ class CleaningPass {
     job: CompactionJob,
     options: CompactionOptions,
     newest: NewestOffsets,
-    segments: readonly Segment[],
+    aborted: readonly AbortedTransaction[],
   ) {
     this.#job = job
     this.#options = options
@@ -94,12 +100,6 @@ class CleaningPass {
         return job.log.copies.wantedFrom
       },
     }
-    const [first] = segments
-    const last = segments.at(-1)
-    const aborted =
-      first === undefined || last === undefined
-        ? []
-        : job.log.abortedTransactions(first.baseOffset, job.endOf(last))
     this.#transactions = new CleanedTransactions(aborted, (transaction) =>
       this.#writer?.addAborted(transaction),
     )

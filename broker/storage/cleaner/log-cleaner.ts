@@ -16,6 +16,7 @@ import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { BrokerClock, TimeOfDay } from '../../../common/runtime/broker-clock.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
 import { QueueClosedError } from '../../../common/runtime/queue.ts'
+import { whenInMemory } from '../cold-reads.ts'
 import { SegmentsChangedError } from '../log/log-bounds.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { DataKeyError } from '../log/sealing.ts'
@@ -112,6 +113,7 @@ export class LogCleaner {
       if (untilMs <= nowMs || !logs.includes(log)) this.#setAside.delete(log)
     const cleanable = logs.filter((log) => !this.#setAside.has(log))
     await this.#rollOverdue(cleanable)
+    await this.#learnAges(cleanable)
     const candidate = this.#dirtiest(cleanable)
     const hasCompacted = candidate !== undefined && (await this.#compact(candidate))
     for (const log of cleanable) await this.#removeOld(log)
@@ -126,6 +128,18 @@ export class LogCleaner {
       await this.#guarded(log, async () => {
         await log.rollIfDue(nowMs)
       })
+    }
+  }
+
+  /** Segments remember their timestamps. So after this, choosing a log reads no file. */
+  async #learnAges(logs: readonly PartitionLog[]): Promise<void> {
+    const time = this.#options.clock.timeOfDay()
+    for (const log of logs) {
+      try {
+        await whenInMemory(() => log.isUsable && !this.#stop.signal.aborted && rangeOf(log, time))
+      } catch {
+        // `#candidateOf` meets the error again, and reports it.
+      }
     }
   }
 
@@ -145,12 +159,8 @@ export class LogCleaner {
   }
 
   #candidateOf(log: PartitionLog, time: TimeOfDay): Candidate | undefined {
-    const { logStartOffset, logEndOffset, lastStableOffset, recoveryPoint, compactedUpTo, topicConfig } = log
-    const bounds = { logStartOffset, logEndOffset, lastStableOffset, recoveryPoint, compactedUpTo }
-    const minLagMs = topicConfig.get('min.compaction.lag.ms')
-    const maxLagMs = topicConfig.get('max.compaction.lag.ms')
     try {
-      const range = dirtyRangeOf({ segments: log.segments(), ...bounds }, { minLagMs, maxLagMs, ...time })
+      const range = rangeOf(log, time)
       return range.cleanableBytes === 0 ? undefined : { log, range }
     } catch (error) {
       this.#failed(log, error)
@@ -261,6 +271,14 @@ export class LogCleaner {
     this.#stop.abort()
     await this.#running
   }
+}
+
+function rangeOf(log: PartitionLog, time: TimeOfDay): DirtyRange {
+  const { logStartOffset, logEndOffset, lastStableOffset, recoveryPoint, compactedUpTo, topicConfig } = log
+  const bounds = { logStartOffset, logEndOffset, lastStableOffset, recoveryPoint, compactedUpTo }
+  const minLagMs = topicConfig.get('min.compaction.lag.ms')
+  const maxLagMs = topicConfig.get('max.compaction.lag.ms')
+  return dirtyRangeOf({ segments: log.segments(), ...bounds }, { minLagMs, maxLagMs, ...time })
 }
 
 function isWorthIt({ log, range }: Candidate): boolean {

@@ -87,7 +87,7 @@ export async function newestOffsets(job: CompactionJob, limits: MapLimits): Prom
   const { firstDirtyOffset, firstUncleanableOffset } = range
   const newest = new NewestOffsets(firstDirtyOffset, firstUncleanableOffset, limits)
   const transactions = new CleanedTransactions(
-    log.abortedTransactions(firstDirtyOffset, firstUncleanableOffset),
+    await job.find(() => log.abortedTransactions(firstDirtyOffset, firstUncleanableOffset)),
   )
   const reached = (batch: BatchView, isIn: boolean): boolean => {
     // The gap before a batch counts too. It may be wider than the offsets that one compaction covers.
@@ -104,7 +104,8 @@ export async function newestOffsets(job: CompactionJob, limits: MapLimits): Prom
   for (const segment of job.segments) {
     if (job.endOf(segment) <= firstDirtyOffset) continue
     job.mustStillHave([segment])
-    const isComplete = await job.walk(segment, startIn(segment, firstDirtyOffset), visit)
+    const start = await job.find(() => startIn(segment, firstDirtyOffset))
+    const isComplete = await job.walk(segment, start, visit)
     if (!isComplete) return mustReach(newest, firstDirtyOffset)
     newest.reached(job.endOf(segment) - 1)
   }

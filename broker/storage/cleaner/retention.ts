@@ -5,6 +5,7 @@
  */
 import { ageMs, type DatedSegment, type PossibleTimes } from './segment-age.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { whenInMemory } from '../cold-reads.ts'
 
 /** What retention needs to know about a segment. */
 interface RetainedSegment extends DatedSegment {
@@ -118,7 +119,8 @@ function bytesOf(segments: readonly RetainedSegment[]): number {
  */
 export async function applyRetention(log: PartitionLog, time: PossibleTimes): Promise<number> {
   let removed = 0
-  for (const { beforeOffset, reason } of removals(retainedLog(log), rulesOf(log, time))) {
+  const due = await whenInMemory(() => (log.isUsable ? removals(retainedLog(log), rulesOf(log, time)) : []))
+  for (const { beforeOffset, reason } of due) {
     removed += await log.removeSegmentsBefore(beforeOffset, reason)
   }
   return removed

@@ -19,6 +19,7 @@ import { DiskReserve, reserveBytes } from './disk-reserve.ts'
 import { bootIdOfMachine } from './completeness.ts'
 import { type MeasureSpace, measureSpace } from '../disk-space.ts'
 import { type Disuse, partitionDirectoryName, type TopicPartition } from '../file-names.ts'
+import { STORAGE_DESCRIPTORS } from '../../../common/runtime/descriptors.ts'
 import { pooledFiles } from '../file-pool.ts'
 import { type Files, nodeFiles } from '../files.ts'
 import { type LogToOpen, LogMoves, type OpenAt } from './log-moves.ts'
@@ -107,7 +108,7 @@ export class LogManager {
 
   private constructor(options: LogManagerOptions) {
     this.#options = options
-    this.#files = pooledFiles(options.files ?? nodeFiles)
+    this.#files = pooledFiles(options.files ?? nodeFiles, STORAGE_DESCRIPTORS, options.clock)
     this.#measure = options.measure ?? measureSpace
     this.#pieces = new PieceQueue(options.clock)
     this.#logger = options.logger.child({ part: 'storage' })

@@ -6,6 +6,8 @@ import { KafkaError } from '../../../common/protocol/errors.ts'
 import { readInt32, readInt64 } from '../../../common/protocol/int64.ts'
 import { BATCH_HEADER_BYTES, BATCH_OVERHEAD_BYTES, BatchView } from '../../../common/protocol/record-batch.ts'
 import type { FilePlace, StoredBytes } from '../../../common/protocol/writer.ts'
+import { ColdReadError, fromMemory, whenInMemory } from '../cold-reads.ts'
+import { CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import type { Lend, Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 
@@ -136,9 +138,14 @@ function leaveBatch(segment: Segment, start: number): LeftRecords | undefined {
 }
 
 function leftIn(segment: Segment, start: number, sizeBytes: number, endOffset: number): LeftRecords {
+  segment.mustBeInMemory(start, sizeBytes)
+  const load = (from: number, bytes: number): Promise<void> | undefined => {
+    const cold = fromMemory(() => segment.mustBeInMemory(start + from, bytes))
+    return cold instanceof ColdReadError ? cold.load() : undefined
+  }
   const read = (target: Buffer, from: number): void => segment.readInto(target, start + from)
   const placeOf = (from: number): FilePlace | undefined => segment.placeOf(start + from, start + sizeBytes)
-  return { sizeBytes, records: { sizeBytes, endOffset, read, placeOf } }
+  return { sizeBytes, records: { sizeBytes, endOffset, load, read, placeOf } }
 }
 
 function batchSizeAt(segment: Segment, position: number): number {
@@ -148,18 +155,26 @@ function batchSizeAt(segment: Segment, position: number): number {
 }
 
 /**
- * Loads into memory, in another thread, what `readBatches` would read. Returns undefined if that was written
- * recently, because then it is probably still in memory. Errors are ignored here: the read that follows reports them.
+ * Has another thread load the indexes and the batches from `offset` on, for work that cannot start again. Returns
+ * undefined if they are in memory. Errors are ignored here: the read that follows reports them.
  */
 export function readAhead(
   segments: readonly Segment[],
   offset: number,
   maxBytes: number,
+  afterLoad?: () => void,
 ): Promise<void> | undefined {
-  const segment = segmentAt(segments, offset)
-  const isActive = segment === segments.at(-1)
-  if (isActive && segment.isNewFrom(offset)) return undefined
-  return segment.readAhead(offset, maxBytes).catch(() => {})
+  const touch = (): undefined => {
+    const segment = segmentFor(segments, offset)
+    segment.indexesMustBeInMemory()
+    const start = segment.positionOf(offset)
+    segment.mustBeInMemory(start, Math.max(maxBytes, batchSizeAt(segment, start)) + CHUNK_BYTES)
+  }
+  try {
+    return whenInMemory(touch, afterLoad)?.catch(() => {})
+  } catch {
+    return undefined
+  }
 }
 
 /**
@@ -168,9 +183,13 @@ export function readAhead(
  */
 export function sizeOfBatches(segments: readonly Segment[], offset: number, end: number): number {
   let size = -segmentFor(segments, offset).positionOf(offset)
-  for (const segment of segments.slice(indexOfSegment(segments, offset))) {
+  for (let index = indexOfSegment(segments, offset); index < segments.length; index++) {
+    const segment = segments[index]!
     if (segment.baseOffset >= end) break
-    if (segment.endOffset > offset) size += limitIn(segment, end)
+    // The files of a segment that counts whole need not be read.
+    const isWhole = segment.baseOffset > offset && (segments[index + 1]?.baseOffset ?? Infinity) <= end
+    if (isWhole) size += segment.sizeBytes
+    else if (segment.endOffset > offset) size += limitIn(segment, end)
   }
   return Math.max(size, 0)
 }
@@ -193,11 +212,7 @@ export function segmentFor(segments: readonly Segment[], offset: number): Segmen
   return segments[found]!
 }
 
-/** Returns the last segment that begins at `offset` or before it. */
-function segmentAt(segments: readonly Segment[], offset: number): Segment {
-  return segments[indexOfSegment(segments, offset)]!
-}
-
+/** Returns the index of the last segment that begins at `offset` or before it. */
 function indexOfSegment(segments: readonly Segment[], offset: number): number {
   return Math.max(
     0,

@@ -43,6 +43,7 @@ import { findByTimestamp, findMaxTimestamp, type FoundRecord } from './timestamp
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
+import { whenInMemory } from '../cold-reads.ts'
 import type { DirectoryHealth } from '../directory-health.ts'
 import { type Files, replaceFile } from '../files.ts'
 import type { RecentBatches } from './recent-batches.ts'
@@ -432,6 +433,7 @@ export class PartitionLog {
       sizeBytes,
       records: {
         ...records,
+        load: (from, bytes) => later(() => records.load(from, bytes)),
         read: (target, from) => later(() => records.read(target, from)),
         placeOf: (from) => later(() => records.placeOf(from)),
       },
@@ -441,7 +443,7 @@ export class PartitionLog {
   /** Loads from disk into memory what `read` needs. Returns undefined if that is not necessary. */
   readAhead(offset: number, maxBytes: number): Promise<void> | undefined {
     if (offset >= this.logEndOffset || offset < this.logStartOffset || !this.isUsable) return undefined
-    return readAhead(this.#segments.all, offset, maxBytes)
+    return readAhead(this.#segments.all, offset, maxBytes, () => this.#guard.mustBeUsable())
   }
 
   /** Returns how many bytes `read` would find without a limit. Throws the same errors. */
@@ -543,9 +545,20 @@ export class PartitionLog {
    * before `offset`.
    */
   truncateTo(offset: number): Promise<void> {
-    return this.#cut(() =>
-      this.#bounds.truncateTo(offset).finally(() => this.#removals.lowerTo(this.logEndOffset)),
-    )
+    return this.#cut(async () => {
+      if (offset > this.logStartOffset && offset < this.logEndOffset) await this.#readAheadOfCut(offset)
+      await this.#bounds.truncateTo(offset).finally(() => this.#removals.lowerTo(this.logEndOffset))
+    })
+  }
+
+  /** A truncation builds the producer state again, from the start of the segment that it leaves active. */
+  async #readAheadOfCut(offset: number): Promise<void> {
+    const segment = this.#segments.all.findLast(({ baseOffset }) => baseOffset < offset)
+    const touch = (): void => {
+      segment?.indexesMustBeInMemory()
+      segment?.mustBeInMemory(0, segment.positionOf(offset))
+    }
+    await whenInMemory(touch, () => this.#guard.mustBeUsable())
   }
 
   /** Removes all records. The next record gets `offset`. */

@@ -114,7 +114,10 @@ function problemOf(segment: Segment, isLast: boolean, names: ReadonlySet<string>
     (suffix) => !names.has(offsetFileName(segment.baseOffset, suffix)),
   )
   if (missing !== undefined) return `its ${missing} file is missing`
-  return isLast ? segment.findEnd() : undefined
+  if (!isLast) return undefined
+  // Otherwise the first append would read it, while clients wait.
+  void segment.firstTimestamp
+  return segment.findEnd()
 }
 
 function openSegment(baseOffset: number, options: RecoveryOptions): Segment {

@@ -57,10 +57,19 @@ export class BatchScanner {
 
   /**
    * Returns the next batch with all its bytes, which is valid until the next call. Verifies its checksum and its
-   * offset.
+   * offset. After ColdReadError, the call can be repeated.
    */
   nextIntact(): BatchView | undefined {
     const start = this.#next
+    try {
+      return this.#intactAt(start)
+    } catch (error) {
+      this.#next = start
+      throw error
+    }
+  }
+
+  #intactAt(start: number): BatchView | undefined {
     const header = this.#advance(BATCH_HEADER_BYTES)
     if (header === undefined) return undefined
     const batch = new BatchView(this.#bytes(start, header.sizeBytes))

@@ -6,6 +6,7 @@
  * the indexes of every segment that was not flushed. A file can be longer than its entries: Kafka fills the index of
  * the active segment with zeros. The caller notices that and truncates the file.
  */
+import { mustBeInMemory } from '../cold-reads.ts'
 import type { SegmentSuffix } from '../file-names.ts'
 import type { OpenFile } from '../files.ts'
 import type { SegmentFiles } from './segment-files.ts'
@@ -26,6 +27,8 @@ export class IndexFile {
   /** Entries that are not in the file yet. The first append allocates the buffer, and a write releases it. */
   #pending: Buffer | undefined
   #pendingCount = 0
+  /** The last entry of the file. Appends compare with it, and must not wait for the disk. */
+  #last: { readonly index: number; readonly bytes: Buffer } | undefined
 
   /** A missing file has no entries. An incomplete entry at the end of the file is ignored. */
   constructor(files: SegmentFiles, suffix: SegmentSuffix, entryBytes: number) {
@@ -63,9 +66,14 @@ export class IndexFile {
     return this.count * this.#entryBytes
   }
 
-  async readAhead(): Promise<void> {
-    const bytes = this.#written * this.#entryBytes
-    if (bytes > 0) await this.#open().readAhead(0, bytes)
+  /** A search jumps through the file, so one load takes all of it. */
+  mustBeInMemory(): void {
+    if (this.#written > 0) mustBeInMemory(this.#open(), 0, this.#written * this.#entryBytes)
+  }
+
+  #read(target: Buffer, index: number): void {
+    this.mustBeInMemory()
+    this.#open().read(target, index * this.#entryBytes)
   }
 
   /** Returns the bytes of an entry. They are valid until the next append or truncation. */
@@ -76,8 +84,10 @@ export class IndexFile {
       const start = (index - written) * size
       return this.#pending.subarray(start, start + size)
     }
+    if (this.#last?.index === index) return this.#last.bytes
     const bytes = Buffer.allocUnsafe(size)
-    this.#open().read(bytes, index * size)
+    this.#read(bytes, index)
+    if (index === written - 1) this.#last = { index, bytes: Buffer.alloc(size, bytes) }
     return bytes
   }
 
@@ -94,7 +104,7 @@ export class IndexFile {
     let blockFrom: number | undefined
     while (low < high) {
       if (blockFrom === undefined && high <= written && (high - low) * size <= block.length) {
-        this.#open().read(block.subarray(0, (high - low) * size), low * size)
+        this.#read(block.subarray(0, (high - low) * size), low)
         blockFrom = low
       }
       // The first step decides between the entries in the file and the entries in memory.
@@ -123,6 +133,7 @@ export class IndexFile {
     const written = Math.min(count, this.#written)
     this.#pendingCount = Math.min(this.#pendingCount, Math.max(0, count - this.#written))
     this.#writtenCount = written
+    this.#last = undefined
     if (this.#isThere()) this.#open().truncate(written * this.#entryBytes)
   }
 

@@ -40,10 +40,8 @@ export class SegmentIndexes {
     return undefined
   }
 
-  /** Loads into memory what is needed to find offsets and the end of the segment. */
-  async readAhead(): Promise<void> {
-    await this.offsets.file.readAhead()
-    await this.times.file.readAhead()
+  mustBeInMemory(): void {
+    for (const file of this.#files) file.mustBeInMemory()
   }
 
   clear(): void {

@@ -11,7 +11,8 @@ import { KafkaError } from '../../../common/protocol/errors.ts'
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import type { FilePlace } from '../../../common/protocol/writer.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
-import { BatchScanner, CHUNK_BYTES, MAX_RELATIVE_OFFSET } from './batch-scanner.ts'
+import { BatchScanner, MAX_RELATIVE_OFFSET } from './batch-scanner.ts'
+import { fromDisk, mustBeInMemory } from '../cold-reads.ts'
 import type { SegmentState } from '../file-names.ts'
 import type { Files, OpenFile } from '../files.ts'
 import { type OffsetPosition, SegmentIndexes } from './segment-indexes.ts'
@@ -102,10 +103,6 @@ export class Segment {
   #maxTimestampOffset: number
   /** The largest timestamp of the first batch, from which `segment.ms` counts. Undefined until it is needed. */
   #firstTimestamp: number | undefined
-  /** The first offset that was written since the segment was opened. */
-  #newFrom: number | undefined
-  /** Whether the offset and time indexes were loaded into memory. */
-  #isIndexInMemory = false
   #isDirty = false
   #hasDirtyIndexes = false
   #isSealed = false
@@ -224,7 +221,7 @@ export class Segment {
 
   /** The largest timestamp of the first batch. -1 if there is none. */
   get firstTimestamp(): number {
-    this.#firstTimestamp ??= this.scan(0).nextHeader()?.maxTimestamp
+    this.#firstTimestamp ??= this.scan(0, SEARCH_CHUNK_BYTES).nextHeader()?.maxTimestamp
     return this.#firstTimestamp ?? -1
   }
 
@@ -246,7 +243,6 @@ export class Segment {
     aheadBytes = 0,
   ): void {
     this.writeAhead(batches, aheadBytes, Infinity)
-    this.#newFrom ??= batches[0]?.baseOffset
     for (const batch of batches) this.#account(batch, limits.indexIntervalBytes)
   }
 
@@ -301,24 +297,13 @@ export class Segment {
     return new BatchScanner(this.#open(), position, this.#sizeBytes, this.baseOffset, chunkBytes)
   }
 
-  /** Whether everything from `offset` on was written since the segment was opened. */
-  isNewFrom(offset: number): boolean {
-    return this.#newFrom !== undefined && offset >= this.#newFrom
+  /** Inside `fromMemory`, throws ColdReadError if some of these bytes are cold. */
+  mustBeInMemory(position: number, maxBytes: number): void {
+    mustBeInMemory(this.#open(), position, Math.min(maxBytes, this.#sizeBytes - position))
   }
 
-  /**
-   * Loads into memory what `read` needs for `maxBytes` from `offset` on. Runs in another thread, so the event loop
-   * does not wait for the disk.
-   */
-  async readAhead(offset: number, maxBytes: number): Promise<void> {
-    if (!this.#isIndexInMemory) {
-      await this.#indexes.readAhead()
-      if (!this.#isEndKnown)
-        await this.#open().readAhead(Math.max(0, this.#sizeBytes - CHUNK_BYTES), CHUNK_BYTES)
-      this.#isIndexInMemory = true
-    }
-    if (this.#isGone || offset >= this.endOffset) return
-    await this.#open().readAhead(this.#indexes.offsets.lookup(offset).position, maxBytes + CHUNK_BYTES)
+  indexesMustBeInMemory(): void {
+    this.#indexes.mustBeInMemory()
   }
 
   /**
@@ -347,6 +332,8 @@ export class Segment {
 
   /** Returns at most `maxBytes` from `position` on. */
   read(position: number, maxBytes: number, lend: Lend = allocate): Buffer {
+    // Lent memory is given back only with the response.
+    this.mustBeInMemory(position, maxBytes)
     const bytes = lend(Math.max(0, Math.min(maxBytes, this.#sizeBytes - position)))
     const count = this.#open().read(bytes, position)
     return count === bytes.length ? bytes : bytes.subarray(0, count)
@@ -406,7 +393,7 @@ export class Segment {
     let problem = this.findEnd()
     if (!this.#isEndKnown) {
       this.#options.onProblem?.(this.path, `${problem}; rebuilding it`)
-      problem = this.#reindex()
+      problem = fromDisk(() => this.#reindex())
     }
     if (problem !== undefined) this.#options.onProblem?.(this.path, problem)
     this.#isEndKnown = true
@@ -420,7 +407,6 @@ export class Segment {
     const implausible = this.#indexes.problem(this.#sizeBytes)
     if (implausible !== undefined) return implausible
     const { offsets, times } = this.#indexes
-    this.#isEndKnown = true
     this.#endOffset = offsets.file.count === 0 ? this.baseOffset : offsets.last.offset + 1
     this.#maxTimestamp = times.last?.timestamp ?? -1
     this.#maxTimestampOffset = times.last?.offset ?? this.baseOffset
@@ -433,6 +419,7 @@ export class Segment {
         this.#maxTimestampOffset = batch.lastOffset
       }
     }
+    this.#isEndKnown = true
     return scanner.problem
   }
 
@@ -499,7 +486,7 @@ export class Segment {
     this.#tail.clear()
     this.#readEnds = undefined
     this.#indexes.truncate(position, offset)
-    this.#firstTimestamp = undefined
+    if (position === 0) this.#firstTimestamp = undefined
     this.findEnd()
   }
 

@@ -221,6 +221,17 @@ describe('a connection', () => {
       reads = []
     })
 
+    test('reads a cold piece only after its load', async () => {
+      const disk = Promise.withResolvers<void>()
+      const loads = [undefined, disk.promise]
+      const scene = connect(() => Promise.resolve([{ ...stored(), load: () => loads.shift() }]))
+      scene.send('a')
+      await waitUntil(() => loads.length === 0, 'the second piece is being loaded')
+      expect(reads).toEqual([0])
+      disk.resolve()
+      await waitUntil(() => scene.received().length === SIZE, 'all is sent')
+    })
+
     test('sends every byte in order, before the next response', async () => {
       const scene = connect((frame, info) =>
         frame.toString() === 'a'

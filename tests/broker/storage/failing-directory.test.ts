@@ -111,12 +111,12 @@ test('retries a flush that failed for lack of file descriptors', async () => {
 test.each([
   ['EIO', 1],
   ['EMFILE', 0],
-])('the first append after a start reads the log, and %s there is a storage error', async (code, lost) => {
+])('the first append after a start opens the log, and %s there is a storage error', async (code, lost) => {
   await append(await create(0), 'kept')
   await logs.close()
   logs = await open()
   const log = logs.get('t', 0)!
-  files.fail(log.directory, code, ['read'])
+  files.fail(log.directory, code, ['open'])
   await expect(append(log, 'refused')).rejects.toEqual(STORAGE_ERROR)
   expect(losses).toHaveLength(lost)
 })
@@ -157,10 +157,17 @@ const CUTS: [string, (log: PartitionLog) => Promise<void>][] = [
 
 test.each(CUTS)('%s that stops halfway takes the directory offline', async (_what, cut) => {
   const log = await logOfEpochs()
-  for (const segment of log.segments()) segment.close()
-  files.fail(log.directory, 'EMFILE', ['open'])
+  files.fail(log.segments()[0]!.path, 'EMFILE', ['truncate', 'remove'])
   await expect(cut(log)).rejects.toEqual(STORAGE_ERROR)
   expect(losses).toHaveLength(1)
+})
+
+test('a truncation that cannot open its segment changes nothing', async () => {
+  const log = await logOfEpochs()
+  for (const segment of log.segments()) segment.close()
+  files.fail(log.directory, 'EMFILE', ['open'])
+  await expect(log.truncateTo(2)).rejects.toEqual(STORAGE_ERROR)
+  expect([log.logEndOffset, losses]).toEqual([20, []])
 })
 
 test.each(CUTS)('%s stores the lower recovery point when it is repeated', async (_what, cut) => {

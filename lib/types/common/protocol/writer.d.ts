@@ -6,6 +6,8 @@ import { Buffer } from 'node:buffer';
 /** Bytes that stay in their file until they are sent. */
 export interface StoredBytes {
     readonly sizeBytes: number;
+    /** Returns a wait if these bytes must come from the disk first. Ask again after it. Throws like `read`. */
+    load?(from: number, sizeBytes: number): Promise<void> | undefined;
     /** Fills `target` with the bytes from `from` on. Throws if they are no longer in the file. */
     read(target: Buffer, from: number): void;
     /** Where the bytes from `from` on lie. Throws like `read`. Undefined if the file is not one of the system. */
