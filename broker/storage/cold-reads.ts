@@ -10,7 +10,7 @@ import type { OpenFile } from './files.ts'
 
 /** Fewer bytes take a disk about as long. */
 const MIN_LOAD_BYTES = 256 * 1024
-/** A scan gets this far beyond a load, because the kernel reads ahead too. A longer step is a jump. */
+/** A scan gets this far beyond a load, because it skips the records of batches. A longer step is a jump. */
 const MAX_STEP_BYTES = 4 * 1024 * 1024
 /** A lookup by time needs up to four loads for each segment. */
 const MAX_LOADS = 10_000

@@ -29,7 +29,7 @@ import {
 import { rm } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { isInPageCache } from './page-cache.ts'
+import { pageCache } from './page-cache.ts'
 
 const fdatasyncAsync = promisify(fdatasync)
 const fsyncAsync = promisify(fsync)
@@ -114,10 +114,12 @@ class NodeFile implements OpenFile {
   }
 
   isInMemory(position: number, sizeBytes: number): boolean {
-    return isInPageCache(this.descriptor, position, sizeBytes)
+    return pageCache().has(this.descriptor, position, sizeBytes)
   }
 
   async readAhead(position: number, sizeBytes: number): Promise<void> {
+    // The kernel would queue megabytes more for each partition, and every other read would wait behind them.
+    pageCache().stopReadingAhead(this.descriptor)
     for (let done = 0; done < sizeBytes;) {
       const length = Math.min(unread.length, sizeBytes - done)
       const { bytesRead } = await readAsync(this.descriptor, unread, 0, length, position + done)

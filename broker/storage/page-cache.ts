@@ -1,7 +1,4 @@
-/**
- * Asks Linux whether bytes of a file are in its page cache, with mincore(2). That copies nothing and never waits for
- * the disk. Node has no such call, so this file calls libc.
- */
+/** What the broker asks and tells Linux about its page cache. Node has no such calls, so this file calls libc. */
 import { createRequire } from 'node:module'
 
 // oxlint-disable-next-line typescript/consistent-type-imports -- a release has only packages that are named in this way or imported
@@ -10,17 +7,25 @@ type Koffi = typeof import('koffi')
 const PROT_READ = 1
 const MAP_SHARED = 1
 const MAP_FAILED = -1
+const POSIX_FADV_RANDOM = 1
 
-let ask: typeof isInPageCache | undefined
-
-/** False if the system does not tell. */
-export function isInPageCache(descriptor: number, position: number, sizeBytes: number): boolean {
-  if (process.platform !== 'linux') return false
-  ask ??= loadMincore()
-  return ask(descriptor, position, sizeBytes)
+interface PageCache {
+  /** Copies nothing and never waits for the disk. False if the system does not tell. */
+  has(descriptor: number, position: number, sizeBytes: number): boolean
+  /** From now on, the kernel reads no more of this open file than it is asked for. */
+  stopReadingAhead(descriptor: number): void
 }
 
-function loadMincore(): typeof isInPageCache {
+const UNKNOWN: PageCache = { has: () => false, stopReadingAhead: () => {} }
+
+let loaded: PageCache | undefined
+
+export function pageCache(): PageCache {
+  loaded ??= process.platform === 'linux' ? load() : UNKNOWN
+  return loaded
+}
+
+function load(): PageCache {
   try {
     const libc = (createRequire(import.meta.filename)('koffi') as Koffi).load(null)
     const mmap = libc.func(
@@ -28,8 +33,9 @@ function loadMincore(): typeof isInPageCache {
     )
     const mincore = libc.func('int mincore(intptr_t at, size_t bytes, uint8_t *pages)')
     const munmap = libc.func('int munmap(intptr_t at, size_t bytes)')
+    const advise = libc.func('int posix_fadvise(int fd, long from, long bytes, int advice)')
     const pageBytes = Number(libc.func('int getpagesize()')())
-    return (descriptor, position, sizeBytes) => {
+    const has: PageCache['has'] = (descriptor, position, sizeBytes) => {
       const before = position % pageBytes
       const bytes = before + sizeBytes
       const pages = Buffer.allocUnsafe(Math.ceil(bytes / pageBytes))
@@ -39,7 +45,8 @@ function loadMincore(): typeof isInPageCache {
       munmap(address, bytes)
       return isTold && !pages.includes(0)
     }
+    return { has, stopReadingAhead: (descriptor) => void advise(descriptor, 0, 0, POSIX_FADV_RANDOM) }
   } catch {
-    return () => false
+    return UNKNOWN
   }
 }

@@ -16,3 +16,11 @@ test('Linux tells which bytes are in its page cache', () => {
   expect(file.isInMemory!(0, 32 * MiB + 100)).toBe(false)
   file.close()
 })
+
+test('a load brings no more into memory than was asked for', async () => {
+  const file = nodeFiles.open(newPath('log'), { create: true })
+  file.truncate(32 * MiB)
+  await file.readAhead(0, 2 * MiB)
+  expect(file.isInMemory!(2 * MiB, 1)).toBe(false)
+  file.close()
+})
