@@ -16,6 +16,7 @@ export const CONNECTORS: readonly Plugin[] = [
   jdbcSource,
   jdbcSink,
   s3Sink,
+  // These two have the same short name, which means the first.
   httpSink,
   aivenHttpSink,
 ]

@@ -14,6 +14,7 @@ export const SLOW = [
   'chaos/chaos',
   'connect/connectors/postgres/take-over',
   'connect/connectors/jdbc/crashes',
+  'connect/public-files/delivery',
   'console/changes/apache-kafka',
   'hosts/{certificates,killed,membership,one-host-away,set-address,several-brokers,watching}',
   'hosts/{alerts,aws-login,console,lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',
