@@ -7,7 +7,7 @@ import type { Configurable, Setting } from '../connect/plugin/settings.ts'
 const INTRODUCTION = `# The keys of Connect
 
 [connect.md](connect.md) has the first steps. A worker refuses a key that would change what is written, and that it does not follow.
-It only warns about an unknown key. \`npm run docs\` generates this page.`
+It only warns about an unknown key, unless that is a typo of a filter such as \`column.exclude.list\`. \`npm run docs\` generates this page.`
 
 const code = (text: string): string => `\`${text.replaceAll('\n', '\\n')}\``
 

@@ -1474,8 +1474,11 @@ function resolveReferences(given2, environment) {
       );
     const param = (key) => own.get(`${PROVIDERS}.${name}.param.${key}`)?.value;
     const value = read2({ ...wanted, param, environment });
-    if (value === void 0) throw new Error(`${name} has no ${wanted.key}`);
-    return value;
+    if (value !== void 0) return value;
+    const pattern = param("allowlist.pattern");
+    throw new Error(
+      `${name} has no ${wanted.key}${pattern === void 0 ? "" : ` among the names that its allowlist.pattern=${pattern} allows`}`
+    );
   };
   for (const [key, one] of given2) {
     try {

@@ -25,6 +25,7 @@ const PROGRAMS = new Map([
 /** Runs `brokerkit WORDS…`. */
 function launch(words) {
   if (parseInt(process.versions.node, 10) < OLDEST_NODE) return handOver(words)
+  endWithLauncher()
   keepCompiled()
   const [program, ...args] = programFor(words)
   process.argv.splice(2, Infinity, ...args)
@@ -66,7 +67,16 @@ function isBundled([name, javaClass = '']) {
   return isForTool && process.env.BROKERKIT_STACK === undefined && require('fs').existsSync(BUNDLE)
 }
 
+/** An old Node stays as the parent of this process, and users know only its pid. It cannot pass on a `kill -9`. */
+function endWithLauncher() {
+  const launcher = Number(process.env.BROKERKIT_LAUNCHER)
+  delete process.env.BROKERKIT_LAUNCHER
+  if (launcher === process.ppid)
+    setInterval(() => process.ppid === launcher || process.kill(process.pid, 'SIGKILL'), 250).unref()
+}
+
 function handOver(words) {
+  process.env.BROKERKIT_LAUNCHER = String(process.pid)
   // Messages name the command as the user typed it, so the path of `brokerkit` stays.
   require('./node.cjs').runNode([require.main === module ? process.argv[1] : __filename, ...words])
 }

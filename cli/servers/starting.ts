@@ -51,6 +51,9 @@ export async function startDaemon(tool: string, outputName: string, terminal: Te
   child.unref()
   if (outcome === 'slow')
     terminal.err(`The server (process ${child.pid}) is still starting. Its output is in ${file}.`)
+  // Kafka's scripts for servers print nothing, and each has a script that stops it. A worker has none.
+  else if (outcome === 'started' && tool.startsWith('connect-'))
+    terminal.err(`The worker runs. Its output is in ${file}. To stop it, type: kill ${child.pid}`)
   if (outcome !== 'ended') return 0
   const lines = (await text(createReadStream(file, { start }))).split('\n')
   for (const line of lines.filter((one) => /^[^{]/.test(one)).slice(-MAX_SHOWN_LINES)) terminal.err(line)

@@ -62,8 +62,11 @@ export function resolveReferences<Entry extends Resolvable>(
       )
     const param = (key: string): string | undefined => own.get(`${PROVIDERS}.${name}.param.${key}`)?.value
     const value = read({ ...wanted, param, environment })
-    if (value === undefined) throw new Error(`${name} has no ${wanted.key}`)
-    return value
+    if (value !== undefined) return value
+    const pattern = param('allowlist.pattern')
+    throw new Error(
+      `${name} has no ${wanted.key}${pattern === undefined ? '' : ` among the names that its allowlist.pattern=${pattern} allows`}`,
+    )
   }
   for (const [key, one] of given) {
     try {

@@ -5,6 +5,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 
 import type { Plugin, Transform } from '../plugin/plugins.ts'
+import { withSchemaCheck } from '../transform/schema-check.ts'
 
 const KINDS: readonly unknown[] = ['source', 'sink', 'converter', 'transformation', 'predicate']
 const SOURCE_FILE = /^(?!\.).*(?<!\.d|\.test|\.spec|\.config)\.[cm]?[jt]s$/
@@ -29,7 +30,8 @@ export async function loadPlugins(
             .toSorted()
             .map((name) => path.join(real, name))
         : [real]
-      for (const entry of entries) await attempt(entry, async () => plugins.push(...(await pluginsIn(entry))))
+      for (const entry of entries)
+        await attempt(entry, async () => plugins.push(...(await pluginsIn(entry)).map(withSchemaCheck)))
     })
   return { plugins, failures }
 }

@@ -10,6 +10,9 @@ export interface Reading<S extends Settings> {
   readonly warnings: readonly Problem[]
 }
 
+/** A typo in such a key would publish what the user has meant to leave out. */
+const FILTER = /((in|ex)clude(\.list)?|(white|black)list)$/
+
 /** Returns the keys that begin with the prefix, without it. */
 export function below(prefix: string, properties: Properties): Properties {
   const entries = Object.entries(properties).filter(([key]) => key.startsWith(prefix))
@@ -49,7 +52,8 @@ export function readSettings<S extends Settings>(
       errors.push({ key, message: `brokerkit does not follow ${key}${only}. ${refusal.advice}` })
     } else if (!ignored.some((pattern) => matches(pattern, name))) {
       const near = nearestKey(name, Object.keys(settings))
-      warnings.push({
+      const problems = near !== undefined && FILTER.test(near) ? errors : warnings
+      problems.push({
         key,
         message: `The key ${key} is unknown and has no effect.${near ? ` Did you mean ${prefix}${near}?` : ''}`,
       })

@@ -49,9 +49,12 @@ export class RestServer {
       this.#servers.push(server.on('error', () => {}))
       await once(server.listen(port, host || undefined), 'listening').catch(
         (error: NodeJS.ErrnoException) => {
-          const why = error.code === 'EADDRINUSE' ? 'another program has this port' : error.message
+          const why =
+            error.code === 'EADDRINUSE'
+              ? 'another program has this port. Stop it if it is an earlier run of this worker'
+              : error.message
           throw new ConfigError(
-            `The REST API cannot listen on ${host}:${port}: ${why}. Set another address, such as listeners=http://127.0.0.1:${port + 1}.`,
+            `The REST API cannot listen on ${host}:${port}: ${why}. Or set another address, such as listeners=http://127.0.0.1:${port + 1}.`,
           )
         },
       )

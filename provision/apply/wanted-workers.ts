@@ -107,7 +107,8 @@ async function judged(
         `${where}: its keys do not show all topics that it must ${unknown}. Name them at the top: connect: { ${unknown}: [orders, 'shop-*'] }`,
       )
   }
-  if (mistakes.length > 0) throw new ProvisionError([...mistakes, 'Nothing was changed.'].join('\n'))
+  if (mistakes.length > 0)
+    throw new ProvisionError([...new Set(mistakes), ...warnings, 'Nothing was changed.'].join('\n'))
   return { grants, warnings }
 }
 

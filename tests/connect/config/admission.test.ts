@@ -24,6 +24,11 @@ test.each<[Properties, Properties, string]>([
     {},
     'They come later, with a schema registry',
   ],
+  [
+    { transforms: 'a', 'transforms.a.type': 'ReplaceField$Value', 'transforms.a.exlude': 'card' },
+    {},
+    'Did you mean transforms.a.exclude?',
+  ],
   [{ transforms: 'a' }, {}, 'Missing required configuration "transforms.a.type"'],
   [
     { transforms: 'a', 'transforms.a.type': 'Filter', 'transforms.a.predicate': 'b' },

@@ -149,7 +149,8 @@ await describeWith(both(both(postgres, mariadb), seaweedfs), 'public files', ([d
 
   test.each(FILES.filter(([name]) => !(name in REFUSED)))(
     '%s delivers a record',
-    (name, file) => RUNS[name.replace(/-\d+$/, '')]!(file),
+    // Each run rejects unless its record arrives.
+    (name, file) => expect(RUNS[name.replace(/-\d+$/, '')]!(file)).resolves.toBeUndefined(),
     TIMEOUT_MS,
   )
 })

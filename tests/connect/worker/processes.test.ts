@@ -1,10 +1,12 @@
 /** Workers as processes: their files, their exit codes, plugins, and faults. */
+import { once } from 'node:events'
 import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { execa } from 'execa'
 
 import { waitUntil } from '../../support/wait-until.ts'
+import { propertiesText, usualSettings } from '../support/worker-process.ts'
 import { AS_TEXT, WorkerScene } from '../support/worker-scene.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../../..')
@@ -63,6 +65,22 @@ test.each([
   const { exitCode, stderr } = await standalone(...names)
   expect(stderr).toContain(words)
   expect(exitCode).toBe(code)
+})
+
+test('kill -9 of the launcher on an old Node ends the worker too', async () => {
+  const settings = { ...usualSettings('standalone', scene.folder), 'bootstrap.servers': scene.bootstrap }
+  writeFileSync(`${scene.folder}/worker.properties`, propertiesText(settings))
+  const asOldNode = `Object.defineProperty(process.versions, 'node', { value: '20.0.0' }); process.execve = undefined
+    require(process.argv[1]).launch(['connect-standalone', 'worker.properties'])`
+  const launcher = execa(process.execPath, ['-e', asOldNode, `${ROOT}/packaging/brokerkit.cjs`], {
+    cwd: scene.folder,
+    reject: false,
+  })
+  await once(launcher.stdout, 'data')
+  launcher.kill('SIGKILL')
+  // The output ends only with the worker.
+  const url = /is at (\S+)/.exec((await launcher).stdout)![1]!
+  await expect(fetch(url)).rejects.toThrow('fetch failed')
 })
 
 test('the plugins of the manual work', async () => {
