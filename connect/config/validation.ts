@@ -26,7 +26,9 @@ export const CONDITION = {
 }
 
 /** People leave these keys in their files when they change the converter. */
-const OF_ANY_CONVERTER = { ignored: ['schemas.enable', 'schema.registry.url', 'plugin.version'] }
+const OF_ANY_CONVERTER = {
+  ignored: ['schemas.enable', 'replace.null.with.default', 'schema.registry.url', 'plugin.version'],
+}
 
 export class Validation {
   readonly errors: Problem[] = []

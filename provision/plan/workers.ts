@@ -77,6 +77,8 @@ export function groupSettingsOf(own: Properties): Properties {
     'file.folders': CONNECT_STATE_FOLDER,
     'key.converter': JSON_CONVERTER,
     'value.converter': JSON_CONVERTER,
+    'key.converter.replace.null.with.default': 'false',
+    'value.converter.replace.null.with.default': 'false',
     ...own,
   }
 }

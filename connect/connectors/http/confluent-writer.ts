@@ -9,7 +9,7 @@ import type { Item } from './batches.ts'
 import type { ConfluentContext } from './http-sink.ts'
 import { openHttpWriter } from './http-writer.ts'
 import { basic } from './login.ts'
-import { filled, headersFor, parseHeaders, urlFor } from './templates.ts'
+import { deletionTemplate, filled, headersFor, keyText, parseHeaders, urlFor } from './templates.ts'
 
 const skipped = ({ origin }: SinkRecord): string =>
   `Skipped offset ${origin.offset} of ${origin.topic}-${origin.partition}.`
@@ -53,7 +53,6 @@ function rejectOf({ settings, properties, log, reject }: ConfluentContext): Conf
 
 function itemMaker({ settings, log }: ConfluentContext): (record: SinkRecord) => Item | undefined {
   const { 'http.api.url': url, 'behavior.on.null.values': onNull } = settings
-  const urlWithKey = url.includes('${key}') ? url : url.replace(/\/?(?=[?#]|$)/, '/${key}')
   const contentOf = contentMaker(settings)
   const headers = {
     'content-type':
@@ -71,14 +70,15 @@ function itemMaker({ settings, log }: ConfluentContext): (record: SinkRecord) =>
   })
   return (record) => {
     if (record.value !== null) {
-      const batchKey = filled(settings['batch.key.pattern'], record)
+      const batchKey = filled(settings['batch.key.pattern'], { ...record, key: keyText(record) })
       return {
         record,
         target: { ...targetOf(settings['request.method'], url, record), batchKey },
         content: contentOf(record),
       }
     }
-    if (onNull === 'delete') return { record, target: targetOf('DELETE', urlWithKey, record), content: '' }
+    if (onNull === 'delete')
+      return { record, target: targetOf('DELETE', deletionTemplate(url, record), record), content: '' }
     if (onNull === 'fail')
       throw new Error('The record is a tombstone. To skip tombstones, set behavior.on.null.values=ignore.')
     if (onNull === 'log') log.warn(`${skipped(record)} The record is a tombstone.`)
@@ -88,7 +88,9 @@ function itemMaker({ settings, log }: ConfluentContext): (record: SinkRecord) =>
 
 function contentMaker(settings: ConfluentContext['settings']): (record: SinkRecord) => Item['content'] {
   const isJson = settings['request.body.format'] === 'json'
-  const textOf = isJson ? jsonWriter({ decimals: settings['decimal.format'], usesDefaults: true }) : valueText
+  const textOf = isJson
+    ? jsonWriter({ decimals: settings['decimal.format'], usesDefaults: false })
+    : valueText
   const patterns =
     settings['regex.patterns']?.split(settings['regex.separator']).map((text) => patternOf(text)) ?? []
   const replacements = settings['regex.replacements'].split(settings['regex.separator'])

@@ -1,6 +1,6 @@
 /** Addresses and headers with `${topic}`, `${key}` and `${field}`. A value stays data. No error quotes a text, which may have a secret. */
 import { valueText } from '../../convert/value-text.ts'
-import { bufferOf } from '../../convert/values.ts'
+import { bufferOf, isFields } from '../../convert/values.ts'
 import type { SinkRecord, Value } from '../../plugin/data.ts'
 import { nestedField } from '../nested-field.ts'
 
@@ -18,10 +18,40 @@ export function filled(
 ): string {
   return template.replace(PLACE, (place, name: string) => {
     if (name === 'topic') return escape(record.topic, place)
-    return escape(name === 'key' ? keyText(record) : textOf(nestedField(record.value, name)), place)
+    return escape(textOf(name === 'key' ? plainKey(record) : fieldFor(record, name)), place)
   })
 }
 
+function plainKey({ key = null }: SinkRecord): Value {
+  if (!isFields(key)) return key
+  const [only = null, ...more] = Object.values(key)
+  if (more.length === 0 && !isFields(only)) return only
+  const places = Object.keys(key).map((name) => `\${${name}}`)
+  throw new Error(`The key is no single value. Name its fields in place of \${key}: ${places.join('/')}.`)
+}
+
+function fieldFor({ key = null, value }: SinkRecord, name: string): Value {
+  try {
+    return nestedField(value ?? key, name)
+  } catch (cause) {
+    if (value !== null) throw cause
+    throw new Error(
+      `The record is a tombstone, and its key has no field ${name}. Use \${key}, or check key.converter.`,
+      { cause },
+    )
+  }
+}
+
+/** An address with only a part of the key could name many resources, so it gets the key. */
+export function deletionTemplate(template: string, { key = null }: SinkRecord): string {
+  const has = (name: string): boolean => template.includes(`\${${name}}`)
+  const fields = isFields(key) ? Object.keys(key) : []
+  return has('key') || (fields.length > 0 && fields.every(has))
+    ? template
+    : template.replace(/\/?(?=[?#]|$)/, '/${key}')
+}
+
+/** Tells keys apart. No service sees it. */
 export function keyText({ key = null, keySchema }: SinkRecord): string {
   return keySchema?.type === 'struct' && key !== null ? valueText(key, keySchema) : textOf(key)
 }

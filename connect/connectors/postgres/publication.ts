@@ -9,6 +9,8 @@ import type { Context, Settings } from './settings.ts'
 
 const NO_TABLE =
   'No table matches the include and exclude lists. An entry of table.include.list looks like public.orders.'
+const ALL_TABLES =
+  'Postgres now refuses UPDATE and DELETE in each table of this database without a primary key or a replica identity, captured or not. For each such table, run: ALTER TABLE … REPLICA IDENTITY FULL'
 const PUBLICATION = `
   SELECT puballtables AS "hasAll", ARRAY(SELECT prrelid FROM pg_publication_rel WHERE prpubid = p.oid) AS oids
   FROM pg_publication p WHERE pubname = $1`
@@ -24,7 +26,8 @@ export async function ensurePublication(session: Session, { settings, log }: Con
         { cause },
       )
     })
-    log.info(`Ran ${sql}`)
+    if (settings['publication.autocreate.mode'] === 'all_tables') log.warn(`Ran ${sql}. ${ALL_TABLES}`)
+    else log.info(`Ran ${sql}`)
   }
   const tables = withoutDoubles(await capturedTables(session, settings))
   if (tables.length === 0) log.warn(NO_TABLE)

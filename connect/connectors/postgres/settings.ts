@@ -1,6 +1,7 @@
 /** The keys of Debezium that the connector follows. */
 import type { SourceContext } from '../../plugin/plugins.ts'
 import { setting, type ValuesOf } from '../../plugin/settings.ts'
+import { PLACEHOLDER } from '../unavailable-value.ts'
 import { type NameList, nameListOf } from './name-list.ts'
 
 export const OVERRIDES = 'snapshot.select.statement.overrides'
@@ -144,10 +145,7 @@ export const SETTINGS = {
     default: 'warn',
     doc: 'Whether a value that does not fit its schema becomes null, or fails the task.',
   }),
-  'unavailable.value.placeholder': setting.text({
-    default: '__debezium_unavailable_value',
-    doc: 'What stands for a large value that an update did not change; bytes may follow hex:.',
-  }),
+  ...PLACEHOLDER,
   'column.propagate.source.type': names("the columns whose schemas name Postgres' type"),
   'datatype.propagate.source.type': names('the types that schemas name, as schema.table.type'),
   'schema.name.adjustment.mode': setting.choice(ADJUSTMENTS, {

@@ -71,7 +71,7 @@ function checkName(name: string): void {
 
 function formatOf({ settings, properties }: S3Context): (record: SinkRecord) => Buffer {
   if (settings['format.class'] === 'JsonFormat') {
-    const json = jsonWriter({ decimals: settings['json.decimal.format'], usesDefaults: true })
+    const json = jsonWriter({ decimals: settings['json.decimal.format'], usesDefaults: false })
     return ({ value, valueSchema }) => Buffer.from(`${json(value, valueSchema)}\n`)
   }
   // Settings are trimmed, and a separator is often white space.

@@ -14,6 +14,9 @@ export type Parameter = Cell | readonly Parameter[]
 export type FieldKind = PrimitiveType | 'decimal' | 'date' | 'time' | 'timestamp'
 /** An instant is a timestamp with a time zone. As in Java, `numeric.mapping` applies to a numeric and not to a decimal. */
 export type Kind = FieldKind | 'numeric' | 'instant' | 'year' | 'bits' | 'json'
+/** The kinds that a sink creates for Debezium's types, if the database has them. */
+export type SpecialKind = 'instant' | 'zonedTime' | 'interval' | 'bitString' | 'point'
+export type TableKind = Kind | SpecialKind | 'hstore'
 
 /** A column of a result. */
 export interface Column {
@@ -30,7 +33,7 @@ export interface Column {
 export interface TableColumn {
   readonly name: string
   /** For an array, the kind of its items. */
-  readonly kind: Kind
+  readonly kind: TableKind
   readonly isArray: boolean
   readonly isGenerated: boolean
 }
@@ -85,7 +88,12 @@ export interface Dialect {
   placeholder(position: number): string
   /** The end of an INSERT that makes it an upsert. The names are quoted. */
   onConflict(keys: readonly string[], others: readonly string[]): string
-  typeOf(kind: FieldKind, column: { isKey?: boolean; isArray?: boolean; scale?: number }): string
+  /** The kind of the column that `typeOf` gives. */
+  storedAs(kind: FieldKind | SpecialKind): TableKind
+  typeOf(
+    kind: FieldKind | SpecialKind,
+    column: { isKey?: boolean; isArray?: boolean; scale?: number },
+  ): string
   /** Selects the schema (in MySQL, the database), the name and JDBC's type of each table. Both patterns are for LIKE. */
   listTables(catalog: string | undefined, schema: string | undefined): [sql: string, values: Parameter[]]
   readonly begin: string

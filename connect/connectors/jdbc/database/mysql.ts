@@ -13,6 +13,7 @@ import {
   type OpenTransaction,
   type Row,
   type Session,
+  type SpecialKind,
 } from './dialect.ts'
 
 const { Types } = mysql
@@ -61,8 +62,14 @@ const TYPES: Readonly<Record<Exclude<FieldKind, 'decimal'>, string>> = {
   string: 'LONGTEXT CHARACTER SET utf8mb4',
   bytes: 'LONGBLOB',
   date: 'DATE',
-  time: 'TIME(3)',
+  time: 'TIME(6)',
   timestamp: 'DATETIME(6)',
+}
+
+function storedAs(kind: FieldKind | SpecialKind): FieldKind {
+  if (kind === 'instant') return 'timestamp'
+  if (kind === 'zonedTime') return 'time'
+  return kind === 'interval' || kind === 'bitString' || kind === 'point' ? 'string' : kind
 }
 
 /** A truncated value, a missing value, a bad value, no partition, and a check. Their SQL states say nothing. */
@@ -242,7 +249,9 @@ export const dialect: Dialect = {
   placeholder: () => '?',
   onConflict: (keys, others) =>
     `ON DUPLICATE KEY UPDATE ${(others.length > 0 ? others : keys).map((name) => `${name} = VALUES(${name})`).join()}`,
-  typeOf(kind, { isKey, isArray, scale = 0 }) {
+  storedAs,
+  typeOf(wanted, { isKey, isArray, scale = 0 }) {
+    const kind = storedAs(wanted)
     if (isArray) return 'JSON'
     if (kind === 'decimal') return `DECIMAL(65,${Math.max(0, Math.min(scale, 30))})`
     if (isKey && kind === 'string') return 'VARCHAR(255) COLLATE utf8mb4_bin'

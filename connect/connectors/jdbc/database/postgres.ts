@@ -10,6 +10,8 @@ import {
   type Kind,
   type Row,
   type Session,
+  type SpecialKind,
+  type TableKind,
 } from './dialect.ts'
 import { UTC } from './time-zone.ts'
 
@@ -34,7 +36,17 @@ const KINDS: Readonly<Record<string, Kind>> = {
   3802: 'json',
 }
 
-const TYPES: Readonly<Record<FieldKind, string>> = {
+/** By the name of the type. Only a sink tells these apart. */
+const TABLE_KINDS = new Map<string, TableKind>([
+  ['timetz', 'zonedTime'],
+  ['interval', 'interval'],
+  ['bit', 'bitString'],
+  ['varbit', 'bitString'],
+  ['point', 'point'],
+  ['hstore', 'hstore'],
+])
+
+const TYPES: Readonly<Record<FieldKind | SpecialKind, string>> = {
   int8: 'SMALLINT',
   int16: 'SMALLINT',
   int32: 'INT',
@@ -48,6 +60,11 @@ const TYPES: Readonly<Record<FieldKind, string>> = {
   date: 'DATE',
   time: 'TIME',
   timestamp: 'TIMESTAMP',
+  instant: 'TIMESTAMPTZ',
+  zonedTime: 'TIMETZ',
+  interval: 'INTERVAL',
+  bitString: 'VARBIT',
+  point: 'POINT',
 }
 
 const AS_CELLS = {
@@ -65,9 +82,10 @@ const TABLES = `SELECT nspname, relname, CASE relkind WHEN 'r' THEN 'TABLE' WHEN
 const REQUIRED_COLUMNS = `SELECT attrelid, attnum, attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%'
   FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum WHERE attnotnull AND attrelid = ANY($1)`
 
-const COLUMNS = `SELECT attname, CASE WHEN typcategory = 'A' THEN typelem WHEN typtype = 'd' THEN typbasetype ELSE t.oid END,
-    atttypmod, typcategory, attgenerated
-  FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE attrelid = to_regclass($1) AND attnum > 0 ORDER BY attnum`
+const COLUMNS = `SELECT attname, item.oid, item.typname, atttypmod, t.typcategory, attgenerated
+  FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+  LEFT JOIN pg_type item ON item.oid = CASE WHEN t.typcategory = 'A' THEN t.typelem WHEN t.typtype = 'd' THEN t.typbasetype ELSE t.oid END
+  WHERE attrelid = to_regclass($1) AND attnum > 0 ORDER BY attnum`
 
 /**
  * Every transaction has a lock, and every user may read pg_locks. Only xact_start needs a right. A write and nextval() both take a
@@ -119,9 +137,9 @@ function sessionOf(client: Client): Session {
     },
     async table(path) {
       const rows = await query(COLUMNS, [path.map(escapeIdentifier).join('.')])
-      const columns = rows.map(([name, oid, modifier, category, generated]) => ({
+      const columns = rows.map(([name, oid, type, modifier, category, generated]) => ({
         name: name!,
-        kind: kindOf(Number(oid), Number(modifier)),
+        kind: TABLE_KINDS.get(type!) ?? kindOf(Number(oid), Number(modifier)),
         isArray: category === 'A',
         isGenerated: generated !== '',
       }))
@@ -195,6 +213,7 @@ export const dialect: Dialect = {
     const changes = others.map((name) => `${name} = EXCLUDED.${name}`).join()
     return `ON CONFLICT (${keys.join()}) DO ${changes ? `UPDATE SET ${changes}` : 'NOTHING'}`
   },
+  storedAs: (kind) => kind,
   typeOf: (kind, { isArray }) => TYPES[kind] + (isArray ? '[]' : ''),
   listTables: (_catalog, schema) => [TABLES, [schema ?? '%']],
   // A constraint that fails only at the commit would not show which row is bad.

@@ -1,10 +1,12 @@
 /** A table of the sink. It fits records to its columns, and creates what is missing if the settings allow that. */
 import { scaleOf } from '../../../convert/decimal.ts'
-import { LOGICAL, type Schema, type SinkRecord } from '../../../plugin/data.ts'
+import { LOGICAL, type Schema, type SinkRecord, type Value } from '../../../plugin/data.ts'
 import type { SinkContext } from '../../../plugin/plugins.ts'
+import { placeholderOf, placeholderTest } from '../../unavailable-value.ts'
 import type { Database } from '../database/database.ts'
-import type { FieldKind, Parameter, Table, TableColumn } from '../database/dialect.ts'
+import type { FieldKind, Parameter, SpecialKind, Table, TableColumn } from '../database/dialect.ts'
 import { named } from '../database/names.ts'
+import { debeziumTypeOf, hasComputedDefault } from './debezium-types.ts'
 import { BadRecord, type Entries, entriesOf, type Entry } from './entries.ts'
 import { parameterOf } from './parameters.ts'
 import type { SETTINGS } from './settings.ts'
@@ -18,6 +20,7 @@ export class Destination {
   readonly #context: SinkContext<typeof SETTINGS>
   readonly #path: readonly string[]
   readonly #name: string
+  readonly #isUnavailable: (value: Value) => boolean
   /** By the names of a record's fields. */
   readonly #layouts = new Map<string, { shape: Shape; columns: (TableColumn | undefined)[] }>()
   #table: Table | undefined
@@ -34,6 +37,10 @@ export class Destination {
       (one) => /^(["`])(.+)\1$/.exec(one)?.[2] ?? this.#fold(one),
     )
     this.#name = database.quote(...this.#path)
+    // An insert overwrites nothing, and the placeholder tells more than null.
+    this.#isUnavailable = ['upsert', 'update'].includes(settings['insert.mode'])
+      ? placeholderTest(placeholderOf(settings))
+      : () => false
   }
 
   /** Returns undefined if the record changes nothing. It must run outside of a transaction, because MySQL commits at a CREATE or ALTER. */
@@ -41,13 +48,28 @@ export class Destination {
     const { settings } = this.#context
     const entries = entriesOf(record, settings)
     const isDelete = record.value === null
-    if (this.#table === undefined && !(await this.#describe())) {
-      if (isDelete && settings['auto.create']) return undefined
-      await this.#create(entries)
+    try {
+      if (this.#table === undefined && !(await this.#describe())) {
+        if (isDelete && settings['auto.create']) return undefined
+        await this.#create(entries)
+      }
+    } catch (error) {
+      if (error instanceof Error && !(error instanceof BadRecord))
+        error.message += this.#adviceOnDots(record.topic)
+      throw error
     }
+    const unavailable = entries.others
+      .filter(({ value }) => this.#isUnavailable(value))
+      .map(({ name }) => name)
     const all = [...entries.keys, ...entries.others]
-    const signature = JSON.stringify([isDelete, entries.keys.length, all.map(({ name }) => name)])
-    if (!this.#layouts.has(signature)) this.#layouts.set(signature, await this.#layoutOf(entries, isDelete))
+    const signature = JSON.stringify([
+      isDelete,
+      entries.keys.length,
+      all.map(({ name }) => name),
+      unavailable,
+    ])
+    if (!this.#layouts.has(signature))
+      this.#layouts.set(signature, await this.#layoutOf(entries, isDelete, unavailable))
     const { shape, columns } = this.#layouts.get(signature)!
     if (shape.action === 'update' && shape.others.length === 0) return undefined
     const values: Parameter[] = []
@@ -56,16 +78,25 @@ export class Destination {
     return { record, shape, values }
   }
 
-  /** A field has no column if the database computes it, or if it repeats a field of the key. */
+  #adviceOnDots(topic: string): string {
+    if (this.#path.length === 1 || !topic.includes('.') || !this.#path.join('.').includes(topic)) return ''
+    return ` A dot in the topic ${topic} ends the name of a schema. If you do not mean that, set table.name.format=${topic.split('.').at(-1)}, or table.name.normalize=true for several topics.`
+  }
+
+  /** A field has no column if its value is unavailable, if the database computes it, or if it repeats a field of the key. */
   async #layoutOf(
     { keys, others }: Entries,
     isDelete: boolean,
+    unavailable: readonly string[],
   ): Promise<{ shape: Shape; columns: (TableColumn | undefined)[] }> {
     const columns: (TableColumn | undefined)[] = []
     for (const entry of [...keys, ...others]) {
       const column = this.#columnOf(entry) ?? (await this.#add(entry, keys.includes(entry)))
       const isLeftOut =
-        !keys.includes(entry) && (column.isGenerated || keys.some((key) => this.#columnOf(key) === column))
+        !keys.includes(entry) &&
+        (column.isGenerated ||
+          unavailable.includes(entry.name) ||
+          keys.some((key) => this.#columnOf(key) === column))
       if (!isLeftOut && columns.some((one) => one?.name === column.name))
         throw new BadRecord(
           `Two fields belong in the column ${column.name} of ${this.#name}. Choose one with fields.whitelist.`,
@@ -84,6 +115,7 @@ export class Destination {
       others: names.slice(keys.length),
       batchSize,
       canRollBack: this.#table!.canRollBack,
+      unavailable,
     }
     return { shape, columns }
   }
@@ -173,10 +205,15 @@ export class Destination {
     const kind = this.#context.settings['timestamp.fields.list'].includes(name) ? 'timestamp' : kindOf(item)
     const quoted = dialect.quote(this.#fold(name))
     if (kind === undefined) return `${quoted} JSON`
-    const type = dialect.typeOf(kind, { isKey, isArray, scale: kind === 'decimal' ? scaleOf(item) : 0 })
-    const usual = isArray
-      ? null
-      : this.#parameterOf({ name, schema, value: item.default ?? null }, { kind, isArray })
+    const scale = item.name === LOGICAL.decimal ? scaleOf(item) : Infinity
+    const type = dialect.typeOf(kind, { isKey, isArray, scale })
+    const usual =
+      isArray || hasComputedDefault(item)
+        ? null
+        : this.#parameterOf(
+            { name, schema, value: item.default ?? null },
+            { kind: dialect.storedAs(kind), isArray },
+          )
     return `${quoted} ${type}${usual === null ? '' : ` DEFAULT ${dialect.literal(usual as string | Buffer)}`}`
   }
 
@@ -187,7 +224,10 @@ export class Destination {
   }
 }
 
-function kindOf({ type, name }: Schema): FieldKind | undefined {
+function kindOf(schema: Schema): FieldKind | SpecialKind | undefined {
+  const { type, name } = schema
+  const special = debeziumTypeOf(schema)
+  if (special) return special.kind
   if (type === 'array' || type === 'map' || type === 'struct') return undefined
   return (['decimal', 'date', 'time', 'timestamp'] as const).find((kind) => LOGICAL[kind] === name) ?? type
 }

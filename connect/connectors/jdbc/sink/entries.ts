@@ -92,6 +92,7 @@ function fieldsOf(value: Value, schema: Schema | undefined, settings: SinkSettin
   return schema.fields.map((field) => ({
     name: field.name,
     schema: field.schema,
-    value: fields[field.name] ?? (usesDefaults ? field.schema.default : null) ?? null,
+    value:
+      fields[field.name] ?? (usesDefaults || !field.schema.optional ? field.schema.default : null) ?? null,
   }))
 }

@@ -2,14 +2,19 @@
 import { isDate, isUint8Array } from 'node:util/types'
 
 import { jsonWriter } from '../../../convert/json-text.ts'
-import { LOGICAL, type Value } from '../../../plugin/data.ts'
-import type { Kind, Parameter, TableColumn } from '../database/dialect.ts'
+import { LOGICAL, type Fields, type Value } from '../../../plugin/data.ts'
+import type { Parameter, TableColumn, TableKind } from '../database/dialect.ts'
 import { UTC } from '../database/time-zone.ts'
+import { debeziumTypeOf } from './debezium-types.ts'
 import type { Entry } from './entries.ts'
 import type { SinkSettings } from './settings.ts'
+import { clockText, dayOf, inUtc, timestampText } from './time-texts.ts'
 
 const json = jsonWriter({ decimals: 'NUMERIC', usesDefaults: false })
-const TIME_KINDS = new Set<Kind>(['date', 'time', 'timestamp', 'instant'])
+const TIME_KINDS = new Set<TableKind>(['date', 'time', 'zonedTime', 'timestamp', 'instant'])
+const NUMBER_KINDS = /^(int\d|float|decimal|numeric)/
+const YEAR_10000_MICROS = BigInt(Date.UTC(10_000, 0)) * 1000n
+const DAY_MICROS = 86_400_000_000n
 
 export function parameterOf(
   entry: Entry,
@@ -23,6 +28,17 @@ export function parameterOf(
     const items = schema?.type === 'array' ? schema.items : undefined
     return value.map((item: Value) => parameterOf({ name, value: item, schema: items }, column, settings))
   }
+  // MySQL keeps an array as JSON.
+  if (Array.isArray(value) && schema?.type === 'array' && debeziumTypeOf(schema.items))
+    return JSON.stringify(parameterOf(entry, { kind: 'string', isArray: true }, settings))
+  const special = debeziumParameter(entry, kind, settings)
+  if (special !== undefined) return special
+  if (kind === 'interval' && typeof value !== 'string')
+    throw new Error('Its unit is unknown. Send text such as PT90S, as interval.handling.mode=string does')
+  if (kind === 'hstore' && (typeof value === 'object' || String(value).startsWith('{')))
+    return hstoreText((typeof value === 'string' ? JSON.parse(value) : value) as Fields)
+  if (kind === 'numeric' && value === 'POSITIVE_INFINITY') return 'Infinity'
+  if (kind === 'numeric' && value === 'NEGATIVE_INFINITY') return '-Infinity'
   if (isDate(value) || TIME_KINDS.has(kind)) {
     const micros = instantOf(entry, kind, settings)
     if (micros !== undefined) return timeText(micros, entry, kind, settings)
@@ -35,28 +51,61 @@ export function parameterOf(
   return String(value)
 }
 
-function instantOf({ name, value, schema }: Entry, kind: Kind, settings: SinkSettings): bigint | undefined {
+/** Returns undefined if the column takes the value as it is. Java's sink makes such columns: numbers, text and bytes. */
+function debeziumParameter(
+  { value, schema }: Entry,
+  kind: TableKind,
+  settings: SinkSettings,
+): Parameter | undefined {
+  const type = debeziumTypeOf(schema)
+  if (type === undefined || kind === 'bytes' || (kind === 'json' && type.kind !== 'decimal')) return undefined
+  if (typeof value === 'string' ? kind === 'string' : typeof value !== 'object' && NUMBER_KINDS.test(kind))
+    return undefined
+  const text = type.text(value, schema!)
+  if (type.kind === 'bitString' && kind === 'bits') return bitsOf(BigInt(`0b${text}`), false)
+  if (type.kind === 'bitString' && NUMBER_KINDS.test(kind)) return String(BigInt(`0b${text}`))
+  if (kind === 'instant' || kind === 'zonedTime') return inUtc(text)
+  // Only an instant depends on the zone. The other times are readings of a clock.
+  const micros = type.kind === 'instant' ? UTC.instantOf(text) : undefined
+  return micros === undefined ? text : timestampText(micros, settings['db.timezone'])
+}
+
+function hstoreText(pairs: Fields): string {
+  const quoted = (item: Value): string =>
+    item === null
+      ? 'NULL'
+      : `"${(typeof item === 'string' ? item : json(item)).replaceAll(/["\\]/g, '\\$&')}"`
+  return Object.entries(pairs)
+    .map(([key, item]) => `${quoted(key)}=>${quoted(item ?? null)}`)
+    .join()
+}
+
+function instantOf({ name, value }: Entry, kind: TableKind, settings: SinkSettings): bigint | undefined {
   if (isDate(value)) return BigInt(value.getTime()) * 1000n
   const isListed = settings['timestamp.fields.list'].includes(name)
   // A column without a zone would drop or refuse the offset of a text.
   if (typeof value === 'string' && !(isListed && /^-?\d+$/.test(value)))
     return kind === 'timestamp' && /:\d\d(\.\d+)?[Z+-]/.test(value) ? UTC.instantOf(value) : undefined
   if (typeof value === 'object' || typeof value === 'boolean') return undefined
-  // Debezium's schemas have the unit in their names.
-  const unit = isListed ? settings['timestamp.precision.mode'] : (schema?.name ?? '')
-  if (/nano/i.test(unit)) return BigInt(value) / 1000n
-  if (/micro/i.test(unit)) return BigInt(value)
-  return BigInt(value) * (kind === 'date' ? 86_400_000_000n : 1000n)
+  if (isListed) return BigInt(value) / (settings['timestamp.precision.mode'] === 'nanoseconds' ? 1000n : 1n)
+  const micros = BigInt(value) * (kind === 'date' ? DAY_MICROS : 1000n)
+  if (kind === 'time' || kind === 'zonedTime' ? micros <= DAY_MICROS : micros < YEAR_10000_MICROS)
+    return micros
+  throw new Error(
+    `${value} is too large for ${kind === 'date' ? 'days' : 'milliseconds'}. Keep the converter's schemas on, or name the field in timestamp.fields.list`,
+  )
 }
 
-function timeText(micros: bigint, { value, schema }: Entry, kind: Kind, settings: SinkSettings): string {
-  if (kind === 'instant') return `${UTC.textOf(micros)}+00`
+function timeText(micros: bigint, { value, schema }: Entry, kind: TableKind, settings: SinkSettings): string {
+  if (kind === 'instant') return inUtc(timestampText(micros))
+  if (schema?.name === LOGICAL.time && micros === DAY_MICROS) return clockText(micros)
   const isDay = schema?.name === LOGICAL.date || (kind === 'date' && !isDate(value))
   const zone = isDay && settings['date.timezone'] === 'UTC' ? UTC : settings['db.timezone']
-  const [day, time] = zone.textOf(micros).split(' ') as [string, string]
-  if (kind === 'year') return day.slice(0, -6)
-  if (isDay || kind === 'date') return day
-  return kind === 'time' || schema?.name === LOGICAL.time ? time : `${day} ${time}`
+  const text = timestampText(micros, zone)
+  if (kind === 'year') return dayOf(text).slice(0, -6)
+  if (isDay || kind === 'date') return dayOf(text)
+  const isTime = kind === 'time' || kind === 'zonedTime' || schema?.name === LOGICAL.time
+  return isTime ? (text.split(' ')[1] ?? text) : text
 }
 
 function bitsOf(number: bigint, isByte: boolean): Buffer {

@@ -1,5 +1,6 @@
 /** The keys of the sink. */
 import { setting, type ValuesOf } from '../../../plugin/settings.ts'
+import { PLACEHOLDER } from '../../unavailable-value.ts'
 import { CONNECTION } from '../connection-settings.ts'
 
 function tablesByTopic(text: string): Map<string, string> {
@@ -51,9 +52,10 @@ export const SETTINGS = {
     doc: 'The column for a value that is a plain string.',
   }),
   'replace.null.with.default': setting.boolean({
-    default: true,
-    doc: "Writes the default of a field's schema in place of null.",
+    default: false,
+    doc: "Writes the default of a field's schema in place of null, also if the field is optional.",
   }),
+  ...PLACEHOLDER,
   'auto.create': setting.boolean({
     default: false,
     doc: 'Creates a missing table from the schema of a record.',

@@ -10,6 +10,8 @@ export interface Shape {
   readonly others: readonly string[]
   readonly batchSize: number
   readonly canRollBack: boolean
+  /** The fields whose values the records lack. */
+  readonly unavailable: readonly string[]
 }
 
 export interface Change {
@@ -48,8 +50,8 @@ export function* runsOf(changes: readonly Change[]): Generator<Change[]> {
   if (run.length > 0) yield run
 }
 
-function maxRowsOf({ action, keys, others, batchSize }: Shape): number {
-  if (action === 'update') return 1
+function maxRowsOf({ action, keys, others, batchSize, unavailable }: Shape): number {
+  if (action === 'update' || unavailable.length > 0) return 1
   return Math.min(
     batchSize,
     action === 'delete' ? MAX_DELETES : MAX_PARAMETERS / (keys.length + others.length),
@@ -58,7 +60,7 @@ function maxRowsOf({ action, keys, others, batchSize }: Shape): number {
 
 export function statementOf(
   dialect: Dialect,
-  { table, action, keys, others }: Omit<Shape, 'batchSize' | 'canRollBack'>,
+  { table, action, keys, others }: Pick<Shape, 'table' | 'action' | 'keys' | 'others'>,
   rows: readonly (readonly Parameter[])[],
 ): [sql: string, values: Parameter[]] {
   let position = 0

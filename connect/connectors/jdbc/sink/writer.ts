@@ -7,7 +7,7 @@ import { Database, isFailure } from '../database/database.ts'
 import { Destination } from './destination.ts'
 import { BadRecord } from './entries.ts'
 import type { SETTINGS } from './settings.ts'
-import { type Change, runsOf, statementOf } from './statements.ts'
+import { type Change, runsOf, type Shape, statementOf } from './statements.ts'
 import { StoredOffsets } from './stored-offsets.ts'
 
 type Context = SinkContext<typeof SETTINGS>
@@ -75,9 +75,33 @@ async function inTransaction(database: Database, work: () => Promise<void>): Pro
     } catch (error) {
       await database.query('roll back', 'ROLLBACK').catch(() => {})
       if (!isFailure(error, 'conflict') || attempt === CONFLICT_ATTEMPTS) throw error
-      await sleep(Math.random() * CONFLICT_PAUSE_MS * attempt)
+      // The winner needs time to finish, or the two meet again.
+      await sleep(Math.random() * CONFLICT_PAUSE_MS * 3 ** attempt)
     }
   }
+}
+
+/** An upsert without a NOT NULL column fails even if its row exists, so it becomes an update. Returns undefined if nothing changes. */
+async function shapeFor(
+  database: Database,
+  { shape, values, record: { origin } }: Change,
+  { log }: Context,
+): Promise<Shape | undefined> {
+  const { table, action, keys, others, unavailable } = shape
+  if (action !== 'upsert' || unavailable.length === 0) return shape
+  const isRow = keys
+    .map((name, index) => `${name} = ${database.dialect.placeholder(index + 1)}`)
+    .join(' AND ')
+  const rows = await database.query(
+    `read ${table}`,
+    `SELECT 1 FROM ${table} WHERE ${isRow} FOR UPDATE`,
+    values.slice(0, keys.length),
+  )
+  if (rows.length > 0) return others.length > 0 ? { ...shape, action: 'update' } : undefined
+  log.warn(
+    `Offset ${origin.offset} of ${origin.topic}-${origin.partition} is a new row of ${table}, but lacks the large value of ${unavailable.join(', ')}. Give the captured table REPLICA IDENTITY FULL, and update the row there.`,
+  )
+  return shape
 }
 
 /** If the database refuses a row, each half is tried alone until the row is found. Its dead letter is in Kafka before the commit. */
@@ -86,7 +110,8 @@ async function apply(database: Database, changes: readonly Change[], context: Co
   await database.query('set a savepoint', 'SAVEPOINT attempt')
   try {
     for (const run of runsOf(changes)) {
-      const { shape } = run[0]!
+      const shape = await shapeFor(database, run[0]!, context)
+      if (shape === undefined) continue
       await database.query(
         `write to ${shape.table}`,
         ...statementOf(

@@ -1,7 +1,6 @@
 /** Debezium's form for each type of Postgres. */
-import { hash } from 'node:crypto'
-
 import type { Schema, Value } from '../../../plugin/data.ts'
+import { placeholderOf, uuidOf } from '../../unavailable-value.ts'
 import type { PostgresType } from '../catalog.ts'
 import { BYTES, enumOf, FLOAT64, INT32, INT64, named, optional, STRING, struct } from '../schemas.ts'
 import type { Settings } from '../settings.ts'
@@ -95,18 +94,6 @@ function binaryForm(bytesOf: (text: string) => Buffer, settings: Settings): Form
     ...form(binarySchema(settings), read, ''),
     unavailable: binaryValue(placeholderOf(settings), settings),
   }
-}
-
-function placeholderOf({ 'unavailable.value.placeholder': text }: Settings): Buffer {
-  return text.startsWith('hex:') ? Buffer.from(text.slice(4), 'hex') : Buffer.from(text)
-}
-
-/** A UUID of version 3. */
-function uuidOf(name: Buffer): string {
-  const bytes = hash('md5', name, 'buffer')
-  bytes[6] = (bytes[6]! & 0x0f) | 0x30
-  bytes[8] = (bytes[8]! & 0x3f) | 0x80
-  return bytes.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }
 
 /** The lowest byte comes first, and leading zeros are left out. */

@@ -111,6 +111,19 @@ test('no batch carries a record past the deletion of its key, and a repeated del
   expect(calls()).toEqual(['POST /in?v=1 1,2', 'DELETE /in/a?v=1', 'POST /in?v=1 3'])
 })
 
+test.each<[string, Value, string | undefined]>([
+  ['/o', { id: 101 }, '/o/101'],
+  ['/o/${key}', { id: 101 }, '/o/101'],
+  ['/${shop}/o/${id}', { shop: 'a', id: 101 }, '/a/o/101'],
+  ['/o/${key}', { shop: 'a', id: 101 }, undefined],
+  ['/${shop}/o', { shop: 'a', id: 101 }, undefined],
+  ['/${shop}/o', 101, undefined],
+  ['/o', {}, undefined],
+])('a tombstone for %s with the key %j deletes %s', async (path, key, expected) => {
+  await write({ path, 'behavior.on.null.values': 'delete' }, [null], [key])
+  expect([calls(), rejected()]).toEqual(expected ? [[`DELETE ${expected}`], []] : [[], [0]])
+})
+
 test('with concurrency, a slow record delays its own key and not another', async () => {
   let slow: ServerResponse | undefined
   server.answer = ({ body }, response) => (body === 'a1' ? (slow = response) : 200)

@@ -60,6 +60,16 @@ await describeWith(postgres, 'JDBC with Postgres', (programs) => {
     ).toEqual([id])
   })
 
+  test('an hstore takes JSON, and a number of an unknown unit is refused', async () => {
+    await scene.sql('CREATE EXTENSION hstore; CREATE TABLE units (h hstore, i interval, t time, s timestamp)')
+    const sink = await scene.sink({ 'errors.tolerance': 'all' })
+    await sink.write(
+      recordsOf('units', [{ h: JSON.stringify({ a: '"', b: null }) }, { i: 5 }, { t: 36e9 }, { s: 17e14 }]),
+    )
+    expect(await scene.sql("SELECT h -> 'a', h -> 'b' IS NULL FROM units")).toEqual(['",true'])
+    expect(sink.rejected()).toEqual([1, 2, 3])
+  })
+
   test('arrays reach a table in currentSchema whose name is folded, and a NUL is refused', async () => {
     await scene.sql('CREATE SCHEMA other; CREATE TABLE other.lists (tags TEXT[])')
     const sink = await scene.sink({

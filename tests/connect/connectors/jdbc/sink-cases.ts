@@ -27,6 +27,50 @@ export function sinkCases(scene: Scene): void {
     expect(await scene.sql('SELECT n FROM ordered ORDER BY n')).toEqual(['293', '294', '295', '296', '299'])
   })
 
+  test("Debezium's types get their own columns, and stay numbers in the columns of Java's sink", async () => {
+    await scene.sql('CREATE TABLE by_java (d INT, t BIGINT, i BIGINT, z TEXT)')
+    const field = (name: string, type: 'int64' | 'string', logical: string): Field => ({
+      name,
+      schema: { type, name: `io.debezium.time.${logical}` },
+    })
+    const schema = struct(
+      field('d', 'int64', 'Date'),
+      field('t', 'int64', 'MicroTime'),
+      field('i', 'int64', 'MicroDuration'),
+      field('z', 'string', 'ZonedTimestamp'),
+    )
+    const sink = await scene.sink({ 'auto.create': 'true' })
+    for (const table of ['by_java', 'by_us'])
+      await sink.write(recordsOf(table, [{ d: 1, t: 2, i: 3, z: '2024-07-01T10:00:00Z' }], schema))
+    expect(await scene.sql('SELECT * FROM by_java')).toEqual(['1,2,3,2024-07-01T10:00:00Z'])
+    expect(
+      await scene.sql(
+        "SELECT CONCAT(d), CONCAT(t), CONCAT(i) FROM by_us WHERE z = '2024-07-01 10:00:00" +
+          scene.either("Z'", "'"),
+      ),
+    ).toEqual(['1970-01-02,00:00:00.000002,00:00:00.000003'])
+  })
+
+  test('an unavailable value leaves its column alone, and a new row without it gets a warning', async () => {
+    await scene.sql(
+      "CREATE TABLE large (id INT PRIMARY KEY, n INT, note TEXT); INSERT INTO large VALUES (1, 0, 'kept')",
+    )
+    const sink = await scene.sink({ 'insert.mode': 'upsert', 'pk.mode': 'record_value', 'pk.fields': 'id' })
+    await sink.write(
+      recordsOf(
+        'large',
+        [1, 2].map((id) => ({ id, n: 5, note: '__debezium_unavailable_value' })),
+      ),
+    )
+    expect(await scene.sql('SELECT * FROM large ORDER BY id')).toEqual(['1,5,kept', '2,5,'])
+    expect(sink.context.lines.filter((line) => line.includes('REPLICA IDENTITY FULL'))).toHaveLength(1)
+  })
+
+  test('a topic with dots fails with a value for table.name.format', async () => {
+    const writing = (await scene.sink()).write(recordsOf('far.public.orders', [{ id: 1 }]))
+    await expect(writing).rejects.toThrow('set table.name.format=orders')
+  })
+
   test('an update changes only existing rows and listed fields', async () => {
     await scene.sql(
       'CREATE TABLE t_a_b (id INT PRIMARY KEY, a INT, b INT); INSERT INTO t_a_b VALUES (1, 0, 0)',

@@ -1,0 +1,145 @@
+/** Copies captured tables with the recipe of the docs and the converters of the sample worker. */
+import { readFileSync } from 'node:fs'
+
+import { parseProperties } from '../../../../common/properties/properties-file.ts'
+import type { Properties } from '../../../../connect/plugin/settings.ts'
+import { postgres } from '../../../setup/postgres.ts'
+import { startPostgres } from '../../../support/postgres.ts'
+import { describeWith } from '../../../support/requires.ts'
+import { waitUntil } from '../../../support/wait-until.ts'
+import { WorkerScene } from '../../support/worker-scene.ts'
+import { startReceiver } from '../http/receiver.ts'
+import { connectorOf } from '../postgres/scenario.ts'
+
+const textOf = (path: string): string => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8')
+const RECIPE = Object.fromEntries(
+  parseProperties(/name=copy[^`]+/.exec(textOf('docs/connectors/jdbc.md'))![0]),
+)
+const CONVERTERS = Object.fromEntries(
+  [...parseProperties(textOf('config/connect-standalone.properties'))].filter(([key]) =>
+    key.includes('.converter'),
+  ),
+)
+
+const LARGE = 'x'.repeat(3000)
+const many = (item: string): string => `{${Array(800).fill(item).join()}}`
+const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'
+const EXTREMES = ['infinity', '-infinity', '0044-03-15 BC', '12345-01-01']
+const ROWS = 6
+
+/** A type, the type that the sink creates for it, and the values of the first rows. The other rows have null. */
+const COLUMNS: [type: string, created: string, ...values: string[]][] = [
+  ['numeric(12,2)', 'numeric', '1.01', '-0.50'],
+  ['numeric', 'numeric', '-12345678901234567890.000000001', '0'],
+  ['numeric[]', '_numeric', '{1.5,NULL}'],
+  ['money', 'numeric', '-1234.56'],
+  ["date DEFAULT '2020-02-02'", 'date', '2024-02-29', ...EXTREMES],
+  ['date[]', '_date', '{1969-12-31,NULL}'],
+  ['timestamp', 'timestamp', '1969-07-01 10:00:00.123456', ...EXTREMES],
+  ['timestamp(3)', 'timestamp', '2024-03-31 02:30:00.123', ...EXTREMES],
+  ['timestamptz DEFAULT now()', 'timestamptz', '2024-07-01 10:00:00.123456+02', ...EXTREMES],
+  ['time', 'time', '23:59:59.999999'],
+  ['time(3)', 'time', '01:02:03.004'],
+  ['timetz', 'timetz', '10:00:00.5+00'],
+  ['interval', 'interval', '26:00:03.000004', '-00:00:00.5'],
+  ["text DEFAULT 'new'", 'text', 'paid'],
+  ['int DEFAULT 1', 'int4', '0'],
+  ['float8', 'float8', '0.1', 'NaN', '-Infinity'],
+  ['uuid', 'text', UUID],
+  ['bit(10)', 'varbit', '0100000011'],
+  ['point', 'point', '(1.5,-2)'],
+  ['text NOT NULL', 'text', ...Array<string>(ROWS).fill(LARGE)],
+  ['jsonb', 'text', `{"a": "${LARGE}"}`],
+  ['bytea', 'bytea', LARGE],
+  ['text[]', '_text', many('a')],
+  ['int[]', '_int4', many('1')],
+  ['uuid[]', '_text', many(UUID)],
+]
+const DEFINITIONS = COLUMNS.map(([type], at) => `c${at} ${type}`).join()
+const AS_TEXTS = COLUMNS.map(([type], at) => `c${at}::${type.split(' ')[0]}::text AS "${type}"`).join()
+
+await describeWith(postgres, 'a copy of a database', (programs) => {
+  const scene = new WorkerScene()
+
+  test.each<[string, Properties]>([
+    ['numbers', {}],
+    ['texts', { 'interval.handling.mode': 'string', 'time.precision.mode': 'isostring' }],
+  ])(
+    'has the values of the original, with times as %s',
+    async (name, modes) => {
+      const server = scene.keep(await startPostgres(programs))
+      const receiver = await startReceiver()
+      scene.keep({ stop: async () => receiver.stop() })
+      await server.query(`CREATE SCHEMA existing; CREATE SCHEMA created;
+      CREATE TABLE ${name} (id bigint PRIMARY KEY, ${DEFINITIONS});
+      CREATE TABLE existing.${name} (LIKE ${name} INCLUDING ALL)`)
+      // Postgres would compress the large values, and keep them in the row.
+      for (const [at, [, , first]] of COLUMNS.entries())
+        if (first!.length > 1000) await server.query(`ALTER TABLE ${name} ALTER c${at} SET STORAGE EXTERNAL`)
+      const insert = async (firstId: number): Promise<void> => {
+        for (let row = 0; row < ROWS; row += 1)
+          await server.query(
+            `INSERT INTO ${name} VALUES (${firstId + row}, ${COLUMNS.map((_, at) => `$${at + 1}`).join()})`,
+            COLUMNS.map(([, , ...values]) => values[row] ?? null),
+          )
+      }
+      await insert(0)
+
+      const { rest, output } = await scene.worker('standalone', CONVERTERS)
+      const topic = `shop.public.${name}`
+      await rest.put('shop', connectorOf(server, 'shop', { ...modes, 'schema.include.list': 'public' }))
+      await scene.values(topic, ROWS)
+      await insert(100)
+      await server.query(`ALTER TABLE ${name} ADD later date; UPDATE ${name} SET later = '2025-01-01';
+      DELETE FROM ${name} WHERE id = 101`)
+      await insert(200)
+
+      const rowsOf = (schema: string) =>
+        server.query(`SELECT id, later::text, ${AS_TEXTS} FROM ${schema}.${name} ORDER BY id`)
+      for (const schema of ['existing', 'created']) {
+        await rest.put(schema, {
+          ...RECIPE,
+          name: schema,
+          'connection.url': `jdbc:postgresql://${server.host}:${server.port}/${server.database}?currentSchema=${schema}`,
+          'connection.user': server.user,
+          'connection.password': server.password,
+          'db.timezone': 'Europe/Berlin',
+        })
+        await waitUntil(
+          async () => {
+            expect((await rest.tasks(schema))[0]?.trace).toBeUndefined()
+            return (await rowsOf(schema).catch(() => [])).length === 3 * ROWS - 1
+          },
+          `the ${schema} table has all rows`,
+          30_000,
+        )
+        expect(await rowsOf(schema)).toEqual(await rowsOf('public'))
+      }
+      const types = await server.query(`SELECT udt_name FROM information_schema.columns
+      WHERE table_schema = 'created' AND table_name = '${name}' ORDER BY ordinal_position`)
+      expect(types.map(({ udt_name }) => udt_name)).toEqual([
+        'int8',
+        ...COLUMNS.map(([, created]) => created),
+        'date',
+      ])
+      expect(output()).toMatch(/WARN.*FOR ALL TABLES.*without a primary key/)
+
+      await rest.put('hook', {
+        'connector.class': 'HttpSinkConnector',
+        topics: topic,
+        transforms: 'row',
+        'transforms.row.type': 'ExtractNewRecordState',
+        'http.api.url': `${receiver.url}/o/\${id}`,
+        'request.body.format': 'json',
+        'decimal.format': 'NUMERIC',
+        'behavior.on.null.values': 'delete',
+      })
+      const deletion = () => receiver.requests.find(({ method }) => method === 'DELETE')
+      await waitUntil(() => deletion() !== undefined, 'the service got the delete')
+      expect(deletion()!.path).toBe('/o/101')
+      const { body } = receiver.requests.find(({ path }) => path === '/o/1')!
+      expect(JSON.parse(body)).toMatchObject([{ c0: -0.5, c13: null, c14: null }])
+    },
+    120_000,
+  )
+})
