@@ -1,7 +1,6 @@
 /** A source keeps writing while its cluster changes. The tests build on each other, in this order. */
 import { destroyHosts } from '../../provision/apply/destroy-hosts.ts'
 import { rollbackHosts } from '../../provision/apply/rollback.ts'
-import { rotateCertificatesOfHosts } from '../../provision/apply/rotate-hosts.ts'
 import {
   COUNTER,
   applyAll,
@@ -83,10 +82,7 @@ await describeWith(hostsWithEtcd, 'the workers of three hosts', (needed) => {
   })
 
   test('the workers trust a new authority', async () => {
-    await rotateCertificatesOfHosts(used.trial.target(), used.trial.place(), {
-      newCa: true,
-      clientsReady: true,
-    })
+    await runVerb(used.trial, 'rotate-certs', '--new-ca', '--clients-ready')
     expect(await driftOnceItWrites()).toEqual([])
   })
 
