@@ -1,4 +1,4 @@
-import * as fc from 'fast-check'
+import * as fc from '../../support/fast-check.ts'
 
 import { decimalBytes, decimalSchema, decimalText, scaledText } from '../../../connect/convert/decimal.ts'
 import { jsonText, parseJson } from '../../../connect/convert/json-text.ts'

@@ -1,4 +1,4 @@
-import * as fc from 'fast-check'
+import * as fc from '../../support/fast-check.ts'
 
 import { datePattern } from '../../../connect/convert/date-pattern.ts'
 

@@ -1,4 +1,4 @@
-import * as fc from 'fast-check'
+import * as fc from '../../support/fast-check.ts'
 
 import { javaOffsetsOf, readJavaOffsets } from '../../../connect/store/java-offsets.ts'
 

@@ -97,7 +97,7 @@ test('a secure cluster refuses a release that knows no security', async () => {
 })
 
 test('a new cluster uses the cores of its hosts, unless its release runs only one broker on a node', async () => {
-  expect((await planned('')).plan.settings.get('broker.processes')).toBe('4')
+  expect((await planned('')).plan.settings.get('broker.processes')).toBe('2')
   await expect(planned(`release: ${THEIRS}\nbroker: { processes: 2 }\n`)).rejects.toThrow(
     `release ${THEIRS} cannot run several brokers on a node`,
   )

@@ -26,7 +26,7 @@ export interface TaskContext<S extends Settings> {
     readonly settings: ValuesOf<S>;
     /** All keys of the connector, with references resolved. */
     readonly properties: Properties;
-    /** Is aborted when the task must stop. End every wait then: by returning, or by throwing any error. */
+    /** Is aborted when the task must stop. End every wait then, by throwing any error. A `write` that returns counts as done. */
     readonly signal: AbortSignal;
     readonly log: Readonly<Record<'debug' | 'info' | 'warn', (message: string) => void>>;
 }
