@@ -9,7 +9,7 @@ export interface Reader {
 }
 
 export interface Log {
-  /** Resolves when the reader has got all earlier entries. It gets the later ones as they come. */
+  /** From now on, the reader gets all entries in their order. */
   open(reader: Reader): Promise<void>
   /** Resolves when the entries are safe, and the reader has got them. */
   write(entries: readonly Entry[]): Promise<void>

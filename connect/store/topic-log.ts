@@ -62,7 +62,6 @@ export class TopicLog implements Log {
     await this.#checkCompacted()
     this.#consumer.assign(Array.from({ length: count }, (_, partition) => ({ topic: name, partition })))
     void this.#follow(reader)
-    await this.readToEnd()
   }
 
   async write(entries: readonly Entry[]): Promise<void> {

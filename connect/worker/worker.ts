@@ -66,6 +66,8 @@ export class Worker {
   async start(): Promise<void> {
     const { config, configs, offsets, statuses, loggers } = this.parts
     await Promise.all([configs, offsets, statuses].map((store) => store.log.open(store)))
+    // The offsets may end in an open transaction of a dead task. Only the start of that task aborts it.
+    await Promise.all([configs, statuses].map(({ log }) => log.readToEnd()))
     this.clusterId = (await this.#cluster.metadata([])).clusterId
     configs.on('level', (logger, level) => loggers.set(logger, level))
     if (config.group === undefined)

@@ -73,7 +73,12 @@ export async function startWorkerProcess(
     stream.on('data', (text: Buffer) => (said += text.toString()))
   void child.then(() => (hasEnded = true))
   const url = (): string | undefined => /The REST API is at (\S+)\n/.exec(said)?.[1]
-  await waitUntil(() => hasEnded || url() !== undefined, 'the worker is ready', 60_000)
+  await waitUntil(() => hasEnded || url() !== undefined, 'the worker is ready', 60_000).catch(
+    (cause: unknown) => {
+      child.kill('SIGKILL')
+      throw new Error(`The worker did not start:\n${said}`, { cause })
+    },
+  )
   if (hasEnded) throw new Error(said)
   return {
     pid: child.pid!,

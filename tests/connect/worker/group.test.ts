@@ -1,8 +1,8 @@
-import { Consumer, createTopics } from '../../../client/api.ts'
+import { Consumer, createTopics, Producer } from '../../../client/api.ts'
 import { aborted } from '../../../common/runtime/aborted.ts'
 import { defineSource } from '../../../connect/api.ts'
 import { waitUntil } from '../../support/wait-until.ts'
-import { WorkerScene } from '../support/worker-scene.ts'
+import { AS_TEXT, WorkerScene } from '../support/worker-scene.ts'
 
 const scene = new WorkerScene()
 
@@ -45,6 +45,25 @@ test('workers share the tasks, move only as many as they must, and never run one
     'start',
   ])
   expect(events[1]).toEqual(['start'])
+})
+
+test("a dead task's open transaction holds up neither the next worker nor the next task", async () => {
+  const settings = { 'group.id': 'open', 'exactly.once.source.support': 'enabled' }
+  const one = defineSource({
+    name: 'One',
+    async *read({ offsets }) {
+      yield { topic: 'resumed', value: offsets.get({}) ?? 'none' }
+    },
+  })
+  await createTopics(scene.cluster, [{ name: 'open-offsets', configs: { 'cleanup.policy': 'compact' } }])
+  const dead = new Producer(scene.cluster, { transactionalId: 'open-one-0', transactionTimeoutMs: 600_000 })
+  scene.keep({ stop: () => dead.close() })
+  await dead.begin()
+  await dead.send({ topic: 'open-offsets', key: '["one",{}]', value: '{"at":1}' })
+  await (
+    await scene.worker('distributed', settings, [one])
+  ).rest.put('one', { 'connector.class': 'One', ...AS_TEXT })
+  expect(await scene.values('resumed', 1)).toEqual(['none'])
 })
 
 test('of two workers that create the same name at once, one wins', async () => {
