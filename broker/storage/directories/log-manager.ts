@@ -252,7 +252,14 @@ export class LogManager {
     const startedMs = this.#options.clock.monotonicMs()
     const partitions = directory.partitions()
     await this.#files.syncDirectory(directory.path)
-    if (!directory.stoppedCleanly) directory.journaled = readJournal(this.#files, directory.path)
+    if (!directory.stoppedCleanly)
+      directory.journaled = readJournal(this.#files, directory.path, (file, position) => {
+        this.#options.logger.warn(
+          { file, position },
+          'the journal is torn or damaged from here on: other replicas must supply its later records',
+        )
+        directory.completeness.forget()
+      })
     const overridesOf = this.#options.overridesOf ?? (() => new Map<string, string>())
     await atOnce(OPENED_AT_ONCE, partitions, async (at) => {
       if (!(await this.moves.isCurrent(directory, at))) return
@@ -298,6 +305,7 @@ export class LogManager {
       files: this.#files,
       health: directory.health,
       journal: directory.journal,
+      onRestore: () => directory.completeness.forget(),
       journaled: () => directory.journaled.get(journalKey({ ...at, topicId })) ?? [],
       recent: this.#recent,
       sealingOf: this.#options.sealingOf,

@@ -55,13 +55,16 @@ export function encodeRound(entries: readonly JournalEntry[]): Buffer {
   return round
 }
 
-/** Stops at a torn round. Its sync has not ended, so nothing in it was acknowledged. */
-function* entriesOf(file: Buffer): Generator<JournalEntry> {
+/** Stops at a round that is torn or damaged. Nothing in a torn round was acknowledged, because its sync has not ended. */
+function* entriesOf(file: Buffer, onBad: (position: number) => void): Generator<JournalEntry> {
   for (let at = 0; at + ROUND_HEADER_BYTES < file.length;) {
     const start = at + ROUND_HEADER_BYTES
     const end = start + file.readUInt32BE(at + 4)
-    if (end === start || end > file.length || crc32c(file.subarray(start, end)) !== file.readUInt32BE(at))
+    if (end === start) return
+    if (end > file.length || crc32c(file.subarray(start, end)) !== file.readUInt32BE(at)) {
+      onBad(at)
       return
+    }
     for (at = start; at < end;) {
       const keyStart = at + ENTRY_HEADER_BYTES
       const keyEnd = keyStart + file.readUInt16BE(at)
@@ -72,10 +75,16 @@ function* entriesOf(file: Buffer): Generator<JournalEntry> {
 }
 
 /** Returns the batches of each key, oldest first. */
-export function readJournal(files: Files, directory: string): Map<string, Buffer[]> {
+export function readJournal(
+  files: Files,
+  directory: string,
+  onBadRound?: (file: string, position: number) => void,
+): Map<string, Buffer[]> {
   const journaled = new Map<string, Buffer[]>()
   for (const path of journalPaths(files, directory)) {
-    for (const { key, batches } of entriesOf(files.readFile(path) ?? Buffer.alloc(0))) {
+    for (const { key, batches } of entriesOf(files.readFile(path) ?? Buffer.alloc(0), (at) =>
+      onBadRound?.(path, at),
+    )) {
       if (batches.length === 0) journaled.delete(key)
       else if (journaled.has(key)) journaled.get(key)!.push(batches)
       else journaled.set(key, [batches])

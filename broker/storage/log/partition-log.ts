@@ -67,6 +67,8 @@ export interface PartitionLogOptions {
   readonly journal: Journal
   /** The log's batches in the journal that the last process has left. Only recovery calls this. */
   readonly journaled: () => readonly Buffer[]
+  /** Recovery needs the journal. So the volume has lost writes, even if the machine has not restarted. */
+  readonly onRestore: () => void
   /** Shared by all logs of the broker. */
   readonly recent: RecentBatches
   readonly sealingOf?: SealingOf | undefined

@@ -37,6 +37,7 @@ export interface RecoveryOptions {
   readonly stoppedCleanly: boolean
   readonly indexIntervalBytes: number
   readonly journaled: () => readonly Buffer[]
+  readonly onRestore: () => void
 }
 
 /** The segments in order, if any. With `changed`, files and file names still need a sync. */
@@ -149,6 +150,7 @@ function rebuildSegment(
     lastEpoch === undefined ? [] : continuation(options.journaled(), segment.endOffset, lastEpoch)
   const lost = copies.filter(({ baseOffset }) => baseOffset < nextBase)
   if (lost.length > 0) {
+    options.onRestore()
     segment.append(lost, options)
     for (const aborted of lost.map(takeNote)) if (aborted !== undefined) segment.addAborted(aborted)
     const fields = { file: segment.path, from: lost[0]!.baseOffset, endOffset: segment.endOffset }

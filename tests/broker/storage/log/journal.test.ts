@@ -73,6 +73,20 @@ describe('in a power cut', () => {
     expect(await recovered(cutPower(files))).toEqual(['ab'])
   })
 
+  test.each([
+    ['nothing', 7],
+    ['writes', undefined],
+    ['writes and its journal', undefined],
+  ])('without a reboot, a volume that lost %s is complete since %s', async (lost, since) => {
+    const { log, manager } = await begin(files)
+    await manager.confirmComplete(7)
+    await append(log, 'b')
+    const left = lost === 'nothing' ? files : cutPower(files)
+    if (lost.endsWith('journal'))
+      left.open(journalPaths(left, DIRECTORY)[0]!).write([Buffer.from('XXXX')], 20)
+    expect((await openLogs(DIRECTORY, left, { clock: new ManualClock() })).completeSince()).toBe(since)
+  })
+
   test('truncated records stay away, and earlier ones stay', async () => {
     const { log } = await begin(files)
     for (const value of 'bc') await append(log, value)
