@@ -39,7 +39,7 @@ export function noteStall(file: string | undefined, directory: string): void {
   }
 }
 
-/** Receives the addresses of the brokers that can take over. Sends a message after it has closed the ports. */
+/** Receives the addresses of the brokers that can take over, or `end`. Sends a message after it has closed the ports. */
 async function guard(data: GuardData, note: typeof noteStall): Promise<never> {
   const LOOK_MS = 250
   const [AF_INET, AF_INET6] = [2, 10]
@@ -56,7 +56,9 @@ async function guard(data: GuardData, note: typeof noteStall): Promise<never> {
 
   // Names are looked up early, because hung syncs may fill the thread pool later.
   let successors: Address[] = []
-  parent.on('message', (named: readonly Address[]) => {
+  parent.on('message', (named: readonly Address[] | 'end') => {
+    // In a thread, this ends only the thread.
+    if (named === 'end') process.exit()
     const found: Address[] = (successors = [])
     for (const { host, port } of named) {
       lookup(host, { all: true }).then(

@@ -33,6 +33,7 @@ export class HangGuard {
   readonly #deadline = new BigInt64Array(new SharedArrayBuffer(8))
   readonly #unsubscribe: () => void
   #thread: Worker | undefined
+  #ended: Promise<unknown> | undefined
   #stopBeating = (): void => {}
   #cancelUpdate: (() => void) | undefined
   /** The registrations of the successors that the thread knows. */
@@ -51,7 +52,10 @@ export class HangGuard {
     this.#unsubscribe()
     this.#cancelUpdate?.()
     this.#stopBeating()
-    await this.#thread?.removeAllListeners('message').terminate()
+    // `terminate` aborts the whole process if the thread is loading koffi.
+    this.#thread?.removeAllListeners('message').postMessage('end', [])
+    this.#thread?.ref()
+    await this.#ended
   }
 
   #update(): void {
@@ -81,6 +85,7 @@ export class HangGuard {
     try {
       const thread = new Worker(GUARD_PROGRAM, { eval: true, workerData, execArgv: [] })
       thread.on('message', onClosed).on('error', fail).unref()
+      this.#ended = new Promise((resolve) => thread.once('exit', resolve))
       this.#stopBeating = repeat(clock, () => BEAT_MS, beat)
       return thread
     } catch (error) {
