@@ -18,7 +18,6 @@ import { GOOD_WEATHER, type Link, type ProxyCommand, type Weather } from './weat
 import { cutOff } from './packet-loss.ts'
 
 const NODES = [1, 2, 3]
-const FILL_ATTEMPTS = 20
 const PROXY = path.join(import.meta.dirname, 'node-proxy.ts')
 const SKEWED_CLOCK = path.join(import.meta.dirname, 'skewed-clock.ts')
 
@@ -327,14 +326,7 @@ function tell(proxy: ChildProcess, command: ProxyCommand): void {
   proxy.send(command)
 }
 
-/** Tries several times, because the broker writes while the disk is being filled. */
 async function fill(disk: SmallDisk, leaveBytes: number): Promise<Mend> {
-  for (let left = FILL_ATTEMPTS; ; left -= 1) {
-    try {
-      await disk.takeUp((disk.usableBytes - leaveBytes) / 1024 ** 2)
-      return () => Promise.resolve(disk.giveBack())
-    } catch (error) {
-      if (left === 0) throw error
-    }
-  }
+  await disk.leaveFree(leaveBytes)
+  return () => Promise.resolve(disk.giveBack())
 }
