@@ -44,7 +44,8 @@ test("Kafka's quickstart works, and a second start repeats nothing", async () =>
     await waitUntil(() => textOf('test.sink.txt').endsWith(lines), 'the sink has the lines')
     worker.kill('SIGINT')
     const { exitCode, all } = await worker
-    expect(all).not.toMatch(/WARN|ERROR|Warning/)
+    // The sink may start before the source has created the topic.
+    expect(all).not.toMatch(/WARN(?!.*does not exist yet)|ERROR|Warning/)
     expect(exitCode).toBe(0)
   }
   expect(textOf('test.sink.txt')).toBe('foo\nbar\nAnother line\n')
