@@ -86,8 +86,10 @@ describe('docs/what-you-can-lose.md', () => {
 
 test('links between pages lead to existing files', () => {
   const pages = globSync(['*.md', 'docs/**/*.md'], { cwd: ROOT })
+  const proseOf = (page: string) =>
+    readFileSync(path.join(ROOT, page), 'utf8').replaceAll(/^```[^]*?^```$/gm, '')
   const broken = pages.flatMap((page) =>
-    [...readFileSync(path.join(ROOT, page), 'utf8').matchAll(/\]\((?!https?:)([^)#\s]+)/g)]
+    [...proseOf(page).matchAll(/\]\((?!https?:)([^)#\s]+)/g)]
       .filter(([, target]) => !existsSync(path.join(ROOT, path.dirname(page), target!)))
       .map(([, target]) => `${page}: ${target}`),
   )
