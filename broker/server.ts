@@ -18,6 +18,7 @@ import { TransactionCoordinator } from './coordinator/transaction-coordinator.ts
 import type { InternalTopicSpec } from './coordinator/internal-topic.ts'
 import { TransactionVerification } from './coordinator/transactions/verification.ts'
 import { watchParts } from './broker-metrics.ts'
+import { Backup, type BackupOptions } from './bucket/backup.ts'
 import { createDispatch, overlaps } from './dispatch.ts'
 import type { RandomBytes } from './encryption/data-key.ts'
 import { Encryption } from './encryption/encryption.ts'
@@ -115,6 +116,8 @@ export interface BrokerServerOptions {
   readonly metricsFolder?: string | undefined
   /** Whether the process runs only this broker. A thread may then close its ports while the event loop hangs. */
   readonly ownsProcess?: boolean
+  /** The bucket of `bucket.url`, if that is set. */
+  readonly bucket?: Pick<BackupOptions, 'store' | 'seal'> | undefined
   /** What a simulation uses instead of the machine. Default: the machine itself. */
   readonly surroundings?: Surroundings
 }
@@ -225,8 +228,9 @@ export class BrokerServer {
     await this.#openListeners(parts)
     const registration = await this.#register(metadata, parts.replicas, logs)
     encryption.watch.onChange((missing) => void registration.setMissingKeys(missing))
-    parts.replicas.start()
     this.#closers.push('replicas', () => parts.replicas.close())
+    this.#startBackup(parts, logs, clock)
+    parts.replicas.start()
     const stopCleaning = startCleaning({
       ...this.#options,
       clock,
@@ -249,6 +253,22 @@ export class BrokerServer {
     const listeners = this.#endpoints.map(({ listener, host, port }) => `${listener}://${host}:${port}`)
     const startMs = Math.round(this.#options.clock.monotonicMs() - startedMs)
     this.#logger.info({ clusterId, listeners, startMs }, 'broker started')
+  }
+
+  #startBackup(parts: BrokerParts, logs: LogManager, clock: BrokerClock): void {
+    const { bucket } = this.#options
+    if (bucket === undefined) return
+    const backup = new Backup({
+      ...parts,
+      ...bucket,
+      clock,
+      logs,
+      files: this.#stalls.files,
+      metrics: this.metrics,
+      offsetsOf: ({ name, id }) => parts.groups.offsetsOfTopic(name, id),
+    })
+    backup.start()
+    this.#closers.push('backup', () => backup.close())
   }
 
   #startCoordinators({ groups, transactions, channels }: BrokerParts): void {

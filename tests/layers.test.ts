@@ -23,6 +23,13 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   'broker/security': ['broker/config', 'broker/storage', 'broker/metadata'],
   'broker/encryption': ['broker/config', 'broker/storage/**', 'broker/metadata'],
   'broker/replication': ['broker/config', 'broker/storage/**', 'broker/metadata', 'broker/network'],
+  'broker/bucket': [
+    'broker/config',
+    'broker/storage/**',
+    'broker/metadata',
+    'broker/encryption',
+    'broker/replication',
+  ],
   'broker/stalls': [
     'broker/config',
     'broker/storage',
@@ -51,6 +58,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   'broker/extra-brokers.ts': ['broker/config', 'broker/storage/**'],
   'broker/run.ts': [
     'broker/extra-brokers.ts',
+    'broker/bucket',
     'broker/config',
     'broker/metadata',
     'broker/server.ts',
@@ -127,6 +135,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'broker/storage/**',
       'broker/metadata',
       'broker/security',
+      'broker/bucket',
       'broker/encryption',
       'client',
       'diagnosis',
@@ -171,7 +180,7 @@ const FOLDERS = [
 const packageHomes: Readonly<Record<string, readonly string[]>> = {
   '@peculiar/x509': ['provision/certificates/x509.ts'],
   'reflect-metadata': ['provision/certificates/x509.ts'],
-  'age-encryption': ['provision/secrets/age.ts'],
+  'age-encryption': ['common/security/age.ts'],
   ssh2: ['provision/ssh/host.ts', 'provision/ssh/login.ts'],
   '@node-rs/crc32': ['common/protocol/crc32c.ts'],
   '@node-rs/xxhash': ['broker/coordinator/groups/consumer/topic-hash.ts'],

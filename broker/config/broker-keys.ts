@@ -3,6 +3,7 @@
  * unless a line says why not. The rows are in `keys/`, by area. Kafka's other keys are in other-keys.ts.
  */
 import type { KeyRow, ValueOf } from './key-row.ts'
+import { BUCKET_KEYS } from './keys/broker-bucket.ts'
 import { CLIENT_KEYS } from './keys/broker-clients.ts'
 import { CONSUMER_GROUP_KEYS } from './keys/broker-consumer-groups.ts'
 import { ENCRYPTION_KEYS } from './keys/broker-encryption.ts'
@@ -29,6 +30,7 @@ export const BROKER_KEY_AREAS = {
   Topics: TOPIC_DEFAULT_KEYS,
   'Logs on disk': LOG_KEYS,
   'Retention and compaction': RETENTION_KEYS,
+  'Backup in a bucket': BUCKET_KEYS,
   Replication: REPLICATION_KEYS,
   'Clients, quotas and groups': CLIENT_KEYS,
   'Groups of the consumer protocol': CONSUMER_GROUP_KEYS,
@@ -47,6 +49,7 @@ export const BROKER_KEYS = {
   ...TOPIC_DEFAULT_KEYS,
   ...LOG_KEYS,
   ...RETENTION_KEYS,
+  ...BUCKET_KEYS,
   ...REPLICATION_KEYS,
   ...CLIENT_KEYS,
   ...CONSUMER_GROUP_KEYS,

@@ -20,7 +20,7 @@ import { groupSettings, searchTopics } from './groups/group-settings.ts'
 import { GroupShard, type ListedGroup } from './groups/group-shard.ts'
 import type { GroupRequest } from './groups/live-group.ts'
 import type { CommitMessage, Replies, Request, TopicFilter } from './groups/messages.ts'
-import type { OffsetToCommit } from './groups/offset-store.ts'
+import type { OffsetToCommit, OffsetOfGroup } from './groups/offset-store.ts'
 import type { CommittedOffsets, TopicPartition } from './groups/offsets.ts'
 import { InternalTopic, type InternalTopicSpec } from './internal-topic.ts'
 import type { StateProducer } from './state-writer.ts'
@@ -261,6 +261,11 @@ export class GroupCoordinator {
     if (changed.length === 0) return
     const created = changed.some((name) => previous.topics.get(name)?.id !== image.topics.get(name)?.id)
     for (const shard of this.#shards.owners()) shard.noticeTopics(created)
+  }
+
+  /** What the groups that this broker coordinates have committed for a topic. */
+  offsetsOfTopic(topic: string, topicId: string): OffsetOfGroup[] {
+    return [...this.#shards.owners()].flatMap((shard) => shard.offsetsOfTopic(topic, topicId))
   }
 
   #forgetDeletedTopics({ deletedTopics }: ImageDelta): void {

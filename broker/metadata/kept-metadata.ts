@@ -13,7 +13,7 @@ import type { Logger } from '../../common/runtime/logger.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
 import { type Files, nodeFiles, replaceFile } from '../storage/files.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
-import type { MetadataImage, TopicImage } from './image.ts'
+import type { TopicImage } from './image.ts'
 import { CONTROLLER_KEY, encodeTopic, topicKey } from './keys.ts'
 import { encodeSnapshotInTurns, type KeyValue } from './snapshot.ts'
 import type { Entry } from './store.ts'
@@ -64,26 +64,38 @@ async function write(o: KeptMetadataOptions, kept: string | undefined): Promise<
   const { image } = o.metadata
   const directory = o.logs.healths.find(({ isOnline }) => isOnline)?.path
   if (image.clusterId === undefined || directory === undefined) return kept
-  const settings = o.metadata.settings().filter(({ key }) => key !== CONTROLLER_KEY)
-  const state = `${directory} ${stateOf(image, settings)}`
+  const state = `${directory} ${stateOfSnapshot(o.metadata)}`
   if (state === kept) return kept
-  const topics = await inTurns([...image.topics.values()], PARTITIONS_PER_TURN, entryOf, weightOf)
-  const others = await inTurns(settings, SETTINGS_PER_TURN, ({ key, value }): KeyValue => [key, value])
-  const parts = await encodeSnapshotInTurns({
-    clusterId: image.clusterId,
-    takenAt: new Date(o.clock.now()).toISOString(),
-    revision: image.revision,
-    by: `broker ${o.config.brokerId}`,
-    entries: [...others, ...topics],
-  })
-  await replaceFile(o.files ?? nodeFiles, `${directory}/${KEPT_METADATA}`, parts, {
+  await replaceFile(o.files ?? nodeFiles, `${directory}/${KEPT_METADATA}`, await snapshotOf(o), {
     mode: 0o600,
   })
   return state
 }
 
+/** Resolves to the parts of a snapshot of the present image, which must have the cluster's id. */
+export async function snapshotOf(
+  o: Pick<KeptMetadataOptions, 'metadata' | 'config' | 'clock'>,
+): Promise<Buffer[]> {
+  const { image } = o.metadata
+  const settings = settingsOf(o.metadata)
+  const topics = await inTurns([...image.topics.values()], PARTITIONS_PER_TURN, entryOf, weightOf)
+  const others = await inTurns(settings, SETTINGS_PER_TURN, ({ key, value }): KeyValue => [key, value])
+  return encodeSnapshotInTurns({
+    clusterId: image.clusterId!,
+    takenAt: new Date(o.clock.now()).toISOString(),
+    revision: image.revision,
+    by: `broker ${o.config.brokerId}`,
+    entries: [...others, ...topics],
+  })
+}
+
+function settingsOf(metadata: KeptMetadataOptions['metadata']): Entry[] {
+  return metadata.settings().filter(({ key }) => key !== CONTROLLER_KEY)
+}
+
 /** Returns text that changes whenever a topic or a setting is created, changed or removed. */
-function stateOf({ topics }: MetadataImage, settings: readonly Entry[]): string {
+export function stateOfSnapshot(metadata: KeptMetadataOptions['metadata']): string {
+  const [{ topics }, settings] = [metadata.image, settingsOf(metadata)]
   let latest = 0
   for (const { revision } of topics.values()) latest = Math.max(latest, revision)
   for (const { modRevision } of settings) latest = Math.max(latest, modRevision)

@@ -99,6 +99,28 @@ export const METRICS = {
     help: 'Time in which the disk of each log directory took no writes, in seconds. Only stalls of 2.5 s or more count.',
     labels: ['directory'],
   },
+  kafka_bucket_behind_seconds: {
+    type: 'gauge',
+    help: 'Age of the oldest record or change of metadata that this broker has not uploaded yet, in seconds. Absent without a bucket.',
+  },
+  kafka_bucket_interval_seconds: {
+    type: 'gauge',
+    help: 'bucket.backup.interval.ms, in seconds. A backup may be this far behind.',
+  },
+  kafka_bucket_failing_seconds: {
+    type: 'gauge',
+    help: 'How long the oldest problem of the backup has lasted, in seconds. Absent without a problem.',
+    labels: ['reason'],
+  },
+  kafka_bucket_stored_bytes: {
+    type: 'gauge',
+    help: 'Size in the bucket of the partitions that this broker leads.',
+  },
+  kafka_bucket_uploaded_bytes_total: { type: 'counter', help: 'Bytes of records that were uploaded.' },
+  kafka_bucket_missed_records_total: {
+    type: 'counter',
+    help: 'Records that were deleted while their upload was overdue.',
+  },
   kafka_storage_log_bytes: {
     type: 'gauge',
     help: 'Size of the records on disk in all log directories, in bytes.',

@@ -7,7 +7,7 @@ import process from 'node:process'
 
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
-import { newPrivateKey, publicKeyOf } from './age.ts'
+import { newPrivateKey, publicKeyOf } from '../../common/security/age.ts'
 
 const KEY_VARIABLE = 'BROKERKIT_AGE_KEY'
 const FILE_VARIABLE = 'BROKERKIT_AGE_KEY_FILE'

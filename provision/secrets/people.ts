@@ -2,7 +2,7 @@
 import path from 'node:path'
 
 import { ProvisionError } from '../operator/provision-error.ts'
-import { isPublicKey } from './age.ts'
+import { isPublicKey } from '../../common/security/age.ts'
 import { kindOf } from './kinds.ts'
 import { hasKey, namesOf, PERSON_NAME, type Person } from './label.ts'
 import { hasPrivateKey, makeOwnKey, ownKeyFile, ownKeys } from './own-key.ts'

@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import path from 'node:path'
 import process from 'node:process'
 
-import { newPrivateKey, publicKeyOf } from '../../provision/secrets/age.ts'
+import { newPrivateKey, publicKeyOf } from '../../common/security/age.ts'
 import { addPerson } from '../../provision/secrets/people.ts'
 import { secretsFileOf } from '../../provision/secrets/secrets-file.ts'
 import { syncSecrets, type Synced } from '../../provision/secrets/sync.ts'

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { loadConfig } from '../../broker/config/config.ts'
 import { isLasting } from '../../broker/metadata/snapshot.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
-import { BrokerServer } from '../../broker/server.ts'
+import { BrokerServer, type BrokerServerOptions } from '../../broker/server.ts'
 import { type Backup, MemoryQuorum, type MemoryStore } from './memory-quorum.ts'
 import { recordingLogger } from './recording-logger.ts'
 
@@ -17,6 +17,8 @@ export class InProcessCluster {
   readonly quorum = new MemoryQuorum()
   /** The log of all brokers. */
   readonly log = recordingLogger()
+  /** For the brokers that start from now on. */
+  bucket: BrokerServerOptions['bucket']
   readonly #folder: string
   readonly #settings: Readonly<Record<string, string>>
   readonly #running = new Map<number, Running>()
@@ -72,7 +74,7 @@ export class InProcessCluster {
         throw error
       }
       const parts = { clock: systemClock, logger: this.log.logger, random: Math.random, onFailure }
-      const server = new BrokerServer({ config, store, ...parts })
+      const server = new BrokerServer({ config, store, bucket: this.bucket, ...parts })
       await server.start()
       this.#running.set(id, { server, store })
       this.#ports.set(id, server.endpoints[0]!.port)

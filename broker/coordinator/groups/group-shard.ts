@@ -21,7 +21,7 @@ import type { GroupMachine } from './group-machine.ts'
 import { type GroupRequest, LiveGroup, type LiveGroupOptions } from './live-group.ts'
 import type { Replies, Request } from './messages.ts'
 import { expiredOffsets, type ExpiryView } from './offset-expiry.ts'
-import { OffsetStore, type OffsetToCommit } from './offset-store.ts'
+import { OffsetStore, type OffsetToCommit, type OffsetOfGroup } from './offset-store.ts'
 import type { CommittedOffsets, TopicPartition } from './offsets.ts'
 import { CONSUMER } from './subscriptions.ts'
 import { type StoredState, StoredStates } from './stored-state.ts'
@@ -271,6 +271,10 @@ export class GroupShard implements StateOwner {
   /** Deletes the committed offsets of a topic that has been deleted. */
   async forgetTopic(topic: string): Promise<void> {
     await this.#offsets.forgetTopic(topic)
+  }
+
+  offsetsOfTopic(topic: string, topicId: string): OffsetOfGroup[] {
+    return this.#offsets.ofTopic(topic, topicId)
   }
 
   #open(id: string): LiveGroup {

@@ -14,6 +14,11 @@ export interface OffsetToCommit extends TopicPartition {
   readonly committed: OffsetValue
 }
 
+export interface OffsetOfGroup extends Pick<CommittedOffset, 'offset' | 'metadata'> {
+  readonly group: string
+  readonly partition: number
+}
+
 /** Tombstones in one batch. */
 const DELETED_AT_ONCE = 1000
 /** Stands for commits outside of transactions. They are also pending while they are being stored. */
@@ -33,6 +38,16 @@ export class OffsetStore {
   /** The ids of all groups that have committed or pending offsets, or may have offsets in the log. */
   groupIds(): Iterable<string> {
     return this.#byGroup.keys()
+  }
+
+  /** What all groups have committed for a topic. */
+  ofTopic(topic: string, topicId: string): OffsetOfGroup[] {
+    return [...this.#byGroup].flatMap(([group, offsets]) =>
+      offsets.storedOf(topic).flatMap(({ partition }) => {
+        const committed = offsets.get(topic, partition, topicId)
+        return committed ? { group, partition, offset: committed.offset, metadata: committed.metadata } : []
+      }),
+    )
   }
 
   has(groupId: string): boolean {

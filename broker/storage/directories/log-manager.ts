@@ -29,6 +29,7 @@ import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
 import { journalKey, readJournal } from '../log/journal-file.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { RecentBatches } from '../log/recent-batches.ts'
+import type { Segment } from '../segment/segment.ts'
 import type { SealingOf } from '../log/sealing.ts'
 
 /** Logs of a directory that are opened in parallel. After a crash, their writes then reach the disk together. */
@@ -67,6 +68,8 @@ export interface LogManagerOptions {
   readonly soleReplicas?: () => readonly TopicPartition[]
 }
 
+type LastReader = (log: PartitionLog, remains: () => Segment[]) => Promise<void>
+
 export class LogManager {
   readonly #options: LogManagerOptions
   readonly #files: Files
@@ -89,6 +92,7 @@ export class LogManager {
   /** Paths of directories that failed and were not used again since. They may have lost records. */
   readonly #failed = new Set<string>()
   #reserve: DiskReserve | undefined
+  #lastReader: LastReader | undefined
 
   /**
    * Rejects with DirectoryLockedError or MetaPropertiesError, or if no directory can be used. Then no directory stays
@@ -442,7 +446,17 @@ export class LogManager {
    */
   async delete(topic: string, partition: number): Promise<void> {
     const gone = await this.#takeAway(topic, partition, 'delete')
-    if (gone !== undefined) this.#removeLater(gone.directory, gone.path)
+    if (gone === undefined) return
+    const { log, directory, path } = gone
+    const lastRead = this.#lastReader?.(log, () => log.remainsIn(path)).catch((err: unknown) =>
+      this.#logger.warn({ directory: path, err }, 'cannot read a deleted partition for the last time'),
+    )
+    this.#removeLater(directory, path, lastRead)
+  }
+
+  /** The files of each deleted log stay until `reader` has resolved. Its name is free meanwhile. */
+  onDelete(reader: LastReader): void {
+    this.#lastReader = reader
   }
 
   /** Closes the log, and keeps its files under a name that is never opened again. Resolves to their path. */
@@ -455,7 +469,7 @@ export class LogManager {
     topic: string,
     partition: number,
     disuse: Disuse,
-  ): Promise<{ directory: LogDirectory; path: string } | undefined> {
+  ): Promise<{ log: PartitionLog; directory: LogDirectory; path: string } | undefined> {
     const name = partitionDirectoryName(topic, partition)
     const log = this.#logs.get(name)
     const directory = this.#directories.find(({ logs }) => logs.get(name) === log)
@@ -465,18 +479,23 @@ export class LogManager {
     directory.forget(name)
     await this.moves.dropFuture(topic, partition)
     await log.settle()
+    if (this.#lastReader !== undefined) completeIndexes(log)
     log.abandon()
     directory.health.mustBeOnline()
     try {
-      return { directory, path: await directory.renameDisused({ topic, partition }, disuse) }
+      return { log, directory, path: await directory.renameDisused({ topic, partition }, disuse) }
     } catch (error) {
       throw directory.health.failure(directory.partitionPath({ topic, partition }), error)
     }
   }
 
-  #removeLater(directory: LogDirectory, path: string): void {
+  #removeLater(directory: LogDirectory, path: string, lastRead?: Promise<void>): void {
     const cancel = this.#options.clock.after(this.#options.config.get('log.segment.delete.delay.ms'), () => {
       this.#cancels.delete(cancel)
+      if (lastRead === undefined) remove()
+      else void lastRead.then(remove)
+    })
+    const remove = (): void => {
       if (!directory.health.isOnline) return
       directory.remove(path).catch((error: unknown) => {
         this.#logger.warn(
@@ -484,7 +503,7 @@ export class LogManager {
           'cannot remove a deleted partition; the next start removes it',
         )
       })
-    })
+    }
     this.#cancels.add(cancel)
   }
 
@@ -521,5 +540,13 @@ export class LogManager {
     if (failed === undefined) return directory.close(brokerEpoch)
     this.#logger.error({ directory: directory.path, err: failed.reason }, 'log directory not closed cleanly')
     return directory.abandon()
+  }
+}
+
+function completeIndexes(log: PartitionLog): void {
+  try {
+    log.segments().at(-1)!.seal()
+  } catch {
+    // A full disk must not prevent a deletion. The batches can be read without the last index entries.
   }
 }

@@ -38,6 +38,10 @@ export class LeaderEpochs {
     this.#written = this.#entries
   }
 
+  get all(): readonly EpochStart[] {
+    return this.#entries
+  }
+
   /** -1 if no epoch is known. */
   get latest(): number {
     return this.#entries.at(-1)?.epoch ?? -1

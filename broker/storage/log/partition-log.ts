@@ -13,7 +13,7 @@ import { type BatchView, stampBatch } from '../../../common/protocol/record-batc
 import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import { AppendPreparation } from './append-preparation.ts'
 import { checkReplicated } from './append-rules.ts'
-import { type EpochEnd, LeaderEpochs } from './leader-epochs.ts'
+import { type EpochEnd, type EpochStart, LeaderEpochs } from './leader-epochs.ts'
 import { LogBounds, SegmentsChangedError } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
 import { isInPlace } from './damage.ts'
@@ -38,7 +38,7 @@ import type { ProducerAppend, ProducerState, ActiveProducer } from './producer-s
 import { beginLog, loadProducers, recoverSegments } from './recovery.ts'
 import { RemovalCheckpoint } from './removal-checkpoint.ts'
 import { DATA_KEYS_FILE, NO_SEALING, type Sealing, type SealingOf } from './sealing.ts'
-import { type SegmentLimits, segmentLimits, type Segment } from '../segment/segment.ts'
+import { type SegmentLimits, segmentLimits, Segment } from '../segment/segment.ts'
 import { findByTimestamp, findMaxTimestamp, type FoundRecord } from './timestamp-search.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
@@ -143,6 +143,7 @@ export class PartitionLog {
   #highWatermark = 0
   #startMoved: (() => void) | undefined
   #compactedUpTo: number
+  #dataKeys: string | undefined
   /** The copy of this log in another log directory, while it can continue (see `goesOnIn`). */
   #copy: PartitionLog | undefined
 
@@ -172,8 +173,8 @@ export class PartitionLog {
     this.#snapshots = new ProducerSnapshots(files, directory, logger)
     this.#removals = new RemovalCheckpoint(options)
     this.copies = new LogCopies(clock)
-    this.sealing =
-      options.sealingOf?.(this, files.readFile(`${directory}/${DATA_KEYS_FILE}`)?.toString()) ?? NO_SEALING
+    this.#dataKeys = files.readFile(`${directory}/${DATA_KEYS_FILE}`)?.toString()
+    this.sealing = options.sealingOf?.(this, this.#dataKeys) ?? NO_SEALING
     const parts = { epochs: this.#epochs, snapshots: this.#snapshots }
     const { indexIntervalBytes } = this.#limits
     const found = recoverSegments({ ...options, ...parts, indexIntervalBytes })
@@ -391,6 +392,12 @@ export class PartitionLog {
     await this.#guard.exclusive(() =>
       health.repeatable(path, () => replaceFile(files, path, text, { mode: 0o600 })),
     )
+    this.#dataKeys = text
+  }
+
+  /** The wrapped keys of all sealed batches, as `writeDataKeys` got them. */
+  get dataKeys(): string {
+    return this.#dataKeys ?? ''
   }
 
   // Reading
@@ -504,6 +511,10 @@ export class PartitionLog {
   }
 
   // Leader epochs
+
+  get epochs(): readonly EpochStart[] {
+    return this.#epochs.all
+  }
 
   /**
    * Returns the end of `epoch`, or of the largest known epoch before it. Returns (-1, -1) if that is not known
@@ -702,6 +713,12 @@ export class PartitionLog {
     this.#options.recent.forget(this)
     this.#flusher.stop()
     this.#segments.close()
+  }
+
+  /** Opens the segments of an abandoned log, whose directory was renamed, for reading. The caller closes them. */
+  remainsIn(directory: string): Segment[] {
+    const { files } = this.#options
+    return this.#segments.all.map(({ baseOffset }) => Segment.open({ files, directory, baseOffset }))
   }
 
   /** Accepts no more tasks. Resolves when the queued ones have ended and the staged batches are written. */

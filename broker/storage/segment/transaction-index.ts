@@ -25,6 +25,18 @@ export interface AbortedTransaction {
   readonly lastStableOffset: number
 }
 
+export function encodeAborted(
+  aborted: AbortedTransaction,
+  entry: Buffer = Buffer.allocUnsafe(ENTRY_BYTES),
+): Buffer {
+  entry.writeInt16BE(VERSION, 0)
+  writeInt64(entry, aborted.producerId, 2)
+  writeInt64(entry, aborted.firstOffset, 10)
+  writeInt64(entry, aborted.lastOffset, 18)
+  writeInt64(entry, aborted.lastStableOffset, 26)
+  return entry
+}
+
 export class TransactionIndex {
   readonly file: IndexFile
 
@@ -33,12 +45,7 @@ export class TransactionIndex {
   }
 
   append(aborted: AbortedTransaction): void {
-    const entry = this.file.append()
-    entry.writeInt16BE(VERSION, 0)
-    writeInt64(entry, aborted.producerId, 2)
-    writeInt64(entry, aborted.firstOffset, 10)
-    writeInt64(entry, aborted.lastOffset, 18)
-    writeInt64(entry, aborted.lastStableOffset, 26)
+    encodeAborted(aborted, this.file.append())
   }
 
   /** Returns the transactions whose abort marker is at `offset` or later. */

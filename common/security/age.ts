@@ -1,7 +1,9 @@
 /**
- * Encrypts and decrypts in the format of age (age-encryption.org/v1), with ASCII armor. The program `age` opens the result.
+ * Encrypts and decrypts in the format of age (age-encryption.org/v1). Text has ASCII armor. The program `age` opens the result.
  * The library is loaded at its first use, because most commands never need it.
  */
+import { buffer } from 'node:stream/consumers'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Stanza } from 'age-encryption'
 
 /** The type of our stanza in the header. Other programs skip a stanza that they do not know. */
@@ -23,12 +25,27 @@ export async function seal(
   return age.armor.encode(await encrypter.encrypt(content))
 }
 
+/** Like `seal`, for a server: each part has its own turn of the event loop. */
+export async function sealInTurns(publicKeys: readonly string[], parts: readonly Buffer[]): Promise<Buffer> {
+  const encrypter = new (await library()).Encrypter()
+  for (const key of publicKeys) encrypter.addRecipient(key)
+  const rest = [...parts]
+  const content = new ReadableStream<Uint8Array>({
+    async pull(controller) {
+      await nextTurn()
+      if (rest.length > 0) controller.enqueue(rest.shift()!)
+      else controller.close()
+    },
+  })
+  return buffer(await encrypter.encrypt(content))
+}
+
 /** Throws if none of the keys fits, or if the text is damaged. */
-export async function unseal(privateKeys: readonly string[], sealed: string): Promise<Buffer> {
+export async function unseal(privateKeys: readonly string[], sealed: string | Buffer): Promise<Buffer> {
   const age = await library()
   const decrypter = new age.Decrypter()
   for (const key of privateKeys) decrypter.addIdentity(key)
-  return Buffer.from(await decrypter.decrypt(age.armor.decode(sealed)))
+  return Buffer.from(await decrypter.decrypt(typeof sealed === 'string' ? age.armor.decode(sealed) : sealed))
 }
 
 /** Needs no key. Undefined if the text has no label, or if its header is damaged. */

@@ -1,0 +1,271 @@
+/**
+ * The continuous backup of one broker (docs/design/bucket.md). It uploads the partitions that the broker leads, while
+ * its cluster owns the prefix. No client ever waits for it.
+ */
+import { setMaxListeners } from 'node:events'
+import type { Metrics } from '../../common/runtime/metrics.ts'
+import { repeat } from '../../common/runtime/repeat.ts'
+import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
+import type { ImageDelta, MetadataImage, TopicImage } from '../metadata/image.ts'
+import type { Partition } from '../replication/partition.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
+import type { LogManager } from '../storage/directories/log-manager.ts'
+import { partitionDirectoryName } from '../storage/file-names.ts'
+import type { Files } from '../storage/files.ts'
+import type { PartitionLog } from '../storage/log/partition-log.ts'
+import type { Segment } from '../storage/segment/segment.ts'
+import { ChoreQueue, type Problem } from './chore-queue.ts'
+import type { ChoreOptions } from './chore.ts'
+import { DeletedTopics } from './deleted-topics.ts'
+import { type GroupOffset, manifestsOf } from './deletions.ts'
+import { TOPICS } from './layout.ts'
+import { bytesOf, type Manifest } from './manifest.ts'
+import { MetadataBackup, type Seal } from './metadata-backup.ts'
+import { BucketConflictError, BucketError } from './object-store.ts'
+import { type Owner, readOwner, writeOwner } from './owner.ts'
+import { PartitionBackup, type PartitionBackupOptions } from './partition-backup.ts'
+
+const LOOK_EVERY_MS = 1_000
+const OWNER_EVERY_MS = 5_000
+/** How long a broker that stops goes on uploading. */
+const LAST_UPLOADS_MS = 3_000
+/** How long the files of a deleted topic may stay for their upload. */
+export const FINAL_UPLOADS_MS = 300_000
+const POLL_MS = 20
+/** A restore aborts all open transactions, so it needs no state of their coordinators. */
+const LEFT_OUT = '__transaction_state'
+
+export interface BackupOptions extends Omit<ChoreOptions, 'signal'> {
+  readonly metadata: ClusterMetadata
+  readonly replicas: ReplicaManager
+  readonly logs: LogManager
+  readonly files: Files
+  readonly metrics: Metrics
+  readonly seal?: Seal | undefined
+  /** What the groups that this broker coordinates have committed for a topic. */
+  readonly offsetsOf: (topic: TopicImage) => GroupOffset[]
+}
+
+interface Running {
+  readonly chore: PartitionBackup
+  end(): void
+}
+
+export class Backup {
+  readonly #options: BackupOptions
+  readonly #closing = new AbortController()
+  readonly #queue: ChoreQueue
+  readonly #deleted: DeletedTopics
+  readonly #led = new Map<string, Running & { readonly partition: Partition }>()
+  /** The logs that this broker led when their topic was deleted. */
+  readonly #orphans = new WeakMap<PartitionLog, { topic: TopicImage; leaderEpoch: number }>()
+  readonly #totals = { uploadedBytes: 0, missedRecords: 0 }
+  /** Each ends a timer, a subscription or a chore. */
+  readonly #ends = new Set<() => void>()
+  #owner: Owner | undefined
+  /** Set while the bucket is away, or the prefix is not this cluster's. */
+  #problem: Problem | undefined
+
+  constructor(options: BackupOptions) {
+    this.#options = { ...options, logger: options.logger.child({ part: 'bucket' }) }
+    const { signal } = this.#closing
+    setMaxListeners(0, signal)
+    const mayRun = (): boolean => this.#owner !== undefined && this.#problem === undefined && !signal.aborted
+    this.#queue = new ChoreQueue({ ...this.#options, mayRun })
+    const shared = { ...this.#options, signal, mustOwn: () => this.#mustOwn() }
+    this.#deleted = new DeletedTopics(shared)
+    this.#queue.add(new MetadataBackup(shared))
+    this.#queue.add(this.#deleted)
+  }
+
+  /** Call this before the replicas and the groups start, so that it sees a deletion before they do. */
+  start(): void {
+    const { metadata, replicas, logs, clock, config } = this.#options
+    const intervalMs = config.get('bucket.backup.interval.ms')
+    const ownerEveryMs = (): number =>
+      (this.#owner ?? this.#problem) ? Math.min(OWNER_EVERY_MS, intervalMs) : 1
+    logs.onDelete((log, remains) => this.#uploadRemains(log, remains))
+    const ends = [
+      replicas.onLeadership(({ topic, index }) => this.#follow(topic, index)),
+      metadata.subscribe((_image, delta, previous) => this.#noteDeletions(delta, previous)),
+      repeat(clock, ownerEveryMs, () => this.#watchOwner()),
+      repeat(
+        clock,
+        () => Math.min(LOOK_EVERY_MS, intervalMs / 4),
+        () => this.#queue.look(),
+      ),
+    ]
+    for (const end of ends) this.#ends.add(end)
+    this.#registerMetrics()
+  }
+
+  /** What the bucket has of a partition that this broker leads. Undefined until this leader has written the manifest. */
+  manifestOf(partition: Partition): Manifest | undefined {
+    const led = this.#led.get(partitionDirectoryName(partition.topic, partition.index))
+    return led?.partition === partition ? led.chore.manifest : undefined
+  }
+
+  async close(): Promise<void> {
+    const { clock } = this.#options
+    const deadlineMs = clock.monotonicMs() + LAST_UPLOADS_MS
+    this.#queue.hurry(false)
+    await this.#queue.look()
+    while (!this.#queue.isIdle && clock.monotonicMs() < deadlineMs) await clock.sleep(POLL_MS)
+    for (const end of this.#ends) end()
+    this.#closing.abort()
+  }
+
+  async #watchOwner(): Promise<void> {
+    const { logger, clock } = this.#options
+    try {
+      await this.#mustOwn()
+      if (this.#problem === undefined) return
+      this.#problem = undefined
+      this.#queue.hurry(false)
+      logger.info({}, 'the bucket can be used again')
+    } catch (error) {
+      if (this.#closing.signal.aborted) return
+      const reason = (error as Error).message
+      if (reason !== this.#problem?.reason)
+        logger.warn({ reason }, 'cannot use the bucket, so the backup waits')
+      this.#problem = { reason, sinceMs: this.#problem?.sinceMs ?? clock.monotonicMs() }
+    }
+  }
+
+  async #mustOwn(): Promise<void> {
+    const { store, clusterId, config } = this.#options
+    const owner =
+      (await readOwner(store, { signal: this.#closing.signal }))?.value ?? (await this.#takePrefix())
+    const url = config.get('bucket.url')
+    if (owner.isRestoring) throw new BucketError(`a restore from ${url} has begun and is not finished`)
+    if (owner.clusterId !== clusterId) {
+      throw new BucketError(`${url} belongs to the cluster ${owner.clusterId}, and this is ${clusterId}`)
+    }
+    if (this.#owner !== undefined && owner.requests !== this.#owner.requests) this.#queue.hurry(true)
+    this.#owner = owner
+  }
+
+  /** Somebody may have deleted `owner.json`. A manifest then shows whose prefix it is. */
+  async #takePrefix(): Promise<Owner> {
+    const { store, clusterId, clock } = this.#options
+    const { signal } = this.#closing
+    // The new number of requests makes all leaders check what else is gone.
+    const owner = { clusterId, isRestoring: false, requests: clock.now() }
+    for await (const topicId of store.folders(TOPICS, { signal })) {
+      const [first] = await manifestsOf(store, topicId, { signal })
+      if (first?.value.clusterId === clusterId) break
+      if (first !== undefined) return { ...owner, clusterId: first.value.clusterId }
+    }
+    try {
+      await writeOwner(store, owner, { ifTag: null, signal })
+      return owner
+    } catch (error) {
+      const faster = error instanceof BucketConflictError ? await readOwner(store, { signal }) : undefined
+      if (faster === undefined) throw error
+      return faster.value
+    }
+  }
+
+  #follow(name: string, index: number): void {
+    const { replicas, metadata } = this.#options
+    const key = partitionDirectoryName(name, index)
+    this.#led.get(key)?.end()
+    this.#led.delete(key)
+    const partition = replicas.partition(name, index)
+    const first = metadata.image.topics.get(name)
+    if (partition?.isLeader !== true || first?.id !== partition.topicId || name === LEFT_OUT) return
+    let topic = first
+    const running = this.#run({
+      leaderEpoch: partition.leaderEpoch,
+      source: () => ({ log: partition.log, segments: partition.log.segments() }),
+      topic() {
+        const latest = metadata.image.topics.get(name)
+        if (latest?.id === topic.id) topic = latest
+        return topic
+      },
+      isFinal: false,
+      onDamage: (offset) => replicas.repairs.suspect(partition, offset),
+    })
+    this.#led.set(key, { ...running, partition })
+  }
+
+  #run(own: Omit<PartitionBackupOptions, keyof BackupOptions | 'signal' | 'totals'>): Running {
+    const ending = new AbortController()
+    const { topic, partition } = own.source().log
+    const logger = this.#options.logger.child({ topic, partition })
+    const chore = new PartitionBackup({
+      ...this.#options,
+      ...own,
+      logger,
+      signal: ending.signal,
+      totals: this.#totals,
+    })
+    const end = (): void => {
+      this.#ends.delete(end)
+      this.#queue.remove(chore)
+      ending.abort()
+    }
+    this.#ends.add(end)
+    this.#queue.add(chore)
+    return { chore, end }
+  }
+
+  #noteDeletions({ deletedTopics }: ImageDelta, previous: MetadataImage): void {
+    const { clock, offsetsOf, replicas } = this.#options
+    for (const [topicId, name] of deletedTopics ?? []) {
+      const topic = previous.topics.get(name)
+      if (topic?.id !== topicId) continue
+      this.#deleted.add({ topicId, name, deletedMs: clock.now(), offsets: offsetsOf(topic) })
+      for (const { index } of topic.partitions) {
+        const partition = replicas.partition(name, index)
+        if (partition?.isLeader !== true || partition.topicId !== topicId) continue
+        this.#orphans.set(partition.log, { topic, leaderEpoch: partition.leaderEpoch })
+      }
+    }
+  }
+
+  /** Uploads the last records of a deleted topic, so that a restore brings all of them back. */
+  async #uploadRemains(log: PartitionLog, remains: () => Segment[]): Promise<void> {
+    const { clock, logger } = this.#options
+    const { signal } = this.#closing
+    const orphan = this.#orphans.get(log)
+    if (orphan === undefined || signal.aborted) return
+    const source = { log, segments: remains() }
+    const { topic, leaderEpoch } = orphan
+    const running = this.#run({
+      leaderEpoch,
+      source: () => source,
+      topic: () => topic,
+      isFinal: true,
+      onDamage() {},
+    })
+    const isDone = (): boolean => running.chore.manifest?.state === 'final'
+    for (let leftMs = FINAL_UPLOADS_MS; leftMs > 0 && !isDone() && !signal.aborted; leftMs -= LOOK_EVERY_MS) {
+      await clock.sleep(LOOK_EVERY_MS, signal).catch(() => {})
+    }
+    running.end()
+    for (const segment of source.segments) segment.close()
+    if (isDone()) return
+    logger.warn(
+      { topic: log.topic, partition: log.partition },
+      'the bucket may lack the last records of this deleted topic',
+    )
+  }
+
+  #registerMetrics(): void {
+    const { metrics, clock, config } = this.#options
+    const secondsSince = (sinceMs: number): number =>
+      Math.max(0, Math.round(clock.monotonicMs() - sinceMs)) / 1000
+    metrics.watch('kafka_bucket_behind_seconds', () => secondsSince(this.#queue.waitingSinceMs))
+    metrics.watch('kafka_bucket_interval_seconds', () => config.get('bucket.backup.interval.ms') / 1000)
+    metrics.watch('kafka_bucket_failing_seconds', () => {
+      const problem = this.#problem ?? this.#queue.oldestProblem
+      return problem === undefined ? [] : [[problem.reason, secondsSince(problem.sinceMs)]]
+    })
+    metrics.watch('kafka_bucket_stored_bytes', () =>
+      this.#led.values().reduce((sum, { chore }) => sum + bytesOf(chore.manifest?.segments ?? []), 0),
+    )
+    metrics.watch('kafka_bucket_uploaded_bytes_total', () => this.#totals.uploadedBytes)
+    metrics.watch('kafka_bucket_missed_records_total', () => this.#totals.missedRecords)
+  }
+}

@@ -1,0 +1,76 @@
+/** How a manifest follows its log, as pure functions. */
+import type { PartitionLog } from '../storage/log/partition-log.ts'
+import type { BucketSegment, Manifest } from './manifest.ts'
+
+/** Puts `added` in the place of whatever has its offsets. It must begin where a segment ends, or at the start. */
+export function withSegment(manifest: Manifest, added: BucketSegment): Manifest {
+  const before = manifest.segments.filter(({ endOffset }) => endOffset <= added.baseOffset)
+  const after = manifest.segments
+    .filter(({ endOffset }) => endOffset > added.endOffset)
+    .map((segment, index) => (index === 0 ? { ...segment, baseOffset: added.endOffset } : segment))
+  const endOffset = Math.max(manifest.endOffset, added.endOffset)
+  return { ...manifest, endOffset, segments: [...before, added, ...after] }
+}
+
+export function withStart(manifest: Manifest, startOffset: number): Manifest {
+  if (startOffset <= manifest.startOffset) return manifest
+  const segments = manifest.segments.filter(({ endOffset }) => endOffset > startOffset)
+  return { ...manifest, startOffset, endOffset: Math.max(manifest.endOffset, startOffset), segments }
+}
+
+export function emptyAt(manifest: Manifest, offset: number, nowMs: number): Manifest {
+  return {
+    ...manifest,
+    startOffset: offset,
+    endOffset: offset,
+    segments: [],
+    removedUpTo: 0,
+    copiedMs: nowMs,
+  }
+}
+
+/** The offset up to which the bucket and the log have the same records. A follower finds it in the same way (KIP-279). */
+export function forkOf(
+  { epochs, startOffset, endOffset }: Manifest,
+  log: Pick<PartitionLog, 'endOffsetForEpoch' | 'logEndOffset'>,
+): number {
+  let end = Math.min(endOffset, log.logEndOffset)
+  for (const own of epochs.toReversed()) {
+    if (own.startOffset >= end) continue
+    const { epoch, endOffset: epochEnd } = log.endOffsetForEpoch(own.epoch)
+    if (epoch === own.epoch && epochEnd > own.startOffset)
+      return Math.max(startOffset, Math.min(end, epochEnd))
+    end = own.startOffset
+  }
+  return Math.max(startOffset, end)
+}
+
+/** Ends the manifest at `offset`, and sets the later records aside. */
+export function cutAt(manifest: Manifest, offset: number, nowMs: number): Manifest {
+  const lost = manifest.segments.filter(({ endOffset }) => endOffset > offset)
+  if (lost.length === 0) return manifest
+  const segments = manifest.segments
+    .filter(({ baseOffset }) => Math.max(baseOffset, manifest.startOffset) < offset)
+    .map((segment) => {
+      if (segment.endOffset <= offset) return segment
+      const { '.snapshot': _ofLaterRecords, ...files } = segment.files
+      return { ...segment, endOffset: offset, files }
+    })
+  const setAside = [...manifest.setAside, { sinceMs: nowMs, segments: lost }]
+  return {
+    ...manifest,
+    endOffset: offset,
+    segments,
+    setAside,
+    removedUpTo: Math.min(manifest.removedUpTo, offset),
+  }
+}
+
+/** All segments whose files must stay. */
+export function keptSegments({ segments, setAside }: Manifest): BucketSegment[] {
+  return [...segments, ...setAside.flatMap((lost) => lost.segments)]
+}
+
+export function isTail({ files }: BucketSegment): boolean {
+  return files['.index'] === undefined
+}

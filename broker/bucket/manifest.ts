@@ -1,0 +1,193 @@
+/**
+ * A manifest says what the bucket has of one partition. It is the only object of a partition that ever changes, and a
+ * writer replaces it only if it is still as that writer has read it.
+ *
+ * The bucket is like one more replica: it has the same batches, in segments of its own.
+ */
+import { array, integer, object, string } from '../metadata/json-values.ts'
+import { type OffsetSuffix, SEGMENT_SUFFIXES } from '../storage/file-names.ts'
+import type { EpochStart } from '../storage/log/leader-epochs.ts'
+import { count, encodeDocument, type Fields, matching, readDocument, type Tagged } from './documents.ts'
+import { manifestKey, type PartitionId, segmentKey, TOPIC_NAME } from './layout.ts'
+import type { CallOptions, ObjectStore } from './object-store.ts'
+
+export type FileCheck = readonly [sizeBytes: number, crc32: number]
+
+export interface BucketSegment {
+  /** `SEQUENCE-N/OFFSET`. No two uploads have the same folder. The indexes count from OFFSET, which has 20 digits. */
+  readonly name: string
+  /** Only the batches that end at `baseOffset` or later, and before `endOffset`, count. The files may have more. */
+  readonly baseOffset: number
+  readonly endOffset: number
+  /** -1 if no record has a timestamp. */
+  readonly maxTimestamp: number
+  /** The lowest first offset in `.txnindex`. Both are absent if the segment has no marker that aborts records. */
+  readonly firstAborted?: number
+  /**
+   * A tail has no `.index` and no `.timeindex`. `.snapshot` has the producers at `endOffset`, and exists only where a
+   * segment of the leader ended.
+   */
+  readonly files: { readonly '.log': FileCheck } & { readonly [Suffix in OffsetSuffix]?: FileCheck }
+}
+
+/** Enough to create the topic again. */
+export interface TopicDescription {
+  readonly name: string
+  readonly partitions: number
+  readonly replicationFactor: number
+  readonly configs: Readonly<Record<string, string>>
+  /** The text of the log's `data-keys`: wrapped keys, one on each line. */
+  readonly dataKeys: string
+}
+
+/** Segments that a leader lacked after an unclean election. They stay for `bucket.deleted.retention.ms`. */
+export interface SetAside {
+  readonly sinceMs: number
+  readonly segments: readonly BucketSegment[]
+}
+
+export interface Manifest extends PartitionId {
+  /** The brokers of another cluster, and leaders of earlier epochs, neither write nor delete. */
+  readonly clusterId: string
+  readonly leaderEpoch: number
+  /** Grows with each write, so that no tag comes again. */
+  readonly sequence: number
+  readonly updatedMs: number
+  readonly topic: TopicDescription
+  /** The log start offset. The first segment may begin before it. */
+  readonly startOffset: number
+  /** The bucket has the records before this offset. They were below the high watermark. */
+  readonly endOffset: number
+  readonly epochs: readonly EpochStart[]
+  /** Each begins where the one before it ends, and the last one ends at `endOffset`. */
+  readonly segments: readonly BucketSegment[]
+  /** The segments may lack tombstones and markers below this offset. */
+  readonly removedUpTo: number
+  /** When the oldest upload that is still in use began. Compaction makes a new copy necessary now and then. */
+  readonly copiedMs: number
+  /** -1 if no batch had a producer id. */
+  readonly maxProducerId: number
+  readonly setAside: readonly SetAside[]
+  /** `final`: the topic was deleted, and the bucket has its last record. `purged`: its segments are being deleted. */
+  readonly state: 'live' | 'final' | 'purged'
+}
+
+const SEGMENT_NAME = /^\d{1,16}-\d{1,16}\/\d{20}$/
+const SUFFIXES: readonly string[] = [...SEGMENT_SUFFIXES, '.snapshot']
+
+/** Resolves to undefined if the partition has no manifest. Rejects with BucketError, also for a wrong one. */
+export function readManifest(
+  store: ObjectStore,
+  at: PartitionId,
+  options?: CallOptions,
+): Promise<Tagged<Manifest> | undefined> {
+  return readDocument(store, manifestKey(at), (fields) => decodeManifest(fields, at), options)
+}
+
+/** Writes `next` with the next sequence. Rejects with BucketConflictError unless the bucket still has `former`. */
+export async function replaceManifest(
+  store: ObjectStore,
+  former: Tagged<Manifest> | undefined,
+  next: Manifest,
+  options?: CallOptions,
+): Promise<Tagged<Manifest>> {
+  const value = { ...next, sequence: (former?.value ?? next).sequence + 1 }
+  checkOffsets(value)
+  const ifTag = former?.tag ?? null
+  return { value, tag: await store.put(manifestKey(next), encodeDocument(value), { ...options, ifTag }) }
+}
+
+/** The offset from which the entries of the segment's indexes count. */
+export function fileOffsetOf({ name }: BucketSegment): number {
+  return Number(name.slice(-20))
+}
+
+export function keysOf(at: PartitionId, { name, files }: BucketSegment): string[] {
+  return Object.keys(files).map((suffix) => segmentKey(at, name, suffix))
+}
+
+export function bytesOf(segments: readonly BucketSegment[]): number {
+  return segments.reduce((sum, { files }) => sum + files['.log'][0], 0)
+}
+
+function decodeManifest(fields: Fields, { topicId, partition }: PartitionId): Manifest {
+  if (fields['topicId'] !== topicId || fields['partition'] !== partition) {
+    throw new Error('it belongs to another partition')
+  }
+  const number = (name: string): number => count(fields[name], name)
+  const manifest: Manifest = {
+    topicId,
+    partition,
+    clusterId: string(fields['clusterId'], 'clusterId'),
+    leaderEpoch: number('leaderEpoch'),
+    sequence: number('sequence'),
+    updatedMs: number('updatedMs'),
+    topic: decodeTopic(object(fields['topic'], 'topic')),
+    startOffset: number('startOffset'),
+    endOffset: number('endOffset'),
+    epochs: objects(fields['epochs'], 'epochs').map(({ epoch, startOffset }) => ({
+      epoch: count(epoch, 'an epoch'),
+      startOffset: count(startOffset, 'the start of an epoch'),
+    })),
+    segments: objects(fields['segments'], 'segments').map(decodeSegment),
+    removedUpTo: number('removedUpTo'),
+    copiedMs: number('copiedMs'),
+    maxProducerId: integer(fields['maxProducerId'], 'maxProducerId'),
+    setAside: objects(fields['setAside'], 'setAside').map(({ sinceMs, segments }) => ({
+      sinceMs: count(sinceMs, 'sinceMs'),
+      segments: objects(segments, 'segments').map(decodeSegment),
+    })),
+    state: matching(fields['state'], /^(live|final|purged)$/, 'state') as Manifest['state'],
+  }
+  checkOffsets(manifest)
+  return manifest
+}
+
+function objects(value: unknown, what: string): Fields[] {
+  return array(value, what).map((each) => object(each, `an entry of ${what}`))
+}
+
+function decodeTopic({ name, partitions, replicationFactor, configs, dataKeys }: Fields): TopicDescription {
+  return {
+    name: matching(name, TOPIC_NAME, "the topic's name"),
+    partitions: count(partitions, 'partitions'),
+    replicationFactor: count(replicationFactor, 'replicationFactor'),
+    configs: Object.fromEntries(
+      Object.entries(object(configs, 'configs')).map(([key, value]) => [key, string(value, 'a setting')]),
+    ),
+    dataKeys: string(dataKeys, 'dataKeys'),
+  }
+}
+
+function decodeSegment(fields: Fields): BucketSegment {
+  const { baseOffset, endOffset, maxTimestamp, firstAborted } = fields
+  const name = matching(fields['name'], SEGMENT_NAME, "a segment's name")
+  const files = object(fields['files'], 'files')
+  for (const suffix of new Set(['.log', ...Object.keys(files)])) {
+    if (!SUFFIXES.includes(suffix)) throw new Error(`the segment ${name} has a file of an unknown kind`)
+    const [sizeBytes, checksum] = array(files[suffix], suffix)
+    count(sizeBytes, 'the size of a file')
+    count(checksum, 'the checksum of a file')
+  }
+  // Producers may choose timestamps above 2^53.
+  if (typeof maxTimestamp !== 'number') throw new Error('maxTimestamp is not a number')
+  return {
+    name,
+    baseOffset: count(baseOffset, 'baseOffset'),
+    endOffset: count(endOffset, 'endOffset'),
+    maxTimestamp,
+    ...(firstAborted !== undefined && { firstAborted: count(firstAborted, 'firstAborted') }),
+    files: files as BucketSegment['files'],
+  }
+}
+
+function checkOffsets({ startOffset, endOffset, segments }: Manifest): void {
+  let next = Math.min(startOffset, segments[0]?.baseOffset ?? Infinity)
+  for (const { name, baseOffset, endOffset: end } of segments) {
+    if (baseOffset !== next || end <= Math.max(baseOffset, startOffset)) {
+      throw new Error(`the segment ${name} has the offsets ${baseOffset} to ${end}, but ${next} is next`)
+    }
+    next = end
+  }
+  if (next !== endOffset) throw new Error(`its segments end at offset ${next}, not at ${endOffset}`)
+}

@@ -1,0 +1,350 @@
+/** Keeps one partition in the bucket, for one leadership. Only records below the high watermark go up. */
+import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import type { TopicImage } from '../metadata/image.ts'
+import { whenInMemory } from '../storage/cold-reads.ts'
+import { offsetFileName } from '../storage/file-names.ts'
+import type { Files } from '../storage/files.ts'
+import { Backlog } from './backlog.ts'
+import type { Chore, ChoreOptions } from './chore.ts'
+import { Claim, type Claimant } from './claim.ts'
+import { manifestKey, segmentKey } from './layout.ts'
+import { cutAt, emptyAt, forkOf, withSegment, withStart } from './manifest-changes.ts'
+import type { Manifest, TopicDescription } from './manifest.ts'
+import { BucketError } from './object-store.ts'
+import { DamagedBatchError, SegmentReading } from './segment-reading.ts'
+import {
+  asWrittenFrom,
+  isNewCopyDue,
+  MIN_SEGMENT_BYTES,
+  nextUpload,
+  type Source,
+  type Upload,
+  uploadFrom,
+} from './upload-plan.ts'
+
+/** A new claim compares the manifest with the objects. */
+const CLAIM_LASTS_MS = 24 * 3_600_000
+/** The ids under which compaction knows the bucket's copies. It keeps the tombstones that they still need. */
+const [PRESENT_COPY, NEW_COPY] = [-10, -11]
+
+export interface PartitionBackupOptions extends ChoreOptions {
+  readonly leaderEpoch: number
+  readonly files: Files
+  readonly source: () => Source
+  readonly topic: () => TopicImage
+  /** The topic is deleted, and these are its last uploads. */
+  readonly isFinal: boolean
+  readonly totals: { uploadedBytes: number; missedRecords: number }
+  readonly onDamage: (offset: number) => void
+}
+
+export class PartitionBackup implements Chore {
+  readonly name: string
+  readonly #options: PartitionBackupOptions
+  readonly #claimant: Claimant
+  readonly #backlog = new Backlog()
+  #claim: Claim | undefined
+  #claimEndsMs = 0
+  /** A copy of the compacted log that replaces all segments at once, when it is complete. */
+  #newCopy: Manifest | undefined
+  /** The records before this offset must not wait for the interval. */
+  #urgentEnd = 0
+  #lastLook: readonly unknown[] = []
+
+  constructor(options: PartitionBackupOptions) {
+    this.#options = options
+    const { topic, topicId, partition } = options.source().log
+    this.name = `${topic}-${partition}`
+    this.#claimant = { topicId, partition, clusterId: options.clusterId, leaderEpoch: options.leaderEpoch }
+    // Nobody knows how long these records have waited at the former leader.
+    this.hurry(false)
+  }
+
+  /** What this leader wrote last. It has only records of this leader's log. */
+  get manifest(): Manifest | undefined {
+    return this.#claim?.manifest
+  }
+
+  get waitingSinceMs(): number {
+    const { log } = this.#options.source()
+    const uploaded = this.manifest?.endOffset ?? log.logStartOffset
+    this.#backlog.update(uploaded, log.highWatermark, this.#options.clock.monotonicMs())
+    return this.#backlog.sinceMs
+  }
+
+  get #intervalMs(): number {
+    return this.#options.config.get('bucket.backup.interval.ms')
+  }
+
+  get #waitedIntervals(): number {
+    return (this.#options.clock.monotonicMs() - this.waitingSinceMs) / this.#intervalMs
+  }
+
+  get #isTailDue(): boolean {
+    const urgentEnd = Math.min(this.#urgentEnd, this.#options.source().log.highWatermark)
+    return this.#waitedIntervals >= 1 || (this.manifest?.endOffset ?? 0) < urgentEnd
+  }
+
+  hurry(thoroughly: boolean): void {
+    this.#urgentEnd = this.#options.source().log.logEndOffset
+    if (thoroughly) this.#claimEndsMs = 0
+    this.#lastLook = []
+  }
+
+  look(): boolean {
+    const { log, segments } = this.#options.source()
+    const { configs, revision } = this.#options.topic()
+    const active = segments.at(-1)!
+    const before = this.#lastLook
+    this.#lastLook = [
+      log.logStartOffset,
+      log.dataKeys,
+      configs,
+      revision,
+      Math.min(active.baseOffset, log.highWatermark),
+      Math.floor((8 * active.sizeBytes) / MIN_SEGMENT_BYTES),
+      Math.floor(this.#options.clock.monotonicMs() / this.#intervalMs),
+    ]
+    return this.#isTailDue || this.#lastLook.some((value, index) => value !== before[index])
+  }
+
+  async step(): Promise<boolean> {
+    if (this.manifest?.state === 'final') return false
+    const claim = await this.#claimed()
+    const hasUploaded =
+      (await this.#advance(claim)) || (await this.#copyAnew(claim)) || (await this.#mend(claim))
+    const hasGarbage = await claim.sweep()
+    if (hasUploaded || hasGarbage) return true
+    if (this.#options.isFinal) await claim.commit({ ...claim.manifest, state: 'final' })
+    const lost = claim.manifest.segments.find(({ name }) => claim.broken.has(name))
+    if (lost === undefined) return false
+    this.#claimEndsMs = 0
+    throw new BucketError(
+      `the bucket lacks a file of ${segmentKey(claim.manifest, lost.name, '')}, with the offsets ${lost.baseOffset} to ${lost.endOffset - 1}`,
+    )
+  }
+
+  async #claimed(): Promise<Claim> {
+    const { store, clock, signal } = this.#options
+    const lasts = clock.monotonicMs() < this.#claimEndsMs || this.#newCopy !== undefined
+    if (this.#claim?.isLost === false && lasts) return this.#claim
+    this.#newCopy = undefined
+    this.#claim = await Claim.take(store, this.#claimant, (found) => this.#fit(found), { signal })
+    this.#claimEndsMs = clock.monotonicMs() + CLAIM_LASTS_MS
+    return this.#claim
+  }
+
+  /** Makes the manifest agree with this leader's log. */
+  #fit(found: Manifest | undefined): Manifest {
+    const { clock, logger, source } = this.#options
+    const { log } = source()
+    const nowMs = clock.now()
+    const localStart = Math.max(log.logStartOffset, log.firstSegmentOffset)
+    const former = found ?? this.#first(nowMs)
+    let next = cutAt(former, forkOf(former, log), nowMs)
+    if (next !== former && former.endOffset > log.logStartOffset) {
+      logger.warn(
+        { from: next.endOffset, to: former.endOffset },
+        'the bucket has records that this leader lacks: they are set aside',
+      )
+    }
+    if (next.endOffset < localStart && log.logStartOffset < localStart) {
+      // A new manifest would give up the only copy of these records. Only an unclean election has done that already.
+      if (next.setAside.length === 0 && (found === undefined || next.segments.length > 0)) {
+        throw new BucketError(
+          `${manifestKey(log)} is missing or too old: it lacks the tiered records before offset ${localStart}`,
+        )
+      }
+      next = cutAt(next, next.startOffset, nowMs)
+    }
+    if (next.segments.length === 0) next = emptyAt(next, localStart, nowMs)
+    return this.#stamped({ ...next, ...this.#claimant, state: 'live' })
+  }
+
+  /** The sequence begins with the time, so that no key comes again after somebody has deleted a manifest. */
+  #first(nowMs: number): Manifest {
+    const times = { sequence: nowMs, updatedMs: nowMs, copiedMs: nowMs }
+    const content = {
+      startOffset: 0,
+      endOffset: 0,
+      epochs: [],
+      segments: [],
+      removedUpTo: 0,
+      maxProducerId: -1,
+    }
+    return {
+      ...this.#claimant,
+      ...times,
+      ...content,
+      topic: this.#description(),
+      setAside: [],
+      state: 'live',
+    }
+  }
+
+  #description(): TopicDescription {
+    const { name, partitions, configs } = this.#options.topic()
+    const { replicas, removingReplicas } = partitions[0]!
+    return {
+      name,
+      partitions: partitions.length,
+      replicationFactor: replicas.length - removingReplicas.length,
+      configs: Object.fromEntries(configs),
+      dataKeys: this.#options.source().log.dataKeys,
+    }
+  }
+
+  #stamped(manifest: Manifest): Manifest {
+    const { clock, source, signal } = this.#options
+    signal.throwIfAborted()
+    // The log may have lost its start during an upload, and with it the epochs of these records.
+    const { logStartOffset, epochs } = source().log
+    const next = withStart(manifest, logStartOffset)
+    return {
+      ...next,
+      updatedMs: clock.now(),
+      topic: this.#description(),
+      epochs: epochs.filter(({ startOffset }) => startOffset < next.endOffset),
+    }
+  }
+
+  async #commit(claim: Claim, next: Manifest): Promise<void> {
+    await claim.commit(this.#stamped(next), next.segments)
+  }
+
+  /** Follows the log's start, its end, and the topic. Resolves to whether the manifest has changed. */
+  async #advance(claim: Claim): Promise<boolean> {
+    const { source, totals, logger } = this.#options
+    const { manifest } = claim
+    const { trimmed, upload } = await this.#plan(() => {
+      const rest = this.#trimmed(manifest)
+      const isSound = this.#goesOn(PRESENT_COPY, rest)
+      return { trimmed: rest, upload: isSound ? nextUpload(rest, source(), this.#isTailDue) : undefined }
+    })
+    const next = upload === undefined ? trimmed : await this.#upload(claim, trimmed, upload)
+    if (next === manifest && isDeepStrictEqual(manifest.topic, this.#description())) return false
+    const missed = this.#waitedIntervals > 2 ? trimmed.endOffset - manifest.endOffset : 0
+    await this.#commit(claim, next)
+    totals.missedRecords += missed
+    if (missed > 0)
+      logger.warn({ from: manifest.endOffset, missed }, 'records were deleted before their upload')
+    return true
+  }
+
+  #trimmed(manifest: Manifest): Manifest {
+    const { source, clock, config } = this.#options
+    const next = withStart(manifest, source().log.logStartOffset)
+    const oldestMs = clock.timeOfDay().surelyMs - config.get('bucket.deleted.retention.ms')
+    const setAside = next.setAside.filter(({ sinceMs }) => sinceMs > oldestMs)
+    return setAside.length === next.setAside.length ? next : { ...next, setAside }
+  }
+
+  /** False if compaction has removed a tombstone or marker that this copy lacks. Its older records would come back. */
+  #goesOn(copyId: number, { endOffset, segments }: Manifest): boolean {
+    const { copies, removedUpTo } = this.#options.source().log
+    return copies.goOn(copyId, endOffset, endOffset >= removedUpTo || segments.length === 0)
+  }
+
+  /** Uploads one segment of a new copy, if one is necessary. */
+  async #copyAnew(claim: Claim): Promise<boolean> {
+    const { source, clock } = this.#options
+    const { manifest } = claim
+    if (this.#newCopy === undefined && !this.#needsNewCopy(claim)) return false
+    const { copy, upload } = await this.#plan(() => {
+      const { log } = source()
+      const begun = this.#newCopy
+      if (begun === undefined || begun.endOffset < log.logStartOffset || !this.#goesOn(NEW_COPY, begun)) {
+        claim.discard(begun?.segments ?? [])
+        this.#newCopy = emptyAt(manifest, Math.max(manifest.startOffset, log.logStartOffset), clock.now())
+        this.#goesOn(NEW_COPY, this.#newCopy)
+      }
+      const { endOffset } = this.#newCopy!
+      // Compaction may have removed a record because of any later one outside of the active segment.
+      const goal = Math.min(log.highWatermark, Math.max(manifest.endOffset, asWrittenFrom(source())))
+      return {
+        copy: this.#newCopy!,
+        upload: endOffset < goal ? uploadFrom(endOffset, manifest, source()) : undefined,
+      }
+    })
+    if (upload !== undefined) {
+      this.#newCopy = await this.#upload(claim, copy, upload)
+      return true
+    }
+    // The high watermark of a new leader can be below the bucket's end for a moment.
+    if (copy.endOffset < manifest.endOffset) return false
+    const maxProducerId = Math.max(copy.maxProducerId, manifest.maxProducerId)
+    await this.#commit(claim, { ...copy, maxProducerId, setAside: manifest.setAside })
+    this.#newCopy = undefined
+    source().log.copies.caughtUp(NEW_COPY)
+    return true
+  }
+
+  #needsNewCopy({ manifest, broken }: Claim): boolean {
+    const source = this.#options.source()
+    const { log } = source
+    if (log.logStartOffset < log.firstSegmentOffset) return false
+    const floor = asWrittenFrom(source)
+    return (
+      !this.#goesOn(PRESENT_COPY, manifest) ||
+      manifest.segments.some(
+        ({ name, baseOffset }) => broken.has(name) && Math.max(baseOffset, manifest.startOffset) < floor,
+      ) ||
+      isNewCopyDue(manifest, log, Math.abs(this.#options.clock.now() - manifest.copiedMs) / this.#intervalMs)
+    )
+  }
+
+  /** Uploads a segment again if the bucket has lost one of its files. */
+  async #mend(claim: Claim): Promise<boolean> {
+    const { manifest, broken } = claim
+    const upload = await this.#plan(() => {
+      const source = this.#options.source()
+      for (const { name, baseOffset, endOffset } of manifest.segments) {
+        const from = Math.max(baseOffset, manifest.startOffset)
+        if (!broken.has(name) || from < asWrittenFrom(source) || endOffset > source.log.highWatermark)
+          continue
+        return uploadFrom(from, manifest, source, endOffset)
+      }
+      return undefined
+    })
+    if (upload === undefined) return false
+    await this.#commit(claim, await this.#upload(claim, manifest, upload))
+    this.#options.logger.warn({ from: upload.from }, 'uploaded records again that the bucket had lost')
+    return true
+  }
+
+  #plan<T>(decide: () => T): T | Promise<T> {
+    return whenInMemory(() => {
+      this.#mustGoOn(this.#options.source())
+      return decide()
+    })
+  }
+
+  #mustGoOn({ log }: Source): void {
+    this.#options.signal.throwIfAborted()
+    if (!log.isUsable && !this.#options.isFinal) throw new Error(`the log in ${log.directory} is closed`)
+  }
+
+  /** Resolves to `manifest` with the uploaded segment. */
+  async #upload(claim: Claim, manifest: Manifest, upload: Upload): Promise<Manifest> {
+    const { files, totals, onDamage } = this.#options
+    const source = this.#options.source()
+    const { latestEpoch, removedUpTo } = source.log
+    const stretch = { ...upload, latestEpoch, mustGoOn: () => this.#mustGoOn(source) }
+    const reading = await SegmentReading.of(stretch).catch((error: unknown) => {
+      if (error instanceof DamagedBatchError) onDamage(error.offset)
+      throw error
+    })
+    const { endOffset } = reading
+    const path = `${dirname(upload.segment.path)}/${offsetFileName(endOffset, '.snapshot')}`
+    const snapshot = endOffset === upload.segmentEnd && !upload.isTail ? files.readFile(path) : undefined
+    const others = upload.isTail ? {} : { ...reading.indexes, ...(snapshot && { '.snapshot': snapshot }) }
+    const segment = await claim.upload(upload.from, reading, others)
+    totals.uploadedBytes += reading.sizeBytes
+    return {
+      ...withSegment(manifest, segment),
+      maxProducerId: Math.max(manifest.maxProducerId, reading.maxProducerId),
+      removedUpTo: upload.from < removedUpTo ? Math.min(removedUpTo, endOffset) : manifest.removedUpTo,
+    }
+  }
+}
