@@ -4,61 +4,20 @@ import { markdownTable, tablesIn } from './markdown.ts'
 /** The text of each part of BENCHMARKS.md, by its name. */
 export type Parts = ReadonlyMap<string, string>
 
-interface Headline {
-  readonly what: string
-  /** The section, and the beginnings of the first two cells of the row there. */
-  readonly part: string
-  readonly row: readonly [string, string]
-  readonly inReadme?: true
-}
+/** All headlines come from this part, and so from one commit and one machine. */
+const PART = 'provisioned'
 
-const HEADLINES: readonly Headline[] = [
-  {
-    what: 'records that three brokers take in, MB/s',
-    part: 'replication',
-    row: ['1000 B, acks=all, 12 partitions', 'produced'],
-    inReadme: true,
-  },
-  {
-    what: 'processor time for that, seconds per GB',
-    part: 'replication',
-    row: ['1000 B, acks=all, 12 partitions', 'processor'],
-  },
-  {
-    what: 'records that a consumer reads from one broker, MB/s',
-    part: 'consume',
-    row: ['perf test consumes 1000 B, 12 partitions', 'consumed'],
-  },
-  {
-    what: 'from producer to consumer, 99 % within, ms',
-    part: 'latency',
-    row: ['end to end at 500 records/s', 'p99,'],
-  },
-  {
-    what: 'memory of one idle broker, MiB',
-    part: 'resources',
-    row: ['one server', 'resident memory, idle'],
-    inReadme: true,
-  },
-  { what: 'start of a broker, s', part: 'resources', row: ['one server', 'start-up'] },
-  {
-    what: 'processor time of `kafka-topics --list` from the tarball, ms',
-    part: 'tools',
-    row: ['kafka-topics --list', 'processor'],
-    inReadme: true,
-  },
-  {
-    what: 'pause of a producer after `kill -9` of the leader, s',
-    part: 'failover',
-    row: ['kill -9 of the leader', 'gap'],
-    inReadme: true,
-  },
-  {
-    what: 'failed sends during a planned restart',
-    part: 'failover',
-    row: ['planned restart of the leader', 'kcat: failed sends'],
-  },
-]
+/** Each title, with the beginnings of the first two cells of its row in the part. */
+const HEADLINES = [
+  ['records that three nodes take in, MB/s', 'full speed', 'produced'],
+  ['from producer to consumer under a light load, median, ms', 'quiet', 'p50'],
+  ['the same while a consumer replays old records, ms', 'a consumer replays', 'p50'],
+  ['the same with a sync for every write, ms', '`flush.messages=1`', 'p50'],
+  ['processor time under the light load, cores', 'quiet', 'processor'],
+  ['memory of the three nodes, MiB', 'quiet', 'resident memory'],
+  ['longest wait while a volume stalls, s', 'a volume stalls', 'longest wait'],
+  ['longest wait after `kill -9` of a broker, s', '`kill -9`', 'longest wait'],
+] as const
 
 /** A row that has figures of both servers. */
 interface Comparison {
@@ -70,15 +29,11 @@ interface Comparison {
 }
 
 export function headlineTable(parts: Parts): string {
-  return tableOf(HEADLINES, parts, '')
+  return tableOf(parts, '')
 }
 
 export function readmeTable(parts: Parts): string {
-  return tableOf(
-    HEADLINES.filter(({ inReadme }) => inReadme),
-    parts,
-    'BENCHMARKS.md',
-  )
+  return tableOf(parts, 'BENCHMARKS.md')
 }
 
 export function lossesTable(parts: Parts): string {
@@ -96,18 +51,19 @@ export function lossesTable(parts: Parts): string {
   return markdownTable([['section', 'case', 'measure', 'brokerkit', 'Apache Kafka'], ...rows])
 }
 
-/** The links lead to `page`. Rows of parts that were never run are left out. */
-function tableOf(headlines: readonly Headline[], parts: Parts, page: string): string {
-  const rows = headlines.flatMap(({ what, part, row }) => {
-    const text = parts.get(part) ?? ''
+/** The link leads to `page`. */
+function tableOf(parts: Parts, page: string): string {
+  const text = parts.get(PART)
+  if (text === undefined)
+    throw new Error(`BENCHMARKS.md lacks its first section. Run: npm run bench -- ${PART}`)
+  const rows = HEADLINES.flatMap(([title, ...row]) => {
     const found = comparisonsIn(text).find(
       ({ name, measure }) => name.startsWith(row[0]) && measure.startsWith(row[1]),
     )
-    return found === undefined
-      ? []
-      : [[what, found.ours[0]!, found.kafka, `[${hardwareIn(text)}](${page}#${part})`]]
+    return found === undefined ? [] : [[title, found.ours[0]!, found.kafka]]
   })
-  return markdownTable([['', 'brokerkit', 'Apache Kafka', 'measured on'], ...rows])
+  const about = `TLS and three replicas, on [${hardwareIn(text)}](${page}#${PART})`
+  return markdownTable([[about, 'brokerkit', 'Apache Kafka'], ...rows])
 }
 
 /** Reads the line about the machine that keep.ts writes. */

@@ -45,7 +45,7 @@ async function writePage(page: string, text: string): Promise<void> {
 export function benchmarksPage(parts: Parts): string {
   return `# Benchmarks
 
-Each row compares brokerkit with Apache Kafka on one machine. The servers and their clients share the cores of that machine.
+This table compares brokerkit with Apache Kafka in one run on one machine. The servers and their clients share the cores of that machine.
 
 ${headlineTable(parts)}
 

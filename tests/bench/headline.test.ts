@@ -4,12 +4,12 @@ import { benchmarksPage, readPage, readParts } from '../../bench/pages.ts'
 
 const PARTS = new Map([
   [
-    'resources',
+    'provisioned',
     `2 × Intel(R) Xeon(R) Processor @ 2.00GHz, 24 GiB, Linux 6
 
 | case | measure | ours | Apache Kafka |
 | - | - | - | - |
-| one server | start-up, s | 0.72 | 5.46 |
+| quiet | p50, ms | 0.72 | 5.46 |
 | slower | produced, MB/s | 9 | 10 |
 | faster | produced, MB/s | 11 | 10 |
 | level | p99, ms | 1 | 1 |
@@ -27,8 +27,9 @@ const rowsOf = (table: string): string[][] => tablesIn(table)[0]!.rows
 
 test('the headline has a row for each measure that was taken, and names its hardware', () => {
   expect(rowsOf(headlineTable(PARTS))).toEqual([
-    ['start of a broker, s', '0.72', '5.46', '[2 cores, Intel Xeon 2.00GHz](#resources)'],
+    ['from producer to consumer under a light load, median, ms', '0.72', '5.46'],
   ])
+  expect(headlineTable(PARTS)).toContain('[2 cores, Intel Xeon 2.00GHz](#provisioned)')
 })
 
 test('Apache Kafka wins a row with a higher rate or a lower cost', () => {
@@ -46,7 +47,7 @@ test('a new table replaces only the table of its own section', () => {
 })
 
 test('BENCHMARKS.md begins with the figures of its sections (`npm run docs` updates it)', () => {
-  expect(rowsOf(headlineTable(readParts()))).toHaveLength(9)
+  expect(rowsOf(headlineTable(readParts()))).toHaveLength(8)
   expect(readPage('BENCHMARKS.md')).toBe(benchmarksPage(readParts()))
 })
 
