@@ -10,6 +10,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
+import type { ObjectStore } from './bucket/object-store.ts'
 import { type Config, loadConfig } from './config/config.ts'
 import { type BrokerSettings, configOf } from './config/node-config.ts'
 import {
@@ -188,6 +189,19 @@ function storeOf(config: Config, logger: Logger): MetadataStore {
   return openStore(config.get('quorum.connect') ?? '', { clock: systemClock, logger, certificates })
 }
 
+/** Only wrong settings fail the start. A bucket that is away does not. */
+async function bucketOf(config: Config): Promise<{ store: ObjectStore } | undefined> {
+  if (config.get('bucket.url') === null) return undefined
+  if (!config.get('bucket.recipients.file')) {
+    throw new Error(
+      'bucket.url is set, but bucket.recipients.file is not. Set it to a file with the public age keys ' +
+        'of the people who may restore the cluster',
+    )
+  }
+  const { openBucket } = await import('./bucket/s3.ts')
+  return { store: openBucket(config)! }
+}
+
 export async function runCommandLine(args: readonly string[]): Promise<void> {
   if (args[0] === EXTRA_BROKER && process.connected) return runExtraBroker()
   let asked: Asked | undefined
@@ -279,6 +293,7 @@ async function serve(
     report(logger, error, 'broker failed')
     void stopAndExit(running, 1)
   }
+  const bucket = await bucketOf(config)
   const store = storeOf(config, logger)
   // This import loads most of the program, and takes most of the start-up time. The store's thread starts in the
   // meantime.
@@ -288,6 +303,7 @@ async function serve(
     ownsProcess: true,
     config,
     store,
+    bucket,
     clock: systemClock,
     logger: serverLogger,
     random: Math.random,

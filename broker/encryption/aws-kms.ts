@@ -8,29 +8,29 @@
  * KMS knows an ARN only in the region that the ARN names. A multi-Region key has a replica with an ARN of its own in
  * other regions, and each replica decrypts what another has encrypted.
  */
-import { createHash, createHmac } from 'node:crypto'
-import { parseProperties } from '../../common/properties/properties-file.ts'
+import {
+  type AwsLogin,
+  hostAtAws,
+  loginInEnvironment,
+  loginInFile,
+  signed,
+} from '../../common/security/aws.ts'
 import { string } from '../metadata/json-values.ts'
-import { type Call, post, type Reply, type ServiceOptions, textOf, urlOf } from './key-service.ts'
+import { post, type Reply, type ServiceOptions, textOf, urlOf } from './key-service.ts'
 import { type MasterKey, MasterKeyLostError, type Wrapping } from './master-key.ts'
+
+// Earlier releases offered it here.
+export { signed }
 
 /** A key that is disabled, or waits for its deletion, can come back. */
 const LOST = new Set(['NotFoundException', 'InvalidCiphertextException', 'IncorrectKeyException'])
 
 const ARN = /^(arn:[\w-]+:kms:)([^:]+)(:.*)$/
-/** The domains of AWS that are not amazonaws.com, by the beginning of their regions' names. */
-const DOMAINS = { 'cn-': 'amazonaws.com.cn', 'eusc-': 'amazonaws.eu' }
 
 /** A region, and the name by which KMS knows a key there. */
 interface Place {
   readonly region: string
   readonly key: string
-}
-
-export interface AwsLogin {
-  readonly keyId: string
-  readonly secret: string
-  readonly sessionToken?: string | undefined
 }
 
 export class AwsKms implements MasterKey {
@@ -100,11 +100,8 @@ export class AwsKms implements MasterKey {
 
   #login(): AwsLogin {
     const text = textOf('encryption.aws.login.file', this.#options)
-    const profile = parseProperties(/^\s*\[default\]([^[]*)/m.exec(text ?? '')?.[1] ?? '')
-    const valueOf = (name: string): string | undefined =>
-      text === undefined ? this.#options.environment[name.toUpperCase()] : profile.get(name)?.trim()
-    const [keyId, secret] = [valueOf('aws_access_key_id'), valueOf('aws_secret_access_key')]
-    if (keyId && secret) return { keyId, secret, sessionToken: valueOf('aws_session_token') }
+    const login = text === undefined ? loginInEnvironment(this.#options.environment) : loginInFile(text)
+    if (login !== undefined) return login
     throw new Error(
       'there are no credentials for AWS. Set encryption.aws.login.file to a file whose profile [default] has ' +
         'aws_access_key_id and aws_secret_access_key',
@@ -114,36 +111,9 @@ export class AwsKms implements MasterKey {
 
 /** The public address of KMS. Throws if `region` is not the name of a region, because it becomes part of a host's name. */
 export function addressOfKms(region: string): string {
-  if (!/^[a-z]{2,4}(-[a-z]+)+-\d+$/.test(region)) {
-    throw new Error(
-      'set encryption.aws.region in server.properties of every broker, to a region such as eu-west-1',
-    )
-  }
-  const domain = Object.entries(DOMAINS).find(([prefix]) => region.startsWith(prefix))?.[1]
-  return `https://kms.${region}.${domain ?? 'amazonaws.com'}`
-}
-
-/** Adds the headers of AWS Signature Version 4 to a call without a query. The names of headers must be in lower case. */
-export function signed(
-  call: Call,
-  { keyId, secret, sessionToken }: AwsLogin,
-  { region, service, nowMs }: { region: string; service: string; nowMs: number },
-): Call {
-  const time = new Date(nowMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
-  const headers: Record<string, string> = { ...call.headers, host: call.url.host, 'x-amz-date': time }
-  if (sessionToken) headers['x-amz-security-token'] = sessionToken
-  const names = Object.keys(headers).toSorted()
-  const lines = names.map((name) => `${name}:${headers[name]}`)
-  const request = ['POST', call.url.pathname, '', ...lines, '', names.join(';'), sha256(call.body)].join('\n')
-  const scope = [time.slice(0, 8), region, service, 'aws4_request']
-  const text = ['AWS4-HMAC-SHA256', time, scope.join('/'), sha256(request)].join('\n')
-  const signature = [...scope, text]
-    .reduce((key, part) => createHmac('sha256', key).update(part).digest(), Buffer.from(`AWS4${secret}`))
-    .toString('hex')
-  const authorization = `AWS4-HMAC-SHA256 Credential=${keyId}/${scope.join('/')}, SignedHeaders=${names.join(';')}, Signature=${signature}`
-  return { ...call, headers: { ...headers, authorization } }
-}
-
-function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
+  const host = hostAtAws('kms', region)
+  if (host !== undefined) return `https://${host}`
+  throw new Error(
+    'set encryption.aws.region in server.properties of every broker, to a region such as eu-west-1',
+  )
 }
