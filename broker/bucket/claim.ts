@@ -123,8 +123,15 @@ export class Claim {
     this.#isLost = true
     this.#held = await replaceManifest(this.#store, this.#held, next, this.#call)
     this.#isLost = false
-    const kept = new Set(keptSegments(next).map(({ name }) => name))
-    this.discard([...new Set([...keptSegments(former), ...uploaded])].filter(({ name }) => !kept.has(name)))
+    const kept = new Set(keptSegments(next))
+    const dropped = [...keptSegments(former), ...uploaded].filter((segment) => !kept.has(segment))
+    const names = new Set(dropped.map(({ name }) => name))
+    const garbage = new Set(dropped.flatMap((segment) => keysOf(next, segment)))
+    // A segment that was shortened keeps its name and some of its files.
+    for (const segment of kept) {
+      if (names.has(segment.name)) for (const key of keysOf(next, segment)) garbage.delete(key)
+    }
+    for (const key of garbage) this.#garbage.push(key)
   }
 
   /** Deletes some objects that no manifest needs. Resolves to whether there are more. */

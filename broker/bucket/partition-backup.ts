@@ -130,6 +130,8 @@ export class PartitionBackup implements Chore {
     const lasts = clock.monotonicMs() < this.#claimEndsMs || this.#newCopy !== undefined
     if (this.#claim?.isLost === false && lasts) return this.#claim
     this.#newCopy = undefined
+    // If the bucket has lost records, they do not wait a second time.
+    this.#urgentEnd = Math.max(this.#urgentEnd, this.manifest?.endOffset ?? 0)
     this.#claim = await Claim.take(store, this.#claimant, (found) => this.#fit(found), { signal })
     this.#claimEndsMs = clock.monotonicMs() + CLAIM_LASTS_MS
     return this.#claim

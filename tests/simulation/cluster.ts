@@ -4,6 +4,7 @@ import type { PartitionImage } from '../../broker/metadata/image.ts'
 import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import { Client } from './client.ts'
 import { SimulatedBroker } from './simulated-broker.ts'
+import { SimulatedBucket } from './simulated-bucket.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
 import { SimulatedQuorum } from './simulated-quorum.ts'
 import { segmentsOn, wholeEnd } from './logs-on-disk.ts'
@@ -60,6 +61,8 @@ export class Cluster {
   readonly quorum: SimulatedQuorum
   readonly brokers: readonly SimulatedBroker[]
   readonly client: Client
+  /** Brokers use it if their settings name a bucket. */
+  readonly bucket: SimulatedBucket
   /** Settings of every broker. */
   readonly settings: Record<string, string> = { ...SETTINGS }
 
@@ -75,7 +78,8 @@ export class Cluster {
     quorum.onDamage = (key) => rules.damaged(key)
     quorum.onRestore = () => rules.restart(quorum.wholeTree())
     const truncations = new Truncations(story)
-    const cluster = { world, story, network, quorum, settings, truncations }
+    this.bucket = new SimulatedBucket(world, story)
+    const cluster = { world, story, network, quorum, settings, truncations, bucket: this.bucket }
     this.brokers = NODES.flatMap((node) => SimulatedBroker.ofNode(node, processes, cluster))
     checkMemory({ story, disks: this.brokers.map(({ disk }) => disk) })
     checkPartitions(story)

@@ -7,6 +7,7 @@ import { networkFaults } from './network-faults.ts'
 import { processFaults } from './process-faults.ts'
 import { quorumFaults } from './quorum-faults.ts'
 import { between, pick } from './random.ts'
+import type { SimulatedBucket } from './simulated-bucket.ts'
 import { Spell } from './spell.ts'
 
 const PAUSE_BETWEEN_MS = { least: 100, most: 2_500 }
@@ -14,6 +15,7 @@ const PAUSE_BETWEEN_MS = { least: 100, most: 2_500 }
 export interface FaultsOptions extends Ground {
   /** Whether all brokers serve and all replicas are in sync, according to the quorum. */
   readonly isWhole: () => boolean
+  readonly bucket?: SimulatedBucket | undefined
   /** The only faults to make. Default: all. */
   readonly only?: readonly string[] | undefined
   /** Faults to leave out. */
@@ -41,6 +43,7 @@ export class Faults {
       ...diskFaults(options),
       ...networkFaults(options),
       ...quorumFaults(options),
+      ...(options.bucket?.faults(options) ?? []),
     ]
     const names = faults.map(({ name }) => name)
     const unknown = options.only?.find((name) => !names.includes(name))

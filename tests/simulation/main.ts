@@ -1,5 +1,5 @@
 /**
- * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--story] [--plant BUG]`
+ * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--story] [--plant BUG]`
  * runs simulations with the seeds N, N+1, … The exit code is 1 if a run found a violation. The last line of the output
  * is then a command that repeats the first such run exactly.
  */
@@ -20,6 +20,7 @@ interface Options {
   readonly work?: readonly Work[]
   readonly faults?: readonly string[]
   readonly durable?: boolean
+  readonly bucket?: boolean
   readonly story?: boolean
   readonly plant?: string
 }
@@ -60,6 +61,7 @@ const program = new Command('npm run sim --')
     ),
   )
   .option('--durable', 'set log.flush.interval.messages=1 with every seed, not only with every third')
+  .option('--bucket', 'keep a backup in a bucket that has faults, too')
   .option('--story', 'print all that happened, also of runs that are fine')
   .parse()
 
@@ -100,6 +102,7 @@ for (
     work: work && new Set(work),
     faults,
     isDurable: options.durable,
+    hasBucket: options.bucket,
     ...(plant !== undefined && { plant: PLANTS[plant]! }),
   }).run()
   report(result, performance.now() - startedMs)
@@ -112,9 +115,10 @@ if (failed.length > 0) {
   const several = processes === 1 ? '' : ` --processes ${processes}`
   const only = faults === undefined ? '' : ` --faults '${faults.join()}'`
   const durable = options.durable === true ? ' --durable' : ''
+  const bucket = options.bucket === true ? ' --bucket' : ''
   const busy = work === undefined ? '' : ` --work ${work.join()}`
   console.log(
-    `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${several}${busy}${only}${durable} --story`,
+    `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${several}${busy}${only}${durable}${bucket} --story`,
   )
 }
 // A pipe may not have taken all of a long story yet.

@@ -12,6 +12,8 @@ import { appendInfo, PartitionLog } from '../../broker/storage/log/partition-log
 import { Journal } from '../../broker/storage/log/journal.ts'
 import { NewestOffsets } from '../../broker/storage/cleaner/newest-offsets.ts'
 import { RecentBatches } from '../../broker/storage/log/recent-batches.ts'
+import { LogCopies } from '../../broker/storage/log/log-copies.ts'
+import { MemoryBucket } from '../support/memory-bucket.ts'
 import { replace } from './replace.ts'
 import type { Plant } from './simulation.ts'
 
@@ -27,6 +29,23 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       const isState = changes.some(({ key }) => key.endsWith('/state'))
       return commit({ conditions: isState ? [] : conditions, changes })
     }
+  },
+  /** With --bucket: a deposed leader, or a late call, writes over a newer manifest. */
+  'the bucket ignores If-Match': () => {
+    replace(MemoryBucket.prototype, 'put', (put) => {
+      return function putAlways(key, content, options) {
+        return put.call(this, key, content, { signal: options?.signal })
+      }
+    })
+  },
+  /** With --bucket: deleted keys stay in the backup. */
+  'the backup misses tombstones': ({ settings }) => {
+    settings['bucket.backup.interval.ms'] = '8000'
+    replace(LogCopies.prototype, 'goOn', (goOn) => {
+      return function bucketGoesOn(id, offset, isSound) {
+        return id < 0 || goOn.call(this, id, offset, isSound)
+      }
+    })
   },
   /** A dead broker stays leader, and no other broker takes over. */
   'leases do not end': ({ quorum }) => {

@@ -92,14 +92,19 @@ export async function fetchFrom(
 ): Promise<Found | undefined> {
   const found = await fetchBatches(client, leader, position)
   if (found === undefined) return undefined
+  const records = recordsOf(found.batches)
+  const { error, highWatermark, startOffset } = found
+  return { error, highWatermark, startOffset, next: nextOffset(position, found), records }
+}
+
+export function recordsOf(batches: readonly BatchView[]): Map<number, Seen> {
   const records = new Map<number, Seen>()
-  for (const batch of found.batches) {
+  for (const batch of batches) {
     for (const record of decodeRecords(batch)) {
       records.set(record.offset, { value: nameOf(record), leaderEpoch: batch.leaderEpoch })
     }
   }
-  const { error, highWatermark, startOffset } = found
-  return { error, highWatermark, startOffset, next: nextOffset(position, found), records }
+  return records
 }
 
 export function nextOffset({ offset }: Position, { batches }: Pick<Batches, 'batches'>): number {

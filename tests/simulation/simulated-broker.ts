@@ -7,6 +7,7 @@ import { brokerIdsOf, portOfBroker } from '../../broker/config/node-brokers.ts'
 import { configOf, settingsOfBrokers } from '../../broker/config/node-config.ts'
 import { BrokerServer } from '../../broker/server.ts'
 import { randomUuid } from './random.ts'
+import { RECIPIENTS_FILE, type SimulatedBucket } from './simulated-bucket.ts'
 import { SimulatedDisk } from './simulated-disk.ts'
 import type { SimulatedNetwork } from './simulated-network.ts'
 import { SimulatedProcess } from './simulated-process.ts'
@@ -28,6 +29,7 @@ export interface SimulatedCluster {
   readonly world: World
   readonly network: SimulatedNetwork
   readonly quorum: SimulatedQuorum
+  readonly bucket: SimulatedBucket
   readonly story: Story
   readonly truncations: Truncations
   readonly settings: Readonly<Record<string, string>>
@@ -114,13 +116,15 @@ export class SimulatedBroker {
     const first = this.machine[0]!
     if (this !== first && !first.isServing) return first.start()
     for (const extra of this.extras) extra.kill()
-    const { world, network, quorum, story, truncations } = this.#cluster
+    const { world, network, quorum, story, truncations, bucket, settings } = this.#cluster
     network.powerOn(this.host)
     const process = this.#newProcess()
     this.#process = process
     this.hasOfflineDirectory = false
     this.startedMs = world.nowMs
+    const files = this.disk.of(process)
     const server = new BrokerServer({
+      bucket: 'bucket.url' in settings ? bucket.of(process, this.id) : undefined,
       config: this.#config(),
       store: quorum.storeOf(process),
       clock: process.clock,
@@ -135,7 +139,10 @@ export class SimulatedBroker {
       },
       surroundings: {
         network: network.of(process),
-        files: this.disk.of(process),
+        files: {
+          ...files,
+          readFile: (file) => (file === RECIPIENTS_FILE ? Buffer.from('age1team') : files.readFile(file)),
+        },
         lock: () => ({ release: () => {} }),
         measure: () =>
           Promise.resolve({

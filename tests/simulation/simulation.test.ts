@@ -62,6 +62,19 @@ test(
 )
 
 test(
+  'the bucket has a whole backup, although brokers die or freeze between their calls to it',
+  async () => {
+    const count = isSoak ? 100 : 5
+    const options = ['--seed', '1', '--seconds', '20', '--bucket']
+    const report = await simulate('records,keys,copies', ...options, '--runs', String(count))
+    expect(report.match(/: ok, /g)).toHaveLength(count)
+    const planted = simulate('records', ...options, '--runs', '50', '--plant', 'the bucket ignores If-Match')
+    await expect(planted).rejects.toThrow(/^ {2}at [\d.]+ s: .*(deposed leader|backup went back|is missing)/m)
+  },
+  TIMEOUT_MS,
+)
+
+test(
   'a seed repeats its run exactly, and another seed does not',
   async () => {
     const digest = async (seed: number): Promise<string> =>

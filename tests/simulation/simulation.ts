@@ -4,6 +4,7 @@
  */
 import path from 'node:path'
 import { disuseOf, parseFutureDirectory } from '../../broker/storage/file-names.ts'
+import { BackupCheck } from './backup-check.ts'
 import { Cluster, START_LIMIT_MS } from './cluster.ts'
 import { DAY_MS } from './clock-faults.ts'
 import { Faults } from './faults.ts'
@@ -11,6 +12,7 @@ import { GroupReaders } from './groups/group-readers.ts'
 import { Operator } from './operator.ts'
 import { furthest, segmentsOn, wholeEnd } from './logs-on-disk.ts'
 import { LOG_DIRECTORIES, type SimulatedBroker } from './simulated-broker.ts'
+import { BUCKET_SETTINGS } from './simulated-bucket.ts'
 import { DeadProcessError } from './simulated-process.ts'
 import type { PartitionContent, Seen } from './history.ts'
 import { compareReplicas, type Replica } from './replica-comparison.ts'
@@ -43,6 +45,8 @@ export interface SimulationOptions {
   readonly work?: ReadonlySet<Work> | undefined
   /** Whether brokers acknowledge only what is on disk. Default: with every third seed. */
   readonly isDurable?: boolean | undefined
+  /** Whether brokers keep a backup in a bucket. */
+  readonly hasBucket?: boolean | undefined
   readonly plant?: Plant
   /** The names of the only faults to make. Default: all. */
   readonly faults?: readonly string[] | undefined
@@ -71,6 +75,7 @@ export class Simulation extends Cluster {
   readonly #isDurable: boolean
   /** When a log last moved to another directory of its broker, keyed by broker. */
   readonly #movedMs = new Map<number, number>()
+  readonly #backup: BackupCheck | undefined
   #groups: GroupReaders | undefined
   #copying: CopyWorkload | undefined
 
@@ -82,6 +87,10 @@ export class Simulation extends Cluster {
     this.#work = options.work ?? new Set(random() < 0.5 ? WORK : ['records', 'keys'])
     this.#isDurable = options.isDurable ?? options.seed % 3 === 0
     if (this.#isDurable) this.settings['log.flush.interval.messages'] = '1'
+    if (options.hasBucket === true) {
+      Object.assign(this.settings, BUCKET_SETTINGS)
+      this.#backup = new BackupCheck(this, this.bucket, this.#operator.incarnations)
+    }
     // A client clock that is days ahead or behind also writes records that are older than their retention.
     if (random() < 0.5) this.client.clockOffsetMs = Math.round(between(random, -5, 5) * DAY_MS)
     for (const broker of this.brokers) {
@@ -107,6 +116,7 @@ export class Simulation extends Cluster {
       isWhole: () => this.isWhole(),
       holdsAlone: ({ node }) => this.#holdsAlone(node),
       powerWentEverywhere: () => this.#forgetWhatNoDiskHas(),
+      bucket: this.#backup && this.bucket,
       only: this.#options.faults,
       without: mayTear ? ['power cut everywhere'] : [],
     })
@@ -180,6 +190,7 @@ export class Simulation extends Cluster {
     await this.#finishGroupsAndCopies()
     await world.until(this.recovered(), RECOVERY_LIMIT_MS, 'all replicas in sync at the end')
     await world.until(this.#checkEnd(), RECOVERY_LIMIT_MS, 'everything is read once more')
+    await this.#backup?.checkEnd()
     await this.#checkOtherLeaders()
   }
 

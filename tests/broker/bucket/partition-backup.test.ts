@@ -1,0 +1,334 @@
+import { encodeDocument } from '../../../broker/bucket/documents.ts'
+import { manifestKey, segmentKey } from '../../../broker/bucket/layout.ts'
+import { isTail } from '../../../broker/bucket/manifest-changes.ts'
+import { bytesOf, type Manifest } from '../../../broker/bucket/manifest.ts'
+import { BucketError } from '../../../broker/bucket/object-store.ts'
+import { PartitionBackup } from '../../../broker/bucket/partition-backup.ts'
+import type { TopicImage } from '../../../broker/metadata/image.ts'
+import { decodeRecords } from '../../../common/protocol/record-codec.ts'
+import { BrokerClock } from '../../../common/runtime/broker-clock.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
+import { batchesIn, garbageIn, manifestIn } from '../../support/bucket-content.ts'
+import { batchesOf, CompactedLog, lastValues } from '../../support/compacted-log.ts'
+import { clientBatch, CLUSTER_ID, TOPIC_ID } from '../../support/log-scene.ts'
+import { type Carrier, MemoryBucket, reliably } from '../../support/memory-bucket.ts'
+
+const AT = { topicId: TOPIC_ID, partition: 0 }
+const INTERVAL_MS = 240_000
+const DAY_MS = 86_400_000
+/** The tests let days pass. */
+const RARE_UPKEEP = {
+  'log.flush.offset.checkpoint.interval.ms': String(DAY_MS),
+  'log.flush.start.offset.checkpoint.interval.ms': String(DAY_MS),
+}
+const PLAIN = { 'cleanup.policy': 'delete' }
+const ONE_SEGMENT = { ...PLAIN, 'segment.index.bytes': '100000' }
+const TOPIC = {
+  name: 't',
+  configs: new Map(),
+  partitions: [{ replicas: [1], removingReplicas: [] }],
+} as unknown as TopicImage
+
+const textOf = ({ bytes }: { bytes: Buffer }): string => bytes.toString('base64')
+
+/** A replica with its own log, which uploads when the test says so. */
+class Replica extends CompactedLog {
+  readonly bucket: MemoryBucket
+  readonly totals = { uploadedBytes: 0, missedRecords: 0 }
+  readonly damages: number[] = []
+  backup!: PartitionBackup
+
+  constructor(settings: Record<string, string>, other?: Replica) {
+    super({ settings, broker: RARE_UPKEEP })
+    this.bucket = new MemoryBucket(other?.bucket.objects)
+  }
+
+  lead(leaderEpoch: number, clusterId = CLUSTER_ID): this {
+    this.log.assignEpoch(leaderEpoch, this.log.logEndOffset)
+    const { config, files, totals } = this
+    this.backup = new PartitionBackup({
+      config,
+      files,
+      totals,
+      leaderEpoch,
+      clusterId,
+      store: this.bucket,
+      clock: new BrokerClock(this.clock),
+      logger: silentLogger,
+      signal: new AbortController().signal,
+      source: () => ({ log: this.log, segments: this.log.segments() }),
+      topic: () => TOPIC,
+      isFinal: false,
+      onDamage: (offset) => this.damages.push(offset),
+    })
+    return this
+  }
+
+  async write(batches: number, value = 'v'): Promise<void> {
+    for (let left = batches; left > 0; left--)
+      await this.log.appendAsLeader(clientBatch([value]), this.log.latestEpoch)
+    this.log.updateHighWatermark(this.log.logEndOffset)
+  }
+
+  async copy(leader: Replica, upTo = Infinity): Promise<void> {
+    const wanted = batchesOf(leader.log).filter(
+      ({ lastOffset }) => lastOffset >= this.log.logEndOffset && lastOffset < upTo,
+    )
+    for (const { bytes } of wanted) await this.log.appendAsFollower(bytes)
+    this.log.updateHighWatermark(this.log.logEndOffset)
+  }
+
+  async upload(afterMs = INTERVAL_MS): Promise<Manifest> {
+    this.backup.look()
+    this.clock.advance(afterMs)
+    while (await this.backup.step());
+    return this.manifest
+  }
+
+  get manifest(): Manifest {
+    return manifestIn(this.bucket.objects, AT)!
+  }
+
+  /** The batches of the backup, followed by the keys of needless objects. */
+  get inBucket(): string[] {
+    const { objects } = this.bucket
+    return [...batchesIn(objects, this.manifest).map(textOf), ...garbageIn(objects, this.manifest)]
+  }
+
+  get inLog(): string[] {
+    return batchesOf(this.log).map(textOf)
+  }
+
+  valuesInBucket(): Record<string, string> {
+    const records = batchesIn(this.bucket.objects, this.manifest).flatMap((batch) => decodeRecords(batch))
+    const latest = new Map(records.map(({ key, value }) => [String(key), value?.toString()]))
+    return Object.fromEntries(
+      [...latest].flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
+    )
+  }
+}
+
+async function leader(settings: Record<string, string> = PLAIN): Promise<Replica> {
+  return (await new Replica(settings).open()).lead(1)
+}
+
+test('records wait for the interval, go up as a tail, and a closed segment replaces the tails', async () => {
+  const one = await leader()
+  await one.write(2)
+  expect((await one.upload(INTERVAL_MS / 2)).endOffset).toBe(0)
+  expect((await one.upload(INTERVAL_MS / 2)).segments.map(isTail)).toEqual([true])
+  expect(one.backup.waitingSinceMs).toBe(Infinity)
+  while (one.log.segments().length === 1) await one.write(1)
+  const { segments } = await one.upload()
+  expect(segments.map(({ files }) => Object.keys(files))).toEqual([
+    ['.log', '.index', '.timeindex', '.snapshot'],
+    ['.log'],
+  ])
+  expect(one.inBucket).toEqual(one.inLog)
+})
+
+test('records above the high watermark stay out, and those of an open transaction go up', async () => {
+  const one = await leader(ONE_SEGMENT)
+  await one.append([{ key: 'k', value: 'v' }], { producerId: 7, sequence: 0, isTransactional: true })
+  await one.log.appendAsLeader(clientBatch(['not replicated']), 1)
+  expect(await one.upload()).toMatchObject({ endOffset: 1, maxProducerId: 7 })
+  await one.end(7, 'abort')
+  expect((await one.upload()).segments.map(({ firstAborted }) => firstAborted)).toEqual([undefined, 0])
+})
+
+test('a quiet partition keeps few objects, and an idle one costs no request', async () => {
+  const one = await leader(ONE_SEGMENT)
+  for (let round = 0; round < 110; round++) {
+    await one.write(1)
+    await one.upload()
+  }
+  expect(one.manifest.segments).toHaveLength(11)
+  expect(one.inBucket).toEqual(one.inLog)
+  one.bucket.carry = () => Promise.reject(new Error('a request'))
+  await one.upload()
+})
+
+test('the bucket follows the log start offset, and counts records that were deleted while they were overdue', async () => {
+  const one = await leader()
+  await one.write(20)
+  await one.upload()
+  await one.log.raiseLogStartOffset(13)
+  expect((await one.upload()).startOffset).toBe(13)
+  expect(one.inBucket).toEqual(one.inLog)
+  await one.write(20)
+  await one.log.raiseLogStartOffset(30)
+  await one.upload(3 * INTERVAL_MS)
+  expect(one.inBucket).toEqual(one.inLog)
+  expect(one.totals.missedRecords).toBe(10)
+})
+
+test('a new leader with other segments goes on, and the former one can change nothing', async () => {
+  const one = await leader(ONE_SEGMENT)
+  const two = await new Replica(PLAIN, one).open()
+  await one.write(20)
+  await one.upload()
+  await two.copy(one)
+  await two.lead(2).write(5)
+  await two.upload()
+  await one.write(1, 'lost')
+  await one.log.raiseLogStartOffset(21)
+  await expect(one.upload()).rejects.toThrow('has changed')
+  await expect(one.upload()).rejects.toThrow('has leader epoch 2, and this broker leads in 1')
+  expect(two.inBucket).toEqual(two.inLog)
+})
+
+test('records that an unclean election has lost are set aside for seven days', async () => {
+  const one = await leader()
+  const two = await new Replica(PLAIN, one).open()
+  await one.write(30)
+  await one.upload()
+  const before = one.bucket.keys().filter((key) => key.endsWith('.log'))
+  await two.copy(one, 11)
+  await two.lead(2).write(25, 'other')
+  await two.upload()
+  expect(two.inBucket).toEqual(two.inLog)
+  await two.upload(6 * DAY_MS)
+  expect(two.bucket.keys()).toEqual(expect.arrayContaining(before))
+  expect((await two.upload(2 * DAY_MS)).setAside).toEqual([])
+  expect(two.inBucket).toEqual(two.inLog)
+})
+
+describe.each(['never', 'at once', 'late'] as const)('a failed call that takes effect %s', (when) => {
+  test.each(['the same leader', 'a new leader'])(
+    'harms nothing at any point, and %s goes on',
+    async (next) => {
+      for (let failing = 0, calls = 1; failing < calls; failing++) {
+        const one = await leader()
+        let late = (): unknown => undefined
+        calls = 0
+        const carry: Carrier = async (_call, effect) => {
+          if (calls++ !== failing) return effect()
+          if (when === 'at once') effect()
+          if (when === 'late') late = effect
+          throw new BucketError('no answer')
+        }
+        one.bucket.carry = carry
+        for (const batches of [2, 9, 3]) {
+          await one.write(batches)
+          await one.upload().catch(() => next === 'a new leader' && one.lead(2))
+          if (one.manifest !== undefined) batchesIn(one.bucket.objects, one.manifest)
+        }
+        one.bucket.carry = reliably
+        await one.upload()
+        await Promise.resolve()
+          .then(late)
+          .catch(() => {})
+        one.backup.hurry(true)
+        await one.upload()
+        expect(one.inBucket).toEqual(one.inLog)
+      }
+    },
+  )
+})
+
+test.each(['.log', '.index', 'manifest.json'])('a lost %s is uploaded again', async (suffix) => {
+  const one = await leader()
+  await one.write(30)
+  await one.upload()
+  one.bucket.objects.delete(one.bucket.keys().findLast((key) => key.endsWith(suffix))!)
+  await one.upload(DAY_MS)
+  expect(one.inBucket).toEqual(one.inLog)
+})
+
+test.each([
+  ['a record', 70],
+  ['a higher offset', 6],
+  ['a lower offset', 7],
+  ['the length', 10],
+  ['the epoch', 13],
+])(
+  'a batch with damage in %s stays out of the bucket, and is handed over for repair',
+  async (_what, byte) => {
+    for (const offset of [3, 5]) {
+      const one = await leader(ONE_SEGMENT)
+      await one.write(3, 'some value')
+      await one.upload()
+      await one.write(3, 'some value')
+      const [segment] = one.log.segments()
+      const position = segment!.positionOf(offset) + byte
+      const good = segment!.read(position, 1)
+      await segment!.overwrite([Buffer.of(good[0]! ^ 1)], position)
+      await expect(one.upload()).rejects.toThrow(`damaged batch at offset ${offset}`)
+      expect([one.damages, one.manifest.endOffset]).toEqual([[offset], 3])
+      await segment!.overwrite([good], position)
+      await one.upload()
+      expect(one.inBucket).toEqual(one.inLog)
+    }
+  },
+)
+
+test.each<[string, (good: Manifest) => Buffer]>([
+  ['belongs to the cluster other', (good) => encodeDocument({ ...good, clusterId: 'other' })],
+  ['belongs to another partition', (good) => encodeDocument({ ...good, partition: 1 })],
+  [
+    'has version 2',
+    (good) => Buffer.from(String(encodeDocument(good)).replace('"version":1', '"version":2')),
+  ],
+  [
+    'checksum',
+    (good) => Buffer.from(String(encodeDocument(good)).replace('"startOffset":0', '"startOffset":1')),
+  ],
+  ['not JSON', (good) => encodeDocument(good).subarray(0, 100)],
+  ['is next', (good) => encodeDocument({ ...good, segments: [good.segments[0], ...good.segments] })],
+  [
+    'wrong form',
+    (good) =>
+      encodeDocument({
+        ...good,
+        segments: good.segments.map((each) => ({ ...each, name: `../${each.name}` })),
+      }),
+  ],
+])('a wrong manifest changes nothing in the bucket: %s', async (message, spoil) => {
+  const one = await leader()
+  await one.write(20)
+  one.bucket.objects.set(manifestKey(AT), spoil(await one.upload()))
+  const before = new Map(one.bucket.objects)
+  await expect(one.lead(2).upload()).rejects.toThrow(message)
+  expect(one.bucket.objects).toEqual(before)
+})
+
+describe('a compacted log', () => {
+  async function overwrite(replica: Replica, times: number): Promise<void> {
+    for (let time = 0; time < times; time++) await replica.append([{ key: 'busy', value: String(time) }])
+  }
+
+  test('replaces its backup by a smaller copy, at most once an hour', async () => {
+    const one = await leader({})
+    await overwrite(one, 60)
+    const whole = bytesOf((await one.upload()).segments)
+    await one.compact()
+    expect(bytesOf((await one.upload()).segments)).toBe(whole)
+    expect(bytesOf((await one.upload(3_600_000)).segments)).toBeLessThan(whole / 2)
+    expect(one.inBucket).toEqual(one.inLog)
+  })
+
+  test('brings no deleted key back if its tombstone was removed while the bucket was away', async () => {
+    const one = await leader({})
+    await one.append([{ key: 'gone', value: 'old' }])
+    await one.upload()
+    await one.append([{ key: 'gone', value: null }])
+    while (one.log.removedUpTo === 0) {
+      await overwrite(one, 20)
+      one.clock.advance(61_000)
+      await one.compact()
+    }
+    await one.upload()
+    expect(one.valuesInBucket()).toEqual(lastValues(one.log))
+    expect(one.inBucket).toEqual(one.inLog)
+  })
+
+  test('is copied again if the bucket has lost a segment', async () => {
+    const one = await leader({})
+    await overwrite(one, 30)
+    const { segments } = await one.upload()
+    await one.compact()
+    one.bucket.objects.delete(segmentKey(AT, segments[1]!.name, '.log'))
+    await one.lead(2).upload()
+    expect(one.inBucket).toEqual(one.inLog)
+  })
+})
