@@ -152,7 +152,8 @@ test('a deleted topic keeps its last records and offsets, although its name is u
   await waitUntil(async () => {
     await client.sendToAny(FindCoordinator, 3, { key: 'shop' })
     const { topics } = await client.sendToAny(OffsetCommit, 8, {
-      groupId: 'shop', memberId: '',
+      groupId: 'shop',
+      memberId: '',
       topics: [{ name: 'orders', partitions }],
     })
     return topics[0]!.partitions[0]!.errorCode === 0
