@@ -44,6 +44,13 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/replication',
     'broker/network',
   ],
+  'broker/bucket/restore': [
+    'broker/config',
+    'broker/storage/**',
+    'broker/metadata',
+    'broker/bucket/**',
+    'broker/coordinator',
+  ],
   'broker/handlers': [
     'broker/config',
     'broker/storage/**',
@@ -135,7 +142,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'broker/storage/**',
       'broker/metadata',
       'broker/security',
-      'broker/bucket',
+      'broker/bucket/**',
       'broker/encryption',
       'client',
       'diagnosis',

@@ -13,6 +13,19 @@ export interface Tagged<T> {
   readonly tag: string
 }
 
+/** The bucket has the document, but it is damaged, or a later release has written it. */
+export class DocumentError extends BucketError {
+  override readonly name = 'DocumentError'
+  readonly isLater: boolean
+
+  constructor(key: string, cause: Error) {
+    super(`${key} in the bucket cannot be used: ${cause.message}`)
+    this.isLater = cause instanceof VersionError
+  }
+}
+
+class VersionError extends Error {}
+
 export function encodeDocument(value: object): Buffer {
   const content = JSON.stringify(value)
   return Buffer.from(`{"version":${VERSION},"crc32":${crc32(content)},"content":${content}}\n`)
@@ -29,14 +42,15 @@ export async function readDocument<T>(
   try {
     return found && { value: decode(contentOf(found.bytes.toString())), tag: found.tag }
   } catch (error) {
-    throw new BucketError(`${key} in the bucket cannot be used: ${(error as Error).message}`)
+    throw new DocumentError(key, error as Error)
   }
 }
 
 function contentOf(text: string): Fields {
   const { version, content, crc32: checksum } = parseObject(text)
   if (version !== VERSION) {
-    throw new Error(`it has version ${Number(version)}, and this release knows version ${VERSION}`)
+    const Kind = Number(version) > VERSION ? VersionError : Error
+    throw new Kind(`it has version ${Number(version)}, and this release knows version ${VERSION}`)
   }
   const fields = object(content, 'content')
   if (crc32(JSON.stringify(fields)) !== checksum) throw new Error('its checksum does not match its content')

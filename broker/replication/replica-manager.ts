@@ -498,6 +498,8 @@ export class ReplicaManager {
     if (topic === undefined) return
     const log = existing ?? (await logs.create(name, index, topic.id, config.topic(topic.configs)))
     this.#missing.made(topic.id, index)
+    // A restore brings a deleted topic back with its id.
+    if (this.#options.metadata.image.topicNames.has(topic.id)) this.#deletedTopics.delete(topic.id)
     // The topic's settings may have changed in the meantime.
     const latest = this.#options.metadata.image.topics.get(name)
     const topicConfig = config.topic((latest?.id === topic.id ? latest : topic).configs)
@@ -506,7 +508,7 @@ export class ReplicaManager {
       brokerId,
       log,
       topicConfig,
-      highWatermark: existing === undefined ? 0 : logs.highWatermark(name, index),
+      highWatermark: existing === undefined ? log.logEndOffset : logs.highWatermark(name, index),
       lagMaxMs: config.get('replica.lag.time.max.ms'),
       metadata: this.#partitionMetadata,
       clock,

@@ -8,6 +8,7 @@
  */
 import { isBrokerOf, nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import * as keys from '../../broker/metadata/keys.ts'
+import { EPOCH_MARGIN, PRODUCER_ID_MARGIN } from '../../broker/metadata/margins.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { bestLogs, type BestLogs } from './best-logs.ts'
@@ -44,13 +45,6 @@ export interface Rebuilt {
   readonly remarks: readonly string[]
 }
 
-/**
- * Added to the latest epoch that was found. An epoch without records leaves no trace in a log, and each restart of a broker may
- * start one. Clients that have seen a later epoch would reject an earlier one.
- */
-export const EPOCH_MARGIN = 1_000_000
-/** Allows for producer ids that were handed out after the snapshot was taken. */
-const PRODUCER_ID_MARGIN = 1_000_000
 const NO_LEADER = -1
 
 /** Throws ProvisionError if the nodes contradict each other or have no data. */

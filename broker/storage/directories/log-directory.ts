@@ -25,6 +25,7 @@ import { type Files, isNoSpace, replaceFile } from '../files.ts'
 import { Journal } from '../log/journal.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { writePartitionMetadata } from './partition-metadata.ts'
+import { PROGRESS_FILE, STAGED_FILE, STAGING_FOLDER } from './staged-logs.ts'
 
 export const CLEAN_SHUTDOWN = '.kafka_cleanshutdown'
 export const RECOVERY_POINTS = 'recovery-point-offset-checkpoint'
@@ -61,6 +62,7 @@ export class LogDirectory {
   /** Returns a number in [0, 1). */
   readonly #random: () => number
   readonly #pieces: PieceQueue
+  readonly #adopting = new Set<PartitionLog>()
   readonly #checkpoints = new SerialQueue(MAX_QUEUED_CHECKPOINTS)
   #queuedCheckpoint: Promise<void> | undefined
   #lastSync: Promise<void> = Promise.resolve()
@@ -122,7 +124,7 @@ export class LogDirectory {
     const found: TopicPartition[] = []
     for (const { name, isDirectory } of this.#files.list(this.path)) {
       if (!isDirectory || name === QUORUM_FOLDER || parseFutureDirectory(name) !== undefined) continue
-      if (brokerOfFolder(name) !== undefined) continue
+      if (brokerOfFolder(name) !== undefined || name === STAGING_FOLDER) continue
       const partition = FOREIGN.has(name) ? undefined : parsePartitionDirectory(name)
       const directory = `${this.path}/${name}`
       const disuse = disuseOf(name)
@@ -163,6 +165,30 @@ export class LogDirectory {
     // After a crash, the start offset of an earlier log of this name would hide the first records of this one.
     if (this.#forgottenOnDisk < this.#forgotten) await this.checkpoint()
     return this.makeDirectory(this.partitionPath(at), topicId)
+  }
+
+  /**
+   * Gives a staged log the name of its partition. The checkpoints get its offsets first, so that a crash cannot bring
+   * back records before its start. `open` must add the log to `logs`.
+   */
+  async adopt(staged: PartitionLog, open: () => Promise<PartitionLog>): Promise<PartitionLog> {
+    const path = this.partitionPath(staged)
+    this.forget(partitionDirectoryName(staged.topic, staged.partition))
+    this.#adopting.add(staged)
+    try {
+      await this.checkpoint()
+      await this.health.repeatable(path, async () => this.#files.rename(staged.directory, path))
+      try {
+        await this.#syncNames()
+        for (const note of [STAGED_FILE, PROGRESS_FILE]) this.#files.remove(`${path}/${note}`)
+        return await open()
+      } catch (error) {
+        // A second attempt would take the log for a new one. The next start opens it.
+        throw this.health.broken(path, new Error((error as Error).message))
+      }
+    } finally {
+      this.#adopting.delete(staged)
+    }
   }
 
   /** Like `makePartition`, but with any path. */
@@ -238,7 +264,7 @@ export class LogDirectory {
     this.#queuedCheckpoint ??= this.#checkpoints.run(async () => {
       this.#queuedCheckpoint = undefined
       const forgotten = this.#forgotten
-      const logs = [...this.logs.values(), ...this.futures.values()]
+      const logs = [...this.#adopting, ...this.logs.values(), ...this.futures.values()]
       await this.#writeOffsets(RECOVERY_POINTS, logs, (log) => log.recoveryPoint)
       const raised = logs.filter((log) => log.logStartOffset > log.firstSegmentOffset)
       await this.#writeOffsets(START_OFFSETS, raised, (log) => log.logStartOffset)

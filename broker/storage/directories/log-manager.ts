@@ -26,6 +26,7 @@ import { type LogToOpen, LogMoves, type OpenAt } from './log-moves.ts'
 import { claimDefaultDirectory, takeOverDirectories, unlessOffline } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { readPartitionMetadata, ZERO_TOPIC_ID } from './partition-metadata.ts'
+import { isStaged, readStaged, stagedPath, stagingFolders } from './staged-logs.ts'
 import { journalKey, readJournal } from '../log/journal-file.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { RecentBatches } from '../log/recent-batches.ts'
@@ -157,6 +158,8 @@ export class LogManager {
     for (const directory of directories) {
       await unlessOffline(directory.health, () => this.moves.reopenFutures(directory))
     }
+    for (const directory of directories)
+      await unlessOffline(directory.health, () => this.#adoptAll(directory))
     const reasons = healths.flatMap(({ offlineReason }) => offlineReason ?? [])
     if (reasons.length === healths.length) {
       throw new Error(`no log directory can be used: ${reasons.join('; ')}`, {
@@ -293,6 +296,38 @@ export class LogManager {
     )
   }
 
+  /** The broker would report these replicas as lost when it registers. */
+  async #adoptAll(directory: LogDirectory): Promise<void> {
+    const { knowsTopic, overridesOf, config } = this.#options
+    await atOnce(OPENED_AT_ONCE, stagingFolders(this.#files, directory.path), async (folder) => {
+      const staged = readStaged(this.#files, folder)
+      if (staged === undefined || knowsTopic?.(staged.topicId) !== true) return
+      const { topic, partition } = staged
+      const present = this.get(topic, partition)
+      if (present !== undefined && knowsTopic(present.topicId)) return
+      await this.setAside(topic, partition)
+      await this.#adopt(directory, {
+        ...staged,
+        topicConfig: config.topic(overridesOf?.(topic) ?? new Map()),
+      })
+    })
+  }
+
+  async #adopt(directory: LogDirectory, wanted: LogToOpen): Promise<PartitionLog> {
+    const path = stagedPath(directory.path, wanted)
+    const note = readStaged(this.#files, path)
+    const closedWithStart = note?.startOffset ?? 0
+    const staged = await this.#pieces.run(() => this.#openLog(directory, wanted, { path, closedWithStart }))
+    await staged.settle()
+    staged.abandon()
+    if (staged.logEndOffset !== note?.endOffset)
+      throw directory.health.failure(path, new Error('this restored log has lost records since its download'))
+    this.#logger.info({ topic: wanted.topic, partition: wanted.partition }, 'taking over a restored log')
+    return directory.adopt(staged, async () =>
+      this.#addLog(directory, await this.#openLog(directory, wanted, { closedWithStart })),
+    )
+  }
+
   async #openLog(
     directory: LogDirectory,
     { topic, partition, topicId, topicConfig }: LogToOpen,
@@ -416,8 +451,8 @@ export class LogManager {
   }
 
   /**
-   * Creates an empty log, in the directory with the fewest partitions unless another one was chosen. Rejects with
-   * KAFKA_STORAGE_ERROR.
+   * Creates an empty log, in the directory with the fewest partitions unless another one was chosen. Takes the log
+   * that a restore has staged, if there is one. Rejects with KAFKA_STORAGE_ERROR.
    */
   async create(
     topic: string,
@@ -426,11 +461,19 @@ export class LogManager {
     topicConfig: TopicConfig,
   ): Promise<PartitionLog> {
     if (this.get(topic, partition) !== undefined) throw new Error(`${topic}-${partition} exists already`)
+    const made = { topic, partition, topicId, topicConfig }
+    const holder = this.#healths.find(({ path }) => isStaged(this.#files, path, made))
+    // An empty log in another directory would count as in sync.
+    holder?.mustBeOnline()
+    if (holder !== undefined)
+      return this.#adopt(
+        this.#directories.find(({ health }) => health === holder)!,
+        made,
+      )
     const directory = this.moves.chooseFor(topic, partition)
     directory.beingMade += 1
     try {
       await directory.makePartition({ topic, partition }, topicId)
-      const made = { topic, partition, topicId, topicConfig }
       const log = await this.#pieces.run(() =>
         this.#openLog(directory, made, { closedWithStart: 0, isNew: true }),
       )

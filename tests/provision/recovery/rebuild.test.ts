@@ -6,7 +6,8 @@ import type { KeyValue, MetadataSnapshot } from '../../../broker/metadata/snapsh
 import { silentLogger } from '../../../common/runtime/logger.ts'
 import type { PartitionReading } from '../../../broker/storage/directories/directory-reading.ts'
 import type { Evidence, NodeEvidence } from '../../../provision/on-host/evidence.ts'
-import { EPOCH_MARGIN, rebuild } from '../../../provision/recovery/rebuild.ts'
+import { EPOCH_MARGIN } from '../../../broker/metadata/margins.ts'
+import { rebuild } from '../../../provision/recovery/rebuild.ts'
 import { encodedBroker } from '../../support/fake-brokers.ts'
 
 const CLUSTER = 'S655TMcnTLS_fixbGP-bEg'

@@ -10,6 +10,7 @@
  * them in place. The hot path reads only headers. Records are decoded where their content matters (record-codec.ts).
  */
 import { type Codec } from './compression.js';
+export declare const LAST_OFFSET_DELTA = 23;
 /** Size of the header: bytes from the start of a batch to its first record. */
 export declare const BATCH_HEADER_BYTES = 61;
 /** Bytes of a batch that its batchLength field does not count. */

@@ -1,0 +1,65 @@
+/**
+ * Finds committed offsets beyond the end of a restored log. Partitions go up at different times, so a group may have read
+ * records that the bucket lacks. It would skip the new records that get their offsets.
+ */
+import type { PlainBatch } from '../../../common/protocol/plain-batch.ts'
+import type { Clock } from '../../../common/runtime/clock.ts'
+import { decodeGroupRecord } from '../../coordinator/groups/group-records.ts'
+import { offsetBatch } from '../../coordinator/groups/offset-records.ts'
+import { OffsetStore } from '../../coordinator/groups/offset-store.ts'
+import { type ReplayTarget, StateLoader, type StateLog } from '../../coordinator/state-loader.ts'
+
+const READ_BYTES = 1024 * 1024
+
+/** The end offset of each partition of each restored topic. */
+export type LogEnds = readonly {
+  readonly name: string
+  readonly id: string
+  readonly ends: readonly number[]
+}[]
+
+export interface LoweredOffset {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+  readonly from: number
+  readonly to: number
+}
+
+/** `log` is a partition of `__consumer_offsets` without open transactions. The order depends only on its records. */
+export async function offsetsBeyond(
+  log: StateLog,
+  ends: LogEnds,
+  clock: Clock,
+): Promise<{ lowered: LoweredOffset; correction: PlainBatch }[]> {
+  const offsets = await replay(log, clock)
+  const topics = new Map(ends.map((topic) => [topic.name, topic]))
+  return [...offsets.groupIds()].flatMap((group) => {
+    const own = offsets.of(group)
+    return own.stored().flatMap(({ topic, partition }) => {
+      const restored = topics.get(topic)
+      const [found, to] = [own.get(topic, partition, restored?.id), restored?.ends[partition]]
+      if (found === undefined || to === undefined || found.offset <= to) return []
+      // The epoch was that of a lost record.
+      const committed = { ...found, offset: to, leaderEpoch: -1 }
+      return {
+        lowered: { group, topic, partition, from: found.offset, to },
+        correction: offsetBatch(group, [{ topic, partition, committed }]),
+      }
+    })
+  })
+}
+
+async function replay(log: StateLog, clock: Clock): Promise<OffsetStore> {
+  const offsets = new OffsetStore(() => Promise.reject(new Error('a replay writes nothing')))
+  const target: ReplayTarget = {
+    replay(plain, offset, producerId) {
+      const record = decodeGroupRecord(plain)
+      if (record.kind === 'offset') offsets.replay(record, offset, producerId)
+    },
+    endTransaction: (producerId, committed) => offsets.endTransaction(producerId, committed),
+  }
+  const loader = new StateLoader({ bufferBytes: READ_BYTES, clock })
+  await loader.run(log, target, { checksBatches: false, isOver: () => false, reached() {} })
+  return offsets
+}
