@@ -101,6 +101,27 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} cannot use the master key of a topic. Do not restart its brokers.
           command: npm run provision -- doctor
+      - alert: KafkaBucketFailing
+        expr: max by (cluster, reason) (kafka_bucket_failing_seconds) > 60
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backup in the bucket fails: {{ $labels.reason }}.'
+          command: npm run provision -- doctor
+      - alert: KafkaBucketBehind
+        expr: >-
+          max by (cluster) (kafka_bucket_behind_seconds > kafka_bucket_interval_seconds + 60
+          unless ignoring (reason) kafka_bucket_failing_seconds)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup in the bucket is {{ $value | humanizeDuration }} behind.
+          command: npm run provision -- doctor
+      - alert: KafkaBucketFarBehind
+        expr: max by (cluster) (kafka_bucket_behind_seconds > kafka_bucket_interval_seconds + 3600)
+        labels: { severity: critical }
+        annotations:
+          summary: A restore from the bucket would lack records of the last {{ $value | humanizeDuration }}.
+          command: npm run provision -- doctor
       - alert: KafkaQuorumSilent
         expr: max by (cluster, node) (kafka_metadata_quorum_silent_seconds) > 5
         for: 10s

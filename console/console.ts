@@ -115,7 +115,7 @@ async function startParts(
   const watch = (await tried('watch', (own) => startWatch(own, picture, neighbours))) ?? NO_WATCH
   const problems = new Problems(watch)
   const served: Served[] = [
-    await tried('views', (own) => startViews(own, picture, problems)),
+    await tried('views', (own) => startViews(own, picture, problems, () => watch.bucket?.())),
     await tried('messages', startMessages),
     await tried('changes', (own) => startChanges(own, picture)),
     await tried('alerts', (own) =>

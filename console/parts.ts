@@ -2,6 +2,7 @@
 import type { Clock } from '../common/runtime/clock.ts'
 import type { Logger } from '../common/runtime/logger.ts'
 import type { ClusterOptions } from '../client/cluster.ts'
+import type { BucketStatus } from '../diagnosis/bucket-problems.ts'
 import type { Finding } from '../diagnosis/finding.ts'
 import type { Handler } from './http/handler.ts'
 import type { Picture } from './picture/picture.ts'
@@ -49,6 +50,8 @@ export interface Watch extends Part, Changing<readonly Finding[]> {
   canSee?(finding: Finding): boolean
   /** True while the cluster starts after a boot of all its hosts. */
   isBooting?(): boolean
+  /** Undefined without a bucket. */
+  bucket?(): BucketStatus | undefined
   /** The calls for facts that only the watch has. */
   readonly handlers?: readonly Handler[]
 }

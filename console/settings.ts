@@ -64,6 +64,8 @@ export interface ExpectedNode {
   readonly ssh?: string
   /** Its first broker comes first. */
   readonly brokers: readonly { readonly id: number; readonly port: number }[]
+  /** For the cluster on this machine, if it has a bucket: where each broker answers `/metrics`. */
+  readonly bucketMetricsUrls?: readonly string[]
 }
 
 export interface OwnNode {

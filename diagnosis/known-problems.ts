@@ -36,6 +36,9 @@ const LOGS = `${PROVISION} logs --since 1h --no-follow`
 const CONNECT = `give the client the settings from: ${PROVISION} connect USER`
 const DOCTOR = `${PROVISION} doctor`
 const QUORUM_RUNBOOK = 'docs/runbooks/quorum.md'
+const BUCKET_RUNBOOK = 'docs/runbooks/bucket.md'
+const NOT_IN_BUCKET =
+  'a restore would lack the newest records. Tiered topics keep them on the disks, which fill.'
 
 const start: KnownProblem['command'] = (_on, { id }) => `${PROVISION} start --node ${id}`
 
@@ -503,6 +506,24 @@ export const KNOWN_PROBLEMS = {
     cause: 'the hourly backups fail or hang, or somebody deletes them.',
     why: 'after a mistake or the loss of the quorum, restore has only older metadata from this node.',
     command: (on) => `${on} 'sudo systemctl restart quorum-backup; sudo journalctl -u quorum-backup -n 5'`,
+  },
+  'bucket-failing': {
+    severity: 'warning',
+    cause: 'the store is away, or refuses the brokers.',
+    why: NOT_IN_BUCKET,
+    command: () => `remove the cause as ${BUCKET_RUNBOOK} says; the backup then catches up by itself`,
+  },
+  'bucket-behind': {
+    severity: 'warning',
+    cause: 'it catches up after its start or an outage, or records arrive faster than the store takes them.',
+    why: NOT_IN_BUCKET,
+    command: () => `wait while it catches up; if it does not, see ${BUCKET_RUNBOOK}`,
+  },
+  'bucket-missed': {
+    severity: 'notice',
+    cause: 'retention or a client deleted them while the backup was behind.',
+    why: 'a restore during that time would have lacked them. The bucket would have deleted them by now, too.',
+    command: () => `to find the topics, see ${BUCKET_RUNBOOK}`,
   },
   'timer-stopped': {
     severity: 'warning',

@@ -158,6 +158,13 @@ export const RULES: readonly Rule[] = [
     needsHosts: true,
   },
   {
+    name: 'bucket',
+    summary: 'The backup in the bucket fails, or is behind',
+    kinds: ['bucket-failing', 'bucket-behind'],
+    after: '1m',
+    hasNoNode: true,
+  },
+  {
     name: 'clocks-apart',
     summary: "The nodes' clocks differ",
     kinds: ['clock-apart'],

@@ -21,6 +21,8 @@ export interface Overview {
   readonly recordsRate: number | null
   readonly bytesRate: number | null
   readonly lag: number | null
+  /** Only with a backup in a bucket. */
+  readonly bucket?: { readonly behindSeconds: number | null; readonly storedBytes: number }
   readonly nodes: readonly NodeRow[]
   readonly findings: readonly Finding[]
   /** What this console cannot see of this cluster, a sentence each. */

@@ -3,7 +3,7 @@ import type { Finding } from '../../diagnosis/finding.ts'
 import { getBroker, getGroup, getHistory, getTopic, live } from '../api/cluster.ts'
 import { startHistory } from '../history/start.ts'
 import { fields, handler, type Sight, WHOLE_SIGHT } from '../http/handler.ts'
-import type { Changing, Context, Served } from '../parts.ts'
+import type { Changing, Context, Served, Watch } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
 import { remembered } from '../picture/totals.ts'
 import { brokerDetail, groupDetail, topicDetail } from './details.ts'
@@ -28,12 +28,13 @@ export function startViews(
   context: Context,
   picture: Changing<Picture>,
   watch: Changing<readonly Finding[]>,
+  bucket?: Watch['bucket'],
 ): Served {
   const history = startHistory(context, picture)
   const stopped = new AbortController()
   const viewerOf = remembered((sight: Sight) => new Viewer(sight))
   const viewOf = (sight: Sight): View =>
-    viewerOf(sight.isWhole ? WHOLE_SIGHT : sight).view(picture.current, watch.current)
+    viewerOf(sight.isWhole ? WHOLE_SIGHT : sight).view(picture.current, watch.current, bucket?.())
   return {
     handlers: [
       handler(live, fields(), (_, visit) =>

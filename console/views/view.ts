@@ -1,4 +1,5 @@
 /** The overview and the two long tables, as one sight sees them. Visitors with the same sight share this work. */
+import type { BucketStatus } from '../../diagnosis/bucket-problems.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import type { BrokerRow, GroupRow, NodeRow, Overview, TopicRow } from '../api/cluster.ts'
 import type { Sight } from '../http/handler.ts'
@@ -36,14 +37,20 @@ export class Viewer {
     this.#sight = sight
   }
 
-  view(picture: Picture, findings: readonly Finding[]): View {
+  view(picture: Picture, findings: readonly Finding[], status?: BucketStatus): View {
     const last = this.#last
-    if (last?.picture === picture && last.findings === findings) return last.view
+    const shown = last?.view.overview.bucket
+    const bucket =
+      status && this.#sight.cluster
+        ? sameOr(shown, { behindSeconds: status.behindSeconds, storedBytes: status.storedBytes })
+        : undefined
+    if (last?.picture === picture && last.findings === findings && bucket === shown) return last.view
     const hasSameTopics = last?.picture.topics === picture.topics
     const sums = hasSameTopics ? last.sums : sumsOf(this.#visible(picture), this.#sight)
     const { topics, groups } =
       hasSameTopics && last.picture.groups === picture.groups ? last.view : this.#tables(picture)
-    const view = { topics, groups, overview: this.#overview(picture, sums, groups, findings) }
+    const overview = { ...this.#overview(picture, sums, groups, findings), ...(bucket && { bucket }) }
+    const view = { topics, groups, overview }
     this.#last = { picture, findings, sums, view }
     return view
   }

@@ -1,10 +1,10 @@
 /** Reads the facts of a host that need no rights: the state of its units, the brokers' metrics, and the date of the last backup. */
 import { execFile } from 'node:child_process'
 import { readFile, stat } from 'node:fs/promises'
-import { get, type IncomingMessage } from 'node:http'
 import process from 'node:process'
-import { text as textOf } from 'node:stream/consumers'
 import { promisify } from 'node:util'
+
+import { readMetrics } from '../../common/runtime/read-metrics.ts'
 
 export interface HostSources {
   /** systemd's properties of each unit, in their order. */
@@ -22,7 +22,6 @@ const PROPERTIES = 'ActiveState,SubState,Result,NRestarts,ActiveEnterTimestampMo
 /** quorum-backup.service writes it. */
 const BACKUP_METRICS = '/var/lib/brokerkit/metrics/backup.prom'
 const SYSTEMD_TIMEOUT_MS = 5_000
-const METRICS_TIMEOUT_MS = 2_000
 
 export const thisHost: HostSources = {
   async units(names) {
@@ -39,18 +38,7 @@ export const thisHost: HostSources = {
       (block) => new Map([...block.matchAll(/^(\w+)=(.*)$/gm)].map(([, key, value]) => [key!, value!])),
     )
   },
-  async brokerMetrics(url) {
-    const options = { agent: false, signal: AbortSignal.timeout(METRICS_TIMEOUT_MS) }
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = url.startsWith('unix:')
-        ? get({ ...options, socketPath: url.slice('unix:'.length), path: '/metrics' }, resolve)
-        : get(url, options, resolve)
-      request.on('error', reject)
-    })
-    const text = await textOf(response)
-    if (response.statusCode !== 200) throw new Error(`${url} answered with the status ${response.statusCode}`)
-    return text
-  },
+  brokerMetrics: readMetrics,
   async lastStall(url) {
     const [, folder, broker] = /^unix:(.*)\/metrics-(\d+)\.sock$/.exec(url) ?? []
     if (broker === undefined) throw new Error(`${url} is no socket of a broker`)
@@ -59,10 +47,4 @@ export const thisHost: HostSources = {
   },
   backupMetrics: () => readFile(BACKUP_METRICS, 'utf8'),
   monotonicMs: () => Number(process.hrtime.bigint() / 1_000_000n),
-}
-
-/** The samples of one metric in Prometheus' text format, each with the value of its first label. */
-export function samplesOf(text: string, name: string): { readonly label: string; readonly value: number }[] {
-  const lines = text.matchAll(new RegExp(`^${name}(?:\\{\\w+="([^"]*)".*\\})? (\\S+)$`, 'gm'))
-  return [...lines].map(([, label = '', value]) => ({ label, value: Number(value) }))
 }

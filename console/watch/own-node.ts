@@ -1,10 +1,12 @@
 /** Looks at the node that this console runs on, as far as a user without rights can. The consoles share the result. */
 import type { Clock } from '../../common/runtime/clock.ts'
 import type { BackupAge } from '../../diagnosis/backup-problems.ts'
+import { bucketSignsIn, type BucketSigns } from '../../diagnosis/bucket-problems.ts'
 import type { CertificateDate } from '../../diagnosis/certificate-problems.ts'
 import type { ServiceSigns } from '../../diagnosis/node-problems.ts'
+import { samplesOf } from '../../diagnosis/samples.ts'
 import type { OwnNode } from '../settings.ts'
-import { samplesOf, type HostSources } from './host-sources.ts'
+import type { HostSources } from './host-sources.ts'
 
 /** Consoles of different releases read this, so a field may be added, but not changed. What is missing is not known. */
 export interface NodeReport {
@@ -39,6 +41,7 @@ export interface BrokersReport {
   readonly isQuorumFull: boolean
   readonly isShortOfSpace: boolean
   readonly topicsWithoutKey: number
+  readonly bucket?: BucketSigns | undefined
 }
 
 /** sysinit.target gives the time of the boot. In a container, the uptime would belong to the machine around it. */
@@ -131,6 +134,7 @@ export class OwnNodeWatch {
       isQuorumFull: values('kafka_metadata_quorum_full').some((value) => value > 0),
       isShortOfSpace: values('kafka_storage_short_directories').some((value) => value > 0),
       topicsWithoutKey: Math.max(...values('kafka_storage_topics_without_key')),
+      bucket: bucketSignsIn(texts),
     }
     this.#known = { ...this.#known, brokers, certificates: this.#certificatesIn(texts[0]!) }
   }

@@ -12,6 +12,7 @@ import type { Place } from '../../diagnosis/places.ts'
 import type { Changing, Context, Neighbours, Watch } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
 import { canSee } from './blind-spots.ts'
+import { BucketWatch } from './bucket-watch.ts'
 import { ConnectWatch } from './connect-watch.ts'
 import { DiskWatch } from './disk-watch.ts'
 import { GroupWatch } from './group-watch.ts'
@@ -46,6 +47,7 @@ export function startWatch(
   const reports = new NodeReports(context, neighbours, own)
   const [partitions, groups, disks] = [new PartitionWatch(), new GroupWatch(context), new DiskWatch()]
   const connect = settings.connect && new ConnectWatch(context, settings.connect, neighbours)
+  const bucket = new BucketWatch(settings.nodes, sources)
   const listeners = new Set<(findings: readonly Finding[]) => void>()
   let current: readonly Finding[] = []
   let scene: Scene
@@ -61,6 +63,7 @@ export function startWatch(
         ...clusterProblems(scene),
         ...partitions.problems(scene, atMs),
         ...disks.problems(scene, atMs),
+        ...bucket.problems(scene),
         ...groups.problems(scene.picture),
         ...(connect ? connectProblems(connect.current, settings.nodes) : []),
         ...clockProblems(reports.clocks()),
@@ -80,7 +83,9 @@ export function startWatch(
   }
 
   const looks = own === undefined ? (certificates ? [certificates] : []) : looksAt(own, context, picture)
-  const starts = [...looks, ...(connect?.looks ?? [])].map((look) => whenDue(context, look, diagnose))
+  const starts = [...looks, ...bucket.looks, ...(connect?.looks ?? [])].map((look) =>
+    whenDue(context, look, diagnose),
+  )
   function update(): void {
     for (const start of starts) start()
     diagnose()
@@ -97,8 +102,10 @@ export function startWatch(
       listeners.add(listener)
       return () => void listeners.delete(listener)
     },
+    bucket: () => bucket.current,
     handlers: connect ? [connect.handler] : [],
-    canSee: (finding) => connect?.canSee(finding) ?? canSee(finding, scene, reports, groups),
+    canSee: (finding) =>
+      connect?.canSee(finding) ?? bucket.canSee(finding, scene) ?? canSee(finding, scene, reports, groups),
     isBooting: () =>
       own?.report().isBooting === true && scene.nodes.every(({ report }) => report?.isBooting !== false),
     async stop() {

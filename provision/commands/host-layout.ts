@@ -130,3 +130,6 @@ export function memberName(node: number): string {
 
 /** Names the server.properties of the broker beside a tool. It is not an option, because older releases would refuse one. */
 export const PROPERTIES_VARIABLE = 'BROKERKIT_SERVER_PROPERTIES'
+
+/** The BROKERKIT_METRICS_FOLDER of broker.service. */
+export const METRICS_SOCKETS_FOLDER = '/run/brokerkit-broker'

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import { typedProgram } from '../../common/runtime/as-typed.ts'
 import { NODE_ARGUMENTS } from '../../common/runtime/node-arguments.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { BrokerFiles, ProcessFiles } from './local-cluster.ts'
 import { identify, isRunning } from '../../common/runtime/process-identity.ts'
@@ -28,12 +29,19 @@ export interface StartedBroker {
 }
 
 /** Starts the broker and records its process in broker.pid. Does not wait: the broker may end at once. */
-export function startBroker(files: BrokerFiles): Promise<StartedBroker> {
-  return startProcess(files, [BROKER_PROGRAM, files.properties])
+export async function startBroker(files: BrokerFiles): Promise<StartedBroker> {
+  const hasBucket = /^\s*bucket\.url\b/m.test(await readFile(files.properties).then(decodeText, () => ''))
+  // For bucket-metrics.ts. The path is relative, because that of a socket must be short.
+  const variables = hasBucket ? { BROKERKIT_METRICS_FOLDER: '.' } : {}
+  return startProcess(files, [BROKER_PROGRAM, files.properties], variables)
 }
 
 /** `words` are the program and its arguments. */
-export async function startProcess(files: ProcessFiles, words: readonly string[]): Promise<StartedBroker> {
+export async function startProcess(
+  files: ProcessFiles,
+  words: readonly string[],
+  variables: NodeJS.ProcessEnv = {},
+): Promise<StartedBroker> {
   await mkdir(files.folder, { recursive: true })
   boundOutput(files)
   const output = openSync(files.output, 'a')
@@ -42,7 +50,7 @@ export async function startProcess(files: ProcessFiles, words: readonly string[]
     const child = spawn(process.execPath, [...NODE_ARGUMENTS, ...words], {
       cwd: files.folder,
       detached: true,
-      env: { ...process.env, BROKERKIT_STARTED_BY: typedProgram() },
+      env: { ...process.env, ...variables, BROKERKIT_STARTED_BY: typedProgram() },
       stdio: ['ignore', output, output],
     })
     const spawned = await new Promise<ProcessIdentity | undefined>((resolve, reject) => {

@@ -26,6 +26,7 @@ import { silentProgress, type Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { boundOutput, lastWords, runningBroker, startProcess, stopBroker } from './broker-process.ts'
 import { brokersOfNodes } from './broker-settings.ts'
+import { bucketMetricsUrls } from './bucket-metrics.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { CLUSTER_NAME, DEFAULT_PORT, presentCluster, writing, type LocalCluster } from './local-cluster.ts'
 
@@ -115,14 +116,18 @@ async function settle(
 
 async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<ConsoleSettings> {
   const { consoleFiles: files, security } = cluster
-  const nodes = cluster.brokers.map(async (node) => ({
-    id: node.id,
-    address: '127.0.0.1',
-    brokers: (await brokersOfNodes(cluster, [node])).map((id) => ({
-      id,
-      port: portOfBroker(node.port, node.id, id),
-    })),
-  }))
+  const nodes = cluster.brokers.map(async (node) => {
+    const urls = await bucketMetricsUrls(cluster, node)
+    return {
+      id: node.id,
+      address: '127.0.0.1',
+      brokers: (await brokersOfNodes(cluster, [node])).map((id) => ({
+        id,
+        port: portOfBroker(node.port, node.id, id),
+      })),
+      ...(urls && { bucketMetricsUrls: urls }),
+    }
+  })
   const usersFile = security && (await (await import('./users-local.ts')).readUsersFile(cluster))
   const tls = {
     'security.protocol': 'SASL_SSL',

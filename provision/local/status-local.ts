@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 
 import { nodeOfBroker, portOfBroker } from '../../broker/config/node-brokers.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { bucketText, type BucketStatus } from '../../diagnosis/bucket-problems.ts'
 import { isHealthy, type Finding } from '../../diagnosis/finding.ts'
 import type { KeyLack } from '../cluster/topic-keys.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
@@ -13,6 +14,7 @@ import { formatTable } from '../operator/table.ts'
 import { diagnoseLocal, type LocalNodeFacts } from '../watch/local-diagnosis.ts'
 import { runningBroker } from './broker-process.ts'
 import { brokersOfNodes, settingsOf } from './broker-settings.ts'
+import { localBucketStatus } from './bucket-metrics.ts'
 import { consoleHealth, pageOf } from './console-local.ts'
 import { stateOf } from './health.ts'
 import { CLUSTER_NAME, readLocalCluster, type LocalCluster } from './local-cluster.ts'
@@ -63,6 +65,8 @@ export interface LocalStatus {
   readonly bootstrapForOthers: readonly string[]
   /** The address of the web page. Null if no console runs, which is no problem. */
   readonly console: string | null
+  /** Only with a bucket. */
+  readonly bucket?: BucketStatus
   readonly brokers: readonly LocalBrokerStatus[]
   /** In the order of `brokers`. */
   readonly nodes: readonly LocalNodeStatus[]
@@ -116,6 +120,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
   })
   const underReplicated = state?.underReplicated ?? []
   const offline = state?.offline ?? []
+  const bucket = await localBucketStatus(cluster)
   const findings = diagnoseLocal({
     folder: cluster.folder,
     nowMs: Date.now(),
@@ -130,6 +135,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     lackOfRoom: lack,
     isOpened: mode === 'optional',
     missingKeys,
+    bucket,
     console: await consoleHealth(cluster),
   })
   return {
@@ -144,6 +150,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     bootstrap: cluster.bootstrap,
     bootstrapForOthers: cluster.bootstrapForOthers,
     console: (await pageOf(cluster).catch(() => undefined)) ?? null,
+    ...(bucket && { bucket }),
     brokers,
     nodes,
     underReplicated,
@@ -219,6 +226,7 @@ export function formatLocalStatus(status: LocalStatus): string {
   if (status.bootstrapForOthers.length > 0) {
     lines.push('', `containers and other machines connect to ${status.bootstrapForOthers.join(',')}`)
   }
+  if (status.bucket) lines.push('', `the backup in the bucket: ${bucketText(status.bucket)}`)
   if (status.console !== null) lines.push('', `the web page is at ${status.console}`)
   if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
   return [...lines, ...status.findings.flatMap(findingLines)].join('\n')

@@ -99,6 +99,14 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       '{{instance}}': 'kafka_runtime_event_loop_longest_delay_seconds{$, clock="wall"}',
     }),
   ],
+  'Backup, if the cluster has a bucket': [
+    chart('Behind', 's', {
+      'node {{node}}': 'max by (node) (kafka_bucket_behind_seconds{$})',
+      'fails: {{reason}}': 'max by (reason) (kafka_bucket_failing_seconds{$})',
+    }),
+    chart('Uploaded', 'Bps', { 'node {{node}}': rate('node', 'kafka_bucket_uploaded_bytes_total') }),
+    chart('In the bucket', 'bytes', { records: 'sum(kafka_bucket_stored_bytes{$})' }),
+  ],
 }
 
 const COLUMNS = 24

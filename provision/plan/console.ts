@@ -1,5 +1,6 @@
 /** Computes the settings of a node's console, from what cluster.yaml wishes and from the settings of the node's broker. The functions are pure. */
 import { BROKER_STEP } from '../../broker/config/node-brokers.ts'
+import { metricsSocketUrl } from '../../common/runtime/read-metrics.ts'
 import type { AlertSettings } from '../../console/alerts/settings.ts'
 import { ROLES } from '../../console/api/rights.ts'
 import type { ConsoleSettings, ExpectedNode, WebSettings } from '../../console/settings.ts'
@@ -15,7 +16,12 @@ import {
 } from '../cluster-file/console.ts'
 import type { InventoryNode } from '../cluster-file/inventory.ts'
 import { portsOfBrokers } from '../cluster-file/processes.ts'
-import { CONSOLE_STATE_LINK, MANAGED_FILE, PLANNED_FILE } from '../commands/host-layout.ts'
+import {
+  CONSOLE_STATE_LINK,
+  MANAGED_FILE,
+  PLANNED_FILE,
+  METRICS_SOCKETS_FOLDER,
+} from '../commands/host-layout.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { storageTopicsOf } from './connect-rights.ts'
 import { plannedMode, processesOf, type NodePlan } from './plan.ts'
@@ -100,9 +106,7 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
     self: {
       id,
       neighbourPort: neighbours,
-      brokerMetricsUrls: brokersOf(id).map(
-        (broker) => `unix:/run/brokerkit-broker/metrics-${broker.id}.sock`,
-      ),
+      brokerMetricsUrls: brokersOf(id).map((broker) => metricsSocketUrl(METRICS_SOCKETS_FOLDER, broker.id)),
       ...(metrics !== undefined && { metricsListener: { host: address, port: metrics } }),
       plannedFile: PLANNED_FILE,
     },

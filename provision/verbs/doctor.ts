@@ -28,11 +28,11 @@ export const doctor = verb({
       import('../watch/doctor-text.ts'),
     ])
     const found = await localStatus(folder)
-    const { cluster = null, healthy = false, findings = [] } = found ?? {}
+    const { cluster = null, healthy = false, findings = [], bucket } = found ?? {}
     return {
       exitCode: healthy ? EXIT_CODES.done : EXIT_CODES.unwell,
       text: cluster === null ? nothingIn(folder) : formatFindings(cluster, findings),
-      json: { ok: true, cluster, healthy, findings },
+      json: { ok: true, cluster, healthy, findings, bucket },
     }
   },
 })

@@ -3,11 +3,13 @@
  * diagnosis/ has the checks that the console shares, and the explanation of each kind of problem. A problem that only follows from another one is left out, so
  * that the first finding is the one to fix first. Equal problems of a node are one finding.
  */
+import { bucketProblems } from '../../diagnosis/bucket-problems.ts'
 import { connectProblems } from '../../diagnosis/connect-problems.ts'
 import { runText } from '../applied/record.ts'
 import { isRunning } from '../commands/units.ts'
 import { BROKER_UNIT, CERTIFICATE_FILES, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { backupProblems, timerProblems } from './backup-problems.ts'
+import { bucketOn } from './bucket.ts'
 import { clientProblems } from './client-problems.ts'
 import { diskProblems } from './disk-problems.ts'
 import { extraBrokerProblems } from './extra-broker-problems.ts'
@@ -68,6 +70,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...clientPortProblems(facts),
     ...clientProblems(facts),
     ...keyProblems(facts),
+    ...bucketProblems(bucketOn(facts)),
     ...clockProblems(new Map(facts.nodes.filter(isSeen).map(({ id, host }) => [`node ${id}`, host.clock]))),
     ...releaseProblems(facts),
     ...quorumPortProblems(facts),

@@ -5,9 +5,9 @@ import type { ClusterFacts } from './facts.ts'
 import { isHealthy, type Finding } from '../../diagnosis/finding.ts'
 import { secretFindings } from './secret-findings.ts'
 import { checkedLines } from './status-text.ts'
-import { checkedIn, type HostsStatus } from './status.ts'
+import { checkedIn, type Checked, type HostsStatus } from './status.ts'
 
-export interface DoctorReport extends Pick<HostsStatus, 'cluster' | 'healthy' | 'clientPorts' | 'backups'> {
+export interface DoctorReport extends Pick<HostsStatus, 'cluster' | 'healthy'>, Checked {
   readonly findings: readonly Finding[]
 }
 

@@ -3,6 +3,7 @@
  * them is a pure function.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import type { BucketSigns } from '../../diagnosis/bucket-problems.ts'
 import type { ConsoleFacts } from '../../diagnosis/console-problems.ts'
 import { newest, type AppliedRecord, type AppliedRun } from '../applied/record.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -96,6 +97,8 @@ export interface HostFacts {
   /** The ports of quorum members, this host's own included, that this host cannot connect to. */
   readonly unreachedMembers?: readonly BlockedPort[]
   readonly backups?: FoundBackups & { readonly service: UnitState }
+  /** Undefined without a bucket. Null if no broker of the host reports on it. */
+  readonly bucket?: BucketSigns | null | undefined
   /** By their names. */
   readonly timers?: Readonly<Record<string, UnitState>>
   readonly worker?: WorkerFacts | undefined

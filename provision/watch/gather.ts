@@ -50,6 +50,7 @@ import { clockOffset } from '../steps/preflight.ts'
 import { ROTATION_TIMER } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { startedSettings, UNITS, unitState, unitStates } from '../steps/units.ts'
+import { lookAtBucket } from './bucket.ts'
 import { fullestOf, lookAtDisks } from './data-disks.ts'
 import { forecast, type TopicGrowth } from '../../diagnosis/disk-forecast.ts'
 import { blockedExtraPorts } from './extra-ports.ts'
@@ -174,6 +175,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     ])
   const started = isRunning(units[BROKER_UNIT]) ? startedSettings(units[BROKER_UNIT]) : undefined
   const processes = processesOf(started ?? parseProperties(file.stdout))
+  const bucket = lookAtBucket(node, parseProperties(file.stdout))
   const others = nodes
     .filter(({ id, address }) => id !== node.inventory.id && !security.unreached.includes(address))
     .map(({ address }) => address)
@@ -187,6 +189,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     memberLoss: loss,
     keyFiles: await keyFiles,
     console: await console,
+    bucket: await bucket,
     worker: await worker,
     record: (await records)[0],
     logCluster: /^cluster\.id=(\S+)/m.exec(meta.stdout)?.[1],

@@ -1,6 +1,7 @@
 /** Decides what is wrong with the cluster on this machine, as a pure function. The checks are those of hosts and of the console. */
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import type { DiskSpace } from '../../broker/storage/disk-space.ts'
+import { bucketProblems, type BucketStatus } from '../../diagnosis/bucket-problems.ts'
 import { certificateProblems } from '../../diagnosis/certificate-problems.ts'
 import type { ConsoleHealth } from '../../diagnosis/console-problems.ts'
 import { usedProblems } from '../../diagnosis/disk-problems.ts'
@@ -31,6 +32,7 @@ export interface LocalFacts {
   /** Whether somebody has opened a listener of a secure cluster. */
   readonly isOpened: boolean
   readonly missingKeys: readonly KeyLack[]
+  readonly bucket?: BucketStatus | undefined
   /** Only if the console runs. */
   readonly console?: ConsoleHealth | undefined
 }
@@ -60,6 +62,7 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
       ...brokerProblems(facts, place),
       ...(image === undefined ? [] : partitionProblems(image, { nodes, minInsyncReplicas })),
       ...diskProblems(facts),
+      ...bucketProblems(facts.bucket),
       ...facts.nodes.flatMap(({ node, certificateEndMs: expiresMs = Infinity }) =>
         certificateProblems(node, { name: `the certificate of broker ${node.id}`, expiresMs }, nowMs),
       ),

@@ -1,7 +1,8 @@
 /** Formats a status for a screen of 80 columns. */
+import { bucketText } from '../../diagnosis/bucket-problems.ts'
 import { nodesText, runningText, worstOf } from '../../diagnosis/connect-problems.ts'
 import { inLine } from '../../diagnosis/words.ts'
-import type { HostsStatus, NodeStatus } from './status.ts'
+import type { Checked, HostsStatus, NodeStatus } from './status.ts'
 import { runText } from '../applied/record.ts'
 import { formatUnsecuredClients } from '../cluster/unsecured-clients.ts'
 import { formatTable } from '../operator/table.ts'
@@ -34,6 +35,7 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
     '',
     formatTable(summary(status)),
     ...checkedLines(status),
+    ...bucketFailure(status),
     ...(status.lastRun === null ? [] : [line('last change', runText(status.lastRun))]),
     ...migrationLines(status, nowMs),
     ...problemLines(status),
@@ -165,16 +167,20 @@ function summary(status: HostsStatus): string[][] {
 }
 
 /** The lines about client ports and backups. `doctor` prints them, too. */
-export function checkedLines({
-  clientPorts,
-  backups,
-}: Pick<HostsStatus, 'clientPorts' | 'backups'>): string[] {
+export function checkedLines({ clientPorts, backups, bucket }: Checked): string[] {
   return [
     ...(clientPorts === null || clientPorts.length === 0
       ? []
       : [line('clients', clientPortsText(clientPorts))]),
     ...(backups === null ? [] : [line('backup', backupText(backups))]),
+    ...(bucket === undefined ? [] : [line('bucket', bucketText(bucket))]),
   ]
+}
+
+/** The list of problems has no causes, and this one says what to do. */
+function bucketFailure({ bucket }: HostsStatus): string[] {
+  const reasons = new Set(bucket?.nodes.flatMap(({ failure }) => failure?.reason ?? []))
+  return [...reasons].map((reason) => line('', reason))
 }
 
 function line(name: string, text: string): string {

@@ -3,6 +3,7 @@
  * add fields. Never remove one or change its meaning.
  */
 import type { UnsecuredClient } from '../../broker/security/unsecured-clients.ts'
+import type { BucketStatus } from '../../diagnosis/bucket-problems.ts'
 import type { ConnectStatus } from '../../diagnosis/connect-problems.ts'
 import type { AppliedRun } from '../applied/record.ts'
 import { mergeClients } from '../cluster/unsecured-clients.ts'
@@ -12,6 +13,7 @@ import type { HostsTarget } from '../hosts/fleet.ts'
 import { bootstrapOf } from '../cluster-file/inventory.ts'
 import { BROKER_UNIT, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { backupStatus, type BackupStatus } from './backup-problems.ts'
+import { bucketOn } from './bucket.ts'
 import { flawOf } from './data-disks.ts'
 import { diagnose } from './diagnosis.ts'
 import { lastRunOf, type ClusterFacts, type HostFacts, type NodeFacts } from './facts.ts'
@@ -45,6 +47,8 @@ export interface HostsStatus extends PartitionCounts {
   readonly lastRun: AppliedRun | null
   /** Null if no host can be reached. */
   readonly backups: BackupStatus | null
+  /** Only with a bucket. */
+  readonly bucket?: BucketStatus
   /** The number of changes that `apply` would make. Null if this was not checked. */
   readonly drift: number | null
   /** Descriptions of all problems. `findings` has their kinds, which `doctor` can explain. */
@@ -188,8 +192,15 @@ export function statusFrom(
 }
 
 /** The fields that `doctor --json` has, too. */
-export function checkedIn(facts: ClusterFacts): Pick<HostsStatus, 'clientPorts' | 'backups'> {
-  return { clientPorts: clientPortsOf(facts) ?? null, backups: backupStatus(facts) ?? null }
+export type Checked = Pick<HostsStatus, 'clientPorts' | 'backups' | 'bucket'>
+
+export function checkedIn(facts: ClusterFacts): Checked {
+  const bucket = bucketOn(facts)
+  return {
+    clientPorts: clientPortsOf(facts) ?? null,
+    backups: backupStatus(facts) ?? null,
+    ...(bucket && { bucket }),
+  }
 }
 
 function securityStatus(facts: ClusterFacts): SecurityStatus {

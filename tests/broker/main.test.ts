@@ -39,6 +39,13 @@ describe('a broker that cannot start says why in one line', () => {
     )
   })
 
+  test('if it has a bucket, and no keys to seal the metadata for', async () => {
+    const stderr = await failedStart({ overrides: { 'bucket.url': 'http://127.0.0.1:1/backup/prod' } })
+    expect(stderr).toMatch(
+      /^broker cannot start: bucket.url is set, but bucket.recipients.file is not\..*\n$/,
+    )
+  })
+
   test('if the first line of a UTF-16 file is invalid', () => {
     const file = path.join(newFolder(), 'server.properties')
     writeFileSync(file, Buffer.from('\uFEFFnum.partitions=many\r\n', 'utf16le'))

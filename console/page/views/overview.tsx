@@ -10,6 +10,7 @@ import {
   Page,
   plural,
   rate,
+  seconds,
   short,
   SpanPicker,
   Stat,
@@ -157,7 +158,23 @@ function Figures({ overview }: { overview: Overview }) {
       <Stat label="Lag" note={isComplete && `in ${plural(groups.value.length, 'group')}`}>
         {short(overview.lag)}
       </Stat>
+      <Backup overview={overview} />
     </Stats>
+  )
+}
+
+function Backup({ overview: { bucket, findings } }: { overview: Overview }) {
+  if (bucket === undefined) return null
+  const { kind, severity } = findings.find((finding) => finding.kind.startsWith('bucket-')) ?? {}
+  const size = bucket.behindSeconds !== null && `${bytes(bucket.storedBytes)} in the bucket`
+  return (
+    <Stat
+      label="Backup behind"
+      tone={severity === 'notice' ? undefined : severity}
+      note={kind === 'bucket-failing' ? 'uploads fail' : size}
+    >
+      {seconds(bucket.behindSeconds)}
+    </Stat>
   )
 }
 

@@ -346,6 +346,34 @@ describe('what only a host knows', () => {
     expect([scene.found, scene.watch.canSee(missing)]).toEqual([['console-down 3'], false])
   })
 
+  test('a failing bucket is one finding, which is not over when a node falls silent', async () => {
+    const scene = await settled()
+    expect(scene.watch.bucket()).toBeUndefined()
+    const behind = (seconds: number): string =>
+      `kafka_bucket_interval_seconds 240\nkafka_bucket_behind_seconds ${seconds}\n`
+    scene.host.metrics += behind(300)
+    await scene.pass(3)
+    expect([scene.found, scene.watch.bucket()?.behindSeconds]).toEqual([[], 300])
+    scene.host.extra =
+      behind(7_300) + String.raw`kafka_bucket_failing_seconds{reason="pay-1-0: \"a\" is bad"} 9`
+    await scene.pass(3)
+    scene.tell(3, { brokers: { ...SERVING, bucket: scene.watch.bucket()!.nodes[0] } })
+    await scene.pass(1)
+    expect(scene.watch.current).toMatchObject([
+      {
+        severity: 'critical',
+        problem: 'the backup in the bucket fails on nodes 1 and 3, and is 2 hours behind',
+        cause: 'pay-1-0: "a" is bad.',
+        names: { topics: ['pay-1'] },
+      },
+    ])
+    const failing = scene.finding('bucket-failing')
+    expect(scene.watch.canSee(failing)).toBe(true)
+    scene.reports.delete(3)
+    await scene.pass(4)
+    expect(scene.watch.canSee(failing)).toBe(false)
+  })
+
   test('a stalled disk, for some minutes after the note of the broker is gone', async () => {
     const scene = await settled()
     scene.host.stall = { directory: '/logs/broker.1001', atMs: scene.clock.now() }

@@ -53,8 +53,16 @@ await describeWith(prometheus, 'Prometheus', (programs) => {
 
   test('it takes our settings, and has data for each query of the dashboard and each metric of the rules', async () => {
     await using stack = new AsyncDisposableStack()
-    const port = await freePorts(2)
-    const broker = await startBroker({ overrides: { 'metrics.listener': `http://127.0.0.1:${port}` } })
+    const port = await freePorts(3)
+    const broker = await startBroker({
+      overrides: {
+        'metrics.listener': `http://127.0.0.1:${port}`,
+        // The backup fails, so it has all its metrics.
+        'bucket.url': `http://127.0.0.1:${port + 2}/backup/demo`,
+        'bucket.login.file': temp('missing'),
+        'bucket.recipients.file': temp('missing'),
+      },
+    })
     stack.defer(async () => void (await broker.stop()))
     const [client, cluster] = [new WireClient([broker.address]), new Cluster({ bootstrap: broker.address })]
     stack.defer(() => client.close().finally(() => cluster.close()))

@@ -149,6 +149,23 @@ tests:
           - { labels: '{alertname="KafkaDiskBelowReserve"}', value: 1 }
           - { labels: '{alertname="KafkaDiskNearlyFull"}', value: 1 }
           - { labels: '{alertname="KafkaTopicKeyMissing"}', value: 1 }
+  - name: buckets that are well, slow and away
+    interval: 1m
+    input_series:
+      - { series: 'kafka_bucket_interval_seconds{cluster="well"}', values: '240+0x5' }
+      - { series: 'kafka_bucket_behind_seconds{cluster="well"}', values: '290+0x5' }
+      - { series: 'kafka_bucket_interval_seconds{cluster="slow"}', values: '240+0x5' }
+      - { series: 'kafka_bucket_behind_seconds{cluster="slow"}', values: '310+0x5' }
+      - { series: 'kafka_bucket_interval_seconds{cluster="away"}', values: '240+0x5' }
+      - { series: 'kafka_bucket_behind_seconds{cluster="away"}', values: '4000+0x5' }
+      - { series: 'kafka_bucket_failing_seconds{cluster="away", reason="silent"}', values: '0+60x5' }
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="KafkaBucketBehind", cluster="slow"}', value: 1 }
+          - { labels: '{alertname="KafkaBucketFailing", cluster="away"}', value: 1 }
+          - { labels: '{alertname="KafkaBucketFarBehind", cluster="away"}', value: 1 }
   - name: a disk fills
     interval: 1m
     input_series:

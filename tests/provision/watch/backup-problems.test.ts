@@ -65,3 +65,13 @@ test('a host of the first release, which has no timer for log rotation, is well'
   const timers = { 'log-rotation.timer': parseUnit('LoadState=not-found\nActiveState=inactive\n') }
   expect(diagnose(facts(host({ timers })))).toEqual([])
 })
+
+test('status says how far the bucket is behind and why, and nothing without a bucket', () => {
+  const failure = { reason: 's3://backup/prod denies access', seconds: 30 }
+  const bucket = { behindSeconds: 42, intervalSeconds: 240, storedBytes: 2 ** 31, missedRecords: 0, failure }
+  expect(formatStatus(statusFrom(facts(host({ bucket })), [], null))).toContain(
+    `bucket      42 s behind, has 2.0 GiB; not known for nodes 1 and 3\n            ${failure.reason}\n`,
+  )
+  expect(formatStatus(statusFrom(facts(host({ bucket: null })), [], null))).toContain('bucket      not known')
+  expect(statusFrom(facts(host()), [], null)).not.toHaveProperty('bucket')
+})

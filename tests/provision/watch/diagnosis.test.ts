@@ -18,6 +18,7 @@ import { GIB, NOW_MS, facts, host, node, unit, viewOf, viewWithout } from '../..
 import { encodedBroker } from '../../support/fake-brokers.ts'
 
 const STALL = JSON.stringify({ brokerId: 2, directory: '/logs', msg: STALLED })
+const BUCKET = { behindSeconds: 300, intervalSeconds: 240, storedBytes: 0, missedRecords: 0, failure: null }
 const DAY_MS = 86_400_000
 const disk = host().vitals.logs
 
@@ -305,6 +306,21 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     'backup-old',
     facts(host({ backups: NO_BACKUP, timers: { 'quorum-backup.timer': unit({ activeSinceMs: 0 }) } })),
     { severity: 'warning' },
+  ],
+  [
+    'bucket-failing',
+    facts(host({ bucket: { ...BUCKET, failure: { reason: 'it is away', seconds: 9 } } })),
+    { node: null, cause: 'it is away.' },
+  ],
+  [
+    'bucket-behind',
+    facts(host({ bucket: { ...BUCKET, behindSeconds: 301 } })),
+    { node: null, problem: 'the backup in the bucket is 5 min behind on node 2' },
+  ],
+  [
+    'bucket-missed',
+    facts(host({ bucket: { ...BUCKET, missedRecords: 3 } })),
+    { node: null, severity: 'notice' },
   ],
   [
     'timer-stopped',

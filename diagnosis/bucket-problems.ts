@@ -1,0 +1,120 @@
+/** Finds in the brokers' metrics how far the backup in the bucket is behind, and why it fails. */
+import type { Problem } from './known-problems.ts'
+import { samplesOf } from './samples.ts'
+import { ageText, counted, gib, inLine, namesOf } from './words.ts'
+
+/** What the brokers of one node say. Consoles share it and `status --json` prints it, so only add fields. */
+export interface BucketSigns {
+  readonly behindSeconds: number
+  readonly intervalSeconds: number
+  readonly storedBytes: number
+  readonly missedRecords: number
+  /** The one that has lasted longest. */
+  readonly failure: { readonly reason: string; readonly seconds: number } | null
+}
+
+export interface BucketStatus {
+  /** The largest of all nodes. Null if no broker answers. */
+  readonly behindSeconds: number | null
+  readonly storedBytes: number
+  readonly nodes: readonly NodeSigns[]
+  /** The figures lack these nodes. */
+  readonly unreadNodes: readonly number[]
+}
+
+type NodeSigns = BucketSigns & { readonly node: number }
+
+/** Beyond the interval. With the default interval, a backup is late after five minutes. */
+const LATE_SECONDS = 60
+const CRITICAL_SECONDS = 3_600
+const MAX_REASON_CHARS = 600
+
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
+
+/** Takes the metrics of each broker. Undefined if none has a bucket. */
+export function bucketSignsIn(texts: readonly string[]): BucketSigns | undefined {
+  const samples = (name: string) => texts.flatMap((text) => samplesOf(text, name))
+  const values = (name: string): number[] => samples(name).map(({ value }) => value)
+  const behind = values('kafka_bucket_behind_seconds')
+  if (behind.length === 0) return undefined
+  const [oldest] = samples('kafka_bucket_failing_seconds').toSorted((a, b) => b.value - a.value)
+  return {
+    behindSeconds: Math.round(Math.max(...behind)),
+    intervalSeconds: Math.max(...values('kafka_bucket_interval_seconds')),
+    storedBytes: sum(values('kafka_bucket_stored_bytes')),
+    missedRecords: sum(values('kafka_bucket_missed_records_total')),
+    failure: oldest
+      ? { reason: inLine(oldest.label, MAX_REASON_CHARS), seconds: Math.round(oldest.value) }
+      : null,
+  }
+}
+
+/** A node's `signs` are null if it has a bucket and its brokers do not answer. Undefined if no node shows a bucket. */
+export function bucketStatusOf(
+  all: readonly { readonly id: number; readonly signs: BucketSigns | null | undefined }[],
+): BucketStatus | undefined {
+  if (all.every(({ signs }) => signs === undefined)) return undefined
+  const nodes = all.flatMap(({ id, signs }) => (signs ? [{ ...signs, node: id }] : []))
+  return {
+    behindSeconds: nodes.length === 0 ? null : Math.max(...nodes.map(({ behindSeconds }) => behindSeconds)),
+    storedBytes: sum(nodes.map(({ storedBytes }) => storedBytes)),
+    nodes,
+    unreadNodes: all.flatMap(({ id, signs }) => (signs ? [] : [id])),
+  }
+}
+
+/** A bucket usually fails for all nodes at once. So the problems belong to the cluster, and make one alert. */
+export function bucketProblems(status: BucketStatus | undefined): Problem[] {
+  const nodes = status?.nodes ?? []
+  const missed = sum(nodes.map(({ missedRecords }) => missedRecords))
+  const text = `the bucket has missed ${counted(missed, 'record')} since the brokers started`
+  return [
+    ...failingProblems(nodes.filter(({ failure }) => failure !== null)),
+    ...lateProblems(nodes.filter((node) => node.failure === null && overdueSeconds(node) > LATE_SECONDS)),
+    ...(missed === 0 ? [] : [{ kind: 'bucket-missed', text } as const]),
+  ]
+}
+
+function failingProblems(nodes: readonly NodeSigns[]): Problem[] {
+  const [oldest] = nodes.map(({ failure }) => failure!).toSorted((a, b) => b.seconds - a.seconds)
+  if (oldest === undefined) return []
+  const topic = /^([\w.-]+)-\d+: /.exec(oldest.reason)?.[1]
+  return [
+    {
+      kind: 'bucket-failing',
+      text: `the backup in the bucket fails on ${namesIn(nodes)}, and is ${minutesBehind(nodes)} behind`,
+      cause: `${oldest.reason}.`,
+      ...severityOf(nodes),
+      ...(topic !== undefined && { names: { topics: [topic] } }),
+    },
+  ]
+}
+
+function lateProblems(nodes: readonly NodeSigns[]): Problem[] {
+  if (nodes.length === 0) return []
+  const text = `the backup in the bucket is ${minutesBehind(nodes)} behind on ${namesIn(nodes)}`
+  return [{ kind: 'bucket-behind', text, ...severityOf(nodes) }]
+}
+
+const namesIn = (nodes: readonly NodeSigns[]): string => namesOf(nodes.map(({ node }) => ({ id: node })))
+const overdueSeconds = (node: NodeSigns): number => node.behindSeconds - node.intervalSeconds
+
+/** Without seconds, so that a finding does not change all the time. */
+function minutesBehind(nodes: readonly NodeSigns[]): string {
+  const seconds = Math.max(...nodes.map(({ behindSeconds }) => behindSeconds))
+  return seconds < 60 ? 'less than a minute' : ageText(seconds * 1_000)
+}
+
+function severityOf(nodes: readonly NodeSigns[]): Pick<Problem, 'severity'> {
+  return nodes.some((node) => overdueSeconds(node) > CRITICAL_SECONDS) ? { severity: 'critical' } : {}
+}
+
+/** The line of `status` and `doctor`. */
+export function bucketText({ behindSeconds: seconds, storedBytes, unreadNodes }: BucketStatus): string {
+  if (seconds === null) return 'not known, because no broker reports on it'
+  const behind = seconds < 120 ? `${seconds} s` : ageText(seconds * 1_000)
+  const size = storedBytes < 2 ** 30 ? `${(storedBytes / 2 ** 20).toFixed(1)} MiB` : `${gib(storedBytes)} GiB`
+  const unread =
+    unreadNodes.length === 0 ? '' : `; not known for ${namesOf(unreadNodes.map((id) => ({ id })))}`
+  return `${behind} behind, has ${size}${unread}`
+}

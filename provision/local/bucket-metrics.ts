@@ -1,0 +1,22 @@
+/** With a bucket, each local broker serves its metrics on a socket in its node's folder. `status` and the console ask there. */
+import { metricsSocketUrl, readAllMetrics } from '../../common/runtime/read-metrics.ts'
+import { bucketSignsIn, bucketStatusOf, type BucketStatus } from '../../diagnosis/bucket-problems.ts'
+import { brokersOfNodes, settingsOf } from './broker-settings.ts'
+import type { LocalBroker, LocalCluster } from './local-cluster.ts'
+
+/** Undefined without a bucket. */
+export async function bucketMetricsUrls(
+  cluster: LocalCluster,
+  node: LocalBroker,
+): Promise<string[] | undefined> {
+  if (!(await settingsOf(cluster, node)).get('bucket.url')) return undefined
+  return (await brokersOfNodes(cluster, [node])).map((id) => metricsSocketUrl(cluster.files(node).folder, id))
+}
+
+export async function localBucketStatus(cluster: LocalCluster): Promise<BucketStatus | undefined> {
+  const nodes = cluster.brokers.map(async (node) => {
+    const urls = await bucketMetricsUrls(cluster, node)
+    return { id: node.id, signs: urls && (bucketSignsIn(await readAllMetrics(urls)) ?? null) }
+  })
+  return bucketStatusOf(await Promise.all(nodes))
+}

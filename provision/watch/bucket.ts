@@ -1,0 +1,29 @@
+/** Asks the brokers of a host about the bucket, for `status` and `doctor`. */
+import { brokerIdsOf } from '../../broker/config/node-brokers.ts'
+import { metricsSocketUrl } from '../../common/runtime/read-metrics.ts'
+import { bucketSignsIn, bucketStatusOf, type BucketStatus } from '../../diagnosis/bucket-problems.ts'
+import { HOME, METRICS_SOCKETS_FOLDER, USER } from '../commands/host-layout.ts'
+import { releaseProgram } from '../commands/on-host.ts'
+import type { Node } from '../hosts/node.ts'
+import { processesOf } from '../plan/plan.ts'
+import type { ClusterFacts, HostFacts } from './facts.ts'
+
+export async function lookAtBucket(
+  { host, inventory }: Node,
+  settings: ReadonlyMap<string, string>,
+): Promise<HostFacts['bucket']> {
+  if (!settings.get('bucket.url')) return undefined
+  const urls = brokerIdsOf(inventory.id, processesOf(settings)).map((id) =>
+    metricsSocketUrl(METRICS_SOCKETS_FOLDER, id),
+  )
+  try {
+    const { stdout } = await host.run(releaseProgram(HOME, USER, 'bucket-metrics', ...urls))
+    return bucketSignsIn(JSON.parse(stdout) as string[]) ?? null
+  } catch {
+    return null
+  }
+}
+
+export function bucketOn({ nodes }: ClusterFacts): BucketStatus | undefined {
+  return bucketStatusOf(nodes.map(({ id, host }) => ({ id, signs: host?.bucket })))
+}
