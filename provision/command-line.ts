@@ -14,7 +14,7 @@ import type { Outcome } from './operator/outcome.ts'
 import { printable } from './operator/printable.ts'
 import { createProgress, silentProgress, type Terminal } from './operator/progress.ts'
 import { formatTable } from './operator/table.ts'
-import { CLUSTER_FILE, folderOf, resolveTarget } from './verbs/target.ts'
+import { bucketOptionsOf, CLUSTER_FILE, folderOf, resolveTarget } from './verbs/target.ts'
 import { UsageError } from './operator/provision-error.ts'
 import type { TargetOptions } from './verbs/target.ts'
 import { apply } from './verbs/apply.ts'
@@ -98,6 +98,12 @@ const program = new Command('npm run provision --')
   )
   .option('--secure', 'require TLS, logins and rights, as hosts do; stays until you pass --no-secure')
   .option('--no-secure', 'let in every client, in plain text')
+  .option('--bucket <url>', 'keep a backup in s3://BUCKET or https://HOST/BUCKET; stays until you pass --no-bucket')
+  .option('--bucket-login <file>', 'access key, as in ~/.aws/credentials (default: the variables AWS_*)')
+  .option('--bucket-region <name>', 'region of the bucket (default: us-east-1)')
+  .option('--bucket-authority <file>', "PEM file with the issuer of the store's certificate")
+  .option('--bucket-interval <time>', 'how long a record may wait for its upload (default: 4m)')
+  .option('--no-bucket', 'end the backup; the bucket keeps what it has')
   // List verbs by name only. The help of a verb shows its options and arguments.
   .configureHelp({ subcommandTerm: (verb) => verb.name() })
   .addHelpText(
@@ -172,8 +178,10 @@ async function placeOf(options: Options): Promise<Place> {
   }
   if (process.platform === 'win32')
     throw new Error('A cluster on this machine needs Linux or macOS. On Windows, run this command in WSL.')
+  const bucket = bucketOptionsOf(options)
   return {
     kind: 'local',
+    ...(bucket === undefined ? {} : { bucket }),
     folder: options.folder ?? DEFAULT_FOLDER,
     ...(options.port === undefined ? {} : { port: options.port }),
     ...(options.listen === undefined ? {} : { listen: options.listen }),

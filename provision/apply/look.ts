@@ -39,6 +39,7 @@ import { UNITS, lookAtUnits, startedSettings, unitStates, type UnitStates } from
 import { lookAtUser } from '../steps/user.ts'
 import { lookAtUsers, type UsersLook } from '../steps/users.ts'
 import { lookAtWorkers, readWorker } from '../steps/workers.ts'
+import { lookAtBucket, lookAtBucketFiles } from '../steps/bucket.ts'
 
 export const STEPS = [
   'user',
@@ -46,7 +47,9 @@ export const STEPS = [
   'kernel',
   'device',
   'release',
+  'probe',
   'settings',
+  'bucket',
   'certificates',
   'units',
   'backups',
@@ -58,6 +61,7 @@ export const STEPS = [
   'users',
   'console',
   'connect',
+  'secrets',
 ] as const
 export type StepName = (typeof STEPS)[number]
 
@@ -75,7 +79,7 @@ export interface ClusterLook {
   readonly remarks: readonly string[]
   /** Its changes and remarks are among those above. Only a new cluster has a first user. */
   readonly users?: UsersLook
-  /** The remarks about consoles and connectors, which are among those above. */
+  /** The remarks about consoles, connectors and the bucket, which are among those above. */
   readonly companionRemarks?: readonly string[]
   /** The changes of consoles and workers that weaken security, in words. */
   readonly weakened?: readonly string[]
@@ -92,10 +96,11 @@ export async function lookAtCluster(
   options: LookOptions,
 ): Promise<ClusterLook> {
   const viewed = firstView(hosts)
-  const [view, consoles, workers, ...looks] = await Promise.all([
+  const [view, consoles, workers, bucket, ...looks] = await Promise.all([
     viewed,
     consolesOn(hosts, viewed),
     workersOn(hosts, viewed),
+    lookAtBucket(hosts, file, options.report),
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
   for (const { release } of hosts) if (release.lacksTopicKeys) refuseEncryptedTopics(release.id, view?.image)
@@ -128,7 +133,8 @@ export async function lookAtCluster(
   }))
   const users = lookAtUsers(hosts, file, view?.image)
   const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
-  const companionRemarks = [...consoles.remarks, ...workers.remarks]
+  const companionRemarks = [...consoles.remarks, ...workers.remarks, ...(bucket.remarks ?? [])]
+  const ofBucket = (['probe', 'secrets'] as const).flatMap((step) => (bucket[step] ?? []).map((pending): PlannedChange => ({ host: hosts[0]!, step, pending })))
   return {
     changes: [
       ...looks.flatMap(({ changes }) => changes),
@@ -138,6 +144,7 @@ export async function lookAtCluster(
       ...rights,
       ...inStep('console', consoles.changes),
       ...inStep('connect', workers.changes),
+      ...ofBucket,
     ],
     services,
     remarks: [
@@ -317,7 +324,10 @@ async function lookAtHost(host: ReleasedHost, file: ClusterFile, options: LookOp
     kernel.then(({ pending }) => pending),
     device.then(({ pending }) => pending),
     lookAtRelease(host, host.release, options),
+    // One host probes the bucket for all.
+    [] as Pending[],
     lookAtSettings(host, host.plan, Boolean(host.workers)),
+    lookAtBucketFiles(host, file),
     certificates.then(({ pending }) => pending),
     Promise.all([lookAtUnits(host, host.plan, states), lookAtKeyServices(host, file)]).then((all) =>
       all.flat(),

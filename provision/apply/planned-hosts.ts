@@ -37,6 +37,9 @@ import type { SecuritySettings } from '../plan/security.ts'
 import { wantedMasterKeys } from '../steps/master-keys.ts'
 import { readOwnCertificate } from '../steps/client-certificates.ts'
 import { wantedWorkers } from './wanted-workers.ts'
+import { wantedBucket } from '../steps/bucket.ts'
+import { refuseLostBucket } from './lost-bucket.ts'
+import { propertiesOn } from '../cluster/security-mode.ts'
 
 export interface HostsOptions {
   readonly progress: Progress
@@ -52,6 +55,8 @@ export interface HostsOptions {
   readonly clusterName?: string
   /** The operator undoes the changes of the recorded runs up to this number, although the checkout has not seen them. */
   readonly undo?: number | undefined
+  /** A restore from the bucket prepares the hosts. So the prefix may be another cluster's, and nothing is written there. */
+  readonly isRestoring?: boolean
 }
 
 export const ROOT = path.resolve(import.meta.dirname, '../..')
@@ -68,7 +73,7 @@ export async function plannedHosts(
 ): Promise<readonly ReleasedHost[]> {
   const file = settingsOf(target)
   const { progress } = options
-  const security = await wantedSecurity(nodes, file, verb === 'secure')
+  const [security, present, bucket] = await Promise.all([wantedSecurity(nodes, file, verb === 'secure'), propertiesOn(nodes), wantedBucket(nodes, file, options.isRestoring)])
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
   const consoles = await wantedConsoles(target, security !== undefined)
   const workers = await wantedWorkers(target, security !== undefined)
@@ -93,6 +98,7 @@ export async function plannedHosts(
         ...forListeners,
         ...automatic,
         masterKeys,
+        bucket,
         consoles,
         workers,
         release,
@@ -101,6 +107,7 @@ export async function plannedHosts(
       })
   }
   const hosts = nodes.map((node) => planned.get(node)!)
+  await refuseLostBucket(hosts, present)
   return withUsableEtcd(hosts, ({ release }) => release, target.inventory.nodes, progress)
 }
 

@@ -37,6 +37,8 @@ import type { ReleasedHost } from '../steps/services.ts'
 import { plannedHosts, ROOT, type HostsOptions } from './planned-hosts.ts'
 import type { RollOptions } from './roll.ts'
 import { rollOptions, type ChangingOptions } from './with-hosts.ts'
+import { keepSecretsInBucket } from '../steps/bucket-secrets.ts'
+import { isInterruption } from '../operator/outcome.ts'
 
 /** Locks the hosts while `work` runs. The edits that `work` makes in cluster.yaml count as applied. */
 export function whileRecorded<T>(
@@ -59,11 +61,15 @@ export function whileRecorded<T>(
           options.progress.line(`  this run was not recorded on all hosts: ${(error as Error).message}`)
       }
     }
+    const keepSecrets = (): Promise<void> => keepSecretsInBucket(nodes, settingsOf(target), options.progress)
     const result = await work(run, roll).catch(async (error: unknown) => {
       await end('failed')
+      if (run.hasBegun && !isInterruption(error)) await keepSecrets()
       throw error
     })
     await end('done')
+    // An apply without changes has compared the secrets in its look.
+    if (run.hasBegun || verb !== 'apply') await keepSecrets()
     if (await run.needsCommit())
       options.progress.line(
         `  ${path.basename(settingsOf(target).path)} has changed. Commit and push it, because other checkouts need it`,
@@ -208,6 +214,10 @@ export class RecordedRun {
   /** The run belongs in the record, although it changes nothing of cluster.yaml. */
   hasChanged(): void {
     this.#hasBegun = true
+  }
+
+  get hasBegun(): boolean {
+    return this.#hasBegun
   }
 
   /** The node leaves the cluster, so it gets neither the record nor the guard. */

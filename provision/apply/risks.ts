@@ -44,6 +44,8 @@ const OF_TOPICS = [
 ] as const
 
 const OF_BROKERS = [
+  ['bucket.url', 'may-lose-records', isReplaced],
+  ['bucket.deleted.retention.ms', 'deletes-records', isLower],
   ['offsets.retention.minutes', 'deletes-records', isLower],
   ['allow.everyone.if.no.acl.found', 'weakens-security', turnsOn],
   ['super.users', 'weakens-security', gains],

@@ -29,6 +29,9 @@ import { lookAtServiceSettings } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { lookAtUnits, unitStates } from '../steps/units.ts'
 import { needsHosts, tellLeft, withHosts, type Away, type ChangingOptions } from './with-hosts.ts'
+import { propertiesOn } from '../cluster/security-mode.ts'
+import { noBackupText } from '../steps/bucket.ts'
+import { refuseLostBucket } from './lost-bucket.ts'
 
 export interface RollbackResult {
   /** The release that all nodes use now. */
@@ -73,6 +76,7 @@ export async function rollBack(
     const release = rollbackTarget(used)
     const kept = await Promise.all(nodes.map((node, index) => keptHost(node, places, used[index]!, release)))
     const hosts = await withUsableEtcd(kept, () => ({ id: release }), places, options.progress)
+    if (await refuseLostBucket(hosts, await propertiesOn(nodes))) options.progress.line(`  !! ${noBackupText(release)}`)
     const look = await lookBack(hosts, used, release)
     await refuseStrandedReplicas(nodes[0]!, release, places, look.view?.image)
     await refuseUnknownTopicKeys(nodes[0]!, release, look.view?.image)

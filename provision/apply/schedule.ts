@@ -73,6 +73,7 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     // By now the hosts use their new release, and brokers can make the users of consoles and workers.
     ...stageOf('console'),
     ...stageOf('connect'),
+    ...stageOf('secrets'),
   ]
 }
 

@@ -14,6 +14,7 @@ import { readIfThere } from '../steps/files.ts'
 import { refreshCompanions } from './companions.ts'
 import type { HostsOptions } from './planned-hosts.ts'
 import { withHosts } from './with-hosts.ts'
+import { keepSecretsInBucket } from '../steps/bucket-secrets.ts'
 
 export interface SetSecret {
   /** The nodes that use it now. */
@@ -101,6 +102,7 @@ async function setSecret(
           await refuseUnchanged(having, files.secrets, name, text)
         })
       }
+      await keepSecretsInBucket(nodes, settingsOf(target), options.progress)
       const ids = having.map(({ inventory }) => inventory.id)
       return {
         nodes: ids,

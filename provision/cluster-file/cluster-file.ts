@@ -23,6 +23,7 @@ import type {
   UsersFile,
 } from './security.ts'
 import { parseYaml, type Mistake, type YamlSource } from './yaml-source.ts'
+import { withPrefix, type BucketSettings } from './bucket.ts'
 
 /** A checked cluster.yaml, with defaults filled in and files as absolute paths. */
 export interface ClusterFile {
@@ -50,6 +51,8 @@ export interface ClusterFile {
     readonly knownHosts: string
   }
   readonly aws?: AwsSettings
+  /** Empty for `bucket: true`. */
+  readonly bucket?: BucketSettings
   readonly broker: {
     /** Lines for the server.properties of every node. */
     readonly settings: Readonly<Record<string, string>>
@@ -259,7 +262,8 @@ async function textOf(file: string): Promise<string> {
 }
 
 /** The document after the check against the schema: defaults are filled in, but paths are still as written. */
-export type Checked = Omit<ClusterFile, 'path' | 'broker' | 'aws'> & {
+export type Checked = Omit<ClusterFile, 'path' | 'broker' | 'aws' | 'bucket'> & {
+  readonly bucket?: BucketSettings | boolean
   readonly broker: {
     readonly settings: Readonly<Record<string, string | number | boolean>>
     readonly processes: number | string
@@ -268,8 +272,18 @@ export type Checked = Omit<ClusterFile, 'path' | 'broker' | 'aws'> & {
   readonly aws?: Omit<AwsSettings, 'publicKeyFile'> & { readonly publicKeyFile?: string }
 }
 
+function completeBucket(bucket: BucketSettings, cluster: string, absolute: (name: string) => string): BucketSettings {
+  const { url, loginFile, authority } = bucket
+  return {
+    ...bucket,
+    ...(url && { url: withPrefix(url, cluster) }),
+    ...(loginFile && { loginFile: absolute(loginFile) }),
+    ...(authority && { authority: absolute(authority) }),
+  }
+}
+
 function withPaths(checked: Checked, file: string): ClusterFile {
-  const { aws, ssh, broker, quorum, tls, ui, ...rest } = checked
+  const { aws, ssh, broker, quorum, tls, ui, bucket, ...rest } = checked
   const absolute = (name: string): string =>
     path.resolve(path.dirname(file), name.replace(/^~(?=\/|$)/, os.homedir()))
   const identityFile = ssh.identityFile === undefined ? undefined : absolute(ssh.identityFile)
@@ -300,6 +314,7 @@ function withPaths(checked: Checked, file: string): ClusterFile {
     ...(rest.connect?.plugins !== undefined && {
       connect: { ...rest.connect, plugins: absolute(rest.connect.plugins) },
     }),
+    ...(bucket && { bucket: bucket === true ? {} : completeBucket(bucket, rest.name, absolute) }),
     ...(aws && { aws: { ...aws, publicKeyFile: absolute(publicKeyFile) } }),
     broker: {
       ...broker,

@@ -47,6 +47,8 @@ export interface NodeListener {
 export interface Inventory {
   readonly cluster: string
   readonly nodes: readonly InventoryNode[]
+  /** The URL of the bucket that the stack has made, with the prefix. */
+  readonly bucket?: string
 }
 
 export interface InventoryNode {
@@ -87,6 +89,7 @@ const validate = new Ajv({ allErrors: true }).compile<Inventory>({
   additionalProperties: false,
   properties: {
     cluster: { type: 'string', pattern: '^[a-z][a-z0-9-]{0,30}$' },
+    bucket: text,
     nodes: {
       type: 'array',
       minItems: 1,

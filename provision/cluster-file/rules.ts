@@ -19,6 +19,7 @@ import { checkListeners } from './listeners.ts'
 import { processesProblem } from './processes.ts'
 import { checkSecurity, securityProblem } from './security.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'
+import { BUCKET_SETTINGS, checkBucket } from './bucket.ts'
 
 type Report = (path: ValuePath, message: string) => void
 
@@ -37,6 +38,7 @@ export function ruleMistakes(file: Checked, source: YamlSource): Mistake[] {
   checkSecurity(file, report)
   checkConsole(file, report)
   checkConnect(file, report)
+  checkBucket(file, report)
   return mistakes
 }
 
@@ -228,6 +230,8 @@ export function settingProblem(key: string, value: string): string | undefined {
   if (SETTINGS_OF_LISTENERS.includes(key)) {
     return 'follows from the nodes; for one more listener say, at the top of cluster.yaml, listeners: { EXTERNAL: { port: 9094 } }'
   }
+  if (Object.values<string>(BUCKET_SETTINGS).includes(key))
+    return 'follows from the key bucket at the top of cluster.yaml, as bucket: { url: s3://BUCKET, interval: 1m }'
   const harm = securityProblem(key, value)
   if (harm !== undefined) return harm
   const reason = whyWithoutEffect(key)

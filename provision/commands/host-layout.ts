@@ -6,6 +6,7 @@ export const USER_HOME = '/home/kafka'
 /** The folder of releases, settings and output. Root owns it, so that a broker cannot change what it runs. */
 export const HOME = `${USER_HOME}/kafka`
 export const CONFIG_FOLDER = `${HOME}/config`
+export const CONFIG_ACCESS = { owner: `root:${USER}`, mode: '0750' } as const
 /** A link to Kafka's tools in a release. */
 export const TOOLS_FOLDER = `${HOME}/bin`
 /** The folder of a node's first data disk. data-disks.ts has the others. */
@@ -54,6 +55,14 @@ export const CLIENT_CERTIFICATE_FILES = {
   usersTrust: `${CERTIFICATES_FOLDER}/users-ca.pem`,
   forClients: `${CERTIFICATES_FOLDER}/for-clients.pem`,
 } as const
+/** Only a cluster with a bucket has these. */
+export const BUCKET_FILES = {
+  loginFile: `${CONFIG_FOLDER}/bucket-login`,
+  authority: `${CONFIG_FOLDER}/bucket-ca.pem`,
+  recipientsFile: `${CONFIG_FOLDER}/bucket-recipients.txt`,
+} as const
+/** A release with this file knows the bucket. */
+export const BUCKET_PROGRAM = 'provision/on-host/ask-bucket.ts'
 /** The page and the alerts. It is no `Unit`, because it serves no clients and never waits for a host's turn. */
 export const CONSOLE_UNIT = 'console.service'
 export const CONSOLE_FOLDER = '/etc/brokerkit-console'

@@ -30,6 +30,11 @@ export function releaseProgram(
   return node(home, user, `${home}/current/provision/on-host/${name}.ts`, ...values)
 }
 
+/** Runs a program of the release in this folder, which need not be in use. */
+export function programOf(release: string, user: string, file: string): Command {
+  return asUser(user, command('env', ...compiledIn(release), `${release}/bin/node`, `${release}/${file}`))
+}
+
 /** Runs `provision/on-host/plan-program.ts` of any release on the host. Exits with 3 if the release has none. */
 export function planProgram(home: string, user: string, id: string): Command {
   const text = `program="$1/provision/on-host/plan-program.ts"; [ -e "$program" ] || exit 3; exec "$1/bin/node" "$program"`

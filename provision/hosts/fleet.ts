@@ -21,6 +21,7 @@ import { sshConfigOf } from '../ssh/ssh-config.ts'
 import { takeLock, type HostLock } from './lock.ts'
 import type { Node } from './node.ts'
 import { whileAnnounced } from './planned-work.ts'
+import { plannedBucket } from '../plan/bucket.ts'
 
 export interface HostsTarget {
   readonly inventory: Inventory
@@ -52,6 +53,7 @@ export function clusterSettings(
     processes,
     trust,
     security,
+    bucket: plannedBucket(file, inventory),
     metricsPort: addedMetricsPort(file),
     memory: { brokerMiB: file.broker.memoryMiB, quorumMiB: file.quorum.memoryMiB },
   }

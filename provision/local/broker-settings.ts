@@ -1,7 +1,7 @@
 /**
  * Writes and checks each broker's server.properties. The file is written once; after that, the operator may edit it. Every run
  * checks the settings that belong to this broker (id, address, folders), because a wrong value there mixes up brokers. The
- * listeners for other machines follow --listen, and security follows --secure. Those lines are written again just before the broker starts, so they always
+ * listeners for other machines follow --listen, security follows --secure, and the bucket --bucket. Those lines are written again just before the broker starts, so they always
  * match the running broker.
  */
 import { existsSync } from 'node:fs'
@@ -30,6 +30,7 @@ import {
   type LocalBroker,
   type LocalCluster,
 } from './local-cluster.ts'
+import { BUCKET_SETTINGS, bucketProperties } from '../cluster-file/bucket.ts'
 
 const LISTENER_KEYS = ['listeners', 'advertised.listeners', 'listener.security.protocol.map']
 
@@ -38,6 +39,7 @@ export function ownSettings(cluster: LocalCluster, broker: LocalBroker): Map<str
   return new Map([
     ['node.id', String(broker.id)],
     ...listenerSettings(cluster, broker),
+    ...bucketSettings(cluster),
     ['log.dirs', cluster.files(broker).logs],
     ['quorum.connect', `embedded:${cluster.metadataFile}`],
   ])
@@ -56,6 +58,22 @@ function listenerSettings(cluster: LocalCluster, broker: LocalBroker): Map<strin
   if (cluster.security !== undefined) return new Map([...settings, ...securitySettings(cluster, broker)])
   if (cluster.others === undefined) return settings
   return settings.set('listener.security.protocol.map', `PLAINTEXT:PLAINTEXT,${FOR_OTHERS}:PLAINTEXT`)
+}
+
+function bucketSettings({ bucket, recipientsFile }: LocalCluster): [string, string][] {
+  return bucket === undefined ? [] : Object.entries(bucketProperties({ ...bucket, recipientsFile }))
+}
+
+/** Without --bucket, the lines of a bucket that a person has written stay. */
+function bucketKeys(cluster: LocalCluster, found: ReadonlyMap<string, string>): string[] {
+  const isOwn = cluster.bucket !== undefined || found.get(BUCKET_SETTINGS.recipientsFile) === cluster.recipientsFile
+  return isOwn ? Object.values(BUCKET_SETTINGS) : []
+}
+
+/** Whether a file with the settings `found` has the bucket that it should have. */
+export function hasBucket(cluster: LocalCluster, found: ReadonlyMap<string, string>): boolean {
+  const wanted = new Map(bucketSettings(cluster))
+  return bucketKeys(cluster, found).every((key) => found.get(key) === wanted.get(key))
 }
 
 function securitySettings(
@@ -81,9 +99,10 @@ function rewrittenKeys(
   broker: LocalBroker,
   found: ReadonlyMap<string, string>,
 ): string[] {
-  if (cluster.security === undefined && securityModeOf(found) === 'none') return LISTENER_KEYS
+  const keys = [...LISTENER_KEYS, ...bucketKeys(cluster, found)]
+  if (cluster.security === undefined && securityModeOf(found) === 'none') return keys
   const anyIssuer = { issuer: '', audience: '', jwksUrl: '' }
-  return [...LISTENER_KEYS, ...securitySettings(cluster, broker, anyIssuer).keys()]
+  return [...keys, ...securitySettings(cluster, broker, anyIssuer).keys()]
 }
 
 /** Safe values for three brokers. Groups form at once, because on one machine there are no late members to wait for. */
@@ -195,9 +214,9 @@ function newText(cluster: LocalCluster, broker: LocalBroker): string {
   )
 }
 
-/** Replaces the lines of the listeners. All other lines stay as they are. */
+/** Replaces the lines of the listeners and of the bucket. All other lines stay as they are. */
 function withListeners(text: string, cluster: LocalCluster, broker: LocalBroker): string {
-  const settings = listenerSettings(cluster, broker)
+  const settings = [...listenerSettings(cluster, broker), ...bucketSettings(cluster)]
   const keys = rewrittenKeys(cluster, broker, parseProperties(text))
   const old = parsePropertyLines(text).flatMap(({ key, line }) => (keys.includes(key) ? [line - 1] : []))
   const kept = text.split('\n').map((line, index) => (old.includes(index) ? '' : `${line}\n`))
@@ -222,7 +241,7 @@ function isCurrent(cluster: LocalCluster, broker: LocalBroker, text: string): bo
   const wrong = [...ownSettings(cluster, broker)].filter(([key, value]) => found.get(key) !== value)
   const keys = rewrittenKeys(cluster, broker, found)
   const byHand = wrong.filter(([key]) => !keys.includes(key) || !isOurs(broker, found))
-  if (byHand.length === 0) return wrong.length === 0
+  if (byHand.length === 0) return wrong.length === 0 && hasBucket(cluster, found)
   const differences = byHand.map(
     ([key, value]) => `  ${key}=${found.get(key) ?? '(missing)'}, should be ${value}`,
   )

@@ -6,6 +6,7 @@
  *   users.yaml, certificates/ only if the cluster is secure
  *   console/                  the settings, output and history of the console
  *   master-keys/              only if topics are encrypted
+ *   bucket-recipients.txt     only with a bucket: the public age keys that can open the backup
  *   broker<id>/server.properties, logs/, broker.log, broker.log.1, broker.pid
  *
  * Each of the three brokers is the first broker of a node. Extra brokers share its files, and have folders in its logs/.
@@ -21,6 +22,7 @@ import type { OauthSettings } from '../cluster-file/security.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { BROKERS, CLIENTS, type SecurityFiles } from '../plan/security.ts'
+import { bucketProblems, type BucketSettings } from '../cluster-file/bucket.ts'
 
 export const CLUSTER_NAME = 'local'
 export const BROKER_COUNT = 3
@@ -60,6 +62,8 @@ export interface LocalSecurity {
   readonly oauth?: OauthSettings
 }
 
+export type LocalBucket = BucketSettings & { readonly url: string }
+
 export class LocalCluster {
   readonly folder: string
   readonly brokers: readonly LocalBroker[]
@@ -67,17 +71,20 @@ export class LocalCluster {
   readonly others: OthersPlace | undefined
   /** Undefined if the brokers let in every client. */
   readonly security: LocalSecurity | undefined
+  readonly bucket: LocalBucket | undefined
 
   constructor(
     folder: string,
     brokers: readonly LocalBroker[],
     others?: OthersPlace,
     security?: LocalSecurity,
+    bucket?: LocalBucket,
   ) {
     this.folder = path.resolve(folder)
     this.brokers = brokers
     this.others = others
     this.security = security
+    this.bucket = bucket
   }
 
   /** Returns a new cluster of three brokers with consecutive ports from `firstPort`. */
@@ -99,6 +106,10 @@ export class LocalCluster {
 
   get usersFile(): string {
     return path.join(this.folder, 'users.yaml')
+  }
+
+  get recipientsFile(): string {
+    return path.join(this.folder, 'bucket-recipients.txt')
   }
 
   get certificatesFolder(): string {
@@ -188,8 +199,8 @@ export class LocalCluster {
     await mkdir(this.folder, { recursive: true })
     // Other users of this machine must not read the records.
     await chmod(this.folder, 0o700)
-    const { brokers, others, security } = this
-    const content = { format: FORMAT, name: CLUSTER_NAME, brokers, others, security }
+    const { brokers, others, security, bucket } = this
+    const content = { format: FORMAT, name: CLUSTER_NAME, brokers, others, security, bucket }
     await writeFile(`${this.markerFile}.new`, `${JSON.stringify(content, undefined, 2)}\n`)
     await rename(`${this.markerFile}.new`, this.markerFile)
   }
@@ -224,8 +235,8 @@ export async function readLocalCluster(folder: string): Promise<LocalCluster | u
       throw new ProvisionError(`${folder} is not a folder: choose another with --folder`)
     throw new ProvisionError(`cannot read ${marker}: ${(error as Error).message}`)
   }
-  const { brokers, others, security } = parseMarker(marker, text)
-  return new LocalCluster(folder, brokers, others, security)
+  const { brokers, others, security, bucket } = parseMarker(marker, text)
+  return new LocalCluster(folder, brokers, others, security, bucket)
 }
 
 /** Like readLocalCluster(), but throws ProvisionError if there is no cluster. */
@@ -257,9 +268,9 @@ async function assertUnused(folder: string): Promise<undefined> {
   )
 }
 
-function parseMarker(marker: string, text: string): Pick<LocalCluster, 'brokers' | 'others' | 'security'> {
+function parseMarker(marker: string, text: string): Pick<LocalCluster, 'brokers' | 'others' | 'security' | 'bucket'> {
   try {
-    const content = JSON.parse(text) as Partial<Record<'format' | 'brokers' | 'others' | 'security', unknown>>
+    const content = JSON.parse(text) as Partial<Record<'format' | 'brokers' | 'others' | 'security' | 'bucket', unknown>>
     if (content.format !== FORMAT) throw new Error(`"format" is not "${FORMAT}"`)
     if (!Array.isArray(content.brokers) || content.brokers.length === 0)
       throw new Error('"brokers" is missing')
@@ -268,6 +279,7 @@ function parseMarker(marker: string, text: string): Pick<LocalCluster, 'brokers'
       others: content.others === undefined ? undefined : parseOthers(content.others),
       // Any value counts as secure.
       security: content.security === undefined ? undefined : { ...(content.security as LocalSecurity) },
+      bucket: content.bucket === undefined ? undefined : parseBucket(content.bucket),
     }
   } catch (error) {
     throw new ProvisionError(
@@ -282,6 +294,13 @@ function parseBroker(entry: unknown): LocalBroker {
   if (!Number.isSafeInteger(id) || !Number.isSafeInteger(port))
     throw new Error('a broker without id and port')
   return { id: id as number, port: port as number }
+}
+
+function parseBucket(entry: unknown): LocalBucket {
+  const bucket = { url: '', ...(entry as object) }
+  const [problem] = bucketProblems(bucket)
+  if (problem !== undefined) throw new Error(`bucket.${problem.join(': ')}`)
+  return bucket
 }
 
 function parseOthers(entry: unknown): OthersPlace {

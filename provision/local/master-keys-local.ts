@@ -12,6 +12,7 @@ import type { DueFile } from './certificates-local.ts'
 import { withFolderLock } from './folder-lock.ts'
 import { presentCluster, writing, type LocalCluster } from './local-cluster.ts'
 import { readMetadata, readUsersFile } from './users-local.ts'
+import { silentProgress } from '../operator/progress.ts'
 
 /** Returns the keys that topics in users.yaml name and that are missing, except lost ones. Changes nothing. */
 export async function dueMasterKeys(cluster: LocalCluster): Promise<DueFile[]> {
@@ -21,16 +22,19 @@ export async function dueMasterKeys(cluster: LocalCluster): Promise<DueFile[]> {
 }
 
 /** Returns the key as it is afterwards. Throws ProvisionError. */
-export function changeKeyHere(folder: string, name: string, wish: KeyWish): Promise<KeptKey> {
+export function changeKeyHere(folder: string, name: string, wish: KeyWish, progress = silentProgress): Promise<KeptKey> {
   return withFolderLock(folder, async () => {
     const cluster = await presentCluster(folder)
     const kept = KeptKey.in(cluster.folder, name)
     const key = await completed(cluster, kept)
     if (key === undefined) throw new ProvisionError(lostText(kept))
-    return changeMasterKey(key, wish, {
+    const changed = await changeMasterKey(key, wish, {
       put: (next) => writing(cluster, () => put(cluster, next)),
       tree: () => treeOf(cluster),
     })
+    const secrets = cluster.bucket && (await (await import('./bucket-local.ts')).keepSecretsHere(cluster))
+    for (const remark of secrets?.remarks ?? []) progress.line(`  !! ${remark}`)
+    return changed
   })
 }
 

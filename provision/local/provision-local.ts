@@ -11,7 +11,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
 import { bringUp, restartBroker } from './bring-up.ts'
 import { boundOutput, runningBroker } from './broker-process.ts'
-import { checkSettings, ensureSettings, listensThere, settingsOf } from './broker-settings.ts'
+import { checkSettings, ensureSettings, hasBucket, listensThere, settingsOf } from './broker-settings.ts'
 import type { DueFile } from './certificates-local.ts'
 import { ensureConsole, pageOf, wantedPage } from './console-local.ts'
 import { withFolderLock } from './folder-lock.ts'
@@ -25,10 +25,11 @@ import {
   readLocalCluster,
   writing,
 } from './local-cluster.ts'
-import type { LocalBroker } from './local-cluster.ts'
+import type { LocalBroker, LocalBucket } from './local-cluster.ts'
 import { preflight } from './preflight.ts'
 import { stopAll } from './stop-local.ts'
 import type { UsersResult } from './users-local.ts'
+import type { BucketSettings } from '../cluster-file/bucket.ts'
 
 export { DEFAULT_PORT }
 export const DEFAULT_FOLDER = '.brokerkit/local'
@@ -43,6 +44,8 @@ export interface ProvisionLocalOptions {
   readonly listen?: string
   /** Whether clients need TLS and a login. By default, as before; a new cluster is not secure. */
   readonly secure?: boolean
+  /** What changes of the bucket. False turns the backup off. By default, as before. */
+  readonly bucket?: BucketSettings | false
   readonly progress: Progress
   /** Aborted when the operator interrupts the command. Brokers that this run started are then stopped. */
   readonly cancel: AbortSignal
@@ -57,6 +60,8 @@ export interface ProvisionLocalResult extends UsersResult {
   readonly bootstrapForOthers: readonly string[]
   /** The address of the web page. Null if the console is switched off, or could not start. */
   readonly console: string | null
+  /** The URL of the backup, if there is one. */
+  readonly bucket?: string
   /** What this run did, in words. Empty if there was nothing to do. */
   readonly changes: readonly string[]
   readonly brokers: readonly { readonly id: number; readonly port: number; readonly pid: number }[]
@@ -66,12 +71,15 @@ export interface ProvisionLocalResult extends UsersResult {
 export async function provisionLocal(options: ProvisionLocalOptions): Promise<ProvisionLocalResult> {
   return withFolderLock(options.folder, async () => {
     const { existing, cluster } = await wanted(options)
-    const { stopped, elsewhere, switches } = await options.progress.step('preflight', (result) =>
+    const { stopped, elsewhere, switches, reason } = await options.progress.step('preflight', (result) =>
       look(cluster, result),
     )
+    const backup = cluster.bucket && (await import('./bucket-local.ts'))
+    await backup?.checkBucketHere(existing, cluster, options.progress)
     const changes = existing === undefined ? [`made ${cluster.folder}`] : []
     if (switches) await stopAll(cluster, options.progress)
     if (!isDeepStrictEqual(existing, cluster)) await writing(cluster, () => cluster.save())
+    if (await backup?.ensureRecipients(cluster, options.progress)) changes.push(`wrote ${cluster.recipientsFile}`)
     for (const file of await secretsDue(cluster)) {
       await writing(cluster, file.write)
       changes.push(`wrote ${file.path}`)
@@ -82,15 +90,16 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
       await bringUp(cluster, stopped, options)
       changes.push(`started ${brokerNames(stopped)}`)
     }
-    for (const broker of elsewhere) await restart(cluster, broker, options)
+    for (const broker of elsewhere) await restart(cluster, broker, reason, options)
     if (elsewhere.length > 0)
-      changes.push(`restarted ${brokerNames(elsewhere)}, to listen ${placesOf(cluster)}`)
+      changes.push(`restarted ${brokerNames(elsewhere)}, ${reason}`)
     if (stopped.length + elsewhere.length === 0) {
       await options.progress.step('health', (result) => checkHealth(cluster, result))
     }
     const brokers = await pids(cluster)
     const users =
       cluster.security && (await (await import('./users-local.ts')).applyUsers(cluster, options.progress))
+    const secrets = await backup?.keepSecretsHere(cluster)
     const page = await ensureConsole(cluster, options.progress)
     return {
       cluster: CLUSTER_NAME,
@@ -99,9 +108,10 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
       bootstrap: cluster.bootstrap,
       bootstrapForOthers: cluster.bootstrapForOthers,
       console: page.url,
+      ...(cluster.bucket && { bucket: cluster.bucket.url }),
       ...users,
-      remarks: [...(users?.remarks ?? []), ...page.remarks],
-      changes: [...changes, ...(users?.changes ?? []), ...page.changes],
+      remarks: [...(users?.remarks ?? []), ...(secrets?.remarks ?? []), ...page.remarks],
+      changes: [...changes, ...(users?.changes ?? []), ...(secrets?.changes ?? []), ...page.changes],
       brokers,
     }
   })
@@ -134,16 +144,17 @@ export interface LocalPlan extends Pick<UsersResult, 'remarks'> {
 /** Changes nothing and takes no lock. Throws ProvisionError if `provisionLocal` would refuse before it changes anything. */
 export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>): Promise<LocalPlan> {
   const { existing, cluster } = await wanted(options)
-  const { stopped, elsewhere, switches } = await options.progress.step('preflight', (result) =>
+  const { stopped, elsewhere, switches, reason } = await options.progress.step('preflight', (result) =>
     look(cluster, result),
   )
   const users = cluster.security && (await (await import('./users-local.ts')).planUsers(cluster))
   const changes = [
     ...(existing === undefined ? [`make ${cluster.folder}`] : []),
+    ...(cluster.bucket && cluster.bucket.url !== existing?.bucket?.url ? [`test the bucket ${cluster.bucket.url}`] : []),
     ...(switches ? [`stop all brokers, to switch security ${cluster.security ? 'on' : 'off'}`] : []),
     ...(await secretsDue(cluster)).map((file) => `write ${file.path}`),
     ...(stopped.length === 0 ? [] : [`start ${brokerNames(stopped)}`]),
-    ...(elsewhere.length === 0 ? [] : [`restart ${brokerNames(elsewhere)}, to listen ${placesOf(cluster)}`]),
+    ...(elsewhere.length === 0 ? [] : [`restart ${brokerNames(elsewhere)}, ${reason}`]),
     ...(users?.changes ?? []),
     ...(wantedPage() === 'off' || (await pageOf(cluster)) !== undefined ? [] : ['start the console']),
   ]
@@ -151,7 +162,7 @@ export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>):
 }
 
 /** Returns the existing cluster, and the cluster as it should be. */
-async function wanted({ folder, port, listen, secure }: Omit<ProvisionLocalOptions, 'cancel'>): Promise<{
+export async function wanted({ folder, port, listen, secure, bucket: given }: Omit<ProvisionLocalOptions, 'cancel'>): Promise<{
   readonly existing: LocalCluster | undefined
   readonly cluster: LocalCluster
 }> {
@@ -161,17 +172,28 @@ async function wanted({ folder, port, listen, secure }: Omit<ProvisionLocalOptio
   // A wrong BROKERKIT_UI is refused before anything changes.
   wantedPage()
   const others = listen === undefined ? cluster.others : await placeForOthers(listen, cluster.brokers)
+  const bucket = await bucketOf(existing, given)
   if (!(secure ?? cluster.security !== undefined))
-    return { existing, cluster: new LocalCluster(folder, cluster.brokers, others) }
+    return { existing, cluster: new LocalCluster(folder, cluster.brokers, others, undefined, bucket) }
   const { oauth } = await (await import('./users-local.ts')).readUsersFile(cluster)
-  return { existing, cluster: new LocalCluster(folder, cluster.brokers, others, { ...(oauth && { oauth }) }) }
+  return { existing, cluster: new LocalCluster(folder, cluster.brokers, others, { ...(oauth && { oauth }) }, bucket) }
+}
+
+async function bucketOf(existing: LocalCluster | undefined, given: ProvisionLocalOptions['bucket']): Promise<LocalBucket | undefined> {
+  if (given === undefined) return existing?.bucket
+  const { refuseOtherBucket, wantedBucket } = await import('./bucket-local.ts')
+  const bucket = wantedBucket(existing?.bucket, given)
+  await refuseOtherBucket(existing, bucket)
+  return bucket
 }
 
 interface Look {
   /** The brokers to start. */
   readonly stopped: readonly LocalBroker[]
-  /** The running brokers whose listeners have to change. */
+  /** The running brokers whose listeners or bucket have to change. */
   readonly elsewhere: readonly LocalBroker[]
+  /** Why they restart: "to listen …". */
+  readonly reason: string
   /** Security goes on or off. All brokers stop first, because secure and plain brokers cannot reach each other. */
   readonly switches: boolean
 }
@@ -197,17 +219,20 @@ async function look(cluster: LocalCluster, result: (text: string) => void): Prom
     stopped.length === 0 ? 'all brokers run' : `ports ${stopped.map(({ port }) => port).join(', ')} free`
   const files = Number.isFinite(maxOpenFiles) ? `${maxOpenFiles} open files` : 'no limit on open files'
   result(`${ports}, ${formatBytes(freeBytes)} of disk, ${files}`)
-  return switches ? { stopped: cluster.brokers, elsewhere: [], switches } : { stopped, elsewhere, switches }
+  const forBucket = cluster.bucket ? `to back up to ${cluster.bucket.url}` : 'to end the backup'
+  const reason = settings.every((found) => hasBucket(cluster, found)) ? `to listen ${placesOf(cluster)}` : forBucket
+  return { ...(switches ? { stopped: cluster.brokers, elsewhere: [] } : { stopped, elsewhere }), switches, reason }
 }
 
 async function restart(
   cluster: LocalCluster,
   broker: LocalBroker,
+  reason: string,
   { progress, cancel }: ProvisionLocalOptions,
 ): Promise<void> {
   await progress.step(`broker ${broker.id}`, async (result) => {
     await restartBroker(cluster, broker, () => ensureSettings(cluster, broker), cancel)
-    result(`restarted, to listen ${placesOf(cluster)}`)
+    result(`restarted, ${reason}`)
   })
 }
 

@@ -57,6 +57,8 @@ export async function stopAll(cluster: LocalCluster, progress: Progress): Promis
 
 export interface DestroyLocalResult extends StopLocalResult {
   readonly deleted: boolean
+  /** The URL of the backup, which stays. */
+  readonly bucket?: string
   /** Files in the folder that brokerkit did not create. They are still there. */
   readonly left: readonly string[]
 }
@@ -84,7 +86,7 @@ export async function destroyLocal(
       )
       return foreign
     })
-    return { folder: cluster.folder, stopped, deleted: true, left }
+    return { folder: cluster.folder, stopped, deleted: true, left, ...(cluster.bucket && { bucket: cluster.bucket.url }) }
   })
 }
 
@@ -100,6 +102,7 @@ async function deleteOwn(cluster: LocalCluster, keepsKeys: boolean): Promise<str
   const hadConsole = existsSync(cluster.consoleFiles.settings)
   const own = [
     ...brokerFolders,
+    cluster.recipientsFile,
     ...(hadConsole ? [cluster.consoleFiles.folder] : []),
     ...(wasSecure ? [cluster.usersFile, cluster.certificatesFolder] : []),
   ].map((file) => path.basename(file))

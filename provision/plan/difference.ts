@@ -24,6 +24,7 @@ export type DifferenceKind =
   | 'acl'
   | 'topic'
   | 'connector'
+  | 'bucket'
 
 /** What a look found. `before` and `after` are a file's text or a description, with secrets masked. */
 export interface Found {

@@ -58,6 +58,8 @@ export interface ClusterSettings {
   readonly security?: SecuritySettings | undefined
   /** If set, each node serves its brokers' metrics from this port of its address. */
   readonly metricsPort?: number | undefined
+  /** The bucket.* settings. They have their own field, so that a release without a bucket leaves them out. */
+  readonly bucket?: Readonly<Record<string, string>> | undefined
 }
 
 /** The memory limit of each service on a node. The brokers of a node share theirs. */
@@ -212,6 +214,7 @@ export function brokerProperties(node: PlannedNode, settings: ClusterSettings): 
     ...defaults,
     ...Object.entries(settings.brokerSettings),
     ...securityLines(settings),
+    ...Object.entries(settings.bucket ?? {}),
   ])
 }
 

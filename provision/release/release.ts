@@ -73,6 +73,7 @@ const PAGE = { sources: 'console/page/', built: ['lib/console/page.js', 'lib/con
 const IN_TOOLS = ['probe.ts', 'broker-admin.ts']
 const ENTRY_POINTS = [
   ...IN_TOOLS.map((name) => `provision/on-host/${name}`),
+  'provision/on-host/ask-bucket.ts',
   'provision/on-host/take-backup.ts',
   'provision/on-host/read-node.ts',
   'provision/on-host/load-metadata.ts',

@@ -28,6 +28,11 @@ export function ownKeyFile(): string {
   )
 }
 
+/** The variable or the file that has the key. */
+export function ownKeyPlace(): string {
+  return process.env[KEY_VARIABLE]?.trim() ? KEY_VARIABLE : ownKeyFile()
+}
+
 /** Says where `ownKeys` has looked in vain. */
 export function noOwnKey(): string {
   return `there is no age key here: ${KEY_VARIABLE} is empty, and ${ownKeyFile()} does not exist`

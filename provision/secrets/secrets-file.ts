@@ -79,12 +79,15 @@ export async function openSealed(folder: string, { label, text }: Sealed): Promi
   throw damaged(file)
 }
 
-export async function writeSealed(folder: string, team: Team, secrets: Secrets): Promise<void> {
-  const file = secretsFileOf(folder)
+export function sealedText(team: Team, secrets: Secrets): Promise<string> {
   const texts = Object.fromEntries([...secrets].map(([name, { text }]) => [name, text]))
   const keys = team.people.map(({ publicKey }) => publicKey)
-  const sealed = await seal(keys, `${JSON.stringify(texts, undefined, 2)}\n`, labelText(team, secrets))
-  await replaceFile(nodeFiles, file, sealed).catch((error: Error) => {
+  return seal(keys, `${JSON.stringify(texts, undefined, 2)}\n`, labelText(team, secrets))
+}
+
+export async function writeSealed(folder: string, team: Team, secrets: Secrets): Promise<void> {
+  const file = secretsFileOf(folder)
+  await replaceFile(nodeFiles, file, await sealedText(team, secrets)).catch((error: Error) => {
     throw new ProvisionError(`${file} cannot be written: ${error.message}`)
   })
 }

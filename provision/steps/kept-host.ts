@@ -2,7 +2,7 @@
 import { readFile } from '../commands/files.ts'
 import { keptFile, lookAtUsed, parseUsed } from '../commands/release.ts'
 import { withAddresses } from '../plan/node-addresses.ts'
-import { BROKER_UNIT, CONFIG_FILES, HOME, QUORUM_UNIT } from '../commands/host-layout.ts'
+import { BROKER_UNIT, BUCKET_PROGRAM, CONFIG_FILES, HOME, QUORUM_UNIT } from '../commands/host-layout.ts'
 import { planFromTexts, processesOf, propertiesText } from '../plan/plan.ts'
 import type { PlannedNode } from '../cluster-file/inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -30,7 +30,7 @@ export async function usedBy({ host }: Node): Promise<HostReleases> {
  * it.
  *
  * If the release is in use, its files are read from their normal places. The exception is an unfinished rollback, which
- * may not have restored all files yet. The nodes keep their present addresses, security, key services, disks and number
+ * may not have restored all files yet. The nodes keep their present addresses, security, key services, bucket, disks and number
  * of brokers.
  */
 export async function keptHost(
@@ -57,8 +57,9 @@ export async function keptHost(
   ])
   const present = await presentSettings(node)
   const secured = await withPresentSecurity(node, release, serverProperties, present)
+  const withKeys = await withPresentKeyServices(node, release, secured, present)
   const texts = {
-    serverProperties: await withPresentKeyServices(node, release, secured, present),
+    serverProperties: await withPresentBucket(node, release, withKeys, present),
     quorumConfig,
     units: { [BROKER_UNIT]: broker, [QUORUM_UNIT]: quorum },
   }
@@ -92,6 +93,14 @@ async function withPresentSecurity(
   if (securityModeOf(present) === 'none') return kept
   if (!(await releaseHas(node.host, release, SIGN_OF_SECURITY))) throw lacksSecurity(release)
   return propertiesText(withSecurityOf(present, parseProperties(kept)))
+}
+
+/** A rollback neither ends the backup nor returns to a former bucket, unless the release knows none. */
+async function withPresentBucket({ host }: Node, release: string, kept: string, present: ReadonlyMap<string, string>): Promise<string> {
+  const isOfBucket = ([key]: readonly [string, string]): boolean => key.startsWith('bucket.')
+  const [before, wanted] = [[...parseProperties(kept)], [...present].filter(isOfBucket)]
+  if (String(before.filter(isOfBucket)) === String(wanted) || !(await releaseHas(host, release, BUCKET_PROGRAM))) return kept
+  return propertiesText(new Map([...before.filter((line) => !isOfBucket(line)), ...wanted]))
 }
 
 /** Topics may have got keys in Vault or AWS KMS since the `kept` settings were in use. */

@@ -1,5 +1,5 @@
 /**
- * Lets brokers log in at the service that has the master keys of topics. On AWS, a unit and its timer write the credentials
+ * Lets brokers log in at the service that has the master keys of topics, and at the bucket. On AWS, a unit and its timer write the credentials
  * of the instance's role into a file. A file of the operator's is checked before the node's first broker starts.
  */
 import path from 'node:path'
@@ -9,7 +9,7 @@ import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { ClusterView } from '../cluster/cluster-view.ts'
 import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import { kmsKeyIn, kmsKeysOf, LOGIN_SETTING, ROLE_LOGIN_FILE, usesRole } from '../cluster-file/security.ts'
-import { BROKER_UNIT, CONFIG_FOLDER, HOME, READABLE, USER } from '../commands/host-layout.ts'
+import { BROKER_UNIT, CONFIG_ACCESS, CONFIG_FOLDER, HOME, READABLE, USER } from '../commands/host-layout.ts'
 import { lookForReadable, runOnce } from '../commands/key-services.ts'
 import { removePath, removeUnit } from '../commands/removal.ts'
 import { enableUnits, stopUnit, UNIT_FOLDER } from '../commands/units.ts'
@@ -17,10 +17,11 @@ import type { Look, Node } from '../hosts/node.ts'
 import { programText } from '../hosts/program-text.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
-import { isThere, lookAtFile } from './files.ts'
+import { isThere, lookAtFile, lookAtFolder } from './files.ts'
 import { hasLogs } from './services.ts'
 import { lookAtTimer } from './timers.ts'
 import { unitState } from './units.ts'
+import { bucketUsesRole } from '../cluster-file/bucket.ts'
 
 export const AWS_LOGIN_SERVICE = 'aws-login.service'
 export const AWS_LOGIN_TIMER = 'aws-login.timer'
@@ -34,12 +35,19 @@ const FILE_SETTINGS = [LOGIN_SETTING, 'encryption.vault.token.file', 'encryption
 
 /** `endpoint` is the URL of the instance's metadata service, with an IP address. */
 export async function lookAtKeyServices(node: Node, file: ClusterFile, endpoint = METADATA_SERVICE): Look {
+  const needsRole = usesRole(file) || bucketUsesRole(file)
   const found = await Promise.all([
-    usesRole(file) ? lookAtRoleLogin(node, file.name, endpoint) : [],
-    file.aws !== undefined && !usesRole(file) ? lookForNoRoleLogin(node) : [],
+    needsRole ? lookAtRoleLogin(node, file.name, endpoint) : [],
+    file.aws !== undefined && !needsRole ? lookForNoRoleLogin(node) : [],
     ...FILE_SETTINGS.map((setting) => lookAtOwnFile(node, setting, file.broker.settings[setting])),
   ])
   return found.flat()
+}
+
+/** Gets the role's credentials now, on a host that may have only its user and a release. */
+export async function logInWithRole(node: Node, cluster: string, endpoint = METADATA_SERVICE): Promise<void> {
+  const due = await Promise.all([lookAtFolder(node.host, CONFIG_FOLDER, CONFIG_ACCESS), lookAtRoleLogin(node, cluster, endpoint)])
+  for (const { carryOut } of due.flat()) await carryOut()
 }
 
 async function lookAtRoleLogin(node: Node, cluster: string, endpoint: string): Look {
@@ -78,7 +86,7 @@ async function lookAtRoleLogin(node: Node, cluster: string, endpoint: string): L
       const { exitCode, stdout } = await host.attempt(runOnce(AWS_LOGIN_SERVICE))
       if (exitCode === 0) return
       throw new ProvisionError(
-        `${host.name} does not get the credentials of its role, which its broker needs for AWS KMS:\n` +
+        `${host.name} does not get the credentials of its role, which its broker needs for AWS KMS or the bucket:\n` +
           `  ${stdout.trim().replaceAll('\n', '\n  ')}\n` +
           'Check that the instance has its instance profile (npm run deploy). Then run this again',
       )
@@ -157,7 +165,11 @@ export function checkKmsKeys(
       ([key, topic]) =>
         `the topic ${topic} needs the KMS key ${key}, which cluster.yaml does not name. Add it to aws.kmsKeys, and run: npm run deploy`,
     )
-  if (!changes.some(({ name, after }) => name === AWS_LOGIN_SERVICE && after === null)) return remarks
+  // With a bucket the service stays, and only the setting goes.
+  const line = `${LOGIN_SETTING}=${ROLE_LOGIN_FILE}`
+  const endsLogin = ({ name, before, after }: Pending): boolean =>
+    name === AWS_LOGIN_SERVICE ? after === null : named.length === 0 && before?.includes(line) === true
+  if (!changes.some(endsLogin)) return remarks
   if (view?.image === undefined) {
     remarks.push(
       'the quorum does not answer, so topics may still need one. Name the keys in aws.kmsKeys again',

@@ -41,6 +41,7 @@ import type { Node } from '../hosts/node.ts'
 import { announceWork } from '../hosts/planned-work.ts'
 import { UNITS, startedSettings, startedText, unitState, type UnitStates } from './units.ts'
 import type { WantedWorkers } from './workers.ts'
+import type { WantedBucket } from './bucket.ts'
 
 /** A host with its plan. */
 export interface PlannedHost extends Node {
@@ -58,6 +59,7 @@ export interface ReleasedHost extends PlannedHost {
   /** How many brokers a new cluster would run on each host. Only if cluster.yaml says `auto`. */
   readonly automaticProcesses?: number
   readonly masterKeys?: readonly KeptKey[]
+  readonly bucket?: WantedBucket | undefined
   /** The same for all hosts. Without it, a run leaves the consoles alone. */
   readonly consoles?: WantedConsoles
   /** Likewise for Connect. Null if the cluster must have no workers. */

@@ -8,6 +8,7 @@ import { putMark, readFile } from '../commands/files.ts'
 import type { Host } from '../ssh/host.ts'
 import {
   BROKER_UNIT,
+  CONFIG_ACCESS,
   CONFIG_FILES,
   CONFIG_FOLDER,
   CONNECT_OUTPUT,
@@ -47,7 +48,7 @@ export async function lookAtSettings(node: Node, plan: NodePlan, hasWorker = fal
   const isSecure = plannedMode(plan) !== 'none'
   // A broker does not start with plain settings beside the mark. So the mark goes before them, and comes after secure ones.
   const found = await Promise.all([
-    lookAtFolder(host, CONFIG_FOLDER, { owner: `root:${USER}`, mode: '0750' }),
+    lookAtFolder(host, CONFIG_FOLDER, CONFIG_ACCESS),
     ...logFoldersOf(plan.node).map((folder) => lookAtFolder(host, folder, LOG_ACCESS)),
     isSecure ? [] : lookForNoFile(host, SECURE_MARK),
     lookAtFolder(host, QUORUM_FOLDER, { owner: OWN, mode: '0700' }),

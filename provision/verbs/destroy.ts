@@ -24,7 +24,7 @@ export const destroy = verb<DestroyOptions>({
     'On this machine: deletes the data as well.',
   options: [
     new Option('--cluster-name <name>', 'name of the cluster to remove, so that scripts are not asked'),
-    hostsOnly(new Option('--delete-data', 'also delete the records on every host; nothing brings them back')),
+    hostsOnly(new Option('--delete-data', 'also delete the records on every host; only a bucket brings them back')),
     new Option('--yes', 'do not ask').helpGroup('Options for this machine only:'),
   ],
   async hosts({ target, ...options }, { clusterName, deleteData = false }) {
@@ -37,12 +37,13 @@ export const destroy = verb<DestroyOptions>({
       confirmed(what, cluster, clusterName, `--cluster-name ${cluster}`)
     const result = await destroyHosts(target, { ...options, deleteData, confirm })
     const { cluster, changes, left } = result
+    const bucket = target.clusterFile?.bucket && (target.clusterFile.bucket.url ?? target.inventory.bucket)
     const gone =
       changes.length === 0 ? `0 changed: ${cluster} is not on ${where}` : `${cluster} is gone from ${where}`
     return {
       exitCode: EXIT_CODES.done,
-      text: [gone, ...left.map((line) => `  ${line}`)].join('\n'),
-      json: { ok: true, ...result, changed: changes.length },
+      text: [gone, ...left.map((line) => `  ${line}`), ...staying(bucket)].join('\n'),
+      json: { ok: true, ...result, ...(bucket && { bucket }), changed: changes.length },
     }
   },
   async local(place, { yes = false, clusterName }) {
@@ -51,11 +52,16 @@ export const destroy = verb<DestroyOptions>({
     const result = await destroyLocal({ ...place, confirm })
     return {
       exitCode: EXIT_CODES.done,
-      text: result.deleted ? '' : `0 changed: no cluster in ${result.folder}`,
+      text: result.deleted ? staying(result.bucket, ` --bucket ${result.bucket}`).join('') : `0 changed: no cluster in ${result.folder}`,
       json: { ok: true, ...result, changed: result.deleted ? 1 : 0 },
     }
   },
 })
+
+function staying(bucket: string | undefined, options = ''): string[] {
+  if (bucket === undefined) return []
+  return [`The backup in ${bucket} stays. To bring the cluster back from it: npm run provision -- restore --from-bucket${options}`]
+}
 
 /**
  * `given` is the value of --cluster-name. Without it, asks the person at the terminal. In a script, throws an error that says

@@ -24,9 +24,9 @@ export const masterKey = verb<KeyWish>({
     const { changeKeyOfHosts } = await import('../apply/master-key-hosts.ts')
     return outcomeOf(await changeKeyOfHosts(target, options, name!, wish), wish)
   },
-  async local({ folder }, wish, [name]) {
+  async local({ folder, progress }, wish, [name]) {
     const { changeKeyHere } = await import('../local/master-keys-local.ts')
-    return outcomeOf(await changeKeyHere(folder, name!, wish), wish)
+    return outcomeOf(await changeKeyHere(folder, name!, wish, progress), wish)
   },
 })
 

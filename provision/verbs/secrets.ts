@@ -7,7 +7,7 @@ import { Argument, type Command } from 'commander'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { ProvisionError, UsageError } from '../operator/provision-error.ts'
 import { formatTable } from '../operator/table.ts'
-import { CLUSTER_FILE, resolveClusterFolder, type TargetOptions } from './target.ts'
+import { CLUSTER_FILE, namesBucket, resolveClusterFolder, type TargetOptions } from './target.ts'
 import type { Verb } from './verb.ts'
 
 /** How each action is typed, and what it does. */
@@ -18,6 +18,8 @@ const ACTIONS = {
   remove: ['remove NAME', 'take a person or job out, and say what to rotate'],
   sync: ['sync', 'merge the file and .brokerkit now; also resolves a conflict from git'],
 } as const
+
+const APPLY_IS_DUE = 'The backup in the bucket is sealed for these people only after: npm run provision -- apply'
 
 type Action = keyof typeof ACTIONS
 
@@ -69,14 +71,15 @@ async function perform(
     )
   }
   if (action === 'list') return list(folder)
-  if (action === 'add') return add(folder, name!, publicKey)
+  const due = (await namesBucket(options, process.cwd())) ? [APPLY_IS_DUE] : []
+  if (action === 'add') return add(folder, name!, publicKey, due)
   const { hasSecretsFile, secretsFileOf } = await import('../secrets/secrets-file.ts')
   if (!hasSecretsFile(folder)) {
     throw new ProvisionError(
       `${secretsFileOf(folder)} does not exist. To create it: npm run provision -- secrets add YOUR-NAME`,
     )
   }
-  return action === 'remove' ? remove(folder, name!) : sync(folder)
+  return action === 'remove' ? remove(folder, name!, due) : sync(folder)
 }
 
 async function newKey(out: string | undefined): Promise<Outcome> {
@@ -90,23 +93,25 @@ async function newKey(out: string | undefined): Promise<Outcome> {
   ])
 }
 
-async function add(folder: string, name: string, publicKey: string | undefined): Promise<Outcome> {
+async function add(folder: string, name: string, publicKey: string | undefined, due: readonly string[]): Promise<Outcome> {
   const { addPerson } = await import('../secrets/people.ts')
   const added = await addPerson(folder, name, publicKey)
   return done(added, [
     ...(added.keyFile === undefined ? [] : [keepKey(added.keyFile)]),
     `${name} can open ${path.basename(added.file)}. The public key is ${added.person.publicKey}`,
     ...added.notes,
+    ...due,
   ])
 }
 
-async function remove(folder: string, name: string): Promise<Outcome> {
+async function remove(folder: string, name: string, due: readonly string[]): Promise<Outcome> {
   const { removePerson } = await import('../secrets/people.ts')
   const removed = await removePerson(folder, name)
   const rows = removed.rotate.map(({ secret, how }) => [`  ${secret}`, how])
   return done(removed, [
     `${name} cannot open the new ${path.basename(removed.file)}.`,
     ...removed.notes,
+    ...due,
     '',
     ...(rows.length === 0
       ? ['The file has no secrets, so there is nothing to rotate.']

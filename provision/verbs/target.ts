@@ -6,6 +6,7 @@ import { UsageError } from '../operator/provision-error.ts'
 import { readClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
 import { clusterFolder, inventoryOf, readInventory, withListeners } from '../cluster-file/inventory.ts'
+import type { BucketSettings } from '../cluster-file/bucket.ts'
 
 export const CLUSTER_FILE = 'cluster.yaml'
 
@@ -19,6 +20,24 @@ export interface TargetOptions {
   readonly port?: number
   readonly listen?: string
   readonly secure?: boolean
+  readonly bucket?: string | false
+  readonly bucketLogin?: string
+  readonly bucketRegion?: string
+  readonly bucketAuthority?: string
+  readonly bucketInterval?: string
+}
+
+/** Undefined if the command line says nothing of the bucket. */
+export function bucketOptionsOf(options: TargetOptions): BucketSettings | false | undefined {
+  if (options.bucket === false) return false
+  const given = {
+    url: options.bucket,
+    loginFile: options.bucketLogin,
+    region: options.bucketRegion,
+    authority: options.bucketAuthority,
+    interval: options.bucketInterval,
+  }
+  return Object.values(given).some((value) => value !== undefined) ? given : undefined
 }
 
 /**
@@ -38,6 +57,13 @@ export async function resolveClusterFolder(options: TargetOptions, cwd: string):
   if (options.inventory !== undefined) return folderOf(await fromInventory(options.inventory, options))
   const clusterFile = await clusterFileOf(options, cwd)
   return clusterFile && clusterFolder(clusterFile)
+}
+
+/** Whether the cluster file of the command line has a bucket. */
+export async function namesBucket(options: TargetOptions, cwd: string): Promise<boolean> {
+  const { inventory } = options
+  const file = inventory ? (await fromInventory(inventory, options)).clusterFile : await clusterFileOf(options, cwd)
+  return file?.bucket !== undefined
 }
 
 export function folderOf({ inventory, clusterFile }: HostsTarget): string {
@@ -75,6 +101,12 @@ function assertConsistent(options: TargetOptions): void {
 }
 
 function assertNoLocalOptions(options: TargetOptions, file: string): void {
+  if (bucketOptionsOf(options) !== undefined) {
+    throw new UsageError(
+      `--bucket and its options are for a cluster on this machine, but ${path.basename(file)} names hosts. Add --local, or use ` +
+        `the key bucket of ${CLUSTER_FILE}: docs/bucket.md`,
+    )
+  }
   if (options.secure !== undefined) {
     throw new UsageError(
       `--secure and --no-secure are for a cluster on this machine, but ${path.basename(file)} names hosts. New hosts are secure by ` +

@@ -11,6 +11,7 @@ import type { Outcome } from '../operator/outcome.ts'
 import type { HostsOptions } from '../apply/planned-hosts.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError, UsageError } from '../operator/provision-error.ts'
+import type { BucketSettings } from '../cluster-file/bucket.ts'
 
 /** The hosts that a command line is for. */
 export interface HostsPlace extends HostsOptions {
@@ -30,6 +31,8 @@ export interface LocalPlace {
   readonly listen?: string
   /** Whether clients need TLS and a login. */
   readonly secure?: boolean
+  /** What the command line says of the bucket. False stands for --no-bucket. */
+  readonly bucket?: BucketSettings | false
   readonly progress: Progress
 }
 

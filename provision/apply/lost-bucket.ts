@@ -1,0 +1,25 @@
+/** Keeps a run from taking the bucket away from tiered topics. */
+import { refuseLeaving } from '../cluster/bucket-guards.ts'
+import { BUCKET_SETTINGS } from '../cluster-file/bucket.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { hasLogs, type PlannedHost } from '../steps/services.ts'
+import { firstView } from './look.ts'
+
+/** `present` has the hosts' settings. Returns the bucket that the plans give up, if they may. Throws ProvisionError. */
+export async function refuseLostBucket(
+  hosts: readonly PlannedHost[],
+  present: readonly ReadonlyMap<string, string>[],
+): Promise<string | undefined> {
+  const planned = hosts[0]!.plan.settings.get(BUCKET_SETTINGS.url)
+  const lost = present.map((settings) => settings.get(BUCKET_SETTINGS.url)).find((url) => url && url !== planned)
+  if (lost === undefined || !(await Promise.all(hosts.map(hasLogs))).includes(true)) return undefined
+  const image = (await firstView(hosts))?.image
+  if (image === undefined) {
+    throw new ProvisionError(
+      `the brokers would lose the bucket ${lost}. The quorum does not answer, so tiered topics may need it. Nothing was changed. ` +
+        'Keep the bucket until the quorum runs: npm run provision -- start',
+    )
+  }
+  refuseLeaving(lost, image)
+  return lost
+}

@@ -1,0 +1,44 @@
+/** Refuses a bucket that a cluster must not get, or must not lose. For hosts and for this machine. */
+import type { MetadataImage } from '../../broker/metadata/image.ts'
+import { mayWrite, type AskBucket, type Prefix } from '../on-host/bucket-requests.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+
+const LISTED = 3
+
+/** Throws ProvisionError unless the store works, and the prefix is free or the cluster's own. */
+export async function refuseUnusable(ask: AskBucket, url: string, clusterId: string | undefined): Promise<void> {
+  const prefix = await ask({ clusterId, probe: true }).catch((error: Error) => {
+    throw new ProvisionError(
+      `the bucket ${url} cannot be used: ${error.message}\nNo broker was changed. Remove the cause, and run this again`,
+    )
+  })
+  refuseOtherOwner(prefix, url, clusterId)
+}
+
+export function refuseOtherOwner(prefix: Prefix, url: string, clusterId: string | undefined): void {
+  if (mayWrite(prefix, clusterId)) return
+  const restore = 'npm run provision -- restore --from-bucket'
+  if (prefix.owner!.isRestoring)
+    throw new ProvisionError(`a restore from ${url} has begun and is not finished. To finish it: ${restore}`)
+  throw new ProvisionError(
+    [
+      `${url} has the backup of the cluster ${prefix.owner!.clusterId}, and this is ${clusterId ?? 'a new cluster'}. Nothing was written there.`,
+      `To bring that cluster back on empty machines: ${restore}`,
+      `For a backup of this cluster, choose another prefix, such as ${url}-2`,
+    ].join('\n'),
+  )
+}
+
+/** To be called if the brokers would stop using the bucket at `url`. Throws ProvisionError. */
+export function refuseLeaving(url: string, image: Pick<MetadataImage, 'topics'>): void {
+  const names = [...image.topics.values()]
+    .filter(({ configs }) => configs.get('remote.storage.enable')?.trim().toLowerCase() === 'true')
+    .map(({ name }) => name)
+  if (names.length === 0) return
+  const more = names.length > LISTED ? ` and ${names.length - LISTED} more` : ''
+  throw new ProvisionError(
+    `the brokers would lose the bucket ${url}, but these topics have remote.storage.enable=true: ${names.slice(0, LISTED).join(', ')}${more}. ` +
+      'Only the bucket has their older records. Nothing was changed.\n' +
+      'Keep the bucket, or first turn tiered storage off for these topics: docs/tiered-storage.md',
+  )
+}
