@@ -25,6 +25,7 @@ import { PrivateNames } from './private-names.ts'
 import { compareWithQuotas } from './quotas.ts'
 import type { StackSettings } from './settings.ts'
 import { Snapshots } from './snapshots.ts'
+import { Bucket } from './bucket.ts'
 
 export interface ClusterStackOptions {
   /** By node name. */
@@ -55,6 +56,7 @@ export class ClusterStack extends TerraformStack {
     const shared = this.sharedParts(settings, network, role)
     new KmsKeys(this, settings, shared.partition, role?.roleId)
     if (needsKmsEndpoint(settings)) new KmsEndpoint(this, settings, network, shared.securityGroupId)
+    const bucket = settings.bucket && new Bucket(this, settings, { network, partition: shared.partition, roleId: role?.roleId })
     const nodes = settings.nodes.map(
       (node) =>
         new BrokerNode(this, {
@@ -70,6 +72,7 @@ export class ClusterStack extends TerraformStack {
     const inventory: Inventory = {
       cluster: settings.cluster,
       nodes: nodes.map((node) => node.inventory),
+      ...(bucket?.url !== undefined && { bucket: bucket.url }),
     }
     new TerraformOutput(this, INVENTORY_OUTPUT, { value: inventory, staticId: true })
   }

@@ -40,10 +40,11 @@ export class KmsKeys extends Construct {
 
   /**
    * Keeps one record for each key. `prevent_destroy` holds only while its resource is in the stack, so the resource is there
-   * without any key, too.
+   * without any key, too. For the same reason, the bucket has its record here.
    */
-  private guard({ kmsKeys, dataVolume }: StackSettings): void {
-    const keys = TerraformIterator.fromList(Fn.tolist(kmsKeys.map(({ text }) => text)))
+  private guard({ kmsKeys, bucket, dataVolume }: StackSettings): void {
+    const ofBucket = bucket?.usesRole ? [`bucket:${bucket.existing ?? 'own'}/${bucket.prefix}`] : []
+    const keys = TerraformIterator.fromList(Fn.tolist([...kmsKeys.map(({ text }) => text), ...ofBucket]))
     new DataResource(this, 'guard', {
       forEach: keys,
       input: { key: keys.value as string },

@@ -21,6 +21,8 @@ export type NodeSubnet = Pick<Subnet | DataAwsSubnet, 'id' | 'availabilityZone'>
 
 export class Network extends Construct {
   readonly vpcId: string
+  /** Only in the stack's own VPC. */
+  readonly routeTableId: string | undefined
   readonly subnets: readonly NodeSubnet[]
   /** The availability zones that offer the instance type. */
   readonly offerings: DataAwsEc2InstanceTypeOfferings
@@ -36,6 +38,7 @@ export class Network extends Construct {
     }
     const own = settings.vpcId === undefined ? this.makeVpc(settings) : undefined
     this.vpcId = own?.vpcId ?? settings.vpcId!
+    this.routeTableId = own?.routeTableId
     this.subnets = this.makeSubnets(settings, this.vpcId)
     for (const [zone, { id }] of own === undefined ? [] : this.subnets.entries()) {
       new RouteTableAssociation(this, `routes-${zone}`, { subnetId: id, routeTableId: own!.routeTableId })

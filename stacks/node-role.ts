@@ -1,6 +1,6 @@
 /**
  * Makes the role of the nodes. By itself it allows nothing. With `sessionManager`, it allows what that agent needs to let a
- * person log in. kms-keys.ts adds the keys of topics.
+ * person log in. kms-keys.ts adds the keys of topics, and bucket.ts the bucket.
  */
 import { Fn } from 'cdktf'
 import { Construct } from 'constructs'

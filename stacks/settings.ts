@@ -9,6 +9,7 @@ import { automaticFor } from '../provision/cluster-file/processes.ts'
 import { kmsKeysOf } from '../provision/cluster-file/security.ts'
 import { FREE_DISK_MIB } from '../provision/steps/preflight.ts'
 import { backendOf, type Backend } from '../provision/cluster-file/terraform-state.ts'
+import { bucketUsesRole } from '../provision/cluster-file/bucket.ts'
 
 export interface StackSettings extends Omit<
   AwsSettings,
@@ -43,6 +44,16 @@ export interface StackSettings extends Omit<
   /** The private DNS zone with the nodes' names. */
   readonly names?: ZoneSettings
   readonly backend: Backend
+  /** Undefined without a bucket on AWS. */
+  readonly bucket: BucketOnAws | undefined
+}
+
+export interface BucketOnAws {
+  /** The bucket's name, unless the stack makes it. */
+  readonly existing: string | undefined
+  readonly prefix: string
+  readonly region: string
+  readonly usesRole: boolean
 }
 
 export interface KmsKey {
@@ -128,7 +139,21 @@ export async function readSettings(file: ClusterFile): Promise<StackSettings> {
     accept: file.accept,
     ...(enabled && { names: { zone, ...existing } }),
     backend: backendOf(file),
+    bucket: bucketOf(file, file.aws),
   }
+}
+
+function bucketOf(file: ClusterFile, aws: AwsSettings): BucketOnAws | undefined {
+  if (file.bucket === undefined || file.bucket.url?.startsWith('http')) return undefined
+  const { url = '', region = aws.region } = file.bucket
+  const [, existing, prefix = file.name] = /^s3:\/\/([^/]+)\/(.+)$/.exec(url) ?? []
+  if (region !== aws.region && !aws.publicAddresses && aws.vpcId === undefined && aws.subnetIds === undefined) {
+    throw new SettingsError(
+      `bucket.region: nodes without public addresses in ${aws.region} have no way to ${region}. Set aws.publicAddresses: true, ` +
+        'or name subnets with a NAT gateway in aws.subnetIds',
+    )
+  }
+  return { existing, prefix, region, usesRole: bucketUsesRole(file) }
 }
 
 function ubuntuOf({ ubuntu, imageId }: AwsSettings): string {

@@ -58,7 +58,7 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     const own = changes.filter((change) => change.host === host && waits(change))
     return { what: 'restart', host, units: due.map(({ unit }) => unit), changes: own }
   }
-  const first = STEPS.slice(0, STEPS.indexOf('anonymous')).flatMap(stageOf)
+  const first = firstSteps(changes).flatMap(stageOf)
   if (withheld !== undefined) return [...first, start(QUORUM_UNIT)]
   return [
     ...first,
@@ -75,6 +75,18 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
     ...stageOf('connect'),
     ...stageOf('secrets'),
   ]
+}
+
+/**
+ * The probe of a bucket must come before any new key. Otherwise it follows the disks, because records on them show which
+ * cluster this is.
+ */
+function firstSteps(changes: readonly PlannedChange[]): readonly StepName[] {
+  const steps = STEPS.slice(0, STEPS.indexOf('anonymous'))
+  const ofDisks = Map.groupBy(changes.filter(({ step }) => step === 'device'), ({ host }) => host)
+  const areNew = [...ofDisks.values()].every((due) => due.some(({ pending }) => pending.makesKey))
+  if (!areNew || !changes.some(({ step }) => step === 'probe')) return steps
+  return [...new Set<StepName>(['user', 'release', 'probe', ...steps])]
 }
 
 /** The hosts with services that must be restarted one host at a time. With `unit`, only that service counts. */

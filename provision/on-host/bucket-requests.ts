@@ -29,7 +29,7 @@ export type AskBucket = (request: BucketRequest) => Promise<Prefix>
 
 /** `settings` are the bucket.* keys of a broker. */
 export function storeOf(settings: Readonly<Record<string, string>>): ObjectStore {
-  return openBucket(loadConfig({ 'node.id': '1', ...settings }))!
+  return openBucket(loadConfig({ 'node.id': '1', 'quorum.connect': 'embedded:unused', ...settings }))!
 }
 
 export function mayWrite({ owner }: Prefix, clusterId: string | undefined): boolean {

@@ -52,6 +52,8 @@ export interface Pending extends Found {
   readonly withRestart?: Unit | 'any'
   /** Set if running services may have started with the faulty state. They are then restarted. */
   readonly restarts?: true
+  /** Set if the change makes a recovery key. */
+  readonly makesKey?: true
   /** Removes the difference. It must be safe to repeat, because a run may be killed half-way through it. */
   readonly carryOut: () => Promise<void>
 }
@@ -65,6 +67,6 @@ export interface Difference extends Omit<Found, 'done'> {
 }
 
 export function describeDifference(node: number, step: string, pending: Pending): Difference {
-  const { carryOut: _cure, withRestart: _when, restarts: _why, done, ...found } = pending
+  const { carryOut: _cure, withRestart: _when, restarts: _why, makesKey: _key, done, ...found } = pending
   return { node, step, ...found, what: done }
 }

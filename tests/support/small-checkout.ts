@@ -56,6 +56,7 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
   write('provision/on-host/probe.ts', `import { shared } from './shared.ts'\nshared()\n`)
   write('provision/on-host/broker-admin.ts', `import { shared } from './shared.ts'\nshared()\n`)
   for (const name of [
+    'ask-bucket',
     'take-backup',
     'read-node',
     'load-metadata',

@@ -1,0 +1,114 @@
+/** Makes the bucket for the backup, the nodes' rights in it, and their way to it (docs/bucket.md). */
+import { Fn, TerraformOutput } from 'cdktf'
+import { Construct } from 'constructs'
+import { DataAwsCallerIdentity } from '@cdktf/provider-aws/lib/data-aws-caller-identity/index.js'
+import { IamRolePolicy } from '@cdktf/provider-aws/lib/iam-role-policy/index.js'
+import { S3BucketLifecycleConfiguration } from '@cdktf/provider-aws/lib/s3-bucket-lifecycle-configuration/index.js'
+import { S3BucketPolicy } from '@cdktf/provider-aws/lib/s3-bucket-policy/index.js'
+import { S3BucketPublicAccessBlock } from '@cdktf/provider-aws/lib/s3-bucket-public-access-block/index.js'
+import { S3BucketServerSideEncryptionConfigurationA } from '@cdktf/provider-aws/lib/s3-bucket-server-side-encryption-configuration/index.js'
+import { S3BucketVersioningA } from '@cdktf/provider-aws/lib/s3-bucket-versioning/index.js'
+import { S3Bucket } from '@cdktf/provider-aws/lib/s3-bucket/index.js'
+import { VpcEndpoint } from '@cdktf/provider-aws/lib/vpc-endpoint/index.js'
+import type { Network } from './network.ts'
+import { policy } from './node-role.ts'
+import type { StackSettings } from './settings.ts'
+
+/** The bucket and its settings have this name in Terraform's state. A command in docs/bucket.md finds them by it. */
+const KEPT = 'backup'
+const POLICY_OUTPUT = 'bucket_policy'
+const OLD_VERSIONS_DAYS = 7
+
+interface Surroundings {
+  readonly network: Network
+  readonly partition: string
+  /** Undefined if the nodes have the operator's own instance profile. The policy is then only an output. */
+  readonly roleId: string | undefined
+}
+
+export class Bucket extends Construct {
+  /** Only if the stack makes the bucket. */
+  readonly url: string | undefined
+
+  constructor(scope: Construct, settings: StackSettings, { network, partition, roleId }: Surroundings) {
+    super(scope, 'bucket')
+    const { existing, prefix, region, usesRole } = settings.bucket!
+    const name = existing ?? this.make(settings)
+    this.url = existing === undefined ? `s3://${name}/${prefix}` : undefined
+    // The routes of an existing network are the operator's. An endpoint leads only to its own region.
+    if (network.routeTableId !== undefined && region === settings.region) {
+      new VpcEndpoint(this, 'endpoint', {
+        vpcId: network.vpcId,
+        serviceName: `com.amazonaws.${region}.s3`,
+        vpcEndpointType: 'Gateway',
+        routeTableIds: [network.routeTableId],
+        tags: { Name: `${settings.cluster}-s3` },
+      })
+    }
+    if (!usesRole) return
+    const document = rightsIn(`arn:${partition}:s3:::${name}`, prefix)
+    if (roleId === undefined) new TerraformOutput(scope, POLICY_OUTPUT, { value: document, staticId: true })
+    else new IamRolePolicy(this, 'rights', { name: 'bucket', role: roleId, policy: document })
+  }
+
+  /** The name is not random. So a stack that has lost its state fails, instead of making an empty bucket beside the backup. */
+  private make({ cluster, region }: StackSettings): string {
+    const { accountId } = new DataAwsCallerIdentity(this, 'account')
+    const made = new S3Bucket(this, 'bucket', {
+      bucket: `brokerkit-${cluster}-${Fn.substr(Fn.sha256(`${accountId}-${region}`), 0, 12)}`,
+      lifecycle: { preventDestroy: true },
+    })
+    const { id: bucket, arn } = made
+    const closed = new S3BucketPublicAccessBlock(this, 'private', {
+      bucket,
+      blockPublicAcls: true,
+      blockPublicPolicy: true,
+      ignorePublicAcls: true,
+      restrictPublicBuckets: true,
+    })
+    const encrypted = new S3BucketServerSideEncryptionConfigurationA(this, 'encryption', {
+      bucket,
+      rule: [{ applyServerSideEncryptionByDefault: { sseAlgorithm: 'AES256' } }],
+    })
+    const versioned = new S3BucketVersioningA(this, 'versions', { bucket, versioningConfiguration: { status: 'Enabled' } })
+    // Only brokers know which current objects may go.
+    const expiring = new S3BucketLifecycleConfiguration(this, 'expiry', {
+      bucket,
+      rule: [
+        {
+          id: 'old-versions',
+          status: 'Enabled',
+          filter: [{ prefix: '' }],
+          noncurrentVersionExpiration: [{ noncurrentDays: OLD_VERSIONS_DAYS }],
+          expiration: [{ expiredObjectDeleteMarker: true }],
+        },
+      ],
+      dependsOn: [versioned],
+    })
+    const onlyTls = new S3BucketPolicy(this, 'tls', {
+      bucket,
+      policy: policy([
+        {
+          Effect: 'Deny',
+          Principal: '*',
+          Action: 's3:*',
+          Resource: [arn, `${arn}/*`],
+          Condition: { Bool: { 'aws:SecureTransport': 'false' } },
+        },
+      ]),
+      // S3 refuses these two changes at the same time.
+      dependsOn: [closed],
+    })
+    for (const part of [made, closed, encrypted, versioned, expiring, onlyTls]) part.overrideLogicalId(KEPT)
+    return made.bucket
+  }
+}
+
+/** No right concerns versions. So whatever a node deletes or overwrites stays for a week. */
+function rightsIn(arn: string, prefix: string): string {
+  return policy([
+    { Effect: 'Allow', Action: ['s3:GetObject', 's3:PutObject', 's3:DeleteObject'], Resource: `${arn}/${prefix}/*` },
+    // Without this right, S3 answers 403 for a missing key. A read has no s3:prefix that a condition could rely on.
+    { Effect: 'Allow', Action: 's3:ListBucket', Resource: arn },
+  ])
+}
