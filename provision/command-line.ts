@@ -98,7 +98,10 @@ const program = new Command('npm run provision --')
   )
   .option('--secure', 'require TLS, logins and rights, as hosts do; stays until you pass --no-secure')
   .option('--no-secure', 'let in every client, in plain text')
-  .option('--bucket <url>', 'keep a backup in s3://BUCKET or https://HOST/BUCKET; stays until you pass --no-bucket')
+  .option(
+    '--bucket <url>',
+    'keep a backup in s3://BUCKET or https://HOST/BUCKET; stays until you pass --no-bucket',
+  )
   .option('--bucket-login <file>', 'access key, as in ~/.aws/credentials (default: the variables AWS_*)')
   .option('--bucket-region <name>', 'region of the bucket (default: us-east-1)')
   .option('--bucket-authority <file>', "PEM file with the issuer of the store's certificate")

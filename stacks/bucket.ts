@@ -70,7 +70,10 @@ export class Bucket extends Construct {
       bucket,
       rule: [{ applyServerSideEncryptionByDefault: { sseAlgorithm: 'AES256' } }],
     })
-    const versioned = new S3BucketVersioningA(this, 'versions', { bucket, versioningConfiguration: { status: 'Enabled' } })
+    const versioned = new S3BucketVersioningA(this, 'versions', {
+      bucket,
+      versioningConfiguration: { status: 'Enabled' },
+    })
     // Only brokers know which current objects may go.
     const expiring = new S3BucketLifecycleConfiguration(this, 'expiry', {
       bucket,
@@ -107,7 +110,11 @@ export class Bucket extends Construct {
 /** No right concerns versions. So whatever a node deletes or overwrites stays for a week. */
 function rightsIn(arn: string, prefix: string): string {
   return policy([
-    { Effect: 'Allow', Action: ['s3:GetObject', 's3:PutObject', 's3:DeleteObject'], Resource: `${arn}/${prefix}/*` },
+    {
+      Effect: 'Allow',
+      Action: ['s3:GetObject', 's3:PutObject', 's3:DeleteObject'],
+      Resource: `${arn}/${prefix}/*`,
+    },
     // Without this right, S3 answers 403 for a missing key. A read has no s3:prefix that a condition could rely on.
     { Effect: 'Allow', Action: 's3:ListBucket', Resource: arn },
   ])

@@ -56,7 +56,9 @@ export class ClusterStack extends TerraformStack {
     const shared = this.sharedParts(settings, network, role)
     new KmsKeys(this, settings, shared.partition, role?.roleId)
     if (needsKmsEndpoint(settings)) new KmsEndpoint(this, settings, network, shared.securityGroupId)
-    const bucket = settings.bucket && new Bucket(this, settings, { network, partition: shared.partition, roleId: role?.roleId })
+    const bucket =
+      settings.bucket &&
+      new Bucket(this, settings, { network, partition: shared.partition, roleId: role?.roleId })
     const nodes = settings.nodes.map(
       (node) =>
         new BrokerNode(this, {

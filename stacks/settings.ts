@@ -147,7 +147,12 @@ function bucketOf(file: ClusterFile, aws: AwsSettings): BucketOnAws | undefined 
   if (file.bucket === undefined || file.bucket.url?.startsWith('http')) return undefined
   const { url = '', region = aws.region } = file.bucket
   const [, existing, prefix = file.name] = /^s3:\/\/([^/]+)\/(.+)$/.exec(url) ?? []
-  if (region !== aws.region && !aws.publicAddresses && aws.vpcId === undefined && aws.subnetIds === undefined) {
+  if (
+    region !== aws.region &&
+    !aws.publicAddresses &&
+    aws.vpcId === undefined &&
+    aws.subnetIds === undefined
+  ) {
     throw new SettingsError(
       `bucket.region: nodes without public addresses in ${aws.region} have no way to ${region}. Set aws.publicAddresses: true, ` +
         'or name subnets with a NAT gateway in aws.subnetIds',

@@ -31,7 +31,11 @@ export function valuesOf(file: ClusterFile): Values {
     ui: ui && { ...ui, tls: ui.tls && 'your own certificate' },
     alerts,
     monitoring,
-    bucket: file.bucket && { url: file.bucket.url ?? 'made by the stack', region: file.bucket.region, interval: file.bucket.interval },
+    bucket: file.bucket && {
+      url: file.bucket.url ?? 'made by the stack',
+      region: file.bucket.region,
+      interval: file.bucket.interval,
+    },
     connectors: file.connectors,
     connect: file.connect && { ...file.connect, plugins: file.connect.plugins && 'your own plugins' },
     kafkaUser,

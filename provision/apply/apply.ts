@@ -111,7 +111,10 @@ async function carryOutAll(
     else clusterId = await startAndWait(hosts, stage, options, done)
   }
   if (look.withheld !== undefined) throw new ProvisionError(look.withheld)
-  if (done.deeds.length > 0 || done.changes.some(({ step }) => !['console', 'connect', 'secrets'].includes(step))) {
+  if (
+    done.deeds.length > 0 ||
+    done.changes.some(({ step }) => !['console', 'connect', 'secrets'].includes(step))
+  ) {
     await options.progress.step('records', async (result) => {
       const { brokers } = await probeBrokers(hosts)
       result(`a test record written and read through each of ${brokers.length} brokers`)

@@ -134,7 +134,9 @@ export async function lookAtCluster(
   const users = lookAtUsers(hosts, file, view?.image)
   const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
   const companionRemarks = [...consoles.remarks, ...workers.remarks, ...(bucket.remarks ?? [])]
-  const ofBucket = (['probe', 'secrets'] as const).flatMap((step) => (bucket[step] ?? []).map((pending): PlannedChange => ({ host: hosts[0]!, step, pending })))
+  const ofBucket = (['probe', 'secrets'] as const).flatMap((step) =>
+    (bucket[step] ?? []).map((pending): PlannedChange => ({ host: hosts[0]!, step, pending })),
+  )
   return {
     changes: [
       ...looks.flatMap(({ changes }) => changes),

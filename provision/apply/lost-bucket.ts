@@ -11,7 +11,9 @@ export async function refuseLostBucket(
   present: readonly ReadonlyMap<string, string>[],
 ): Promise<string | undefined> {
   const planned = hosts[0]!.plan.settings.get(BUCKET_SETTINGS.url)
-  const lost = present.map((settings) => settings.get(BUCKET_SETTINGS.url)).find((url) => url && url !== planned)
+  const lost = present
+    .map((settings) => settings.get(BUCKET_SETTINGS.url))
+    .find((url) => url && url !== planned)
   if (lost === undefined || !(await Promise.all(hosts.map(hasLogs))).includes(true)) return undefined
   const image = (await firstView(hosts))?.image
   if (image === undefined) {

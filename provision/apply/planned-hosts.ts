@@ -73,7 +73,11 @@ export async function plannedHosts(
 ): Promise<readonly ReleasedHost[]> {
   const file = settingsOf(target)
   const { progress } = options
-  const [security, present, bucket] = await Promise.all([wantedSecurity(nodes, file, verb === 'secure'), propertiesOn(nodes), wantedBucket(nodes, file, options.isRestoring)])
+  const [security, present, bucket] = await Promise.all([
+    wantedSecurity(nodes, file, verb === 'secure'),
+    propertiesOn(nodes),
+    wantedBucket(nodes, file, options.isRestoring),
+  ])
   const forListeners = security && (await certificatesForListeners(nodes, target, security))
   const consoles = await wantedConsoles(target, security !== undefined)
   const workers = await wantedWorkers(target, security !== undefined)

@@ -83,7 +83,10 @@ export function scheduleOf(hosts: readonly PlannedHost[], look: ClusterLook): St
  */
 function firstSteps(changes: readonly PlannedChange[]): readonly StepName[] {
   const steps = STEPS.slice(0, STEPS.indexOf('anonymous'))
-  const ofDisks = Map.groupBy(changes.filter(({ step }) => step === 'device'), ({ host }) => host)
+  const ofDisks = Map.groupBy(
+    changes.filter(({ step }) => step === 'device'),
+    ({ host }) => host,
+  )
   const areNew = [...ofDisks.values()].every((due) => due.some(({ pending }) => pending.makesKey))
   if (!areNew || !changes.some(({ step }) => step === 'probe')) return steps
   return [...new Set<StepName>(['user', 'release', 'probe', ...steps])]

@@ -91,9 +91,13 @@ export async function upgradeTo(
   }
   refuseEdits(look.changes, keeping)
   // The release in use may have left out the bucket of cluster.yaml.
-  const getsBucket = look.changes.some((one) => isSetting(one) && one.pending.diff?.some((line) => line.startsWith('+bucket.url=')))
+  const getsBucket = look.changes.some(
+    (one) => isSetting(one) && one.pending.diff?.some((line) => line.startsWith('+bucket.url=')),
+  )
   const isDue = (change: PlannedChange): boolean =>
-    isOfRelease(change) || (getsBucket && ['probe', 'bucket', 'secrets'].includes(change.step)) || (keeping !== undefined && isSetting(change))
+    isOfRelease(change) ||
+    (getsBucket && ['probe', 'bucket', 'secrets'].includes(change.step)) ||
+    (keeping !== undefined && isSetting(change))
   const [due, others] = [
     look.changes.filter(isDue),
     look.changes.filter((one) => !isDue(one) && !followsRelease(one)),

@@ -1,6 +1,6 @@
 /** The key `bucket` of cluster.yaml, its rules, and the broker settings that follow from it (docs/bucket.md). */
 import { BUCKET_KEYS } from '../../broker/config/keys/broker-bucket.ts'
-import { durationMs } from '../../client/duration.ts'
+import { durationOf } from '../../console/alerts/rules.ts'
 import type { Checked, ClusterFile } from './cluster-file.ts'
 import type { ValuePath } from './yaml-source.ts'
 
@@ -28,7 +28,7 @@ export const BUCKET_SETTINGS = {
 export function bucketProperties(
   bucket: BucketSettings & { readonly recipientsFile?: string },
 ): Record<string, string> {
-  const values = { ...bucket, interval: bucket.interval && String(durationMs(bucket.interval)) }
+  const values = { ...bucket, interval: bucket.interval && String(durationOf(bucket.interval)) }
   return Object.fromEntries(
     Object.entries(BUCKET_SETTINGS).flatMap(([key, setting]) => {
       const value = values[key as keyof typeof values]
@@ -61,9 +61,8 @@ export function bucketProblems({ url, region, interval }: BucketSettings): [keyo
   }
   if (region !== undefined && !BUCKET_KEYS['bucket.region'].pattern.matches.test(region))
     problems.push(['region', `"${region}" is not a region such as eu-west-1`])
-  const intervalMs = durationMs(interval ?? '1s') ?? 0
-  if (intervalMs < BUCKET_KEYS['bucket.backup.interval.ms'].min || !Number.isSafeInteger(intervalMs))
-    problems.push(['interval', `"${interval}" is not a time of 100ms or more, such as 30s or 4m`])
+  if (interval !== undefined && !durationOf(interval))
+    problems.push(['interval', `"${interval}" is not a time of 1s or more, such as 30s or 4m`])
   return problems
 }
 

@@ -272,7 +272,11 @@ export type Checked = Omit<ClusterFile, 'path' | 'broker' | 'aws' | 'bucket'> & 
   readonly aws?: Omit<AwsSettings, 'publicKeyFile'> & { readonly publicKeyFile?: string }
 }
 
-function completeBucket(bucket: BucketSettings, cluster: string, absolute: (name: string) => string): BucketSettings {
+function completeBucket(
+  bucket: BucketSettings,
+  cluster: string,
+  absolute: (name: string) => string,
+): BucketSettings {
   const { url, loginFile, authority } = bucket
   return {
     ...bucket,

@@ -98,7 +98,8 @@ function wrongValue(
   // The value is not shown, because it may be a password.
   if (path[0] === 'users' && path.length <= 2 && error.keyword === 'type')
     return `${where}: must be a mapping without passwords, as users: { shop: { write: [orders] } }`
-  if (path.join() === 'bucket') return `${where}: must be true, or a mapping, as bucket: { url: https://HOST/BUCKET, loginFile: FILE }`
+  if (path.join() === 'bucket')
+    return `${where}: must be true, or a mapping, as bucket: { url: https://HOST/BUCKET, loginFile: FILE }`
   if (path[0] === 'connectors' && error.keyword === 'type') return `${where}: must be ${parent.description}`
   const slip = typeof error.data === 'string' ? slipOf(error.data, params['type']) : undefined
   if (slip !== undefined) return `${where}: ${slip}`

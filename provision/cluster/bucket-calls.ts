@@ -31,7 +31,9 @@ export function askThrough(
 export async function clusterIdOn(nodes: readonly Node[]): Promise<string | undefined> {
   const found = await Promise.all(
     nodes.flatMap(({ host, inventory }) =>
-      logFoldersOf(inventory).map((folder) => host.attempt(asUser(USER, command('cat', `${folder}/meta.properties`)))),
+      logFoldersOf(inventory).map((folder) =>
+        host.attempt(asUser(USER, command('cat', `${folder}/meta.properties`))),
+      ),
     ),
   )
   return commonest(found.map(({ stdout }) => parseProperties(stdout).get('cluster.id')))

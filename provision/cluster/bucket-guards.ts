@@ -6,7 +6,11 @@ import { ProvisionError } from '../operator/provision-error.ts'
 const LISTED = 3
 
 /** Throws ProvisionError unless the store works, and the prefix is free or the cluster's own. */
-export async function refuseUnusable(ask: AskBucket, url: string, clusterId: string | undefined): Promise<void> {
+export async function refuseUnusable(
+  ask: AskBucket,
+  url: string,
+  clusterId: string | undefined,
+): Promise<void> {
   const prefix = await ask({ clusterId, probe: true }).catch((error: Error) => {
     throw new ProvisionError(
       `the bucket ${url} cannot be used: ${error.message}\nNo broker was changed. Remove the cause, and run this again`,

@@ -66,7 +66,8 @@ function bucketSettings({ bucket, recipientsFile }: LocalCluster): [string, stri
 
 /** Without --bucket, the lines of a bucket that a person has written stay. */
 function bucketKeys(cluster: LocalCluster, found: ReadonlyMap<string, string>): string[] {
-  const isOwn = cluster.bucket !== undefined || found.get(BUCKET_SETTINGS.recipientsFile) === cluster.recipientsFile
+  const isOwn =
+    cluster.bucket !== undefined || found.get(BUCKET_SETTINGS.recipientsFile) === cluster.recipientsFile
   return isOwn ? Object.values(BUCKET_SETTINGS) : []
 }
 

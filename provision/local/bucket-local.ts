@@ -46,7 +46,10 @@ export function wantedBucket(
 }
 
 /** Throws ProvisionError if tiered topics need the bucket that `existing` has. */
-export async function refuseOtherBucket(existing: LocalCluster | undefined, next?: LocalBucket): Promise<void> {
+export async function refuseOtherBucket(
+  existing: LocalCluster | undefined,
+  next?: LocalBucket,
+): Promise<void> {
   if (existing?.bucket === undefined || existing.bucket.url === next?.url) return
   const image = await readMetadata(existing, (metadata) => metadata.image)
   if (image !== undefined) refuseLeaving(existing.bucket.url, image)
@@ -59,7 +62,8 @@ export async function checkBucketHere(
   progress: Progress,
 ): Promise<void> {
   const bucket = cluster.bucket!
-  const wayTo = (one?: LocalBucket): string => JSON.stringify(bucketProperties({ ...one, interval: undefined }))
+  const wayTo = (one?: LocalBucket): string =>
+    JSON.stringify(bucketProperties({ ...one, interval: undefined }))
   if (wayTo(existing?.bucket) === wayTo(bucket) && existsSync(cluster.metadataFile)) return
   await progress.step('bucket', async (result) => {
     await refuseUnusable(askHere(bucket), bucket.url, await clusterIdOf(cluster))
@@ -77,7 +81,9 @@ export async function ensureRecipients(cluster: LocalCluster, progress: Progress
 }
 
 /** Seals the cluster's authorities and master keys into the bucket. A failure is only a remark. */
-export async function keepSecretsHere(cluster: LocalCluster): Promise<Record<'changes' | 'remarks', string[]>> {
+export async function keepSecretsHere(
+  cluster: LocalCluster,
+): Promise<Record<'changes' | 'remarks', string[]>> {
   const { bucket } = cluster
   const nothing = { changes: [], remarks: [] }
   if (bucket === undefined) return nothing
@@ -85,7 +91,10 @@ export async function keepSecretsHere(cluster: LocalCluster): Promise<Record<'ch
     const ask = askHere(bucket)
     const [prefix, clusterId] = await Promise.all([ask({}), clusterIdOf(cluster)])
     refuseOtherOwner(prefix, bucket.url, clusterId)
-    const people = (await recipientsOf(cluster)).map((publicKey, at) => ({ name: `key-${at + 1}`, publicKey }))
+    const people = (await recipientsOf(cluster)).map((publicKey, at) => ({
+      name: `key-${at + 1}`,
+      publicKey,
+    }))
     if (people.length === 0) throw new Error(`${cluster.recipientsFile} has no public age key`)
     const [team, { secrets }] = [{ people, removed: [] }, await readFolder(cluster.folder)]
     const kept = prefix.secrets && (await labelOf(prefix.secrets.text))
@@ -103,7 +112,9 @@ export async function keepSecretsHere(cluster: LocalCluster): Promise<Record<'ch
 function refuseLostSecrets({ folder }: LocalCluster, secrets: Secrets, kept: string | undefined): void {
   const lost = Object.keys(parseLabel(kept)?.secrets ?? {}).filter((name) => !secrets.has(name))
   if (lost.length === 0) return
-  throw new Error(`it has ${lost.join(', ')}, which ${folder} lacks. See "The secrets in the bucket" in docs/bucket.md`)
+  throw new Error(
+    `it has ${lost.join(', ')}, which ${folder} lacks. See "The secrets in the bucket" in docs/bucket.md`,
+  )
 }
 
 function askHere(bucket: LocalBucket): AskBucket {

@@ -268,9 +268,14 @@ async function assertUnused(folder: string): Promise<undefined> {
   )
 }
 
-function parseMarker(marker: string, text: string): Pick<LocalCluster, 'brokers' | 'others' | 'security' | 'bucket'> {
+function parseMarker(
+  marker: string,
+  text: string,
+): Pick<LocalCluster, 'brokers' | 'others' | 'security' | 'bucket'> {
   try {
-    const content = JSON.parse(text) as Partial<Record<'format' | 'brokers' | 'others' | 'security' | 'bucket', unknown>>
+    const content = JSON.parse(text) as Partial<
+      Record<'format' | 'brokers' | 'others' | 'security' | 'bucket', unknown>
+    >
     if (content.format !== FORMAT) throw new Error(`"format" is not "${FORMAT}"`)
     if (!Array.isArray(content.brokers) || content.brokers.length === 0)
       throw new Error('"brokers" is missing')

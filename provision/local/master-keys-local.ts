@@ -22,7 +22,12 @@ export async function dueMasterKeys(cluster: LocalCluster): Promise<DueFile[]> {
 }
 
 /** Returns the key as it is afterwards. Throws ProvisionError. */
-export function changeKeyHere(folder: string, name: string, wish: KeyWish, progress = silentProgress): Promise<KeptKey> {
+export function changeKeyHere(
+  folder: string,
+  name: string,
+  wish: KeyWish,
+  progress = silentProgress,
+): Promise<KeptKey> {
   return withFolderLock(folder, async () => {
     const cluster = await presentCluster(folder)
     const kept = KeptKey.in(cluster.folder, name)

@@ -79,7 +79,8 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
     const changes = existing === undefined ? [`made ${cluster.folder}`] : []
     if (switches) await stopAll(cluster, options.progress)
     if (!isDeepStrictEqual(existing, cluster)) await writing(cluster, () => cluster.save())
-    if (await backup?.ensureRecipients(cluster, options.progress)) changes.push(`wrote ${cluster.recipientsFile}`)
+    if (await backup?.ensureRecipients(cluster, options.progress))
+      changes.push(`wrote ${cluster.recipientsFile}`)
     for (const file of await secretsDue(cluster)) {
       await writing(cluster, file.write)
       changes.push(`wrote ${file.path}`)
@@ -91,8 +92,7 @@ export async function provisionLocal(options: ProvisionLocalOptions): Promise<Pr
       changes.push(`started ${brokerNames(stopped)}`)
     }
     for (const broker of elsewhere) await restart(cluster, broker, reason, options)
-    if (elsewhere.length > 0)
-      changes.push(`restarted ${brokerNames(elsewhere)}, ${reason}`)
+    if (elsewhere.length > 0) changes.push(`restarted ${brokerNames(elsewhere)}, ${reason}`)
     if (stopped.length + elsewhere.length === 0) {
       await options.progress.step('health', (result) => checkHealth(cluster, result))
     }
@@ -150,7 +150,9 @@ export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>):
   const users = cluster.security && (await (await import('./users-local.ts')).planUsers(cluster))
   const changes = [
     ...(existing === undefined ? [`make ${cluster.folder}`] : []),
-    ...(cluster.bucket && cluster.bucket.url !== existing?.bucket?.url ? [`test the bucket ${cluster.bucket.url}`] : []),
+    ...(cluster.bucket && cluster.bucket.url !== existing?.bucket?.url
+      ? [`test the bucket ${cluster.bucket.url}`]
+      : []),
     ...(switches ? [`stop all brokers, to switch security ${cluster.security ? 'on' : 'off'}`] : []),
     ...(await secretsDue(cluster)).map((file) => `write ${file.path}`),
     ...(stopped.length === 0 ? [] : [`start ${brokerNames(stopped)}`]),
@@ -162,7 +164,13 @@ export async function planLocal(options: Omit<ProvisionLocalOptions, 'cancel'>):
 }
 
 /** Returns the existing cluster, and the cluster as it should be. */
-export async function wanted({ folder, port, listen, secure, bucket: given }: Omit<ProvisionLocalOptions, 'cancel'>): Promise<{
+export async function wanted({
+  folder,
+  port,
+  listen,
+  secure,
+  bucket: given,
+}: Omit<ProvisionLocalOptions, 'cancel'>): Promise<{
   readonly existing: LocalCluster | undefined
   readonly cluster: LocalCluster
 }> {
@@ -176,10 +184,16 @@ export async function wanted({ folder, port, listen, secure, bucket: given }: Om
   if (!(secure ?? cluster.security !== undefined))
     return { existing, cluster: new LocalCluster(folder, cluster.brokers, others, undefined, bucket) }
   const { oauth } = await (await import('./users-local.ts')).readUsersFile(cluster)
-  return { existing, cluster: new LocalCluster(folder, cluster.brokers, others, { ...(oauth && { oauth }) }, bucket) }
+  return {
+    existing,
+    cluster: new LocalCluster(folder, cluster.brokers, others, { ...(oauth && { oauth }) }, bucket),
+  }
 }
 
-async function bucketOf(existing: LocalCluster | undefined, given: ProvisionLocalOptions['bucket']): Promise<LocalBucket | undefined> {
+async function bucketOf(
+  existing: LocalCluster | undefined,
+  given: ProvisionLocalOptions['bucket'],
+): Promise<LocalBucket | undefined> {
   if (given === undefined) return existing?.bucket
   const { refuseOtherBucket, wantedBucket } = await import('./bucket-local.ts')
   const bucket = wantedBucket(existing?.bucket, given)
@@ -220,8 +234,14 @@ async function look(cluster: LocalCluster, result: (text: string) => void): Prom
   const files = Number.isFinite(maxOpenFiles) ? `${maxOpenFiles} open files` : 'no limit on open files'
   result(`${ports}, ${formatBytes(freeBytes)} of disk, ${files}`)
   const forBucket = cluster.bucket ? `to back up to ${cluster.bucket.url}` : 'to end the backup'
-  const reason = settings.every((found) => hasBucket(cluster, found)) ? `to listen ${placesOf(cluster)}` : forBucket
-  return { ...(switches ? { stopped: cluster.brokers, elsewhere: [] } : { stopped, elsewhere }), switches, reason }
+  const reason = settings.every((found) => hasBucket(cluster, found))
+    ? `to listen ${placesOf(cluster)}`
+    : forBucket
+  return {
+    ...(switches ? { stopped: cluster.brokers, elsewhere: [] } : { stopped, elsewhere }),
+    switches,
+    reason,
+  }
 }
 
 async function restart(

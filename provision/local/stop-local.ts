@@ -86,7 +86,13 @@ export async function destroyLocal(
       )
       return foreign
     })
-    return { folder: cluster.folder, stopped, deleted: true, left, ...(cluster.bucket && { bucket: cluster.bucket.url }) }
+    return {
+      folder: cluster.folder,
+      stopped,
+      deleted: true,
+      left,
+      ...(cluster.bucket && { bucket: cluster.bucket.url }),
+    }
   })
 }
 

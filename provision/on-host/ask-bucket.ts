@@ -19,7 +19,11 @@ export interface BucketQuestion {
 
 await printOutcome(async () => {
   // The parser's message might quote the login.
-  const { request, settings, files = {} } = (await json(process.stdin).catch(() => {
+  const {
+    request,
+    settings,
+    files = {},
+  } = (await json(process.stdin).catch(() => {
     throw new Error('the request is not JSON')
   })) as BucketQuestion
   // In memory, so that a full disk does not matter.
@@ -31,6 +35,11 @@ await printOutcome(async () => {
       await writeFile(tried[setting], text)
     }
     return await answer(storeOf(tried), request)
+  } catch (error) {
+    const copy = path.join(folder.path, 'bucket.login.file')
+    throw new Error((error as Error).message.replace(copy, 'the file that bucket.loginFile names'), {
+      cause: error,
+    })
   } finally {
     await folder.remove()
   }

@@ -36,7 +36,10 @@ export function mayWrite({ owner }: Prefix, clusterId: string | undefined): bool
   return owner === undefined || (owner.clusterId === clusterId && !owner.isRestoring)
 }
 
-export async function answer(store: ObjectStore, { clusterId, probe, secrets }: BucketRequest): Promise<Prefix> {
+export async function answer(
+  store: ObjectStore,
+  { clusterId, probe, secrets }: BucketRequest,
+): Promise<Prefix> {
   const signal = AbortSignal.timeout(PATIENCE_MS)
   try {
     const [owner, kept] = await Promise.all([ownerOf(store, { signal }), store.get(SECRETS_KEY, { signal })])

@@ -7,11 +7,16 @@ import { BUCKET_FILES } from '../commands/host-layout.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 
 /** Throws ProvisionError if the stack has not made the bucket yet. */
-export function plannedBucket({ bucket, aws }: ClusterFile, inventory: Inventory): Record<string, string> | undefined {
+export function plannedBucket(
+  { bucket, aws }: ClusterFile,
+  inventory: Inventory,
+): Record<string, string> | undefined {
   if (bucket === undefined) return undefined
   const url = bucket.url ?? inventory.bucket
   if (url === undefined)
-    throw new ProvisionError('the stack has not made the bucket yet. Nothing was changed. First run: npm run deploy')
+    throw new ProvisionError(
+      'the stack has not made the bucket yet. Nothing was changed. First run: npm run deploy',
+    )
   return bucketProperties({
     url,
     region: bucket.region ?? aws?.region,

@@ -32,7 +32,11 @@ export async function putSecrets(
   refuseOtherOwner(prefix, url, clusterId)
   if (prefix.secrets?.text === text) return false
   await refuseOlder(label, prefix)
-  refuseOtherOwner(await ask({ clusterId, secrets: { text, ifTag: prefix.secrets?.tag ?? null } }), url, clusterId)
+  refuseOtherOwner(
+    await ask({ clusterId, secrets: { text, ifTag: prefix.secrets?.tag ?? null } }),
+    url,
+    clusterId,
+  )
   return true
 }
 

@@ -59,7 +59,16 @@ export async function lookForSecretsFile(folder: string, report: Report): Look {
     for (const line of [...notes, keepKeyText(ownKeyPlace())]) report(line)
   }
   const after = 'on this machine, sealed for your age key'
-  return [{ kind: 'file', name, before: null, after, done: `made ${name} ${after}. KEEP A COPY OF THAT KEY`, carryOut }]
+  return [
+    {
+      kind: 'file',
+      name,
+      before: null,
+      after,
+      done: `made ${name} ${after}. KEEP A COPY OF THAT KEY`,
+      carryOut,
+    },
+  ]
 }
 
 /** Throws ProvisionError only if the prefix is another cluster's. */
@@ -90,7 +99,9 @@ export async function lookAtSecrets(
     const { label, text } = await teamFile(folder)
     await refuseOlder(label, prefix)
     if (prefix.secrets?.text !== text) return { secrets: [copy(prefix.secrets ? 'an earlier file' : null)] }
-    return (await lookAtRecipients(nodes, label)).length === 0 ? {} : { secrets: [copy('other people on a host')] }
+    return (await lookAtRecipients(nodes, label)).length === 0
+      ? {}
+      : { secrets: [copy('other people on a host')] }
   } catch (error) {
     if (!(error instanceof ProvisionError)) throw error
     return { remarks: [notKeptText(url, error)] }
@@ -98,7 +109,11 @@ export async function lookAtSecrets(
 }
 
 /** For the end of a verb that may have made secrets. The verb has done its work, so a failure is only reported. */
-export async function keepSecretsInBucket(nodes: readonly Node[], file: ClusterFile, progress: Progress): Promise<void> {
+export async function keepSecretsInBucket(
+  nodes: readonly Node[],
+  file: ClusterFile,
+  progress: Progress,
+): Promise<void> {
   if (file.bucket === undefined) return
   const report: Report = (line) => progress.line(`  ${line}`)
   try {

@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises'
 
 import { certificatesIn } from '../../common/runtime/pem.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
+import { loginInFile } from '../../common/security/aws.ts'
 import { askThrough, clusterIdOn, commonest } from '../cluster/bucket-calls.ts'
 import { refuseUnusable } from '../cluster/bucket-guards.ts'
 import { propertiesOn } from '../cluster/security-mode.ts'
@@ -44,7 +45,10 @@ export async function wantedBucket(
 ): Promise<WantedBucket | undefined> {
   if (bucket === undefined) return undefined
   const files: Record<string, string> = {}
-  for (const [key, partOf] of [['loginFile', loginIn], ['authority', authoritiesIn]] as const) {
+  for (const [key, partOf] of [
+    ['loginFile', loginIn],
+    ['authority', authoritiesIn],
+  ] as const) {
     const file = bucket[key]
     if (file === undefined) continue
     try {
@@ -54,7 +58,9 @@ export async function wantedBucket(
       if (text === undefined) throw new Error('it does not exist, and no host has it yet')
       files[BUCKET_SETTINGS[key]] = text
     } catch (error) {
-      throw new ProvisionError(`bucket.${key}: ${file} cannot be used: ${(error as Error).message}. Nothing was changed.`)
+      throw new ProvisionError(
+        `bucket.${key}: ${file} cannot be used: ${(error as Error).message}. Nothing was changed.`,
+      )
     }
   }
   return { files, recipients: await textOn(nodes, BUCKET_FILES.recipientsFile), isRestoring }
@@ -62,12 +68,9 @@ export async function wantedBucket(
 
 /** The operator's other profiles stay on this machine. */
 function loginIn(text: string): string {
-  const profile = text.split(/^\s*(?=\[)/m).find((part) => /^\[\s*default\s*\]/.test(part)) ?? ''
-  const lines = ['aws_access_key_id', 'aws_secret_access_key', 'aws_session_token'].map((name) => {
-    const value = new RegExp(`^\\s*${name}[ \\t]*=[ \\t]*(\\S+)`, 'im').exec(profile)?.[1]
-    return value === undefined ? '' : `${name} = ${value}\n`
-  })
-  if (lines[0] && lines[1]) return `[default]\n${lines.join('')}`
+  const { keyId, secret, sessionToken } = loginInFile(text) ?? {}
+  const token = sessionToken ? `aws_session_token = ${sessionToken}\n` : ''
+  if (keyId) return `[default]\naws_access_key_id = ${keyId}\naws_secret_access_key = ${secret}\n${token}`
   throw new Error('it needs the three lines [default], aws_access_key_id = … and aws_secret_access_key = …')
 }
 
@@ -123,7 +126,16 @@ async function lookForRecipients({ host, bucket }: ReleasedHost, file: ClusterFi
     const stdin = bucket.recipients ?? recipientsText((await teamFile(clusterFolder(file))).label)
     await host.run(putFile(path, READABLE), { stdin })
   }
-  return [{ kind: 'file', name: path, before: null, after: "the team's public keys", done: `wrote ${path}`, carryOut }]
+  return [
+    {
+      kind: 'file',
+      name: path,
+      before: null,
+      after: "the team's public keys",
+      done: `wrote ${path}`,
+      carryOut,
+    },
+  ]
 }
 
 /** What is due once for the whole cluster. Throws ProvisionError if the prefix is another cluster's. */

@@ -102,6 +102,7 @@ export function lookAtNewVolume(device: DataDevice, keys: RecoveryKeys): DeviceL
     before: 'blank',
     after: 'ext4, encrypted with LUKS',
     done: `encrypted ${name}; keep a copy of its recovery key in ${keys.folder}`,
+    makesKey: true,
     async carryOut() {
       const stdin = await keys.make(uuid)
       for (const command of [

@@ -96,10 +96,19 @@ async function withPresentSecurity(
 }
 
 /** A rollback neither ends the backup nor returns to a former bucket, unless the release knows none. */
-async function withPresentBucket({ host }: Node, release: string, kept: string, present: ReadonlyMap<string, string>): Promise<string> {
+async function withPresentBucket(
+  { host }: Node,
+  release: string,
+  kept: string,
+  present: ReadonlyMap<string, string>,
+): Promise<string> {
   const isOfBucket = ([key]: readonly [string, string]): boolean => key.startsWith('bucket.')
   const [before, wanted] = [[...parseProperties(kept)], [...present].filter(isOfBucket)]
-  if (String(before.filter(isOfBucket)) === String(wanted) || !(await releaseHas(host, release, BUCKET_PROGRAM))) return kept
+  if (
+    String(before.filter(isOfBucket)) === String(wanted) ||
+    !(await releaseHas(host, release, BUCKET_PROGRAM))
+  )
+    return kept
   return propertiesText(new Map([...before.filter((line) => !isOfBucket(line)), ...wanted]))
 }
 

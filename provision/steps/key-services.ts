@@ -46,7 +46,10 @@ export async function lookAtKeyServices(node: Node, file: ClusterFile, endpoint 
 
 /** Gets the role's credentials now, on a host that may have only its user and a release. */
 export async function logInWithRole(node: Node, cluster: string, endpoint = METADATA_SERVICE): Promise<void> {
-  const due = await Promise.all([lookAtFolder(node.host, CONFIG_FOLDER, CONFIG_ACCESS), lookAtRoleLogin(node, cluster, endpoint)])
+  const due = await Promise.all([
+    lookAtFolder(node.host, CONFIG_FOLDER, CONFIG_ACCESS),
+    lookAtRoleLogin(node, cluster, endpoint),
+  ])
   for (const { carryOut } of due.flat()) await carryOut()
 }
 

@@ -24,7 +24,9 @@ export const destroy = verb<DestroyOptions>({
     'On this machine: deletes the data as well.',
   options: [
     new Option('--cluster-name <name>', 'name of the cluster to remove, so that scripts are not asked'),
-    hostsOnly(new Option('--delete-data', 'also delete the records on every host; only a bucket brings them back')),
+    hostsOnly(
+      new Option('--delete-data', 'also delete the records on every host; only a bucket brings them back'),
+    ),
     new Option('--yes', 'do not ask').helpGroup('Options for this machine only:'),
   ],
   async hosts({ target, ...options }, { clusterName, deleteData = false }) {
@@ -52,7 +54,9 @@ export const destroy = verb<DestroyOptions>({
     const result = await destroyLocal({ ...place, confirm })
     return {
       exitCode: EXIT_CODES.done,
-      text: result.deleted ? staying(result.bucket, ` --bucket ${result.bucket}`).join('') : `0 changed: no cluster in ${result.folder}`,
+      text: result.deleted
+        ? staying(result.bucket, ` --bucket ${result.bucket}`).join('')
+        : `0 changed: no cluster in ${result.folder}`,
       json: { ok: true, ...result, changed: result.deleted ? 1 : 0 },
     }
   },
@@ -60,7 +64,9 @@ export const destroy = verb<DestroyOptions>({
 
 function staying(bucket: string | undefined, options = ''): string[] {
   if (bucket === undefined) return []
-  return [`The backup in ${bucket} stays. To bring the cluster back from it: npm run provision -- restore --from-bucket${options}`]
+  return [
+    `The backup in ${bucket} stays. To bring the cluster back from it: npm run provision -- restore --from-bucket${options}`,
+  ]
 }
 
 /**

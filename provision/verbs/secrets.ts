@@ -19,7 +19,8 @@ const ACTIONS = {
   sync: ['sync', 'merge the file and .brokerkit now; also resolves a conflict from git'],
 } as const
 
-const APPLY_IS_DUE = 'The backup in the bucket is sealed for these people only after: npm run provision -- apply'
+const APPLY_IS_DUE =
+  'The backup in the bucket is sealed for these people only after: npm run provision -- apply'
 
 type Action = keyof typeof ACTIONS
 
@@ -93,7 +94,12 @@ async function newKey(out: string | undefined): Promise<Outcome> {
   ])
 }
 
-async function add(folder: string, name: string, publicKey: string | undefined, due: readonly string[]): Promise<Outcome> {
+async function add(
+  folder: string,
+  name: string,
+  publicKey: string | undefined,
+  due: readonly string[],
+): Promise<Outcome> {
   const { addPerson } = await import('../secrets/people.ts')
   const added = await addPerson(folder, name, publicKey)
   return done(added, [

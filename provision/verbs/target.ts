@@ -62,7 +62,9 @@ export async function resolveClusterFolder(options: TargetOptions, cwd: string):
 /** Whether the cluster file of the command line has a bucket. */
 export async function namesBucket(options: TargetOptions, cwd: string): Promise<boolean> {
   const { inventory } = options
-  const file = inventory ? (await fromInventory(inventory, options)).clusterFile : await clusterFileOf(options, cwd)
+  const file = inventory
+    ? (await fromInventory(inventory, options)).clusterFile
+    : await clusterFileOf(options, cwd)
   return file?.bucket !== undefined
 }
 

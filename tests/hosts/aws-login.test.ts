@@ -3,7 +3,6 @@
  * and for KMS on its own loopback. Only the step gets a cluster file with the section aws, together with that address: `apply`
  * would install the unit with the real one. The tests build on each other, in this order.
  */
-import { readFileSync } from 'node:fs'
 import type { ClusterFile } from '../../provision/cluster-file/cluster-file.ts'
 import { parseClusterFile } from '../../provision/cluster-file/cluster-file.ts'
 import { brokerSettingsOf, ROLE_LOGIN_FILE } from '../../provision/cluster-file/security.ts'
@@ -14,23 +13,7 @@ import type { Node } from '../../provision/hosts/node.ts'
 import { lookAtKeyServices } from '../../provision/steps/key-services.ts'
 import { describeWith } from '../support/requires.ts'
 import { hostsWithEtcd, useHosts } from '../support/use-hosts.ts'
-
-const PORT = 8169
-const STAND_IN = `http://127.0.0.1:${PORT}`
-const INSTALL_STAND_IN = `cat > /root/stand-in.mts <<'END'
-${readFileSync(new URL('../support/instance-services.ts', import.meta.url), 'utf8')}
-await new InstanceServices().start(${PORT})
-END
-cat > /etc/systemd/system/stand-in.service <<'END'
-[Unit]
-Before=aws-login.service
-[Service]
-ExecStart=${HOME}/current/bin/node /root/stand-in.mts
-ExecStartPost=/bin/sh -c 'until ss -ltn | grep -q :${PORT}; do sleep 0.1; done'
-[Install]
-WantedBy=multi-user.target
-END
-systemctl enable --now stand-in`
+import { INSTALL_STAND_IN, STAND_IN } from '../support/hosts-instance-services.ts'
 
 function fileWith(kmsKeys: readonly string[]): ClusterFile {
   const aws = { region: 'eu-central-1', sshFrom: ['203.0.113.0/24'], kmsKeys }
