@@ -327,7 +327,7 @@ async function lookAtHost(host: ReleasedHost, file: ClusterFile, options: LookOp
     device.then(({ pending }) => pending),
     lookAtRelease(host, host.release, options),
     // One host probes the bucket for all.
-    [] as Pending[],
+    Promise.resolve<Pending[]>([]),
     lookAtSettings(host, host.plan, Boolean(host.workers)),
     lookAtBucketFiles(host, file),
     certificates.then(({ pending }) => pending),

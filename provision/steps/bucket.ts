@@ -103,11 +103,13 @@ async function lookAtCopy(node: ReleasedHost, key: 'loginFile' | 'authority'): L
   if (text === undefined) return inItsTurn(await lookForNoFile(host, path))
   const [found, [present]] = await Promise.all([readIfThere(host, path), propertiesOn([node])])
   if (found?.text === text) return accessOf(host, 'file', path, found, READABLE)
-  const due = fileDifferences(host, { path, text, ...READABLE }, found).map(({ diff: _, ...pending }) => ({
-    ...pending,
-    before: found ? 'another content' : null,
-    after: `the content of bucket.${key}`,
-  }))
+  const due = fileDifferences(host, { path, text, ...READABLE }, found).map(
+    ({ diff: _diff, ...pending }) => ({
+      ...pending,
+      before: found ? 'another content' : null,
+      after: `the content of bucket.${key}`,
+    }),
+  )
   return found && present?.get(URL_KEY) !== plan.settings.get(URL_KEY) ? inItsTurn(due) : due
 }
 

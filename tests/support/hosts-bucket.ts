@@ -49,7 +49,10 @@ export async function startHostsBucket(
   const server = await startS3Server(program, path.join(folder, 'store'))
   await server.createBucket(BUCKET)
   const front = createServer(leaf, (request, response) => {
-    if (bucket.isAway) return void response.destroy()
+    if (bucket.isAway) {
+      response.destroy()
+      return
+    }
     const { method, headers, url } = request
     bucket.lastHeaders = headers
     const onward = forward(server.url, { path: url, method, headers }, (reply) =>

@@ -58,6 +58,7 @@ test('a release has only the broker, the tools, the host programs, their imports
     'packaging/brokerkit.cjs',
     'packaging/launch.sh',
     'provision/on-host/anonymous-rights.ts',
+    'provision/on-host/ask-bucket.ts',
     'provision/on-host/ask-worker.ts',
     'provision/on-host/broker-admin.ts',
     'provision/on-host/defragment.ts',
