@@ -19,6 +19,7 @@ import type { InternalTopicSpec } from './coordinator/internal-topic.ts'
 import { TransactionVerification } from './coordinator/transactions/verification.ts'
 import { watchParts } from './broker-metrics.ts'
 import { Backup, type BackupOptions } from './bucket/backup.ts'
+import { TieredStorage } from './bucket/tier/tiered-storage.ts'
 import { createDispatch, overlaps } from './dispatch.ts'
 import type { RandomBytes } from './encryption/data-key.ts'
 import { Encryption } from './encryption/encryption.ts'
@@ -134,6 +135,7 @@ export class BrokerServer {
   #quotas: Quotas | undefined
   #topics: TopicCreator | undefined
   #metadata: ClusterMetadata | undefined
+  #tier: TieredStorage | undefined
   #tls: BrokerTls | undefined
   readonly metrics = new Metrics()
   #listeners: readonly Listener[] = []
@@ -269,6 +271,7 @@ export class BrokerServer {
     })
     backup.start()
     this.#closers.push('backup', () => backup.close())
+    this.#closers.push('tiered storage', this.#tier!.start(parts.replicas, backup))
   }
 
   #startCoordinators({ groups, transactions, channels }: BrokerParts): void {
@@ -380,6 +383,9 @@ export class BrokerServer {
     this.#security = security
     this.#closers.push('security', () => security.close())
     const throttles = replicationThrottles(config, clock)
+    const store = this.#options.bucket?.store
+    this.#tier =
+      store && new TieredStorage({ store, clusterId, config, metadata, clock, logger, metrics: this.metrics })
     const replicas = new ReplicaManager({
       brokerId,
       brokerEpoch: () => metadata.registration?.epoch ?? -1,
@@ -388,6 +394,7 @@ export class BrokerServer {
       metadata,
       peers: (broker) => this.#peer(broker),
       throttles,
+      tier: this.#tier,
       network: this.#network,
       clock,
       logger,

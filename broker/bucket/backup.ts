@@ -14,6 +14,7 @@ import { partitionDirectoryName } from '../storage/file-names.ts'
 import type { Files } from '../storage/files.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { Segment } from '../storage/segment/segment.ts'
+import { ByteRate } from './byte-rate.ts'
 import { ChoreQueue, type Problem } from './chore-queue.ts'
 import type { ChoreOptions } from './chore.ts'
 import { DeletedTopics } from './deleted-topics.ts'
@@ -55,6 +56,7 @@ export class Backup {
   readonly #options: BackupOptions
   readonly #closing = new AbortController()
   readonly #queue: ChoreQueue
+  readonly #tieredRate: ByteRate
   readonly #deleted: DeletedTopics
   readonly #led = new Map<string, Running & { readonly partition: Partition }>()
   /** The logs that this broker led when their topic was deleted. */
@@ -73,6 +75,9 @@ export class Backup {
     const mayRun = (): boolean => this.#owner !== undefined && this.#problem === undefined && !signal.aborted
     this.#queue = new ChoreQueue({ ...this.#options, mayRun })
     const shared = { ...this.#options, signal, mustOwn: () => this.#mustOwn() }
+    this.#tieredRate = new ByteRate(options.clock, () =>
+      options.config.get('remote.log.manager.copy.max.bytes.per.second'),
+    )
     this.#deleted = new DeletedTopics(shared)
     this.#queue.add(new MetadataBackup(shared))
     this.#queue.add(this.#deleted)
@@ -103,6 +108,11 @@ export class Backup {
   manifestOf(partition: Partition): Manifest | undefined {
     const led = this.#led.get(partitionDirectoryName(partition.topic, partition.index))
     return led?.partition === partition ? led.chore.manifest : undefined
+  }
+
+  /** If this broker leads the partition, it compares the manifest with the objects, and uploads what is missing. */
+  recheck({ topic, index }: Partition): void {
+    this.#led.get(partitionDirectoryName(topic, index))?.chore.hurry(true)
   }
 
   async close(): Promise<void> {
@@ -199,6 +209,7 @@ export class Backup {
       logger,
       signal: ending.signal,
       totals: this.#totals,
+      tieredRate: this.#tieredRate,
     })
     const end = (): void => {
       this.#ends.delete(end)

@@ -6,6 +6,7 @@ import { whenInMemory } from '../storage/cold-reads.ts'
 import { offsetFileName } from '../storage/file-names.ts'
 import type { Files } from '../storage/files.ts'
 import { Backlog } from './backlog.ts'
+import type { ByteRate } from './byte-rate.ts'
 import type { Chore, ChoreOptions } from './chore.ts'
 import { Claim, type Claimant } from './claim.ts'
 import { manifestKey, segmentKey } from './layout.ts'
@@ -36,6 +37,8 @@ export interface PartitionBackupOptions extends ChoreOptions {
   /** The topic is deleted, and these are its last uploads. */
   readonly isFinal: boolean
   readonly totals: { uploadedBytes: number; missedRecords: number }
+  /** Limits the uploads of tiered topics. */
+  readonly tieredRate?: ByteRate
   readonly onDamage: (offset: number) => void
 }
 
@@ -256,6 +259,11 @@ export class PartitionBackup implements Chore {
     const { copy, upload } = await this.#plan(() => {
       const { log } = source()
       const begun = this.#newCopy
+      if (log.hasTieredRecords) {
+        claim.discard(begun?.segments ?? [])
+        this.#newCopy = undefined
+        throw new Error('records have left the disk during a new copy')
+      }
       if (begun === undefined || begun.endOffset < log.logStartOffset || !this.#goesOn(NEW_COPY, begun)) {
         claim.discard(begun?.segments ?? [])
         this.#newCopy = emptyAt(manifest, Math.max(manifest.startOffset, log.logStartOffset), clock.now())
@@ -341,6 +349,8 @@ export class PartitionBackup implements Chore {
     const path = `${dirname(upload.segment.path)}/${offsetFileName(endOffset, '.snapshot')}`
     const snapshot = endOffset === upload.segmentEnd && !upload.isTail ? files.readFile(path) : undefined
     const others = upload.isTail ? {} : { ...reading.indexes, ...(snapshot && { '.snapshot': snapshot }) }
+    if (source.log.topicConfig.get('remote.storage.enable'))
+      await this.#options.tieredRate?.take(reading.sizeBytes, this.#options.signal)
     const segment = await claim.upload(upload.from, reading, others)
     totals.uploadedBytes += reading.sizeBytes
     return {

@@ -14,6 +14,7 @@ import { NETWORK_KEYS } from './keys/broker-network.ts'
 import { REPLICATION_KEYS } from './keys/broker-replication.ts'
 import { RETENTION_KEYS } from './keys/broker-retention.ts'
 import { CLUSTER_SECURITY_KEYS, LOGIN_KEYS, RIGHTS_KEYS } from './keys/broker-security.ts'
+import { TIERING_KEYS } from './keys/broker-tiering.ts'
 import { TLS_KEYS } from './keys/broker-tls.ts'
 import { TOPIC_DEFAULT_KEYS } from './keys/broker-topics.ts'
 import { TRANSACTION_KEYS } from './keys/broker-transactions.ts'
@@ -31,6 +32,7 @@ export const BROKER_KEY_AREAS = {
   'Logs on disk': LOG_KEYS,
   'Retention and compaction': RETENTION_KEYS,
   'Backup in a bucket': BUCKET_KEYS,
+  'Tiered storage': TIERING_KEYS,
   Replication: REPLICATION_KEYS,
   'Clients, quotas and groups': CLIENT_KEYS,
   'Groups of the consumer protocol': CONSUMER_GROUP_KEYS,
@@ -50,6 +52,7 @@ export const BROKER_KEYS = {
   ...LOG_KEYS,
   ...RETENTION_KEYS,
   ...BUCKET_KEYS,
+  ...TIERING_KEYS,
   ...REPLICATION_KEYS,
   ...CLIENT_KEYS,
   ...CONSUMER_GROUP_KEYS,

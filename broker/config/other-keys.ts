@@ -131,8 +131,21 @@ const TABLE: readonly KeysWithoutEffect[] = [
     ],
   },
   {
-    why: 'records are kept on local disks only',
-    keys: ['remote.', 'follower.fetch.last.tiered.offset.enable'],
+    why: 'tiered storage is built in, and needs only bucket.url',
+    keys: [
+      'remote.log.index.',
+      'remote.log.manager.copier.',
+      'remote.log.manager.copy.quota.',
+      'remote.log.manager.expiration.',
+      'remote.log.manager.fetch.quota.',
+      'remote.log.manager.follower.',
+      'remote.log.manager.task.',
+      'remote.log.manager.thread.',
+      'remote.log.metadata.',
+      'remote.log.reader.',
+      'remote.log.storage.',
+      'follower.fetch.last.tiered.offset.enable',
+    ],
   },
   {
     why: 'OpenSSL does the work of TLS, and ssl.enabled.protocols chooses the versions',

@@ -68,9 +68,6 @@ export function checkTopicConfigs(overrides: Iterable<readonly [string, string |
   for (const [key, text] of overrides) {
     if (text === null) throw new KafkaError('INVALID_CONFIG', `${key} has no value`)
     if (isTopicKey(key)) {
-      if (key === 'remote.storage.enable' && text.trim().toLowerCase() === 'true') {
-        throw new KafkaError('INVALID_CONFIG', `${key}=${text}: there is no remote storage`)
-      }
       const problem = problemOf(TOPIC_KEYS[key], text, parseNewValue)
       if (problem !== undefined) throw new KafkaError('INVALID_CONFIG', `${key}=${text}: ${problem}`)
     } else {

@@ -5,6 +5,7 @@
 import type { BrokerKey } from './broker-keys.ts'
 import { type KeyRow, LONG_MAX, type ValueOf } from './key-row.ts'
 import { KEY_FILE_NAME } from './keys/broker-encryption.ts'
+import { TOPIC_TIERING_KEYS } from './keys/topic-tiering.ts'
 import { TOPIC_KEYS_WITHOUT_EFFECT } from './keys/topic-without-effect.ts'
 
 const HOUR_MS = 3_600_000
@@ -232,6 +233,7 @@ export const TOPIC_KEYS = {
     broker: [{ key: 'unclean.leader.election.enable' }],
     doc: 'Whether a replica that is not in sync can become leader if no other replica can. This can lose records.',
   },
+  ...TOPIC_TIERING_KEYS,
   ...TOPIC_KEYS_WITHOUT_EFFECT,
 } as const satisfies Readonly<Record<string, TopicKeyRow>>
 

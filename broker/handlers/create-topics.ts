@@ -16,6 +16,7 @@ import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../../common/protocol/schema.ts'
 import { topicEntries } from './support/config-entries.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { checkTiering } from './support/tiering-rules.ts'
 import { repeatedNames, toKafkaError } from './support/each-partition.ts'
 import { manualAssignment } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
@@ -109,6 +110,7 @@ function checkTopic(topic: Topic, context: RequestContext): Map<string, string> 
   checkTopicConfigs(topic.configs.map(({ name, value }) => [name, value]))
   const configs = new Map(topic.configs.map(({ name, value }) => [name, value ?? '']))
   checkTopicConfigsTogether(context.config, configs)
+  checkTiering(context.config, topic.name, configs)
   return configs
 }
 

@@ -7,7 +7,7 @@
  *   look     at the partitions that are due (fetch-targets.ts), all but the idle ones of a session
  *   read     up to the limits of the request, or where it wants more than one byte see how much there is (fetch-read.ts)
  *   wait     up to maxWaitMs for minBytes, and read then (fetch-wait.ts)
- *   load     wait for the disk, but only while no partition has records in memory
+ *   load     wait for the disk or the bucket, but only while no partition has records in memory
  *   answer   all partitions, or those of which the session has something to tell
  *
  * v7 adds sessions (KIP-227). v9 checks the leader epoch. v11 lets consumers read from followers, and sends them to a
@@ -21,6 +21,7 @@ import { errorCode, type ErrorName, KafkaError } from '../../common/protocol/err
 import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { FetchingReplica } from '../replication/leadership.ts'
+import { ColdReadError } from '../storage/cold-reads.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import {
   countThrottled,
@@ -113,9 +114,9 @@ async function lookAfterLoads(
   context: RequestContext,
 ): Promise<Looked> {
   const isConsumer = fetchingReplica(request) === undefined
-  const endMs = startedMs + request.maxWaitMs + (isConsumer ? DISK_WAIT_MS : 0)
   let looked = first
   while (lacksOnlyLoads(looked)) {
+    const endMs = startedMs + (isConsumer ? patienceMs(looked, request, context) : request.maxWaitMs)
     const limits = { minBytes: 1, maxWaitMs: endMs - context.clock.monotonicMs() }
     // The first batch fits even into a response without room.
     const reader = { ...readerOf(request, context), maxBytes: 1 }
@@ -128,6 +129,14 @@ async function lookAfterLoads(
     'read' in outcome && outcome.read.cold ? { error: outcome.read.cold, topic: undefined } : outcome,
   )
   return { ...looked, outcomes }
+}
+
+/** How long a consumer waits for loads. */
+function patienceMs({ outcomes }: Looked, { maxWaitMs }: Request, { config }: RequestContext): number {
+  const needsDisk = outcomes.some(
+    (outcome) => 'read' in outcome && outcome.read.cold instanceof ColdReadError,
+  )
+  return needsDisk ? maxWaitMs + DISK_WAIT_MS : Math.max(maxWaitMs, config.get('remote.fetch.max.wait.ms'))
 }
 
 function readerOf(request: Request, context: RequestContext): FetchReader {

@@ -9,8 +9,8 @@
  *   -5            the latest offset in tiered storage (v9)
  *   -6            the earliest offset that tiered storage does not have yet (v11)
  *
- * There is no tiered storage, so -4 is the earliest offset, and -5 and -6 find nothing. v2 adds the isolation level,
- * v4 leader epochs.
+ * -5 and -6 find nothing unless the topic is tiered. v2 adds the isolation level, v4 leader epochs, and v10 a time
+ * limit for searches in the bucket.
  */
 import type { ListOffsets } from '../../common/protocol/apis/list-offsets.ts'
 import { type ErrorName, KafkaError } from '../../common/protocol/errors.ts'
@@ -40,6 +40,8 @@ interface FoundOffset {
 interface Reader {
   readonly isConsumer: boolean
   readonly readCommitted: boolean
+  /** How long a search may wait for the bucket. */
+  readonly timeoutMs: number
 }
 
 const CONSUMER = -1
@@ -66,6 +68,10 @@ export const listOffsets: Handler<typeof ListOffsets> = async (request, context)
   const reader: Reader = {
     isConsumer: request.replicaId === CONSUMER,
     readCommitted: isReadCommitted(request.isolationLevel),
+    timeoutMs:
+      request.timeoutMs > 0
+        ? request.timeoutMs
+        : context.config.get('remote.list.offsets.request.timeout.ms'),
   }
   const topics = await answerTopics(
     context,
@@ -86,7 +92,7 @@ function listOne(
   [asked, ...more]: readonly AskedPartition[],
   reader: Reader,
   context: RequestContext,
-): PartitionResponse {
+): PartitionResponse | Promise<PartitionResponse> {
   const { partitionIndex, timestamp, currentLeaderEpoch } = asked!
   demand(context, 'describe', 'Topic', name)
   if (more.length > 0) {
@@ -94,8 +100,14 @@ function listOne(
   }
   checkTimestamp(timestamp, context.apiVersion)
   const partition = context.replicas.leader(name, partitionIndex, currentLeaderEpoch)
-  const found = find(partition, timestamp, reader, context)
-  return { partitionIndex, errorCode: 0, ...found }
+  const answer = (found: FoundOffset): PartitionResponse => ({ partitionIndex, errorCode: 0, ...found })
+  const isSearch = timestamp >= 0 || timestamp === MAX_TIMESTAMP
+  if (!isSearch || !partition.log.hasTieredRecords) return answer(find(partition, timestamp, reader, context))
+  const { leaderEpoch, tier } = partition
+  return tier.find(partition, timestamp < 0 ? 'largest' : timestamp, reader.timeoutMs).then((found) => {
+    const stillLed = context.replicas.leader(name, partitionIndex, leaderEpoch)
+    return answer(readable(found, stillLed, reader, context))
+  })
 }
 
 function checkTimestamp(timestamp: number, apiVersion: number): void {
@@ -115,16 +127,31 @@ function find(partition: Partition, timestamp: number, reader: Reader, context: 
       if (reader.isConsumer) mustKnowHighWatermark(partition, context)
       return { offset: readableEnd(partition, reader), timestamp: -1, leaderEpoch }
     case EARLIEST:
+      return placeIn(partition, log.logStartOffset)
     case EARLIEST_LOCAL:
-      return { offset: log.logStartOffset, timestamp: -1, leaderEpoch: log.epochAt(log.logStartOffset) }
+      return placeIn(partition, log.localStartOffset)
     case LATEST_TIERED:
     case EARLIEST_PENDING_UPLOAD:
-      return NOTHING
+      return tierBorder(partition, timestamp)
     case MAX_TIMESTAMP:
       return readable(log.maxTimestampOffset(), partition, reader, context)
     default:
       return readable(log.offsetForTimestamp(timestamp, log.logEndOffset), partition, reader, context)
   }
+}
+
+function placeIn({ log }: Partition, offset: number): FoundOffset {
+  return { offset, timestamp: -1, leaderEpoch: log.epochAt(offset) }
+}
+
+/** As in Apache Kafka, only closed segments count, and a new leader finds nothing until it knows the bucket. */
+function tierBorder(partition: Partition, timestamp: number): FoundOffset {
+  const { log, tier, topicConfig } = partition
+  if (!topicConfig.get('remote.storage.enable')) return NOTHING
+  const end = tier.tieredEnd(partition)
+  if (timestamp === LATEST_TIERED) return end === undefined ? NOTHING : placeIn(partition, end - 1)
+  if (end === undefined && log.hasTieredRecords) return NOTHING
+  return placeIn(partition, Math.max(end ?? 0, log.logStartOffset))
 }
 
 /** If the reader may not read the record yet, the result is as if there were none. */

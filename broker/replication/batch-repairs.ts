@@ -61,6 +61,7 @@ export class BatchRepairs {
    * once if a check is running, or if one has failed a short time ago.
    */
   suspect(partition: Partition, offset: number): void {
+    if (partition.log.hasTieredRecords && offset < partition.log.localStartOffset) return
     const { clock } = this.#options
     const { leaderEpoch } = partition
     const look = this.#looks.get(partition) ?? { failedMs: -Infinity, leaderEpoch, toldOffset: -1 }

@@ -24,11 +24,15 @@ import { isThrottledReplica, type ReplicationThrottle } from './replication-thro
  * rolling upgrades work.
  */
 const FETCH_VERSION = 17
-const LIST_OFFSETS_VERSION = 7
+const LIST_OFFSETS_VERSION = 8
 const LATEST = -1
 const EARLIEST = -2
+const EARLIEST_LOCAL = -4
 
 const PARTITION_BACKOFF_MS = 200
+const MAX_BUCKET_BACKOFF_MS = 5000
+/** A new leader needs a moment until it has written its manifest. */
+const SKIPS_UNTIL_WARNING = 5
 /** For this long after a sync, a replica that is being added may report that it has caught up. */
 const SYNC_COUNTS_MS = 10_000
 const FIRST_LEADER_BACKOFF_MS = 50
@@ -104,6 +108,8 @@ class Followed implements Fetchable {
   syncedMs = Number.NEGATIVE_INFINITY
   /** Since when the leader has been sending batches with impossible leader epochs. */
   oddEpochSinceMs: number | undefined
+  /** How often the bucket did not tell where the log can begin. */
+  failedSkips = 0
 
   constructor(partition: Partition) {
     this.partition = partition
@@ -494,10 +500,33 @@ export class FollowerFetcher {
     const { partition, leaderEpoch } = entry
     const error = errorName(answer.errorCode)
     if (error === 'OFFSET_OUT_OF_RANGE') return this.#offsetOutOfRange(entry)
+    if (error === 'OFFSET_MOVED_TO_TIERED_STORAGE') {
+      return void this.#skipTiered(entry, await this.#leaderOffset(partition, leaderEpoch, EARLIEST_LOCAL))
+    }
     // Usually one of the two brokers has not seen the latest change of leadership yet.
     this.#pausePartition(entry, PARTITION_BACKOFF_MS)
     const fields = { error, topic: partition.topic, partition: partition.index, leaderEpoch }
     this.#logger.debug(fields, 'the leader refused the partition')
+  }
+
+  /** Leaves the partition out while it waits for the bucket, so that the others go on. Never rejects. */
+  async #skipTiered(entry: Followed, leaderLocalStart: number): Promise<void> {
+    const { partition, leaderEpoch, key } = entry
+    if (this.#wanted.get(key) !== entry) return
+    this.#pausePartition(entry, Infinity)
+    try {
+      await partition.skipTiered(leaderLocalStart, leaderEpoch)
+      entry.failedSkips = 0
+    } catch (error) {
+      entry.failedSkips += 1
+      this.#logger[entry.failedSkips === SKIPS_UNTIL_WARNING ? 'warn' : 'debug'](
+        { reason: (error as Error).message, topic: partition.topic, partition: partition.index },
+        'this replica cannot begin after the tiered records yet',
+      )
+    }
+    const delayMs = Math.min(PARTITION_BACKOFF_MS * entry.failedSkips, MAX_BUCKET_BACKOFF_MS)
+    entry.retryAtMs = this.#options.clock.monotonicMs() + delayMs
+    this.#wake()
   }
 
   /**

@@ -15,6 +15,8 @@ import type { PartitionLog } from '../storage/log/partition-log.ts'
 import { openBatches } from '../storage/log/sealing.ts'
 import type { AbortedTransaction } from '../storage/segment/transaction-index.ts'
 import type { FetchingReplica } from './leadership.ts'
+import type { Partition } from './partition.ts'
+import { BucketLoad } from './tiered-records.ts'
 
 export interface PartitionFetch {
   readonly offset: number
@@ -56,8 +58,8 @@ export interface FetchedRecords {
   readonly removedUpTo: number | undefined
   /** A read_committed consumer must skip the records of these transactions. undefined for other readers. */
   readonly abortedTransactions: readonly AbortedTransaction[] | undefined
-  /** Set if there are no records because they must come from the disk first. */
-  readonly cold: ColdReadError | undefined
+  /** Set if there are no records because they must come from the disk or the bucket first. */
+  readonly cold: ColdReadError | BucketLoad | undefined
 }
 
 /** Offset where a reader reaches the end. */
@@ -166,6 +168,36 @@ export function readLog(
     abortedTransactions: readCommitted ? aborted : undefined,
     cold: isCold ? found : undefined,
   }
+}
+
+/** Like `readLog`, for an offset before the local start. Throws OFFSET_MOVED_TO_TIERED_STORAGE to a follower. */
+export function readTiered(partition: Partition, request: PartitionFetch): FetchedRecords {
+  const { log, tier } = partition
+  const { offset, readCommitted = false } = request
+  if (request.replica !== undefined) {
+    throw new KafkaError(
+      'OFFSET_MOVED_TO_TIERED_STORAGE',
+      `${log.topic}-${log.partition}: the disk has the records from offset ${log.localStartOffset} on`,
+    )
+  }
+  const upTo = readableEnd(log, false, readCommitted)
+  const nothing = {
+    ...readNothing(log),
+    readableEnd: upTo,
+    abortedTransactions: readCommitted ? [] : undefined,
+  }
+  if (offset >= upTo) return nothing
+  // A response has one piece at most, so a wait for `minBytes` would bring no more.
+  if (request.sizeOnly === true) return { ...nothing, sizeBytes: request.maxBytes }
+  const found = fromMemory(() => tier.read(partition, request, upTo))
+  if (found instanceof ColdReadError || found instanceof BucketLoad) return { ...nothing, cold: found }
+  // This also copies the records, so that a slow client keeps no piece of the cache alive.
+  const records =
+    request.wantsSealed === true
+      ? Buffer.from(found.records)
+      : openBatches(log.sealing, found.records, request.lend)
+  const abortedTransactions = readCommitted ? found.aborted : undefined
+  return { ...nothing, records, sizeBytes: records.length, abortedTransactions }
 }
 
 interface Found extends Pick<FetchedRecords, 'records' | 'sizeBytes'> {

@@ -32,7 +32,9 @@ import {
   type PartitionFetch,
   readableEnd,
   readLog,
+  readTiered,
 } from './partition-read.ts'
+import { NO_BUCKET, type TieredRecords } from './tiered-records.ts'
 
 export type Role = 'leader' | 'follower' | 'none'
 
@@ -45,6 +47,7 @@ interface PartitionOptions {
   /** `replica.lag.time.max.ms` */
   readonly lagMaxMs: number
   readonly metadata: PartitionMetadata
+  readonly tier?: TieredRecords | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -99,6 +102,10 @@ export class Partition {
   /** The present log. A move between log directories replaces it. */
   get log(): PartitionLog {
     return this.#log
+  }
+
+  get tier(): TieredRecords {
+    return this.#options.tier ?? NO_BUCKET
   }
 
   get role(): Role {
@@ -410,6 +417,8 @@ export class Partition {
     const divergingEpoch = this.#checkPosition(request)
     if (divergingEpoch === undefined && request.replica !== undefined)
       this.#recordFetch(request.replica, request)
+    if (request.offset < this.log.localStartOffset && divergingEpoch === undefined)
+      return readTiered(this, request)
     return readLog(this.log, request, divergingEpoch, this.#state?.isr)
   }
 
@@ -512,6 +521,19 @@ export class Partition {
     this.log.updateHighWatermark(offset)
     await this.#writes.track(this.log.truncateFullyAndStartAt(offset))
     this.#logger.warn({ offset, logEndOffset }, 'drops its log, which ends before the start of the leader')
+  }
+
+  /** Drops all records, and goes on at an offset that the leader has on disk. The bucket has those before it. */
+  async skipTiered(leaderLocalStart: number, leaderEpoch: number): Promise<void> {
+    const past = await this.tier.pastOf(this, leaderLocalStart)
+    // The log is empty for a moment, and stays so if its disk is full.
+    await this.#options.metadata.logIsCut?.(this.topicId, this.index)
+    if (this.#takeOver !== undefined) await this.#takenOver()
+    const { logEndOffset } = this.log
+    if (!this.#isFollowerIn(leaderEpoch) || logEndOffset >= leaderLocalStart) return
+    await this.#writes.track(this.log.startAfter(past))
+    this.#logger.info({ offset: past.localStartOffset, logEndOffset }, 'begins after the tiered records')
+    this.#notify()
   }
 
   #isFollowerIn(leaderEpoch: number): boolean {

@@ -43,6 +43,7 @@ import { PartitionTable } from './partition-table.ts'
 import { PartitionTasks } from './partition-tasks.ts'
 import { ReplicaMoves } from './replica-moves.ts'
 import type { ReplicationThrottles } from './replication-throttle.ts'
+import type { TieredRecords } from './tiered-records.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import { StoreUnavailableError } from '../metadata/store.ts'
 
@@ -70,6 +71,7 @@ interface ReplicaManagerOptions {
   readonly metadata: ClusterMetadata
   readonly peers: (broker: BrokerRegistration) => Peer
   readonly throttles: ReplicationThrottles
+  readonly tier?: TieredRecords | undefined
   /** TCP by default. */
   readonly network?: Network
   readonly clock: BrokerClock
@@ -511,6 +513,7 @@ export class ReplicaManager {
       highWatermark: existing === undefined ? log.logEndOffset : logs.highWatermark(name, index),
       lagMaxMs: config.get('replica.lag.time.max.ms'),
       metadata: this.#partitionMetadata,
+      tier: this.#options.tier,
       clock,
       logger: this.#logger,
     })

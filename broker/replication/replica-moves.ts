@@ -221,8 +221,8 @@ async function copyPiece(
 
 /** Truncates what the log does not have, or no longer has. Returns whether there was anything to truncate. */
 async function align(log: PartitionLog, copy: PartitionLog): Promise<boolean> {
-  if (copy.logEndOffset < log.logStartOffset || !log.goesOnIn(copy)) {
-    await copy.truncateFullyAndStartAt(log.logStartOffset)
+  if (copy.logEndOffset < log.localStartOffset || !log.goesOnIn(copy)) {
+    await log.restartCopy(copy)
     return true
   }
   const start = Math.min(log.logStartOffset, copy.logEndOffset)
@@ -231,7 +231,7 @@ async function align(log: PartitionLog, copy: PartitionLog): Promise<boolean> {
   const end = epoch < 0 ? { epoch, endOffset: log.logEndOffset } : log.endOffsetForEpoch(epoch)
   if (end.epoch === epoch && end.endOffset >= copy.logEndOffset) return false
   if (end.epoch < 0) {
-    await copy.truncateFullyAndStartAt(log.logStartOffset)
+    await log.restartCopy(copy)
     return true
   }
   const offset = Math.min(end.endOffset, copy.endOffsetForEpoch(end.epoch).endOffset)

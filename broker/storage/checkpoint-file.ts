@@ -5,7 +5,7 @@
  *   recovery-point-offset-checkpoint, log-start-offset-checkpoint, replication-offset-checkpoint,
  *   cleaner-offset-checkpoint: topic partition offset
  *   leader-epoch-checkpoint: epoch startOffset
- *   removal-checkpoint: offset
+ *   removal-checkpoint, tiered-start-checkpoint: offset
  */
 import { partitionDirectoryName } from './file-names.ts'
 import type { Files } from './files.ts'

@@ -121,6 +121,22 @@ export const METRICS = {
     type: 'counter',
     help: 'Records that were deleted while their upload was overdue.',
   },
+  kafka_bucket_tiered_replicas: {
+    type: 'gauge',
+    help: 'Replicas on this broker whose first records are only in the bucket.',
+  },
+  kafka_bucket_read_bytes_total: {
+    type: 'counter',
+    help: 'Bytes of tiered records that were asked from the bucket.',
+  },
+  kafka_bucket_failed_reads_total: {
+    type: 'counter',
+    help: 'Reads of tiered records that the bucket did not serve.',
+  },
+  kafka_bucket_cache_bytes: {
+    type: 'gauge',
+    help: 'Memory for tiered records that are loaded or on their way.',
+  },
   kafka_storage_log_bytes: {
     type: 'gauge',
     help: 'Size of the records on disk in all log directories, in bytes.',

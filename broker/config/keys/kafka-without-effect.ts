@@ -149,7 +149,6 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
       'num.network.threads',
       'num.recovery.threads.per.data.dir',
       'num.replica.fetchers',
-      'remote.fetch.max.wait.ms',
       'remote.log.manager.copier.thread.pool.size',
       'remote.log.manager.expiration.thread.pool.size',
       'remote.log.manager.follower.thread.pool.size',
@@ -224,15 +223,7 @@ export const SHAPES: readonly (readonly [Shape, readonly string[]])[] = [
       'unclean.leader.election.interval.ms',
     ],
   ],
-  [
-    { type: 'long', min: 1, dynamic: 'cluster' },
-    [
-      'remote.list.offsets.request.timeout.ms',
-      'remote.log.index.file.cache.total.size.bytes',
-      'remote.log.manager.copy.max.bytes.per.second',
-      'remote.log.manager.fetch.max.bytes.per.second',
-    ],
-  ],
+  [{ type: 'long', min: 1, dynamic: 'cluster' }, ['remote.log.index.file.cache.total.size.bytes']],
   [{ type: 'long', min: 100 }, ['controller.performance.sample.period.ms']],
   [
     { type: 'password' },

@@ -28,6 +28,7 @@ import { demandRightToOpen } from './opening.ts'
 import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
 import { demand, demandOnCluster } from './rights.ts'
+import { checkTiering } from './tiering-rules.ts'
 
 /** The protocol's codes for resource types. */
 export const RESOURCE = { topic: 2, broker: 4, brokerLogger: 8, clientMetrics: 16, group: 32 } as const
@@ -94,7 +95,7 @@ async function alterResource(
       const settings = change.apply(current, resource.rowOf)
       if (resourceType === RESOURCE.broker) demandRightToOpen(context, current, settings)
       if (resourceType === RESOURCE.topic) endedKey = masterIn(settings) ? undefined : masterIn(current)
-      ignored = resource.check(changed(current, settings), settings)
+      ignored = resource.check(changed(current, settings), settings, current)
       return settings
     }
     if (resourceType === RESOURCE.topic && change.keys.includes('encryption.key')) {
@@ -147,7 +148,11 @@ interface Resource {
    * Returns the changed settings that have no effect. Throws if a changed setting is invalid, or if all settings
    * together contradict each other.
    */
-  readonly check: (changed: readonly [string, string][], all: Settings) => readonly IgnoredSetting[]
+  readonly check: (
+    changed: readonly [string, string][],
+    all: Settings,
+    former: Settings,
+  ) => readonly IgnoredSetting[]
   /** Conditions for the commit. Throws if the resource does not exist. */
   readonly guards: () => readonly Condition[]
 }
@@ -183,9 +188,10 @@ function topicResource(name: string, context: RequestContext): Resource {
   return {
     key: topicConfigKey(name),
     rowOf: (key) => (isTopicKey(key) ? TOPIC_KEYS[key] : undefined),
-    check: (settings, all) => {
+    check: (settings, all, former) => {
       checkTopicConfigs(settings)
       checkTopicConfigsTogether(context.config, all)
+      checkTiering(context.config, name, all, former)
       return settings.flatMap(([key]) => {
         const row: KeyRow | undefined = isTopicKey(key) ? TOPIC_KEYS[key] : undefined
         return row?.withoutEffect === undefined ? [] : [{ key, reason: row.withoutEffect }]

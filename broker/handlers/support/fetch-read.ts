@@ -12,6 +12,7 @@ import type { FetchingReplica } from '../../replication/leadership.ts'
 import { type FetchedRecords, readNothing } from '../../replication/partition-read.ts'
 import type { Partition } from '../../replication/partition.ts'
 import { isThrottledReplica } from '../../replication/replication-throttle.ts'
+import { ColdReadError } from '../../storage/cold-reads.ts'
 import { arrivalOf, DataKeyError } from '../../storage/log/sealing.ts'
 import type { RequestContext } from '../context.ts'
 import { toKafkaError } from './each-partition.ts'
@@ -120,7 +121,8 @@ export function readAhead(
     if (cold === undefined) continue
     loads ??= []
     loads.push(cold.load())
-    left -= cold.sizeBytes
+    // The bucket's cache has its own limit, and must not use up that of the disk.
+    if (cold instanceof ColdReadError) left -= cold.sizeBytes
     if (left <= 0) break
   }
   return loads

@@ -107,7 +107,9 @@ export class LogCleaner {
 
   /** Compacts one log if any qualifies. Resolves to whether it did. Never rejects. */
   async round(): Promise<boolean> {
-    const logs = [...this.#options.logs()].filter((log) => isCompacted(log) && log.isUsable)
+    const logs = [...this.#options.logs()].filter(
+      (log) => isCompacted(log) && log.isUsable && !log.hasTieredRecords,
+    )
     const nowMs = this.#options.clock.monotonicMs()
     for (const [log, untilMs] of this.#setAside)
       if (untilMs <= nowMs || !logs.includes(log)) this.#setAside.delete(log)

@@ -30,7 +30,7 @@ export interface RetentionRules extends PossibleTimes {
 
 type RetentionReason = 'before the log start offset' | 'retention.bytes' | 'retention.ms'
 
-interface Removal {
+export interface Removal {
   /**
    * All segments before this offset are removed. It is the log end offset if the active segment is removed as well.
    */
@@ -115,23 +115,25 @@ function bytesOf(segments: readonly RetainedSegment[]): number {
 
 /**
  * Removes the segments that the topic's retention settings no longer keep. Resolves to the number of removed segments. Rejects
- * like PartitionLog.removeSegmentsBefore().
+ * like PartitionLog.removeSegmentsBefore(). Leaves a log with tiered records to broker/bucket/tier/.
  */
 export async function applyRetention(log: PartitionLog, time: PossibleTimes): Promise<number> {
   let removed = 0
-  const due = await whenInMemory(() => (log.isUsable ? removals(retainedLog(log), rulesOf(log, time)) : []))
+  const due = await whenInMemory(() =>
+    log.isUsable && !log.hasTieredRecords ? removals(retainedLog(log), rulesOf(log, time)) : [],
+  )
   for (const { beforeOffset, reason } of due) {
     removed += await log.removeSegmentsBefore(beforeOffset, reason)
   }
   return removed
 }
 
-function retainedLog(log: PartitionLog) {
+export function retainedLog(log: PartitionLog): RetainedLog {
   const { logStartOffset, logEndOffset, highWatermark } = log
   return { segments: log.segments(), logStartOffset, logEndOffset, highWatermark }
 }
 
-function rulesOf({ topicConfig }: PartitionLog, time: PossibleTimes): RetentionRules | undefined {
+export function rulesOf({ topicConfig }: PartitionLog, time: PossibleTimes): RetentionRules | undefined {
   if (!topicConfig.get('cleanup.policy').includes('delete')) return undefined
   const retentionMs = topicConfig.get('retention.ms')
   const retentionBytes = topicConfig.get('retention.bytes')

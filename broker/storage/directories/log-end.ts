@@ -11,6 +11,7 @@ import { EpochRecovery } from '../log/epoch-recovery.ts'
 import { continuation } from '../log/journal-file.ts'
 import { LeaderEpochs } from '../log/leader-epochs.ts'
 import { CorruptSnapshotError, decodeSnapshot } from '../log/producer-snapshot.ts'
+import { TieredStart } from '../log/tiered-start.ts'
 import { Segment } from '../segment/segment.ts'
 import { isLostBefore } from '../log/recovery.ts'
 
@@ -66,7 +67,10 @@ export function readLogEnd(o: LogEndOptions): LogEnd {
   if (firstUnflushed >= 0) walkUnflushed(bases.slice(firstUnflushed), walk, o)
   walk.epochs.end()
   const lastEpoch = epochs.epochAt(walk.lastOffset)
-  const startOffset = Math.max(o.logStartOffset, bases[0] ?? 0)
+  const startOffset = Math.max(
+    o.logStartOffset,
+    new TieredStart(o.files, o.directory).offset ?? bases[0] ?? 0,
+  )
   const { maxProducerId, problem } = walk
   return {
     startOffset,

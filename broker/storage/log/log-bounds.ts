@@ -16,6 +16,7 @@ import type { LogWriter } from './log-writer.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { RemovalCheckpoint } from './removal-checkpoint.ts'
+import type { TieredPast, TieredStart } from './tiered-start.ts'
 import type { Segment } from '../segment/segment.ts'
 
 export interface LogBoundsOptions {
@@ -27,6 +28,7 @@ export interface LogBoundsOptions {
   readonly epochs: LeaderEpochs
   readonly snapshots: ProducerSnapshots
   readonly removals: RemovalCheckpoint
+  readonly tiered: TieredStart
   readonly copies: LogCopies
   readonly logger: Logger
   /** Builds the producer state from the remaining log. */
@@ -50,6 +52,12 @@ export class LogBounds {
     return this.#logStartOffset
   }
 
+  get localStartOffset(): number {
+    const { tiered, segments } = this.#options
+    if (tiered.offset === undefined) return this.#logStartOffset
+    return Math.max(this.#logStartOffset, segments.all[0]?.baseOffset ?? 0)
+  }
+
   /**
    * Removes all records from `offset` on. If `offset` is inside a batch, the whole batch goes, so the log may end
    * before `offset`.
@@ -63,7 +71,10 @@ export class LogBounds {
       epochs.truncateEnd(writer.logEndOffset)
       return this.#flushEpochs()
     }
-    if (offset <= this.#logStartOffset) return this.restartAt(Math.min(offset, this.#logStartOffset))
+    // The disk does not know the producers at a tiered offset. So the replica begins again, with the same start.
+    if (offset <= this.#logStartOffset || offset < this.localStartOffset) {
+      return this.restartAt(Math.min(offset, this.#logStartOffset))
+    }
     // Lower the recovery point to the start of the segment, not just to `offset`. A batch that spans `offset` is
     // removed, too, and the records that replace it are not flushed.
     await flusher.lowerTo(segments.baseBelow(offset))
@@ -86,8 +97,33 @@ export class LogBounds {
     await this.#options.checkpoint()
   }
 
+  /** Removes all records, and goes on after tiered ones. After a crash in between, the log is empty at their start. */
+  async startAfter({ logStartOffset, localStartOffset, ...past }: TieredPast): Promise<void> {
+    const { segments, epochs, snapshots, tiered, health, directory } = this.#options
+    await this.restartAt(logStartOffset)
+    try {
+      for (const { epoch, startOffset } of past.epochs) epochs.assign(epoch, startOffset)
+      epochs.truncateEnd(localStartOffset)
+      await epochs.flush(localStartOffset)
+      snapshots.write(localStartOffset, past.snapshot)
+      await snapshots.flush()
+      await tiered.save(logStartOffset)
+    } catch (error) {
+      throw health.failedWrite(directory, error, () => {
+        epochs.truncateEnd(0)
+        snapshots.removeAll()
+        tiered.remove()
+      })
+    }
+    await this.#cut(() => segments.restartAt(localStartOffset))
+    await health.repeatable(directory, () => this.#options.flusher.flushNow())
+  }
+
   #emptyAt(offset: number): void {
-    const { segments, epochs, snapshots } = this.#options
+    const { segments, epochs, snapshots, tiered } = this.#options
+    // If the file went first, a crash would make the local start the log start.
+    if (tiered.offset !== undefined) segments.restartAt(this.#logStartOffset)
+    tiered.remove()
     segments.restartAt(offset)
     snapshots.removeAll()
     this.#logStartOffset = offset
@@ -123,7 +159,7 @@ export class LogBounds {
   async raiseStartTo(offset: number): Promise<void> {
     const { writer, epochs } = this.#options
     writer.write()
-    if (offset <= this.#logStartOffset) return
+    if (offset <= this.#logStartOffset) return this.#saveTieredStart()
     if (offset > writer.logEndOffset) {
       throw new KafkaError('OFFSET_OUT_OF_RANGE', `the log ends at ${writer.logEndOffset}, before ${offset}`)
     }
@@ -131,8 +167,37 @@ export class LogBounds {
     epochs.truncateStart(offset)
     this.#options.startMoved()
     await this.#options.checkpoint()
+    await this.#saveTieredStart()
     this.#removeSegmentsBelow(offset)
     await this.#flushEpochs()
+  }
+
+  async #saveTieredStart(): Promise<void> {
+    const { tiered, segments, health, directory } = this.#options
+    if (tiered.offset === undefined) return
+    await health.repeatable(directory, () => {
+      if (this.#logStartOffset < this.localStartOffset) return tiered.save(this.#logStartOffset)
+      tiered.remove()
+      segments.namesChanged()
+      return segments.syncNames()
+    })
+  }
+
+  /** Removes the segments before `kept`, and leaves the log start offset. Does nothing if `kept` is gone. */
+  async removeLocallyBefore(kept: Segment): Promise<void> {
+    const { segments, tiered, flusher, health, directory, logger } = this.#options
+    if (!segments.all.includes(kept) || kept.baseOffset <= this.localStartOffset) return
+    await health.repeatable(directory, async () => {
+      // Recovery can no longer find the epochs and the producers in these segments.
+      if (flusher.recoveryPoint <= kept.baseOffset) await flusher.flushNow()
+      if (!tiered.isSaved) await tiered.save(this.#logStartOffset)
+    })
+    const { sizeBytes } = segments
+    const removed = this.#removeSegmentsBelow(kept.baseOffset)
+    logger.info(
+      { segments: removed, localStartOffset: kept.baseOffset, freedBytes: sizeBytes - segments.sizeBytes },
+      'segments removed from the disk; the bucket has their records',
+    )
   }
 
   /**

@@ -39,7 +39,8 @@ import { beginLog, loadProducers, recoverSegments } from './recovery.ts'
 import { RemovalCheckpoint } from './removal-checkpoint.ts'
 import { DATA_KEYS_FILE, NO_SEALING, type Sealing, type SealingOf } from './sealing.ts'
 import { type SegmentLimits, segmentLimits, Segment } from '../segment/segment.ts'
-import { findByTimestamp, findMaxTimestamp, type FoundRecord } from './timestamp-search.ts'
+import { type TieredPast, TieredStart } from './tiered-start.ts'
+import { findByTimestamp, findMaxTimestamp, type FoundRecord, largestTimestamp } from './timestamp-search.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import type { Logger } from '../../../common/runtime/logger.ts'
@@ -175,7 +176,11 @@ export class PartitionLog {
     this.copies = new LogCopies(clock)
     this.#dataKeys = files.readFile(`${directory}/${DATA_KEYS_FILE}`)?.toString()
     this.sealing = options.sealingOf?.(this, this.#dataKeys) ?? NO_SEALING
-    const parts = { epochs: this.#epochs, snapshots: this.#snapshots }
+    const parts = {
+      epochs: this.#epochs,
+      snapshots: this.#snapshots,
+      tiered: new TieredStart(files, directory),
+    }
     const { indexIntervalBytes } = this.#limits
     const found = recoverSegments({ ...options, ...parts, indexIntervalBytes })
     const deleteDelayMs = (): number => this.#topicConfig.get('file.delete.delay.ms')
@@ -231,6 +236,15 @@ export class PartitionLog {
 
   get logStartOffset(): number {
     return this.#bounds.logStartOffset
+  }
+
+  /** The records from the log start offset up to this one are only in the bucket. */
+  get localStartOffset(): number {
+    return this.#bounds.localStartOffset
+  }
+
+  get hasTieredRecords(): boolean {
+    return this.logStartOffset < this.localStartOffset
   }
 
   /** Calls `listener` whenever the log start offset changes. Replaces the previous listener. */
@@ -451,7 +465,7 @@ export class PartitionLog {
 
   /** Loads from disk into memory what `read` needs. Returns undefined if that is not necessary. */
   readAhead(offset: number, maxBytes: number): Promise<void> | undefined {
-    if (offset >= this.logEndOffset || offset < this.logStartOffset || !this.isUsable) return undefined
+    if (offset >= this.logEndOffset || offset < this.localStartOffset || !this.isUsable) return undefined
     return readAhead(this.#segments.all, offset, maxBytes, () => this.#guard.mustBeUsable())
   }
 
@@ -463,10 +477,11 @@ export class PartitionLog {
 
   #readableTo(offset: number, upTo: number): number {
     this.#guard.mustBeUsable()
-    if (offset >= this.logStartOffset && offset <= this.logEndOffset) return Math.min(upTo, this.logEndOffset)
+    if (offset >= this.localStartOffset && offset <= this.logEndOffset)
+      return Math.min(upTo, this.logEndOffset)
     throw new KafkaError(
       'OFFSET_OUT_OF_RANGE',
-      `${this.topic}-${this.partition}: offset ${offset}; the log has ${this.logStartOffset} to ${this.logEndOffset}`,
+      `${this.topic}-${this.partition}: offset ${offset}; the log has ${this.localStartOffset} to ${this.logEndOffset}`,
     )
   }
 
@@ -482,6 +497,12 @@ export class PartitionLog {
     this.#guard.mustBeUsable()
     const range = { startOffset: this.logStartOffset, endOffset: this.logEndOffset }
     return this.#guard.run(() => findMaxTimestamp(this, range))
+  }
+
+  /** -1 if no record on disk has a timestamp. */
+  maxLocalTimestamp(): number {
+    this.#guard.mustBeUsable()
+    return this.#guard.run(() => largestTimestamp(this))
   }
 
   // Producers and transactions
@@ -579,6 +600,24 @@ export class PartitionLog {
     return this.#cut(() => this.#bounds.restartAt(offset))
   }
 
+  /** Removes all records. The log then has the tiered records of `past`, and goes on after them. */
+  async startAfter(past: TieredPast): Promise<void> {
+    const keys = new Set([...this.dataKeys.split('\n'), ...past.dataKeys.split('\n')].filter(Boolean))
+    if (keys.size > 0) await this.writeDataKeys(`${[...keys].sort().join('\n')}\n`)
+    await this.#cut(() => this.#bounds.startAfter(past))
+    this.updateHighWatermark(past.localStartOffset)
+  }
+
+  /** Removes all records of `copy`, and makes it begin where this log begins on disk. */
+  restartCopy(copy: PartitionLog): Promise<void> {
+    const { logStartOffset, localStartOffset, epochs, dataKeys } = this
+    if (!this.hasTieredRecords) return copy.truncateFullyAndStartAt(logStartOffset)
+    const snapshot = encodeSnapshot(
+      this.#guard.run(() => loadProducers([], this.#snapshots, localStartOffset)),
+    )
+    return copy.startAfter({ logStartOffset, localStartOffset, epochs, dataKeys, snapshot })
+  }
+
   /** The records may be gone even if the task fails, because a full disk can refuse a checkpoint afterwards. */
   #cut(task: () => Promise<void>): Promise<void> {
     return this.#guard.exclusive(() =>
@@ -609,6 +648,19 @@ export class PartitionLog {
       this.#writer.roll()
       return true
     })
+  }
+
+  /** Closes the active segment if it has records, and ends at `offset`. */
+  rollAt(offset: number): Promise<void> {
+    return this.#guard.exclusive(async () => {
+      this.#writer.write()
+      if (offset === this.logEndOffset && this.#segments.active.sizeBytes > 0) this.#writer.roll()
+    })
+  }
+
+  /** Raises the local start offset to `kept`. The bucket must have the records before it. */
+  removeLocallyBefore(kept: Segment): Promise<void> {
+    return this.#guard.exclusive(() => this.#bounds.removeLocallyBefore(kept))
   }
 
   /**

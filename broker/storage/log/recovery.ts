@@ -18,6 +18,7 @@ import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
 import { ProducerState } from './producer-state.ts'
+import type { TieredStart } from './tiered-start.ts'
 import { Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { MAX_RELATIVE_OFFSET } from '../segment/batch-scanner.ts'
@@ -89,21 +90,23 @@ export function recoverSegments(options: RecoveryOptions): RecoveredSegments {
 }
 
 export interface LogParts {
+  readonly tiered: TieredStart
   readonly segments: LogSegments
   readonly snapshots: ProducerSnapshots
   readonly epochs: LeaderEpochs
 }
 
 /**
- * Sets the log start offset to `checkpointed`, or to the start of the first segment if that is later. Returns the
- * result.
+ * Sets the log start offset to `checkpointed`, or to the start of the tiered records or the first segment if that is
+ * later. Returns the result.
  */
-export function beginLog({ segments, snapshots, epochs }: LogParts, checkpointed: number): number {
-  const startOffset = Math.max(checkpointed, segments.all[0]?.baseOffset ?? 0)
+export function beginLog({ segments, snapshots, epochs, tiered }: LogParts, checkpointed: number): number {
+  const startOffset = Math.max(checkpointed, tiered.offset ?? segments.all[0]?.baseOffset ?? 0)
   if ((segments.all.at(-1)?.endOffset ?? -1) < startOffset) {
     segments.restartAt(startOffset)
     snapshots.removeAll()
   }
+  if (startOffset >= segments.all[0]!.baseOffset) tiered.remove()
   epochs.truncateEnd(segments.active.endOffset)
   epochs.truncateStart(startOffset)
   return startOffset

@@ -66,7 +66,7 @@ export function arrivalOf(error: unknown): Promise<void> | undefined {
 }
 
 /** Runs `action`. If it lacks a key that is being fetched, runs it again when the key has arrived. */
-export function withDataKey<T>(action: () => T): T | Promise<T> {
+export function withDataKey<T>(action: () => T | Promise<T>): T | Promise<T> {
   try {
     return action()
   } catch (error) {

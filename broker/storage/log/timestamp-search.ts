@@ -58,13 +58,18 @@ function findInSegment(
     const header = scanner.nextHeader()
     if (header === undefined || header.baseOffset >= range.endOffset) return undefined
     if (header.maxTimestamp < timestamp || header.lastOffset < range.startOffset) continue
-    const batch = scanner.batchAt(position, header.sizeBytes)
-    const found = firstAtOrAfter(isSealed(batch) ? sealing.open(batch) : batch, timestamp, range)
+    const found = findInBatch(scanner.batchAt(position, header.sizeBytes), sealing, timestamp, range)
     if (found !== undefined) return found
   }
 }
 
-function firstAtOrAfter(batch: BatchView, timestamp: number, range: OffsetRange): FoundRecord | undefined {
+export function findInBatch(
+  stored: BatchView,
+  sealing: Sealing,
+  timestamp: number,
+  range: OffsetRange,
+): FoundRecord | undefined {
+  const batch = isSealed(stored) ? sealing.open(stored) : stored
   if (batch.sizeBytes === BATCH_HEADER_BYTES) return firstOf(batch, range)
   try {
     return findInRecords(batch, timestamp, range)
@@ -94,8 +99,12 @@ function findInRecords(batch: BatchView, timestamp: number, range: OffsetRange):
   return undefined
 }
 
+export function largestTimestamp(log: SearchedLog): number {
+  return log.segments().reduce((max, segment) => Math.max(max, segment.maxTimestamp), -1)
+}
+
 /** Returns the first record with the largest timestamp, or undefined if the log is empty. */
 export function findMaxTimestamp(log: SearchedLog, range: OffsetRange): FoundRecord | undefined {
-  const largest = log.segments().reduce((max, segment) => Math.max(max, segment.maxTimestamp), -1)
+  const largest = largestTimestamp(log)
   return largest < 0 ? undefined : findByTimestamp(log, largest, range)
 }

@@ -37,6 +37,21 @@ export function encodeAborted(
   return entry
 }
 
+/** Returns the entries of a whole file. */
+export function* decodeAborted(index: Buffer): Generator<AbortedTransaction> {
+  for (let at = 0; at + ENTRY_BYTES <= index.length; at += ENTRY_BYTES) yield decodeEntry(index.subarray(at))
+}
+
+function decodeEntry(entry: Buffer): AbortedTransaction {
+  const field = (position: number): number => readInt64(entry, position)
+  return {
+    producerId: field(2),
+    firstOffset: field(10),
+    lastOffset: field(18),
+    lastStableOffset: field(26),
+  }
+}
+
 export class TransactionIndex {
   readonly file: IndexFile
 
@@ -54,14 +69,7 @@ export class TransactionIndex {
   }
 
   #at(index: number): AbortedTransaction {
-    const entry = this.file.entry(index)
-    const field = (position: number): number => readInt64(entry, position)
-    return {
-      producerId: field(2),
-      firstOffset: field(10),
-      lastOffset: field(18),
-      lastStableOffset: field(26),
-    }
+    return decodeEntry(this.file.entry(index))
   }
 
   /** Removes the transactions whose abort marker is at `offset` or later. */

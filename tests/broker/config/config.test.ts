@@ -49,7 +49,7 @@ describe('server.properties', () => {
     ['log.segmnt.bytes', 'server.properties:3: log.segmnt.bytes is unknown; is log.segment.bytes meant?'],
     [
       'remote.log.reader.threads',
-      'server.properties:3: remote.log.reader.threads has no effect: records are kept on local disks only',
+      'server.properties:3: remote.log.reader.threads has no effect: tiered storage is built in, and needs only bucket.url',
     ],
     ['my.own.key', 'server.properties:3: my.own.key is not a key that this broker knows'],
     [
