@@ -35,6 +35,9 @@ ssh:
 #   orders: { partitions: 12 }
 # security: required              # none: plain text, and every client may do everything
 
+# A continuous backup of all records in S3 (docs/bucket.md).
+# bucket: { url: https://s3.example.com/backups, loginFile: ~/bucket-login }
+
 # Each node serves a web page (npm run provision -- ui opens it), and sends alerts to these channels (docs/alerts.md).
 # alerts:
 #   channels:

@@ -55,7 +55,7 @@ export class Bucket extends Construct {
   private make({ cluster, region }: StackSettings): string {
     const { accountId } = new DataAwsCallerIdentity(this, 'account')
     const made = new S3Bucket(this, 'bucket', {
-      bucket: `brokerkit-${cluster}-${Fn.substr(Fn.sha256(`${accountId}-${region}`), 0, 12)}`,
+      bucket: `brokerkit-${cluster}-${Fn.substr(Fn.sha256(Fn.join('-', [accountId, region])), 0, 12)}`,
       lifecycle: { preventDestroy: true },
     })
     const { id: bucket, arn } = made

@@ -64,6 +64,7 @@ ${nodes.map((node, index) => existingNode(node, index)).join('')}    # For each 
   # knownHosts: ~/.ssh/known_hosts
 `,
     USERS,
+    backup('{ url: https://s3.example.com/backups, loginFile: ~/bucket-login }'),
     SERVICES,
     ENVIRONMENTS,
   ]
@@ -121,6 +122,7 @@ function onAws({ region, sshFrom }: Extract<Machines, { kind: 'aws' }>, beginnin
   # state: { bucket: our-terraform-states }
 `.replace('demo-1.demo.internal', `${beginning.name}-1.${beginning.name}.internal`),
     USERS,
+    backup('true'),
     SERVICES,
     ENVIRONMENTS,
   ]
@@ -134,6 +136,12 @@ const USERS = `# Clients need TLS, a login and rights (docs/security/README.md).
 #   orders: { partitions: 12 }
 # security: required              # none: plain text, and every client may do everything
 `
+
+function backup(value: string): string {
+  return `# A continuous backup of all records in S3 (docs/bucket.md).
+# bucket: ${value}
+`
+}
 
 const SERVICES = `# Each node serves a web page (npm run provision -- ui opens it), and sends alerts to these channels (docs/alerts.md).
 # alerts:

@@ -44,17 +44,17 @@ export async function teamFile(folder: string): Promise<Sealed> {
 }
 
 /** It never makes an age key, because the machine of a CI job would take the only copy with it. */
-export async function lookForSecretsFile(folder: string, report: Report): Look {
+export function lookForSecretsFile(folder: string, report: Report): Pending[] {
   if (hasSecretsFile(folder)) return []
-  if ((await ownKeys()).length === 0) {
-    throw new ProvisionError(
-      `the backup in the bucket is sealed for the team's age keys, but ${noOwnKey()}. Nothing was changed.\n` +
-        `To make your key and the team's secrets file: ${FIRST_PERSON}\n` +
-        'Keep a copy of that key. Without it, nobody can restore the cluster from the bucket.',
-    )
-  }
   const name = secretsFileOf(folder)
   const carryOut = async (): Promise<void> => {
+    if ((await ownKeys()).length === 0) {
+      throw new ProvisionError(
+        `the backup in the bucket is sealed for the team's age keys, but ${noOwnKey()}. No broker was changed.\n` +
+          `To make your key and the team's secrets file: ${FIRST_PERSON}\n` +
+          'Keep a copy of that key. Without it, nobody can restore the cluster from the bucket.',
+      )
+    }
     const { notes } = await addPerson(folder, PERSON_NAME.test(operator()) ? operator() : 'operator')
     for (const line of [...notes, keepKeyText(ownKeyPlace())]) report(line)
   }

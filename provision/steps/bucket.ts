@@ -163,7 +163,7 @@ export async function lookAtBucket(
     // A volume with records may have been mounted since the look.
     carryOut: async () => refuseUnusable(await reachBucket(first, file), url, await clusterIdOn(hosts)),
   }
-  const secretsFile = bucket.recipients === undefined ? await lookForSecretsFile(folder, report) : []
+  const secretsFile = bucket.recipients === undefined ? lookForSecretsFile(folder, report) : []
   return {
     probe: [...(isNew ? [probe] : []), ...secretsFile],
     ...(await lookAtSecrets(hosts, folder, url, { isNew: isNew || secretsFile.length > 0, report })),

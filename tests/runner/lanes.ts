@@ -18,7 +18,7 @@ export const SLOW = [
   'console/changes/apache-kafka',
   'hosts/{certificates,killed,membership,one-host-away,set-address,several-brokers,watching}',
   'hosts/{alerts,aws-login,console,lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',
-  'hosts/bucket',
+  '{hosts,infra}/bucket',
   'hosts/workers',
   'provision/lost-words',
 ]
