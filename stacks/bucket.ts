@@ -1,5 +1,5 @@
 /** Makes the bucket for the backup, the nodes' rights in it, and their way to it (docs/bucket.md). */
-import { Fn, TerraformOutput } from 'cdktf'
+import { Fn, TerraformOutput, type TerraformResource } from 'cdktf'
 import { Construct } from 'constructs'
 import { DataAwsCallerIdentity } from '@cdktf/provider-aws/lib/data-aws-caller-identity/index.js'
 import { IamRolePolicy } from '@cdktf/provider-aws/lib/iam-role-policy/index.js'
@@ -14,8 +14,6 @@ import type { Network } from './network.ts'
 import { policy } from './node-role.ts'
 import type { StackSettings } from './settings.ts'
 
-/** The bucket and its settings have this name in Terraform's state. A command in docs/bucket.md finds them by it. */
-const KEPT = 'backup'
 const POLICY_OUTPUT = 'bucket_policy'
 const OLD_VERSIONS_DAYS = 7
 
@@ -54,57 +52,74 @@ export class Bucket extends Construct {
   /** The name is not random. So a stack that has lost its state fails, instead of making an empty bucket beside the backup. */
   private make({ cluster, region }: StackSettings): string {
     const { accountId } = new DataAwsCallerIdentity(this, 'account')
-    const made = new S3Bucket(this, 'bucket', {
-      bucket: `brokerkit-${cluster}-${Fn.substr(Fn.sha256(Fn.join('-', [accountId, region])), 0, 12)}`,
-      lifecycle: { preventDestroy: true },
-    })
+    const made = kept(
+      new S3Bucket(this, 'bucket', {
+        bucket: `brokerkit-${cluster}-${Fn.substr(Fn.sha256(Fn.join('-', [accountId, region])), 0, 12)}`,
+        lifecycle: { preventDestroy: true },
+      }),
+    )
     const { id: bucket, arn } = made
-    const closed = new S3BucketPublicAccessBlock(this, 'private', {
-      bucket,
-      blockPublicAcls: true,
-      blockPublicPolicy: true,
-      ignorePublicAcls: true,
-      restrictPublicBuckets: true,
-    })
-    const encrypted = new S3BucketServerSideEncryptionConfigurationA(this, 'encryption', {
-      bucket,
-      rule: [{ applyServerSideEncryptionByDefault: { sseAlgorithm: 'AES256' } }],
-    })
-    const versioned = new S3BucketVersioningA(this, 'versions', {
-      bucket,
-      versioningConfiguration: { status: 'Enabled' },
-    })
+    const closed = kept(
+      new S3BucketPublicAccessBlock(this, 'private', {
+        bucket,
+        blockPublicAcls: true,
+        blockPublicPolicy: true,
+        ignorePublicAcls: true,
+        restrictPublicBuckets: true,
+      }),
+    )
+    kept(
+      new S3BucketServerSideEncryptionConfigurationA(this, 'encryption', {
+        bucket,
+        rule: [{ applyServerSideEncryptionByDefault: { sseAlgorithm: 'AES256' } }],
+      }),
+    )
+    const versioned = kept(
+      new S3BucketVersioningA(this, 'versions', {
+        bucket,
+        versioningConfiguration: { status: 'Enabled' },
+      }),
+    )
     // Only brokers know which current objects may go.
-    const expiring = new S3BucketLifecycleConfiguration(this, 'expiry', {
-      bucket,
-      rule: [
-        {
-          id: 'old-versions',
-          status: 'Enabled',
-          filter: [{ prefix: '' }],
-          noncurrentVersionExpiration: [{ noncurrentDays: OLD_VERSIONS_DAYS }],
-          expiration: [{ expiredObjectDeleteMarker: true }],
-        },
-      ],
-      dependsOn: [versioned],
-    })
-    const onlyTls = new S3BucketPolicy(this, 'tls', {
-      bucket,
-      policy: policy([
-        {
-          Effect: 'Deny',
-          Principal: '*',
-          Action: 's3:*',
-          Resource: [arn, `${arn}/*`],
-          Condition: { Bool: { 'aws:SecureTransport': 'false' } },
-        },
-      ]),
-      // S3 refuses these two changes at the same time.
-      dependsOn: [closed],
-    })
-    for (const part of [made, closed, encrypted, versioned, expiring, onlyTls]) part.overrideLogicalId(KEPT)
+    kept(
+      new S3BucketLifecycleConfiguration(this, 'expiry', {
+        bucket,
+        rule: [
+          {
+            id: 'old-versions',
+            status: 'Enabled',
+            filter: [{ prefix: '' }],
+            noncurrentVersionExpiration: [{ noncurrentDays: OLD_VERSIONS_DAYS }],
+            expiration: [{ expiredObjectDeleteMarker: true }],
+          },
+        ],
+        dependsOn: [versioned],
+      }),
+    )
+    kept(
+      new S3BucketPolicy(this, 'tls', {
+        bucket,
+        policy: policy([
+          {
+            Effect: 'Deny',
+            Principal: '*',
+            Action: 's3:*',
+            Resource: [arn, `${arn}/*`],
+            Condition: { Bool: { 'aws:SecureTransport': 'false' } },
+          },
+        ]),
+        // S3 refuses these two changes at the same time.
+        dependsOn: [closed],
+      }),
+    )
     return made.bucket
   }
+}
+
+/** A command in docs/bucket.md finds the bucket and its settings by this name. The first reference to a part fixes its name. */
+function kept<Part extends TerraformResource>(part: Part): Part {
+  part.overrideLogicalId('backup')
+  return part
 }
 
 /** No right concerns versions. So whatever a node deletes or overwrites stays for a week. */

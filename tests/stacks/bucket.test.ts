@@ -18,7 +18,8 @@ test('without a bucket on AWS, the stack has nothing of S3', async () => {
 })
 
 test('one line makes a private, encrypted, versioned bucket whose current objects never expire', async () => {
-  const { resources } = await stackWith('true')
+  const { resources, text } = await stackWith('true')
+  expect(text.match(/"aws_s3\w+": \{\s+"backup"/g)).toHaveLength(6)
   const part = (name: string): unknown => resources(`aws_s3_bucket${name}`)[0]
   expect(part('')).toMatchObject({ lifecycle: { prevent_destroy: true } })
   expect(part('_public_access_block')).toMatchObject({ block_public_acls: true, block_public_policy: true })
