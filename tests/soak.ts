@@ -29,8 +29,14 @@ const PARTS: readonly Part[] = [
   {
     name: 'sim',
     doc: 'whole clusters in simulated time, thousands of seeds',
-    share: 0.2,
+    share: 0.1,
     words: (minutes) => ['sim', '--minutes', String(minutes)],
+  },
+  {
+    name: 'bucket',
+    doc: 'the same with a backup and tiered topics',
+    share: 0.1,
+    words: (minutes) => ['sim', '--bucket', '--minutes', String(minutes)],
   },
   {
     name: 'nodes',

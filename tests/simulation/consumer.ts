@@ -11,6 +11,8 @@ const RETRY_MS = 100
 const LATEST_ONE_IN = 8
 /** One poll in this many asks for the leader again, even without an error. */
 const LEADER_ONE_IN = 6
+/** One poll in this many goes back in a tiered topic. */
+const BACK_ONE_IN = 15
 
 export interface ConsumerOptions {
   readonly world: World
@@ -40,6 +42,8 @@ export class Consumer {
     this.#leader ??= await client.leaderOf(topicId, index)
     // After a power cut of all machines, fewer records may remain than the consumer has read.
     this.#position = Math.min(this.#position, this.#history.highWatermark)
+    if (incarnation.plan.isTiered && world.random() * BACK_ONE_IN < 1)
+      this.#position = Math.floor(world.random() * this.#position)
     if (this.#leader === undefined) return world.sleep(RETRY_MS)
     await this.#askForEnd(this.#leader)
     const found = await fetchFrom(client, this.#leader, { topicId, index, offset: this.#position })

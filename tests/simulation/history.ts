@@ -156,7 +156,9 @@ export class History {
     this.#latest = Math.max(this.#latest, offset)
   }
 
+  /** Each call has the content of another replica, or of the backup. Their starts may differ. */
   checkEnd({ startOffset, records }: PartitionContent): void {
+    this.#answer.from = ''
     this.answered('its leader at the end', { highWatermark: this.#highWatermark, startOffset })
     for (const [offset, seen] of records) this.read(offset, seen)
     if (this.#fate === 'compacted') this.#checkKeys(records)

@@ -18,7 +18,7 @@ import type { PartitionContent, Seen } from './history.ts'
 import { compareReplicas, type Replica } from './replica-comparison.ts'
 import { CopyWorkload } from './transactions/copy-workload.ts'
 import { between } from './random.ts'
-import { type Incarnation, topicPlans, WORK, type Work } from './topics.ts'
+import { type Incarnation, topicPlans, withTiers, WORK, type Work } from './topics.ts'
 import { EARLIEST, fetchFrom, offsetAt } from './reads.ts'
 import { letNextLead } from './turns.ts'
 import { Workload } from './workload.ts'
@@ -195,18 +195,18 @@ export class Simulation extends Cluster {
   }
 
   /**
-   * Repeats the checks with each other replica as leader. Each replica compacts its own log and rebuilds committed
+   * Repeats the checks with each other replica as leader. Each replica compacts or tiers its own log, and rebuilds committed
    * offsets from it.
    */
   async #checkOtherLeaders(): Promise<void> {
     const { world } = this
-    const compacted = this.#present().filter(
-      ({ plan }) => plan.isCompacted === true && plan.holdsCopies !== true,
+    const differing = this.#present().filter(
+      ({ plan }) => (plan.isCompacted ?? plan.isTiered) === true && plan.holdsCopies !== true,
     )
-    if (compacted.length === 0 && this.#groups === undefined && this.#copying === undefined) return
+    if (differing.length === 0 && this.#groups === undefined && this.#copying === undefined) return
     const check = async (): Promise<void> => {
       await letNextLead(this)
-      for (const incarnation of compacted) await this.#readAndCheck(incarnation)
+      for (const incarnation of differing) await this.#readAndCheck(incarnation)
       await this.#groups?.checkOffsets()
       await this.#copying?.checkAgain()
     }
@@ -226,7 +226,8 @@ export class Simulation extends Cluster {
   async #createTopics(): Promise<Incarnation[]> {
     const topics: Incarnation[] = []
     const { partitions } = this.#options
-    for (const plan of topicPlans(partitions, this.#work, this.world.random))
+    const plans = topicPlans(partitions, this.#work, this.world.random)
+    for (const plan of this.#backup === undefined ? plans : withTiers(plans, this.world.random))
       topics.push(await this.#operator.create(plan))
     await this.recovered()
     return topics

@@ -17,6 +17,8 @@ export interface TopicPlan {
   readonly isCompacted?: true
   /** The operator deletes it and creates it again, many times. */
   readonly isFleeting?: true
+  /** Its older records are only in the bucket. Its consumer goes back to them now and then. */
+  readonly isTiered?: true
   /** Groups commit offsets of it. It has no records. */
   readonly isCounted?: true
   /** Transactions copy its records to the topic that holds the copies. */
@@ -46,6 +48,17 @@ export function topicPlans(
     ...(work.has('groups') ? [COUNTED] : []),
     ...(work.has('copies') ? [COPIED, random() < 0.5 ? COPIES : { ...COPIES, ...COMPACTED }] : []),
   ]
+}
+
+const TIERED = { 'remote.storage.enable': 'true', 'local.retention.bytes': '1', 'segment.ms': '2000' }
+
+/** Makes about every second topic tiered, unless it is compacted. */
+export function withTiers(plans: readonly TopicPlan[], random: Random): readonly TopicPlan[] {
+  return plans.map((plan) =>
+    plan.isCompacted || random() < 0.5
+      ? plan
+      : { ...plan, isTiered: true, configs: { ...plan.configs, ...TIERED } },
+  )
 }
 
 const COMPACTED = {
