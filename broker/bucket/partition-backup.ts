@@ -116,7 +116,10 @@ export class PartitionBackup implements Chore {
     if (this.manifest?.state === 'final') return false
     const claim = await this.#claimed()
     const hasUploaded =
-      (await this.#advance(claim)) || (await this.#copyAnew(claim)) || (await this.#mend(claim))
+      (await this.#advance(claim)) ||
+      (await this.#copyAnew(claim)) ||
+      (await this.#mend(claim)) ||
+      (await this.#addSnapshot(claim))
     const hasGarbage = await claim.sweep()
     if (hasUploaded || hasGarbage) return true
     if (this.#options.isFinal) await claim.commit({ ...claim.manifest, state: 'final' })
@@ -323,6 +326,31 @@ export class PartitionBackup implements Chore {
     return true
   }
 
+  /**
+   * The bucket may have had all records of a local segment before it closed. Without a snapshot at their end, an idle
+   * tiered partition would keep them on disk.
+   */
+  async #addSnapshot(claim: Claim): Promise<boolean> {
+    const { manifest } = claim
+    const last = manifest.segments.at(-1)
+    if (last === undefined || last.files['.snapshot'] !== undefined) return false
+    const upload = await this.#plan(() => {
+      const source = this.#options.source()
+      const { topicConfig, highWatermark } = source.log
+      const active = source.segments.at(-1)!
+      const from = Math.max(last.baseOffset, manifest.startOffset)
+      const isDue =
+        topicConfig.get('remote.storage.enable') &&
+        last.endOffset === active.baseOffset &&
+        last.endOffset <= highWatermark &&
+        from >= asWrittenFrom(source) &&
+        this.#options.files.exists(snapshotPath(active, last.endOffset))
+      return isDue ? uploadFrom(from, manifest, source) : undefined
+    })
+    if (upload !== undefined) await this.#commit(claim, await this.#upload(claim, manifest, upload))
+    return upload !== undefined
+  }
+
   #plan<T>(decide: () => T): T | Promise<T> {
     return whenInMemory(() => {
       this.#mustGoOn(this.#options.source())
@@ -346,7 +374,7 @@ export class PartitionBackup implements Chore {
       throw error
     })
     const { endOffset } = reading
-    const path = `${dirname(upload.segment.path)}/${offsetFileName(endOffset, '.snapshot')}`
+    const path = snapshotPath(upload.segment, endOffset)
     const snapshot = endOffset === upload.segmentEnd && !upload.isTail ? files.readFile(path) : undefined
     const others = upload.isTail ? {} : { ...reading.indexes, ...(snapshot && { '.snapshot': snapshot }) }
     if (source.log.topicConfig.get('remote.storage.enable'))
@@ -359,4 +387,8 @@ export class PartitionBackup implements Chore {
       removedUpTo: upload.from < removedUpTo ? Math.min(removedUpTo, endOffset) : manifest.removedUpTo,
     }
   }
+}
+
+function snapshotPath(neighbour: Upload['segment'], offset: number): string {
+  return `${dirname(neighbour.path)}/${offsetFileName(offset, '.snapshot')}`
 }

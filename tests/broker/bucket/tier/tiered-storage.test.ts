@@ -338,6 +338,22 @@ describe('replicas', () => {
     for (const broker of [1, 2]) expect(await t.read(0, {}, broker)).toEqual(['a', 'b'])
   })
 
+  tieredTest(
+    'an idle segment is tiered although the bucket had all its records before it closed',
+    { ...unclean, topic: { ...unclean.topic, ...KEEP } },
+    async (t) => {
+      await t.write(['a'])
+      await t.cluster.stop(2)
+      await t.write(['lost'])
+      await t.set(TIERED)
+      await t.reaches(EARLIEST_LOCAL, 2)
+      await t.cluster.stop(1)
+      await t.cluster.start(2)
+      await t.reaches(EARLIEST_LOCAL, 1)
+      expect(await t.read()).toEqual(['a'])
+    },
+  )
+
   const dirs = [folderFor('first'), folderFor('second')]
   tieredTest(
     'a move to another log directory keeps the tiered records',
