@@ -16,6 +16,7 @@ import { lookAtConsoles, readConsole } from '../steps/console.ts'
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
+import { refuseTieredTopics } from '../steps/kept-tiering.ts'
 import { refuseEncryptedTopics } from '../steps/kept-topic-keys.ts'
 import { lookAtKernel } from '../steps/kernel.ts'
 import { checkKmsKeys, lookAtKeyServices } from '../steps/key-services.ts'
@@ -104,6 +105,7 @@ export async function lookAtCluster(
     ...hosts.map((host) => lookAtHost(host, file, options)),
   ])
   for (const { release } of hosts) if (release.lacksTopicKeys) refuseEncryptedTopics(release.id, view?.image)
+  for (const { release } of hosts) if (release.lacksTiering) refuseTieredTopics(release.id, view?.image)
   const due = looks.flatMap(({ changes }) => changes.map(({ pending }) => pending))
   const unnamedKeys = checkKmsKeys(file, view, due)
   const { services, withheld } = servicesOf(looks, view)

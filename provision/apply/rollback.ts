@@ -12,6 +12,7 @@ import type { HostsTarget } from '../hosts/fleet.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { keptHost, usedBy } from '../steps/kept-host.ts'
 import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
+import { refuseUnknownTiering } from '../steps/kept-tiering.ts'
 import { refuseUnknownTopicKeys } from '../steps/kept-topic-keys.ts'
 import { firstView, type ClusterLook, type PlannedChange, type StepName } from './look.ts'
 import { HOME } from '../commands/host-layout.ts'
@@ -81,6 +82,7 @@ export async function rollBack(
     const look = await lookBack(hosts, used, release)
     await refuseStrandedReplicas(nodes[0]!, release, places, look.view?.image)
     await refuseUnknownTopicKeys(nodes[0]!, release, look.view?.image)
+    await refuseUnknownTiering(nodes[0]!, release, look.view?.image)
     result(`back to ${release}; ${look.services.length} services to start with it`)
     return { hosts, look, release }
   })

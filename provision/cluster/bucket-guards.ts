@@ -33,15 +33,21 @@ export function refuseOtherOwner(prefix: Prefix, url: string, clusterId: string 
   )
 }
 
-/** To be called if the brokers would stop using the bucket at `url`. Throws ProvisionError. */
-export function refuseLeaving(url: string, image: Pick<MetadataImage, 'topics'>): void {
+/** Names the tiered topics, for a message. Empty if there are none. */
+export function tieredTopicsIn(image: Pick<MetadataImage, 'topics'>): string {
   const names = [...image.topics.values()]
     .filter(({ configs }) => configs.get('remote.storage.enable')?.trim().toLowerCase() === 'true')
     .map(({ name }) => name)
-  if (names.length === 0) return
   const more = names.length > LISTED ? ` and ${names.length - LISTED} more` : ''
+  return `${names.slice(0, LISTED).join(', ')}${more}`
+}
+
+/** To be called if the brokers would stop using the bucket at `url`. Throws ProvisionError. */
+export function refuseLeaving(url: string, image: Pick<MetadataImage, 'topics'>): void {
+  const names = tieredTopicsIn(image)
+  if (names === '') return
   throw new ProvisionError(
-    `the brokers would lose the bucket ${url}, but these topics have remote.storage.enable=true: ${names.slice(0, LISTED).join(', ')}${more}. ` +
+    `the brokers would lose the bucket ${url}, but these topics have remote.storage.enable=true: ${names}. ` +
       'Only the bucket has their older records. Nothing was changed.\n' +
       'Keep the bucket, or first turn tiered storage off for these topics: docs/tiered-storage.md',
   )

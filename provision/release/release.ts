@@ -39,6 +39,8 @@ export interface Release {
   readonly etcdVersion?: string | undefined
   /** Set for an earlier release that does not know `encryption.key`. */
   readonly lacksTopicKeys?: true
+  /** Set for an earlier release without tiered storage. */
+  readonly lacksTiering?: true
   /** Set for an earlier release without the page and the alerts. */
   readonly lacksConsole?: true
   readonly lacksConnect?: true

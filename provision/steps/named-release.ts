@@ -15,6 +15,7 @@ import { planProgram } from '../commands/on-host.ts'
 import { lookAtRelease, packRelease, parseRelease } from '../commands/release.ts'
 import type { Output } from '../ssh/host.ts'
 import { keptHost, lacksSecurity, usedBy } from './kept-host.ts'
+import { SIGN_OF_TIERING } from './kept-tiering.ts'
 import { SIGN_OF_TOPIC_KEYS } from './kept-topic-keys.ts'
 import { refuseOtherDisks } from './kept-disks.ts'
 import { releaseHas } from './files.ts'
@@ -58,8 +59,8 @@ export async function namedRelease(
     first === undefined
       ? whileUnpacked(archive.file, id, async (folder) => answerOf(id, await askHere(folder, settings)))
       : plannedBy(first, id, settings)
-  const signs = [SIGN_OF_TOPIC_KEYS, CONSOLE_PROGRAM, CONNECT_PROGRAM]
-  const [hasTopicKeys, hasConsole, hasConnect] = await (first === undefined
+  const signs = [SIGN_OF_TOPIC_KEYS, SIGN_OF_TIERING, CONSOLE_PROGRAM, CONNECT_PROGRAM]
+  const [hasTopicKeys, hasTiering, hasConsole, hasConnect] = await (first === undefined
     ? whileUnpacked(archive.file, id, (folder) =>
         Promise.all(signs.map((sign) => exists(path.join(folder, sign)))),
       )
@@ -70,6 +71,7 @@ export async function namedRelease(
       architecture: options.architecture,
       ...archive,
       ...(!hasTopicKeys && { lacksTopicKeys: true }),
+      ...(!hasTiering && { lacksTiering: true }),
       ...(!hasConsole && { lacksConsole: true }),
       ...(!hasConnect && { lacksConnect: true }),
     },

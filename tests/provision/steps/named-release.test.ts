@@ -37,7 +37,10 @@ type Answers = readonly (readonly [RegExp, string])[]
 function nodeThat(answers: Answers): Node & { readonly host: ScriptedHost } {
   const inventory = { ...NODE, name: 'b-1', sshHost: NODE.address, sshPort: 22, sshUser: 'u', hostKeys: [] }
   return {
-    host: new ScriptedHost([[/encryption\.ts|console\/main\.ts|ask-worker\.ts/, 'absent'], ...answers]),
+    host: new ScriptedHost([
+      [/encryption\.ts|tiered-storage\.ts|console\/main\.ts|ask-worker\.ts/, 'absent'],
+      ...answers,
+    ]),
     inventory,
   }
 }
