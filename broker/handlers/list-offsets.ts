@@ -68,10 +68,10 @@ export const listOffsets: Handler<typeof ListOffsets> = async (request, context)
   const reader: Reader = {
     isConsumer: request.replicaId === CONSUMER,
     readCommitted: isReadCommitted(request.isolationLevel),
-    timeoutMs:
-      request.timeoutMs > 0
-        ? request.timeoutMs
-        : context.config.get('remote.list.offsets.request.timeout.ms'),
+    timeoutMs: Math.min(
+      request.timeoutMs > 0 ? request.timeoutMs : Infinity,
+      context.config.get('remote.list.offsets.request.timeout.ms'),
+    ),
   }
   const topics = await answerTopics(
     context,

@@ -32,7 +32,7 @@ export const HEAVY = [
   'broker/metadata/{drivers/embedded,large-tree}',
   'broker/network/hostile-*',
   'broker/stalls/guard-thread',
-  'broker/storage/{crash,kill,start,log/append-preparation}',
+  'broker/storage/{crash,kill,start,log/append-preparation,log/tiered-start}',
   'broker/storage/cleaner/{compaction-property,disturbed-compaction}',
   'cli/like-kafka',
   'client/{*/failover,model,page,silent-broker}',

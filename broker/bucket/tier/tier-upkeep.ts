@@ -105,7 +105,8 @@ export class TierUpkeep {
     const { log } = partition
     const expiry = await whenInMemory(() => (log.isUsable ? localExpiry(log, clock.timeOfDay()) : undefined))
     if (expiry === undefined) return
-    await log.rollAt(expiry)
+    // A full disk refuses a new segment, and must still get rid of the closed ones.
+    await log.rollAt(expiry).catch(() => {})
     const manifest = await manifests.read(partition)
     if (manifest === undefined || manifest.startOffset > log.localStartOffset) return
     const upTo = Math.min(expiry, tieredEnd(log, manifest) ?? 0)

@@ -28,7 +28,7 @@ export const TIERING_KEYS = {
     default: 30_000,
     min: 1,
     dynamic: 'cluster',
-    doc: 'How long a search by timestamp waits for the bucket if the request names no limit, in milliseconds.',
+    doc: 'How long a search by timestamp waits for the bucket, in milliseconds. A request may name a shorter time.',
   },
   'remote.log.manager.copy.max.bytes.per.second': {
     type: 'long',
