@@ -3,6 +3,7 @@
  * they are named. The parts of cases.ts share one server of each kind, and run if no part is named.
  */
 import type { KafkaTools } from '../tests/setup/kafka-tools.ts'
+import { BUCKET } from './bucket/part.ts'
 import { CLIENT } from './client/part.ts'
 import { CONNECT } from './connect/part.ts'
 import { CONSOLE } from './console/part.ts'
@@ -68,4 +69,5 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   STREAMS,
   CONNECT,
   CONSOLE,
+  BUCKET,
 ]

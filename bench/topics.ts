@@ -2,13 +2,13 @@
 import { WireClient } from '../tests/support/wire-client.ts'
 
 /** Runs `action` with a client for topics, and closes the client afterwards. */
-export async function withTopics(
+export async function withTopics<T>(
   bootstrap: string | readonly string[],
-  action: (client: WireClient) => Promise<void>,
-): Promise<void> {
+  action: (client: WireClient) => Promise<T>,
+): Promise<T> {
   const client = new WireClient([bootstrap].flat())
   try {
-    await action(client)
+    return await action(client)
   } finally {
     await client.close()
   }

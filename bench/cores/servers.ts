@@ -73,7 +73,7 @@ function brokersAreThere(address: string, count: number): Promise<void> {
   })
 }
 
-function hasFilesOf(folder: string, topic: string): boolean {
+export function hasFilesOf(folder: string, topic: string): boolean {
   try {
     return readdirSync(folder, { recursive: true, encoding: 'utf8' }).some((name) => name.includes(topic))
   } catch {

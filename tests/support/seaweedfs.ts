@@ -19,25 +19,30 @@ const PARTS = ['s3', 'master', 'volume', 'filer']
 const PORTS = PARTS.flatMap((part) => [`${part}.port`, `${part}.port.grpc`])
 const PROBE = { Bucket: 'probe', Key: 'probe' }
 
+export function clientFor(endpoint: string): S3 {
+  return new S3({ endpoint, region: S3_REGION, credentials: { ...S3_CREDENTIALS }, forcePathStyle: true })
+}
+
 export class S3Server {
   readonly url: string
   readonly client: S3
   readonly #program: string
   readonly #folder: string
   readonly #firstPort: number
-  #process: (Promise<unknown> & { kill(signal?: NodeJS.Signals): boolean }) | undefined
+  #process:
+    | (Promise<unknown> & { pid?: number | undefined; kill(signal?: NodeJS.Signals): boolean })
+    | undefined
 
   constructor(program: Seaweedfs, folder: string, firstPort: number) {
     this.#program = program.path
     this.#folder = folder
     this.#firstPort = firstPort
     this.url = `http://127.0.0.1:${firstPort}`
-    this.client = new S3({
-      endpoint: this.url,
-      region: S3_REGION,
-      credentials: { ...S3_CREDENTIALS },
-      forcePathStyle: true,
-    })
+    this.client = clientFor(this.url)
+  }
+
+  get pid(): number {
+    return this.#process!.pid!
   }
 
   /** Resolves when the server stores objects. After `stop`, it has the same address and objects. */
