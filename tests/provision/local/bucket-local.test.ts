@@ -3,11 +3,14 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
 
 import { unseal } from '../../../common/security/age.ts'
+import { live } from '../../../console/api/cluster.ts'
+import type { LocalStatus } from '../../../provision/local/status-local.ts'
 import { seaweedfs } from '../../setup/seaweedfs.ts'
 import { describeWith } from '../../support/requires.ts'
 import { S3_CREDENTIALS, startS3Server, type S3Server } from '../../support/seaweedfs.ts'
 import { slowTest } from '../../support/slow-test.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
+import { ConsoleClient } from '../../support/test-console.ts'
 import { useLocalCluster } from '../../support/use-local-cluster.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 
@@ -24,7 +27,7 @@ await describeWith(seaweedfs, 'a local cluster with a bucket', (program) => {
     Object.assign(process.env, {
       BROKERKIT_AGE_KEY: '',
       BROKERKIT_AGE_KEY_FILE: keyFile,
-      BROKERKIT_UI: 'off',
+      BROKERKIT_UI: '',
     })
     const { accessKeyId, secretAccessKey } = S3_CREDENTIALS
     writeFileSync(login, `aws_access_key_id=${accessKeyId}\naws_secret_access_key=${secretAccessKey}\n`)
@@ -51,6 +54,22 @@ await describeWith(seaweedfs, 'a local cluster with a bucket', (program) => {
         '/cluster/id',
       )
       expect(await cluster.run('apply')).toContain('0 changed')
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'status and the page show the backup, and why it fails',
+    async () => {
+      const status = JSON.parse(await cluster.run('status --json')) as LocalStatus
+      expect(status.bucket).toMatchObject({ behindSeconds: expect.any(Number) as number, unreadNodes: [] })
+      const right = readFileSync(login, 'utf8')
+      writeFileSync(login, right.replace(S3_CREDENTIALS.secretAccessKey, 'wrong'))
+      for await (const { overview } of new ConsoleClient(status.console!).stream(live, {}))
+        if (overview?.bucket && overview.findings.some(({ kind }) => kind === 'bucket-failing')) break
+      const { exitCode, stdout } = await cluster.attempt('status')
+      writeFileSync(login, right)
+      expect([exitCode, stdout]).toEqual([3, expect.stringContaining('does not accept the login')])
     },
     TIMEOUT_MS,
   )
