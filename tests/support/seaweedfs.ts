@@ -63,7 +63,6 @@ export class S3Server {
       'master.telemetry': false,
       'master.peers': 'none',
       'master.volumeSizeLimitMB': 256,
-      // Each bucket takes seven volumes.
       'volume.max': 1000,
       'volume.minFreeSpace': '100MiB',
       'filer.localSocket': file('filer.sock'),
@@ -94,9 +93,20 @@ export class S3Server {
   }
 
   async #stores(): Promise<boolean> {
+    if (!(await this.#shareVolumes())) return false
     await this.createBucket(PROBE.Bucket).catch(() => {})
     return this.client.putObject({ ...PROBE, Body: 'probe' }).then(
       () => true,
+      () => false,
+    )
+  }
+
+  /** Each bucket would get volumes of its own, and a new server makes its second volume only after 15 s. */
+  #shareVolumes(): Promise<boolean> {
+    const filer = `http://127.0.0.1:${this.#firstPort + PORTS.indexOf('filer.port')}`
+    const body = JSON.stringify({ locations: [{ locationPrefix: '/buckets/', collection: 'all' }] })
+    return fetch(`${filer}/etc/seaweedfs/filer.conf?collection=all`, { method: 'PUT', body }).then(
+      ({ ok }) => ok,
       () => false,
     )
   }
