@@ -21,6 +21,7 @@ import { plan } from '../../provision/verbs/plan.ts'
 import { replaceNode } from '../../provision/verbs/replace-node.ts'
 import { rollback } from '../../provision/verbs/rollback.ts'
 import { set } from '../../provision/verbs/set.ts'
+import { status } from '../../provision/verbs/status.ts'
 import { folderOf } from '../../provision/verbs/target.ts'
 import { upgrade } from '../../provision/verbs/upgrade.ts'
 import type { VerbOf } from '../../provision/verbs/verb.ts'
@@ -97,6 +98,7 @@ await describeWith(both(hostsWithEtcd, seaweedfs), 'hosts with a bucket', ([need
     expect(await run(plan, {})).toContain(`+ bucket ${bucket.line.url}/trial`)
     expect(await run(apply, {})).toContain('KEEP A COPY OF YOUR AGE KEY')
     await expectUploads('first', 3)
+    expect(await run(status, {})).toMatch(/^bucket +\d+ s behind, has [\d.]+ MiB$/m)
     await expectSecrets()
     rmSync(bucket.line.loginFile)
     expect(await run(apply, {})).toContain('0 changed, 0 started, 0 restarted')
