@@ -122,6 +122,13 @@ groups:
         annotations:
           summary: A restore from the bucket would lack records of the last {{ $value | humanizeDuration }}.
           command: npm run provision -- doctor
+      - alert: KafkaTieredReadsFail
+        expr: sum by (cluster) (increase(kafka_bucket_failed_reads_total[2m])) > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: Consumers do not get records that only the bucket has.
+          command: npm run provision -- logs --since 10m --no-follow
       - alert: KafkaQuorumSilent
         expr: max by (cluster, node) (kafka_metadata_quorum_silent_seconds) > 5
         for: 10s

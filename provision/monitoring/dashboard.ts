@@ -104,7 +104,10 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       'node {{node}}': 'max by (node) (kafka_bucket_behind_seconds{$})',
       'fails: {{reason}}': 'max by (reason) (kafka_bucket_failing_seconds{$})',
     }),
-    chart('Uploaded', 'Bps', { 'node {{node}}': rate('node', 'kafka_bucket_uploaded_bytes_total') }),
+    chart('To and from the bucket', 'Bps', {
+      uploaded: rate('cluster', 'kafka_bucket_uploaded_bytes_total'),
+      'tiered reads': rate('cluster', 'kafka_bucket_read_bytes_total'),
+    }),
     chart('In the bucket', 'bytes', { records: 'sum(kafka_bucket_stored_bytes{$})' }),
   ],
 }

@@ -159,10 +159,12 @@ tests:
       - { series: 'kafka_bucket_interval_seconds{cluster="away"}', values: '240+0x5' }
       - { series: 'kafka_bucket_behind_seconds{cluster="away"}', values: '4000+0x5' }
       - { series: 'kafka_bucket_failing_seconds{cluster="away", reason="silent"}', values: '0+60x5' }
+      - { series: 'kafka_bucket_failed_reads_total{cluster="away"}', values: '0+9x5' }
     promql_expr_test:
       - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
-        eval_time: 3m
+        eval_time: 5m
         exp_samples:
+          - { labels: '{alertname="KafkaTieredReadsFail", cluster="away"}', value: 1 }
           - { labels: '{alertname="KafkaBucketBehind", cluster="slow"}', value: 1 }
           - { labels: '{alertname="KafkaBucketFailing", cluster="away"}', value: 1 }
           - { labels: '{alertname="KafkaBucketFarBehind", cluster="away"}', value: 1 }
