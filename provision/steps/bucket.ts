@@ -175,7 +175,7 @@ export function noBackupText(release: string): string {
 }
 
 /** The host needs only its user and the release, which need not be in use. */
-export async function reachBucket(host: ReleasedHost, file: ClusterFile): Promise<AskBucket> {
+async function reachBucket(host: ReleasedHost, file: ClusterFile): Promise<AskBucket> {
   if (bucketUsesRole(file)) await logInWithRole(host, file.name)
   return askThrough(host, host.plan.settings, { release: host.release.id, files: host.bucket!.files })
 }

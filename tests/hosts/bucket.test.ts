@@ -173,7 +173,8 @@ await describeWith(both(hostsWithEtcd, seaweedfs), 'hosts with a bucket', ([need
     await run(apply, {})
     await expectSecrets('second')
     await expectUploads('extra', 6, 'second')
-    const withLogin = `grep -rlF ${S3_CREDENTIALS.secretAccessKey} ${CONFIG_FOLDER} ${HOME}/*.log /var/log /var/lib/brokerkit /dev/shm`
+    // sudo logs this command, so it must not have the secret itself.
+    const withLogin = `sed -n 's/^aws_secret_access_key = //p' ${CONFIG_FOLDER}/bucket-login | grep -rlFf - ${CONFIG_FOLDER} ${HOME}/*.log /var/log /var/lib/brokerkit /dev/shm`
     expect(await used.trial.onHost(1, withLogin)).toBe(`${CONFIG_FOLDER}/bucket-login`)
     write({ bucket: false })
     expect(await run(apply, {})).toContain('MAY LOSE RECORDS: bucket.url')
