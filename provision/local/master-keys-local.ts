@@ -54,10 +54,16 @@ async function treeOf(cluster: LocalCluster): Promise<readonly Entry[]> {
 
 async function put(cluster: LocalCluster, key: KeptKey): Promise<void> {
   await mkdir(path.dirname(key.file), { recursive: true, mode: 0o700 })
+  await linkMasterKeys(cluster)
+  await key.save()
+}
+
+/** Does nothing if the cluster has no folder of keys. */
+export async function linkMasterKeys(cluster: LocalCluster): Promise<void> {
+  if (!existsSync(path.join(cluster.folder, MASTER_KEYS_FOLDER))) return
   for (const broker of cluster.brokers) {
     const link = path.join(cluster.files(broker).folder, MASTER_KEYS_FOLDER)
     await mkdir(path.dirname(link), { recursive: true })
     if (!existsSync(link)) await symlink(`../${MASTER_KEYS_FOLDER}`, link)
   }
-  await key.save()
 }

@@ -29,6 +29,14 @@ export async function withQuorum<T>(config: Config, work: (quorum: OpenQuorum) =
     logger: silentLogger,
     certificates: quorumCertificates(config, silentLogger),
   })
+  return withStore(store, work)
+}
+
+/** Like `withQuorum`, with a store that is not open yet. */
+export async function withStore<T>(
+  store: MetadataStore,
+  work: (quorum: OpenQuorum) => Promise<T>,
+): Promise<T> {
   try {
     let tree: Pick<OpenQuorum, 'revision' | 'entries'> | undefined
     await store.open(({ revision, changes }) => {

@@ -1,6 +1,7 @@
-/** Asks the operator before a quorum is rebuilt. */
+/** Asks the operator before a restore or a recovery changes anything. */
 import process from 'node:process'
 
+import { printable } from '../operator/printable.ts'
 import type { Progress } from '../operator/progress.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { describeReport, type RecoveryReport } from './describe.ts'
@@ -12,25 +13,37 @@ export interface Answering {
   readonly interactive?: boolean
 }
 
-/** Shows what was found. Returns true if the quorum is to be rebuilt. Throws ProvisionError if no person can answer. */
-export async function ask(
-  report: RecoveryReport,
+export interface Question {
+  readonly found: string
+  /** Follows "This will". */
+  readonly action: string
+  /** The operator types it to agree. */
+  readonly word: string
+}
+
+/** Returns true if the quorum is to be rebuilt. */
+export function ask(report: RecoveryReport, progress: Progress, answering: Answering): Promise<boolean> {
+  const action = 'stop all brokers and rebuild the quorum'
+  return askFor({ found: describeReport(report), action, word: report.cluster }, progress, answering)
+}
+
+/** Shows what was found, and returns whether to go on. Throws ProvisionError if no person can answer. */
+export async function askFor(
+  { found, action, word }: Question,
   progress: Progress,
   { yes, interactive = process.stdin.isTTY }: Answering,
 ): Promise<boolean> {
-  const found = describeReport(report)
   if (yes) {
     progress.line(`\n${found}\n`)
     return true
   }
   if (!interactive) {
     throw new ProvisionError(
-      `${found}\n\nNothing was changed. This would stop all brokers and rebuild the quorum, and there is no terminal to ask on. ` +
+      `${found}\n\nNothing was changed. This would ${action}, and there is no terminal to ask on. ` +
         'To do it without being asked: --yes',
     )
   }
   const { question } = await import('zx')
-  const asked = `This stops all brokers and rebuilds the quorum. Type the cluster's name, ${report.cluster}, to go on: `
-  const answer = await question(`\n${found}\n\n${asked}`, { output: process.stderr })
-  return answer.trim() === report.cluster
+  const asked = `\n${found}\n\nThis will ${action}. Type the name ${word} to go on: `
+  return (await question(printable(asked), { output: process.stderr })).trim() === word
 }

@@ -16,6 +16,8 @@ import type { Evidence, NodeEvidence, Replica } from '../on-host/evidence.ts'
 import { isInternal, knownFrom, safeSettings, type Known } from './known-topics.ts'
 import { Placement } from './placement.ts'
 
+export { EPOCH_MARGIN }
+
 export interface RebuiltPartition {
   readonly index: number
   readonly replicas: readonly number[]

@@ -13,7 +13,7 @@ import { COMPLETE_SINCE, encodeCompleteSince } from '../../broker/storage/direct
 import { audited } from '../hosts/audit.ts'
 import { backUpReplaced } from '../cluster/backups.ts'
 import { quorumAlarm, viewFromAny, type ClusterView } from '../cluster/cluster-view.ts'
-import { securityModeOn } from '../cluster/security-mode.ts'
+import { propertiesOn, securityModeOn } from '../cluster/security-mode.ts'
 import { asUser, command } from '../commands/shell.ts'
 import { loadMetadata } from '../commands/backups.ts'
 import { putFile } from '../commands/files.ts'
@@ -28,6 +28,7 @@ import type { Node } from '../hosts/node.ts'
 import { unitState } from '../steps/units.ts'
 import { refreshCompanions } from '../apply/companions.ts'
 import { withHosts } from '../apply/with-hosts.ts'
+import { withNewIds } from './bucket/absent-topics.ts'
 import { describeReport, reportOf, type RecoveryReport } from './describe.ts'
 import { beginQuorum, settleLater, type FreshQuorum } from './fresh-quorum.ts'
 import { newToken } from '../plan/quorum-token.ts'
@@ -133,15 +134,17 @@ async function look(
         'If the quorum has lost its data: npm run provision -- recover-quorum',
     )
   }
-  const rebuilt = rebuild({
-    nodes: gathered.nodes,
-    ...(snapshot && { snapshot: snapshot.content }),
-    keepsAbsentTopics: verb === 'restore',
-    nowMs: systemClock.now(),
-  })
   const logs = gathered.nodes.flatMap(({ directories }) =>
     directories.flatMap(({ partitions }) => partitions),
   )
+  const hasBucket = (await propertiesOn(nodes)).some((settings) => settings.has('bucket.url'))
+  const renewed = snapshot && hasBucket ? withNewIds(snapshot.content, logs) : undefined
+  const rebuilt = rebuild({
+    nodes: gathered.nodes,
+    ...(snapshot && { snapshot: renewed?.snapshot ?? snapshot.content }),
+    keepsAbsentTopics: verb === 'restore',
+    nowMs: systemClock.now(),
+  })
   result(
     `${logs.length} logs, ${snapshot === undefined ? 'no snapshot' : `snapshot of ${snapshot.content.takenAt}`}`,
   )
@@ -168,7 +171,7 @@ async function look(
     target.inventory.cluster,
     rebuilt,
     snapshot,
-    [...unknown, ...remarks],
+    [...unknown, ...remarks, ...(renewed?.remarks ?? [])],
     changes,
     encrypted.changes,
   )

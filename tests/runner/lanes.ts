@@ -19,6 +19,7 @@ export const SLOW = [
   'hosts/{certificates,killed,membership,one-host-away,set-address,several-brokers,watching}',
   'hosts/{alerts,aws-login,console,lost-keys,rebalance,several-disks,staged-faults,team,topic-keys}',
   '{hosts,infra}/bucket',
+  'hosts/restore',
   'hosts/workers',
   'provision/lost-words',
 ]
@@ -44,6 +45,7 @@ export const HEAVY = [
   'fuzz/*',
   'promises/{offer,stored-local-cluster}',
   'provision/apply/{recorded-run,rotation}',
+  'provision/recovery/bucket/restore',
   'provision/local/{console-local,lifecycle,set-brokers-local,several-brokers-status,topic-keys}',
   'provision/membership/{add-node,rebalance/rebalance,remove-node,set-address,set-brokers}',
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/{doctor,users},watch/client-problems}',

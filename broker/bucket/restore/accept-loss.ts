@@ -18,25 +18,31 @@ import {
 import type { ObjectStore } from '../object-store.ts'
 import { emptyBatches } from './empty-batches.ts'
 import { LostSegmentError, ObjectReader } from './object-reader.ts'
-import { unlessDamaged } from './survey.ts'
+import { type LostSegment, unlessDamaged } from './survey.ts'
 import { mustOwn } from './take.ts'
 
 type Owned = PartitionId & Pick<Manifest, 'clusterId'>
 
-/** Puts batches without records in the place of these segments. The manifest must be taken. */
+/** Puts batches without records in the place of these segments, unless they lack only an index. The manifest must be taken. */
 export async function giveUpSegments(
   store: ObjectStore,
   at: Owned,
-  names: readonly string[],
+  losses: readonly LostSegment[],
   nowMs: number,
 ): Promise<void> {
   const found = await readManifest(store, at)
   await mustOwn(store, at.clusterId)
-  const lost = found?.value.segments.filter(({ name }) => names.includes(name)) ?? []
+  const byName = new Map(losses.map((loss) => [loss.name, loss]))
+  const lost = found?.value.segments.filter(({ name }) => byName.has(name)) ?? []
   if (found === undefined || lost.length === 0) return
   const manifest = found.value
   const segments = [...manifest.segments]
   for (const [index, segment] of lost.entries()) {
+    if (byName.get(segment.name)!.isOnlyIndex === true) {
+      const { '.index': _index, '.timeindex': _timeIndex, ...files } = segment.files
+      segments[segments.indexOf(segment)] = { ...segment, files }
+      continue
+    }
     const { baseOffset, endOffset } = segment
     const from = Math.max(baseOffset, manifest.startOffset)
     const name = `${manifest.sequence + 1}-${index}/${offsetFileName(from, '')}`

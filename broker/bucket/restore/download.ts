@@ -25,12 +25,14 @@ import { PartitionLog } from '../../storage/log/partition-log.ts'
 import { RecentBatches } from '../../storage/log/recent-batches.ts'
 import { type BucketSegment, bytesOf, type Manifest } from '../manifest.ts'
 import type { CallOptions, ObjectStore } from '../object-store.ts'
+import { hasSnapshot, startFromBucket } from '../tier/start-from-bucket.ts'
 import { emptyBatches, epochAt } from './empty-batches.ts'
 import { type LogEnds, type LoweredOffset, offsetsBeyond } from './group-offsets.ts'
 import { LostSegmentError, ObjectReader } from './object-reader.ts'
 
 /** An interruption loses about this much of a download. */
 const SAVE_EVERY_BYTES = 256 * 1024 * 1024
+const SNAPSHOTS_TRIED = 10
 
 export interface DownloadOptions extends CallOptions {
   readonly store: ObjectStore
@@ -87,7 +89,7 @@ export async function downloadReplica(options: DownloadOptions): Promise<Downloa
   const log = await openLog(directory, done, options)
   try {
     if (done !== undefined) await log.truncateTo(done)
-    await copySegments(log, done ?? localStartOf(manifest), options)
+    await copySegments(log, done ?? (await begin(log, options)), options)
     const added = await complete(log, options)
     await log.close()
     const { topicId, partition, logStartOffset: startOffset, logEndOffset: endOffset } = log
@@ -100,7 +102,23 @@ export async function downloadReplica(options: DownloadOptions): Promise<Downloa
   }
 }
 
-function localStartOf(manifest: Manifest): number {
+/** The records before this offset stay in the bucket. */
+export function localStartOf(manifest: Manifest): number {
+  return tieredStarts(manifest)[0] ?? manifest.startOffset
+}
+
+/** The offsets at which the log of a tiered topic can begin on the disk, the latest first. */
+function tieredStarts({ topic, segments }: Manifest): number[] {
+  if (topic.configs['remote.storage.enable']?.trim().toLowerCase() !== 'true') return []
+  return segments.flatMap((segment) => (hasSnapshot(segment) ? segment.endOffset : [])).reverse()
+}
+
+/** Resolves to the first offset to download. A lost snapshot makes the download longer. */
+async function begin(log: PartitionLog, { store, manifest, signal }: DownloadOptions): Promise<number> {
+  for (const offset of tieredStarts(manifest).slice(0, SNAPSHOTS_TRIED)) {
+    const start = await startFromBucket(log, store, manifest, offset, { signal })
+    if (start !== undefined) return start
+  }
   return manifest.startOffset
 }
 
@@ -168,7 +186,7 @@ function openLog(
 async function copySegments(log: PartitionLog, from: number, options: DownloadOptions): Promise<void> {
   const { store, manifest, files, onBytes, saveEveryBytes = SAVE_EVERY_BYTES } = options
   const segments = segmentsFrom(manifest, from)
-  onBytes?.(downloadBytes(manifest) - bytesOf(segments))
+  onBytes?.(Math.max(0, downloadBytes(manifest) - bytesOf(segments)))
   const reader = new ObjectReader(store, manifest, segments, options)
   let unsavedBytes = 0
   for (const segment of segments) {

@@ -11,13 +11,15 @@ import {
   type TopicDescription,
 } from '../manifest.ts'
 import type { ObjectStore } from '../object-store.ts'
-import { downloadBytes } from './download.ts'
+import { downloadBytes, localStartOf } from './download.ts'
 import { LostSegmentError, ObjectReader } from './object-reader.ts'
 
-const CALLS_AT_ONCE = 16
+export const CALLS_AT_ONCE = 16
 export const DOWNLOADS_AT_ONCE = 4
 /** How often a check begins again because a leader has replaced segments. */
 const ROUNDS = 3
+/** The worst loss comes first. */
+const NEEDED = ['.log', '.txnindex', '.index', '.timeindex'] as const
 
 /** `listing` also compares the sizes of the objects, and `content` their checksums. */
 export type Depth = 'manifests' | 'listing' | 'content'
@@ -29,9 +31,13 @@ export interface SurveyOptions {
   readonly onBytes?: (bytes: number) => void
 }
 
-export interface LostSegment extends Pick<BucketSegment, 'name' | 'baseOffset' | 'endOffset'> {
+interface Loss {
   readonly reason: string
+  /** The records can be read again, more slowly, once the manifest names no indexes. */
+  readonly isOnlyIndex?: boolean
 }
+
+export type LostSegment = Loss & Pick<BucketSegment, 'name' | 'baseOffset' | 'endOffset'>
 
 /** A manifest without its long lists. */
 export interface StoredPartition extends Omit<Manifest, 'topic' | 'epochs' | 'segments' | 'setAside'> {
@@ -142,10 +148,10 @@ async function surveyPartition(
 ): Promise<Found | undefined> {
   let manifest = (await readManifest(store, at))?.value
   /** For each checked segment, why it is lost. */
-  const verdicts = new Map<string, string | undefined>()
+  const verdicts = new Map<string, Loss | undefined>()
   for (let round = 0; round < ROUNDS && manifest !== undefined && options.depth !== 'manifests'; round++) {
     const due = manifest.segments.filter(({ name }) => !verdicts.has(name))
-    const reasons = await check(store, at, due, options)
+    const reasons = await check(store, manifest, due, options)
     for (const { name } of due) verdicts.set(name, reasons.get(name))
     if (reasons.size === 0) break
     // A leader deletes an object only after a manifest without it.
@@ -154,10 +160,10 @@ async function surveyPartition(
   if (manifest === undefined) return undefined
   const { topic, segments, epochs: _epochs, setAside: _setAside, ...rest } = manifest
   const lost = segments.flatMap(({ name, baseOffset, endOffset }) => {
-    const reason = verdicts.get(name)
-    return reason === undefined
+    const loss = verdicts.get(name)
+    return loss === undefined
       ? []
-      : { name, baseOffset: Math.max(baseOffset, rest.startOffset), endOffset, reason }
+      : { name, baseOffset: Math.max(baseOffset, rest.startOffset), endOffset, ...loss }
   })
   return {
     topic,
@@ -165,21 +171,26 @@ async function surveyPartition(
   }
 }
 
-/** Resolves to the reasons of the lost segments, by name. A restore builds the other files anew, so only `.log` counts. */
+/** Resolves to the reasons of the lost segments, by name. A download builds indexes anew, so only tiered segments need theirs. */
 async function check(
   store: ObjectStore,
-  at: PartitionId,
+  at: Manifest,
   segments: readonly BucketSegment[],
   { depth, onBytes }: SurveyOptions,
-): Promise<Map<string, string>> {
-  const reasons = new Map<string, string>()
+): Promise<Map<string, Loss>> {
+  const reasons = new Map<string, Loss>()
   if (segments.length === 0) return reasons
   const sizes = new Map<string, number>()
   for await (const { key, sizeBytes } of store.list(partitionFolder(at))) sizes.set(key, sizeBytes)
-  for (const { name, files } of segments) {
-    const sizeBytes = sizes.get(segmentKey(at, name, '.log'))
-    const how = sizeBytes === undefined ? 'is missing' : 'has changed'
-    if ((sizeBytes ?? 0) !== files['.log'][0]) reasons.set(name, new LostSegmentError(at, name, how).message)
+  const localStart = localStartOf(at)
+  for (const { name, files, endOffset } of segments) {
+    const suffix = NEEDED.slice(0, endOffset > localStart ? 1 : undefined).find(
+      (each) => files[each] !== undefined && files[each][0] !== (sizes.get(segmentKey(at, name, each)) ?? 0),
+    )
+    if (suffix === undefined) continue
+    const key = segmentKey(at, name, suffix)
+    const isOnlyIndex = suffix === '.index' || suffix === '.timeindex'
+    reasons.set(name, { reason: `${key} ${sizes.has(key) ? 'has changed' : 'is missing'}`, isOnlyIndex })
   }
   const toRead = depth === 'content' ? segments.filter(({ name }) => !reasons.has(name)) : []
   let reader: ObjectReader | undefined
@@ -190,7 +201,7 @@ async function check(
         onBytes?.(batches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
     } catch (error) {
       if (!(error instanceof LostSegmentError)) throw error
-      reasons.set(segment.name, error.message)
+      reasons.set(segment.name, { reason: error.message })
       reader = undefined
     }
   }

@@ -67,6 +67,7 @@ test('a release has only the broker, the tools, the host programs, their imports
     'provision/on-host/probe.ts',
     'provision/on-host/quorum-members.ts',
     'provision/on-host/read-node.ts',
+    'provision/on-host/restore-job.ts',
     'provision/on-host/shared.ts',
     'provision/on-host/take-backup.ts',
     'systemd/broker.service',

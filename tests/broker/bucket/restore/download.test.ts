@@ -179,7 +179,7 @@ test.each([
   await expect(download(manifest, files)).rejects.toThrow(reason)
   const { lost } = (await survey(store, { depth: 'content' }))[0]!.partitions[0]!
   expect(lost).toMatchObject([{ baseOffset: 2, endOffset: 3, reason }])
-  await giveUpSegments(store, AT, [lost[0]!.name], 0)
+  await giveUpSegments(store, AT, lost, 0)
   const log = await restored(await present(), files)
   expect([textsIn(bytesIn(log)), forkOf(await present(), log)]).toEqual([['0:v0', '1:v1'], 3])
 })

@@ -1,0 +1,115 @@
+/** What the bucket has, and what a restore has done, for `--json` and in words. */
+import type { OpenTransaction } from '../../../broker/bucket/restore/download.ts'
+import type { LoweredOffset } from '../../../broker/bucket/restore/group-offsets.ts'
+import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
+import { formatBytes } from '../../../broker/storage/disk-space.ts'
+import { ageText } from '../../../diagnosis/words.ts'
+import { ProvisionError } from '../../operator/provision-error.ts'
+import { formatTable } from '../../operator/table.ts'
+import { type PlannedTopic, sumOf } from './planned-topic.ts'
+import type { Consent } from './site.ts'
+
+const LISTED = 30
+
+export interface TopicSummary {
+  readonly name: string
+  readonly id: string
+  readonly partitions: number
+  /** The span of the offsets. A compacted topic has fewer records. */
+  readonly offsets: number
+  readonly sizeBytes: number
+  readonly deletedAt?: string
+}
+
+export interface Findings {
+  readonly topics: readonly TopicSummary[]
+  readonly losses: readonly string[]
+  readonly remarks: readonly string[]
+}
+
+export interface Corrections {
+  readonly aborted: readonly (OpenTransaction & { readonly topic: string; readonly partition: number })[]
+  readonly lowered: readonly LoweredOffset[]
+}
+
+export function summaryOf({ name, id, partitions, stored }: PlannedTopic): TopicSummary {
+  return {
+    name,
+    id,
+    partitions,
+    offsets: offsetsIn(stored),
+    sizeBytes: sumOf(stored.partitions, ({ sizeBytes }) => sizeBytes),
+    ...(stored.deletedMs !== undefined && { deletedAt: new Date(stored.deletedMs).toISOString() }),
+  }
+}
+
+export function offsetsIn({ partitions }: StoredTopic): number {
+  return sumOf(partitions, ({ startOffset, endOffset }) => endOffset - startOffset)
+}
+
+export function topicsTable(topics: readonly TopicSummary[]): string {
+  const deleted = topics.some(({ deletedAt }) => deletedAt !== undefined)
+  return formatTable([
+    ['topic', 'id', 'partitions', 'offsets', 'size', ...(deleted ? ['deleted'] : [])],
+    ...topics.map(({ name, id, partitions, offsets, sizeBytes, deletedAt = '-' }) =>
+      [name, id, partitions, offsets, formatBytes(sizeBytes), ...(deleted ? [deletedAt] : [])].map(String),
+    ),
+  ])
+}
+
+/** Empty without lines. */
+export function section(title: string, lines: readonly string[]): string {
+  const more = lines.length > LISTED ? [`and ${lines.length - LISTED} more`] : []
+  return lines.length === 0 ? '' : [`${title}:`, ...lines.slice(0, LISTED), ...more].join('\n  ')
+}
+
+export function paragraphs(...texts: readonly string[]): string {
+  return texts.filter((text) => text !== '').join('\n\n')
+}
+
+export function timeText(time: string, nowMs: number): string {
+  return `${time}, ${ageText(Math.max(0, nowMs - Date.parse(time)))} ago`
+}
+
+export function findingsText({ topics, losses, remarks }: Findings): string {
+  return paragraphs(
+    topics.length === 0 ? '' : topicsTable(topics),
+    section('LOST', losses),
+    section('Note', remarks),
+  )
+}
+
+export function correctionsText({ aborted, lowered }: Corrections): string {
+  return paragraphs(
+    section(
+      'Aborted transactions that were open',
+      aborted.map(
+        (each) =>
+          `${each.topic}-${each.partition}: producer ${each.producerId}, from offset ${each.firstOffset} on`,
+      ),
+    ),
+    section(
+      'Group offsets that were beyond the end',
+      lowered.map(
+        ({ group, topic, partition, from, to }) => `${group}, ${topic}-${partition}: ${from} is now ${to}`,
+      ),
+    ),
+  )
+}
+
+export function retentionText({ keepRecords }: Consent): string {
+  return keepRecords
+    ? 'The records stay until you set retention.ms and retention.bytes again.'
+    : 'Retention deletes the records that have expired meanwhile. To prevent that: --keep-records'
+}
+
+export function refuseLosses(losses: readonly string[], { acceptLoss }: Pick<Consent, 'acceptLoss'>): void {
+  if (acceptLoss || losses.length === 0) return
+  throw new ProvisionError(
+    paragraphs(
+      section('the backup is damaged', losses),
+      'Nothing was restored. If the bucket keeps earlier versions of these objects, put them back and run this again. ' +
+        'To go on without them: --accept-loss',
+    ),
+  )
+}

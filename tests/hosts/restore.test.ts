@@ -1,0 +1,89 @@
+/** Secure hosts with a connector come back from their bucket. The tests build on each other, in this order. */
+import { rmSync } from 'node:fs'
+
+import { execa } from 'execa'
+
+import type { RestoredCluster } from '../../provision/recovery/bucket/restore-cluster.ts'
+import { secretsFileOf } from '../../provision/secrets/secrets-file.ts'
+import { folderOf } from '../../provision/verbs/target.ts'
+import { seaweedfs } from '../setup/seaweedfs.ts'
+import { type HostsBucket, startHostsBucket } from '../support/hosts-bucket.ts'
+import {
+  applyAll,
+  COUNTER,
+  driftOf,
+  pluginFolder,
+  runVerb,
+  waitForMore,
+  waitForRecord,
+} from '../support/hosts-connect.ts'
+import { lookAtPage, withSecret } from '../support/hosts-console.ts'
+import { SECURE } from '../support/provisioned-hosts.ts'
+import { both, describeWith } from '../support/requires.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+import { clientOf, hostsWithEtcd, useHosts } from '../support/use-hosts.ts'
+import type { WireClient } from '../support/wire-client.ts'
+
+const newPath = tempFolder()
+
+await describeWith(both(hostsWithEtcd, seaweedfs), 'a restore on hosts', ([needed, store]) => {
+  const used = useHosts(needed, { bare: true, secure: true })
+  let bucket: HostsBucket
+  let client: WireClient
+  afterAll(() => Promise.all([client?.close(), bucket?.stop()]))
+
+  test('one command brings everything back on empty machines, from an empty checkout', async () => {
+    const { trial } = used
+    bucket = await startHostsBucket(store, trial, newPath('bucket'))
+    trial.keys = {
+      ...SECURE,
+      bucket: bucket.line,
+      topics: { orders: { partitions: 2, settings: { 'encryption.key': 'main' } } },
+      connect: { plugins: pluginFolder(newPath('plugins')), settings: { 'offset.storage.partitions': 2 } },
+      connectors: { counter: COUNTER },
+    }
+    expect(await withSecret(trial, 'secret', 'connector-secret', 'word')).toMatchObject({ exitCode: 0 })
+    const login = (await applyAll(trial)).firstUser as Parameters<typeof clientOf>[1]
+    client = clientOf(trial.bootstrap, login)
+    await client.write('orders', 1, ['a', 'b'])
+    await waitForRecord({ trial, client }, '0 secret')
+    expect(await runVerb(trial, 'backup')).toMatchObject({ bucket: { lacks: [] } })
+    expect(await runVerb(trial, 'restore', '--check', '--read-all')).toMatchObject({
+      ok: true,
+      behind: expect.any(Array),
+    })
+    await client.close()
+
+    for (const host of trial.hosts) await trial.machines.replace(host)
+    const folder = folderOf(trial.target())
+    for (const lost of [folder, secretsFileOf(folder)]) rmSync(lost, { recursive: true })
+    const words = ['restore', '--from-bucket', '--yes']
+    const killed = execa(process.execPath, trial.commandLineOf(trial.place().root!, ...words), {
+      reject: false,
+      all: true,
+    })
+    for await (const line of killed.iterable({ from: 'all' }))
+      if (line.includes('✓ download')) killed.kill('SIGKILL')
+    expect(await killed).toMatchObject({ signal: 'SIGKILL', all: expect.stringContaining('✓ download') })
+    expect(await runVerb<RestoredCluster>(trial, ...words)).toMatchObject({ ok: true, losses: [] })
+
+    client = clientOf(trial.bootstrap, login)
+    expect(await client.readAll('orders', 1)).toEqual(['a', 'b'])
+    await waitForMore({ trial, client })
+    await lookAtPage(trial, 1, 2, 3)
+    expect(await driftOf(trial)).toEqual([])
+  })
+
+  test('a deleted topic comes back with its last record, and no broker restarts', async () => {
+    const { trial } = used
+    const before = await trial.invocations('broker')
+    await client.write('orders', 1, ['c'])
+    await client.deleteTopic('orders')
+    expect(await runVerb(trial, 'restore', '--topic', 'orders', '--yes')).toMatchObject({
+      ok: true,
+      remarks: [],
+    })
+    expect(await client.readAll('orders', 1)).toEqual(['a', 'b', 'c'])
+    expect(await trial.invocations('broker')).toEqual(before)
+  })
+})
