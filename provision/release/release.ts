@@ -76,6 +76,7 @@ const IN_TOOLS = ['probe.ts', 'broker-admin.ts']
 const ENTRY_POINTS = [
   ...IN_TOOLS.map((name) => `provision/on-host/${name}`),
   'provision/on-host/ask-bucket.ts',
+  'provision/on-host/bucket-metrics.ts',
   'provision/on-host/restore-job.ts',
   'provision/on-host/take-backup.ts',
   'provision/on-host/read-node.ts',
