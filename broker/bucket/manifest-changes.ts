@@ -1,4 +1,5 @@
 /** How a manifest follows its log, as pure functions. */
+import type { EpochStart } from '../storage/log/leader-epochs.ts'
 import type { PartitionLog } from '../storage/log/partition-log.ts'
 import type { BucketSegment, Manifest } from './manifest.ts'
 
@@ -18,11 +19,25 @@ export function withStart(manifest: Manifest, startOffset: number): Manifest {
   return { ...manifest, startOffset, endOffset: Math.max(manifest.endOffset, startOffset), segments }
 }
 
+/**
+ * Adds the epochs of the log. A replica that has copied a compacted log never had the first records of some epochs,
+ * which the bucket still has. So the earlier start of an epoch counts.
+ */
+export function withEpochs(manifest: Manifest, ofLog: readonly EpochStart[]): Manifest {
+  const own = manifest.epochs.filter(({ startOffset }) => startOffset > (ofLog[0]?.startOffset ?? Infinity))
+  const epochs: EpochStart[] = []
+  for (const next of [...own, ...ofLog].sort((a, b) => a.startOffset - b.startOffset || b.epoch - a.epoch)) {
+    if (next.startOffset < manifest.endOffset && next.epoch > (epochs.at(-1)?.epoch ?? -1)) epochs.push(next)
+  }
+  return { ...manifest, epochs }
+}
+
 export function emptyAt(manifest: Manifest, offset: number, nowMs: number): Manifest {
   return {
     ...manifest,
     startOffset: offset,
     endOffset: offset,
+    epochs: [],
     segments: [],
     removedUpTo: 0,
     copiedMs: nowMs,
@@ -60,6 +75,7 @@ export function cutAt(manifest: Manifest, offset: number, nowMs: number): Manife
   return {
     ...manifest,
     endOffset: offset,
+    epochs: manifest.epochs.filter(({ startOffset }) => startOffset < offset),
     segments,
     setAside,
     removedUpTo: Math.min(manifest.removedUpTo, offset),

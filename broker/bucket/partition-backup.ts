@@ -10,7 +10,7 @@ import type { ByteRate } from './byte-rate.ts'
 import type { Chore, ChoreOptions } from './chore.ts'
 import { Claim, type Claimant } from './claim.ts'
 import { manifestKey, segmentKey } from './layout.ts'
-import { cutAt, emptyAt, forkOf, withSegment, withStart } from './manifest-changes.ts'
+import { cutAt, emptyAt, forkOf, withEpochs, withSegment, withStart } from './manifest-changes.ts'
 import type { Manifest, TopicDescription } from './manifest.ts'
 import { BucketError } from './object-store.ts'
 import { DamagedBatchError, SegmentReading } from './segment-reading.ts'
@@ -208,13 +208,8 @@ export class PartitionBackup implements Chore {
     signal.throwIfAborted()
     // The log may have lost its start during an upload, and with it the epochs of these records.
     const { logStartOffset, epochs } = source().log
-    const next = withStart(manifest, logStartOffset)
-    return {
-      ...next,
-      updatedMs: clock.now(),
-      topic: this.#description(),
-      epochs: epochs.filter(({ startOffset }) => startOffset < next.endOffset),
-    }
+    const next = withEpochs(withStart(manifest, logStartOffset), epochs)
+    return { ...next, updatedMs: clock.now(), topic: this.#description() }
   }
 
   async #commit(claim: Claim, next: Manifest): Promise<void> {

@@ -121,7 +121,7 @@ export class CompactedLog {
     }))
     const epoch = producerId < 0 ? -1 : producerEpoch
     const options = { producerId, producerEpoch: epoch, baseSequence: sequence, isTransactional, codec }
-    await this.log.appendAsLeader(encodeBatch(records, options), 1)
+    await this.log.appendAsLeader(encodeBatch(records, options), Math.max(1, this.log.latestEpoch))
     this.log.updateHighWatermark(this.log.logEndOffset)
   }
 

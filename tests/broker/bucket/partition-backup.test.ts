@@ -322,6 +322,18 @@ describe('a compacted log', () => {
     expect(one.inBucket).toEqual(one.inLog)
   })
 
+  test('keeps the epochs of records that its new leader never had', async () => {
+    const one = await leader({})
+    await one.append([{ key: 'first', value: 'stays' }])
+    for (const epoch of [2, 3]) await overwrite(one.lead(epoch), 30)
+    const { epochs } = await one.upload()
+    await one.compact()
+    const two = await new Replica({}, one).open()
+    await two.copy(one)
+    expect(two.log.epochs).not.toEqual(epochs)
+    expect((await two.lead(4).upload()).epochs).toEqual(epochs)
+  })
+
   test('is copied again if the bucket has lost a segment', async () => {
     const one = await leader({})
     await overwrite(one, 30)
