@@ -27,7 +27,7 @@ export const SLOW = [
 /** These suites need nothing but the packages, and take too long for `npm test`. */
 export const HEAVY = [
   'broker/{extra-brokers,longest-requests,main,throttling}',
-  'broker/bucket/tier/tiered-storage',
+  'broker/bucket/{backup,tier/tiered-storage}',
   'broker/coordinator/{consumer-failover,consumers,failover}',
   'broker/handlers/{alter-replica-log-dirs,incremental-alter-configs,long-messages,reassignments,rights}',
   'broker/metadata/{drivers/embedded,large-tree}',

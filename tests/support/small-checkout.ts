@@ -57,6 +57,7 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
   write('provision/on-host/broker-admin.ts', `import { shared } from './shared.ts'\nshared()\n`)
   for (const name of [
     'ask-bucket',
+    'bucket-metrics',
     'restore-job',
     'take-backup',
     'read-node',

@@ -9,6 +9,7 @@ import { type Owner, readOwner, writeOwner } from '../../../broker/bucket/owner.
 import { decodeSnapshot } from '../../../broker/metadata/snapshot.ts'
 import { FindCoordinator } from '../../../common/protocol/apis/find-coordinator.ts'
 import { OffsetCommit } from '../../../common/protocol/apis/offset-commit.ts'
+import { METRICS } from '../../../common/runtime/metric-table.ts'
 import { newPrivateKey, publicKeyOf, unseal } from '../../../common/security/age.ts'
 import { batchesIn, manifestIn } from '../../support/bucket-content.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
@@ -98,6 +99,12 @@ test('clients go on while the bucket is away, the metrics say so, and the backup
   bucket.carry = reliably
   await shows(/^kafka_bucket_behind_seconds 0$/m)
   expect(textsOf(manifests()[0]!)).toEqual(['a', 'b'])
+})
+
+test('a broker with a bucket has all metrics of the bucket', async () => {
+  const { cluster } = await start()
+  for (const name of Object.keys(METRICS).filter((each) => each.startsWith('kafka_bucket_')))
+    expect(cluster.server(1).metrics.text()).toContain(`# TYPE ${name} `)
 })
 
 test('a broker that stops uploads its last records', async () => {

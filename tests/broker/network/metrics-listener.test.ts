@@ -64,7 +64,8 @@ describe('the metrics of a broker', () => {
     const families = await read()
     const told = [...families].map(([name, { type, help }]) => `${name} ${type} ${help}`)
     const rows = Object.entries(METRICS).map(([name, { type, help }]) => `${name} ${type} ${help}`)
-    expect(told.toSorted()).toEqual(rows.toSorted())
+    // This broker has no bucket. tests/broker/bucket/ reads the metrics of one that has.
+    expect(told.toSorted()).toEqual(rows.filter((row) => !row.startsWith('kafka_bucket_')).toSorted())
   })
 
   test('report traffic, logs, partitions and the process', async () => {

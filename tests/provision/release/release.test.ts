@@ -61,6 +61,7 @@ test('a release has only the broker, the tools, the host programs, their imports
     'provision/on-host/ask-bucket.ts',
     'provision/on-host/ask-worker.ts',
     'provision/on-host/broker-admin.ts',
+    'provision/on-host/bucket-metrics.ts',
     'provision/on-host/defragment.ts',
     'provision/on-host/load-metadata.ts',
     'provision/on-host/plan-program.ts',
