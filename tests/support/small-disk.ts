@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, statfsSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
 import { waitUntil } from './wait-until.ts'
@@ -55,12 +55,16 @@ export class SmallDisk {
 
   /** Fills the disk until only this much is free, even while other processes write. */
   leaveFree(bytes: number): Promise<void> {
-    const fill = (): Promise<void> => this.#fill(this.usableBytes - bytes)
-    const isFilled = (): Promise<boolean> =>
-      fill().then(
+    const isFilled = async (): Promise<boolean> => {
+      const excess = this.usableBytes - bytes
+      if (excess <= 0) return true
+      // On ext4, an attempt that fails keeps the space that it has got.
+      const taken = statSync(this.#ballast, { throwIfNoEntry: false })?.size ?? 0
+      return this.#fill(taken + excess).then(
         () => true,
         () => false,
       )
+    }
     return waitUntil(isFilled, `${this.path} has ${bytes} bytes free`)
   }
 
@@ -69,7 +73,7 @@ export class SmallDisk {
   }
 
   giveBack(): void {
-    rmSync(this.#ballast)
+    rmSync(this.#ballast, { force: true })
   }
 
   /** Makes every write fail from now on, as after an error that the kernel has found. For ext4 only. */
