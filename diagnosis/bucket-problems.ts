@@ -11,6 +11,8 @@ export interface BucketSigns {
   readonly missedRecords: number
   /** The one that has lasted longest. */
   readonly failure: { readonly reason: string; readonly seconds: number } | null
+  /** Set if a consumer has lately asked for tiered records that the bucket has lost. */
+  readonly lostRead?: string
 }
 
 export interface BucketStatus {
@@ -38,6 +40,7 @@ export function bucketSignsIn(texts: readonly string[]): BucketSigns | undefined
   const behind = values('kafka_bucket_behind_seconds')
   if (behind.length === 0) return undefined
   const [oldest] = samples('kafka_bucket_failing_seconds').toSorted((a, b) => b.value - a.value)
+  const [lost] = samples('kafka_bucket_lost_read_seconds')
   return {
     behindSeconds: Math.round(Math.max(...behind)),
     intervalSeconds: Math.max(...values('kafka_bucket_interval_seconds')),
@@ -46,6 +49,7 @@ export function bucketSignsIn(texts: readonly string[]): BucketSigns | undefined
     failure: oldest
       ? { reason: inLine(oldest.label, MAX_REASON_CHARS), seconds: Math.round(oldest.value) }
       : null,
+    ...(lost && { lostRead: inLine(lost.label, MAX_REASON_CHARS) }),
   }
 }
 
@@ -69,23 +73,33 @@ export function bucketProblems(status: BucketStatus | undefined): Problem[] {
   const missed = sum(nodes.map(({ missedRecords }) => missedRecords))
   const text = `the bucket has missed ${counted(missed, 'record')} since the brokers started`
   return [
+    ...lostProblems(nodes.filter(({ lostRead }) => lostRead !== undefined)),
     ...failingProblems(nodes.filter(({ failure }) => failure !== null)),
     ...lateProblems(nodes.filter((node) => node.failure === null && overdueSeconds(node) > LATE_SECONDS)),
     ...(missed === 0 ? [] : [{ kind: 'bucket-missed', text } as const]),
   ]
 }
 
+function causeOf(reason: string): Pick<Problem, 'cause' | 'names'> {
+  const topic = /^([\w.-]+)-\d+: /.exec(reason)?.[1]
+  return { cause: `${reason}.`, ...(topic !== undefined && { names: { topics: [topic] } }) }
+}
+
+function lostProblems(nodes: readonly NodeSigns[]): Problem[] {
+  if (nodes.length === 0) return []
+  const text = `the bucket has lost tiered records that consumers ask for on ${namesIn(nodes)}`
+  return [{ kind: 'bucket-lost', text, ...causeOf(nodes[0]!.lostRead!) }]
+}
+
 function failingProblems(nodes: readonly NodeSigns[]): Problem[] {
   const [oldest] = nodes.map(({ failure }) => failure!).toSorted((a, b) => b.seconds - a.seconds)
   if (oldest === undefined) return []
-  const topic = /^([\w.-]+)-\d+: /.exec(oldest.reason)?.[1]
   return [
     {
       kind: 'bucket-failing',
       text: `the backup in the bucket fails on ${namesIn(nodes)}, and is ${minutesBehind(nodes)} behind`,
-      cause: `${oldest.reason}.`,
+      ...causeOf(oldest.reason),
       ...severityOf(nodes),
-      ...(topic !== undefined && { names: { topics: [topic] } }),
     },
   ]
 }

@@ -507,6 +507,12 @@ export const KNOWN_PROBLEMS = {
     why: 'after a mistake or the loss of the quorum, restore has only older metadata from this node.',
     command: (on) => `${on} 'sudo systemctl restart quorum-backup; sudo journalctl -u quorum-backup -n 5'`,
   },
+  'bucket-lost': {
+    severity: 'critical',
+    cause: 'an object of the bucket is missing, or has changed.',
+    why: 'these consumers get errors. No disk has the records.',
+    command: () => `delete no object, and follow "Tiered records are lost" in ${BUCKET_RUNBOOK}`,
+  },
   'bucket-failing': {
     severity: 'warning',
     cause: 'the store is away, or refuses the brokers.',

@@ -23,7 +23,8 @@ import type { SegmentReading } from './segment-reading.ts'
 
 /** Deletions after which new records get their turn. */
 const DELETIONS_AT_ONCE = 20
-const UPLOADED = /\/\d+-\d+\/\d{20}\.[a-z]+$/
+/** The first number is the sequence of the claim that has uploaded the object. */
+const UPLOADED = /\/(\d+)-\d+\/\d{20}\.[a-z]+$/
 
 export type Claimant = Pick<Manifest, 'topicId' | 'partition' | 'clusterId' | 'leaderEpoch'>
 
@@ -38,12 +39,16 @@ export class Claim {
   #uploads = 0
   #isLost = false
 
-  /** `fit` turns the manifest that was found into the claimant's. Rejects with BucketError. */
+  /**
+   * `fit` turns the manifest that was found into the claimant's. `remembered` takes the place of a missing manifest,
+   * unless a later claim has uploaded objects. Rejects with BucketError.
+   */
   static async take(
     store: ObjectStore,
     claimant: Claimant,
     fit: (found: Manifest | undefined) => Manifest,
     call: CallOptions,
+    remembered?: Manifest,
   ): Promise<Claim> {
     const found = await readManifest(store, claimant, call)
     if (found !== undefined) mustYield(found.value, claimant)
@@ -52,7 +57,9 @@ export class Claim {
     for await (const { key, sizeBytes } of store.list(partitionFolder(claimant), call)) {
       if (UPLOADED.test(key)) sizes.set(key, sizeBytes)
     }
-    return new Claim(store, await replaceManifest(store, found, fit(found?.value), call), sizes, call)
+    const isKnown = (key: string): boolean => Number(UPLOADED.exec(key)![1]) <= (remembered?.sequence ?? 0)
+    const former = found?.value ?? (sizes.keys().every(isKnown) ? remembered : undefined)
+    return new Claim(store, await replaceManifest(store, found, fit(former), call), sizes, call)
   }
 
   private constructor(

@@ -97,6 +97,10 @@ export async function replaceManifest(
   return { value, tag: await store.put(manifestKey(next), encodeDocument(value), { ...options, ifTag }) }
 }
 
+export function isTiered({ configs }: TopicDescription): boolean {
+  return configs['remote.storage.enable']?.trim().toLowerCase() === 'true'
+}
+
 /** The offset from which the entries of the segment's indexes count. */
 export function fileOffsetOf({ name }: BucketSegment): number {
   return Number(name.slice(-20))

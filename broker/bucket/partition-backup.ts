@@ -138,7 +138,9 @@ export class PartitionBackup implements Chore {
     this.#newCopy = undefined
     // If the bucket has lost records, they do not wait a second time.
     this.#urgentEnd = Math.max(this.#urgentEnd, this.manifest?.endOffset ?? 0)
-    this.#claim = await Claim.take(store, this.#claimant, (found) => this.#fit(found), { signal })
+    // Any other log can be uploaded again from the disk.
+    const remembered = this.#options.source().log.hasTieredRecords ? this.manifest : undefined
+    this.#claim = await Claim.take(store, this.#claimant, (found) => this.#fit(found), { signal }, remembered)
     this.#claimEndsMs = clock.monotonicMs() + CLAIM_LASTS_MS
     return this.#claim
   }

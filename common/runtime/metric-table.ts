@@ -133,6 +133,11 @@ export const METRICS = {
     type: 'counter',
     help: 'Reads of tiered records that the bucket did not serve.',
   },
+  kafka_bucket_lost_read_seconds: {
+    type: 'gauge',
+    help: 'Time since a consumer asked for tiered records that the bucket has lost, in seconds. Absent after 15 minutes.',
+    labels: ['reason'],
+  },
   kafka_bucket_cache_bytes: {
     type: 'gauge',
     help: 'Memory for tiered records that are loaded or on their way.',

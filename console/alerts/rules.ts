@@ -159,8 +159,8 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'bucket',
-    summary: 'The backup in the bucket fails, or is behind',
-    kinds: ['bucket-failing', 'bucket-behind'],
+    summary: 'The backup in the bucket fails, is behind, or has lost records',
+    kinds: ['bucket-lost', 'bucket-failing', 'bucket-behind'],
     after: '1m',
     hasNoNode: true,
   },

@@ -4,24 +4,30 @@ import { mayWrite, type AskBucket, type Prefix } from '../on-host/bucket-request
 import { ProvisionError } from '../operator/provision-error.ts'
 
 const LISTED = 3
+export const RESTORE = 'npm run provision -- restore --from-bucket'
 
 /** Throws ProvisionError unless the store works, and the prefix is free or the cluster's own. */
 export async function refuseUnusable(
   ask: AskBucket,
   url: string,
   clusterId: string | undefined,
+  restore = RESTORE,
 ): Promise<void> {
   const prefix = await ask({ clusterId, probe: true }).catch((error: Error) => {
     throw new ProvisionError(
       `the bucket ${url} cannot be used: ${error.message}\nNo broker was changed. Remove the cause, and run this again`,
     )
   })
-  refuseOtherOwner(prefix, url, clusterId)
+  refuseOtherOwner(prefix, url, clusterId, restore)
 }
 
-export function refuseOtherOwner(prefix: Prefix, url: string, clusterId: string | undefined): void {
+export function refuseOtherOwner(
+  prefix: Prefix,
+  url: string,
+  clusterId: string | undefined,
+  restore = RESTORE,
+): void {
   if (mayWrite(prefix, clusterId)) return
-  const restore = 'npm run provision -- restore --from-bucket'
   if (prefix.owner!.isRestoring)
     throw new ProvisionError(`a restore from ${url} has begun and is not finished. To finish it: ${restore}`)
   throw new ProvisionError(

@@ -7,7 +7,8 @@ import { readMetaProperties } from '../../broker/storage/directories/meta-proper
 import { nodeFiles, replaceFile } from '../../broker/storage/files.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { labelOf } from '../../common/security/age.ts'
-import { refuseLeaving, refuseOtherOwner, refuseUnusable } from '../cluster/bucket-guards.ts'
+import { refuseLeaving, refuseOtherOwner, refuseUnusable, RESTORE } from '../cluster/bucket-guards.ts'
+import { quote } from '../commands/shell.ts'
 import { bucketProblems, bucketProperties, withPrefix } from '../cluster-file/bucket.ts'
 import type { BucketSettings } from '../cluster-file/bucket.ts'
 import { answer, storeOf, type AskBucket } from '../on-host/bucket-requests.ts'
@@ -45,6 +46,14 @@ export function wantedBucket(
   }
 }
 
+/** Has all options of the bucket, because a folder without a cluster remembers none. */
+export function restoreCommand({ url, loginFile: login, region, authority, interval }: LocalBucket): string {
+  const options = Object.entries({ login, region, authority, interval }).flatMap(([name, value]) =>
+    value === undefined ? [] : `--bucket-${name} ${quote(value)}`,
+  )
+  return [RESTORE, '--bucket', quote(url), ...options].join(' ')
+}
+
 /** Throws ProvisionError if tiered topics need the bucket that `existing` has. */
 export async function refuseOtherBucket(
   existing: LocalCluster | undefined,
@@ -66,7 +75,7 @@ export async function checkBucketHere(
     JSON.stringify(bucketProperties({ ...one, interval: undefined }))
   if (wayTo(existing?.bucket) === wayTo(bucket) && existsSync(cluster.metadataFile)) return
   await progress.step('bucket', async (result) => {
-    await refuseUnusable(askHere(bucket), bucket.url, await clusterIdOf(cluster))
+    await refuseUnusable(askHere(bucket), bucket.url, await clusterIdOf(cluster), restoreCommand(bucket))
     result(`${bucket.url} works`)
   })
 }

@@ -7,8 +7,10 @@ import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import path from 'node:path'
 
+import { CLUSTER_NOTE } from '../../broker/storage/directories/staged-logs.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { brokersOfNodes } from './broker-settings.ts'
+import { restoreCommand } from './bucket-local.ts'
 import { FOR_OTHERS, type LocalBroker, type LocalCluster, type LocalListener } from './local-cluster.ts'
 import { describePortOwner } from './port-owner.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
@@ -105,8 +107,13 @@ function checkMetadata(cluster: LocalCluster): string | undefined {
     existsSync(path.join(cluster.files(broker).logs, 'meta.properties')),
   )
   if (withData === undefined) return undefined
-  return (
-    `${cluster.metadataFile} is missing, but broker ${withData.id} has data in ${cluster.files(withData).logs}: ` +
-    `restore that file, or delete the whole cluster with: npm run provision -- destroy`
-  )
+  const { logs } = cluster.files(withData)
+  const restore = cluster.bucket && restoreCommand(cluster.bucket)
+  if (restore !== undefined && existsSync(path.join(logs, CLUSTER_NOTE)))
+    return `a restore from the bucket is not finished. To finish it: ${restore}`
+  const otherwise =
+    restore === undefined
+      ? 'delete the whole cluster with: npm run provision -- destroy'
+      : `move ${cluster.folder} away and get what the bucket has: ${restore}`
+  return `${cluster.metadataFile} is missing, but broker ${withData.id} has data in ${logs}: restore that file, or ${otherwise}`
 }

@@ -36,6 +36,7 @@ import {
   writing,
 } from './local-cluster.ts'
 import { linkMasterKeys } from './master-keys-local.ts'
+import { assertPortsFree } from './preflight.ts'
 import { type ProvisionLocalOptions, type ProvisionLocalResult, wanted } from './provision-local.ts'
 import { stopAll } from './stop-local.ts'
 
@@ -130,6 +131,7 @@ async function configsHere(
 async function prepare(place: Here, { shared }: OpenedBackup): Promise<void> {
   const { cluster } = await wanted(place)
   await stopAll(cluster, place.progress)
+  await assertPortsFree(cluster.brokers.map((broker) => cluster.listeners(broker)[0]!))
   await writing(cluster, async () => {
     await cluster.save()
     const { secrets } = merge(shared?.secrets ?? new Map(), (await readFolder(cluster.folder)).secrets)

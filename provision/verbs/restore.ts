@@ -31,7 +31,7 @@ const NEEDS = {
   purge: ['topic'],
   keepRecords: ['topic', 'fromBucket'],
   takeOver: ['fromBucket'],
-  readAll: ['check'],
+  readAll: ['check', 'topic'],
 } as const
 
 function way(flags: string, description: string): Option {
@@ -62,7 +62,10 @@ export const restore = verb<RestoreOptions>({
       'with --topic or --from-bucket: turn retention off, so that expired records stay',
     ).conflicts('purge'),
     way('--check', 'say whether the backup in the bucket is usable, and what it lacks'),
-    new Option('--read-all', 'with --check: also read all records, and compare their checksums'),
+    new Option(
+      '--read-all',
+      'with --check or --topic: read all records, also tiered ones, and compare their checksums',
+    ).conflicts('purge'),
     hostsOnly(
       new Option(
         '--from <file>',

@@ -23,7 +23,7 @@ import { type Files, replaceFile } from '../../storage/files.ts'
 import { Journal } from '../../storage/log/journal.ts'
 import { PartitionLog } from '../../storage/log/partition-log.ts'
 import { RecentBatches } from '../../storage/log/recent-batches.ts'
-import { type BucketSegment, bytesOf, type Manifest } from '../manifest.ts'
+import { type BucketSegment, bytesOf, isTiered, type Manifest } from '../manifest.ts'
 import type { CallOptions, ObjectStore } from '../object-store.ts'
 import { hasSnapshot, startFromBucket } from '../tier/start-from-bucket.ts'
 import { emptyBatches, epochAt } from './empty-batches.ts'
@@ -109,7 +109,7 @@ export function localStartOf(manifest: Manifest): number {
 
 /** The offsets at which the log of a tiered topic can begin on the disk, the latest first. */
 function tieredStarts({ topic, segments }: Manifest): number[] {
-  if (topic.configs['remote.storage.enable']?.trim().toLowerCase() !== 'true') return []
+  if (!isTiered(topic)) return []
   return segments.flatMap((segment) => (hasSnapshot(segment) ? segment.endOffset : [])).reverse()
 }
 

@@ -27,6 +27,8 @@ import { findByTime, findLargest } from './time-search.ts'
 const UPKEEP_EVERY_MS = 30_000
 const SWEEP_EVERY_MS = 1000
 const LOGGED_EVERY_MS = 60_000
+/** A consumer may give up at its first error. The alert must outlast that. */
+const LOSS_SHOWN_MS = 15 * 60_000
 
 export interface TieredStorageOptions extends Omit<ChoreOptions, 'signal'> {
   readonly metadata: ClusterMetadata
@@ -43,6 +45,7 @@ export class TieredStorage implements TieredRecords {
   /** When each message was last logged. */
   readonly #logged = new WeakMap<Partition, Map<string, number>>()
   #backup: Backup | undefined
+  #lastLoss: { readonly reason: string; readonly atMs: number } | undefined
 
   constructor(options: TieredStorageOptions) {
     const { store, clock, config, clusterId } = options
@@ -98,6 +101,11 @@ export class TieredStorage implements TieredRecords {
     )
     metrics.watch('kafka_bucket_read_bytes_total', () => this.#totals.readBytes)
     metrics.watch('kafka_bucket_failed_reads_total', () => this.#totals.failedReads)
+    metrics.watch('kafka_bucket_lost_read_seconds', () => {
+      const { reason = '', atMs = -Infinity } = this.#lastLoss ?? {}
+      const agoMs = clock.monotonicMs() - atMs
+      return agoMs < LOSS_SHOWN_MS ? [[reason, Math.round(agoMs / 1000)]] : []
+    })
     metrics.watch('kafka_bucket_cache_bytes', () => this.#reader.cache.heldBytes)
     return () => {
       for (const end of ends) end()
@@ -157,8 +165,9 @@ export class TieredStorage implements TieredRecords {
   #readFailed(partition: Partition, error: Error): void {
     this.#totals.failedReads += 1
     if (error instanceof LostObjectError) {
-      const message =
-        'the bucket has lost tiered records: bring back an earlier version of the object, or remove the records with kafka-delete-records'
+      const reason = `${partition.topic}-${partition.index}: ${error.message}`
+      this.#lastLoss = { reason, atMs: this.#options.clock.monotonicMs() }
+      const message = 'the bucket has lost tiered records: see docs/runbooks/bucket.md, and delete no object'
       this.#log('error', partition, error, message)
     } else this.#log('warn', partition, error, 'cannot read tiered records, so their consumers wait')
   }

@@ -9,6 +9,8 @@ import type { TopicPartition } from '../file-names.ts'
 import type { Files } from '../files.ts'
 
 export const STAGING_FOLDER = 'restoring'
+/** The first log directory has this file while the restore of a whole cluster is not finished. */
+export const CLUSTER_NOTE = `${STAGING_FOLDER}/cluster.json`
 export const STAGED_FILE = 'staged'
 /** Only the download reads this file. */
 export const PROGRESS_FILE = 'download-progress'

@@ -163,15 +163,20 @@ function Figures({ overview }: { overview: Overview }) {
   )
 }
 
+const BUCKET_TROUBLES: Record<string, string> = {
+  'bucket-lost': 'tiered records are lost',
+  'bucket-failing': 'uploads fail',
+}
+
 function Backup({ overview: { bucket, findings } }: { overview: Overview }) {
   if (bucket === undefined) return null
-  const { kind, severity } = findings.find((finding) => finding.kind.startsWith('bucket-')) ?? {}
+  const { kind = '', severity } = findings.find((finding) => finding.kind.startsWith('bucket-')) ?? {}
   const size = bucket.behindSeconds !== null && `${bytes(bucket.storedBytes)} in the bucket`
   return (
     <Stat
       label="Backup behind"
       tone={severity === 'notice' ? undefined : severity}
-      note={kind === 'bucket-failing' ? 'uploads fail' : size}
+      note={BUCKET_TROUBLES[kind] ?? size}
     >
       {seconds(bucket.behindSeconds)}
     </Stat>

@@ -23,6 +23,7 @@ import {
 } from '../../../broker/storage/directories/meta-properties.ts'
 import { readPartitionMetadata } from '../../../broker/storage/directories/partition-metadata.ts'
 import {
+  CLUSTER_NOTE,
   readNote,
   STAGED_FILE,
   stagedPath,
@@ -41,7 +42,6 @@ import { lockFile } from '../../../common/runtime/file-lock.ts'
 import { PROBE_TOPIC_PREFIX } from '../cluster-probe.ts'
 import type { JobContext } from './context.ts'
 
-const NOTE = `${STAGING_FOLDER}/cluster.json`
 /** For indexes and small files. */
 const OVERHEAD = { factor: 1.01, bytes: 64 * 1024 }
 
@@ -225,7 +225,7 @@ async function removeOthers(
   }
 }
 
-const notePath = (config: Config): string => `${config.logDirs[0]}/${NOTE}`
+const notePath = (config: Config): string => `${config.logDirs[0]}/${CLUSTER_NOTE}`
 const entriesOf = (folder: string): ReturnType<typeof files.list> =>
   files.exists(folder) ? files.list(folder) : []
 

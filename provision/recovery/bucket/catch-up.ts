@@ -21,6 +21,8 @@ export interface Behind {
   readonly from: number
   /** The high watermark, or -1 if the leader does not answer. */
   readonly upTo: number
+  /** Set if the bucket had the records at `from`, and has lost them. */
+  readonly lost?: string
 }
 
 export function behindOf(live: LogEnds, stored: readonly StoredTopic[]): Behind[] {
@@ -30,13 +32,17 @@ export function behindOf(live: LogEnds, stored: readonly StoredTopic[]): Behind[
   return live.flatMap(({ name, id, ends }) =>
     (isLeftOut(name) ? [] : ends).flatMap((upTo, partition) => {
       const found = byId.get(id)?.get(partition)
-      const from = found?.lost[0]?.baseOffset ?? found?.endOffset
+      const [lost] = found?.lost ?? []
+      if (lost !== undefined)
+        return { topic: name, partition, from: lost.baseOffset, upTo, lost: lost.reason }
+      const from = found?.endOffset
       return upTo >= 0 && (from ?? -1) >= upTo ? [] : { topic: name, partition, from: from ?? 0, upTo }
     }),
   )
 }
 
-export function behindText({ topic, partition, from, upTo }: Behind): string {
+export function behindText({ topic, partition, from, upTo, lost }: Behind): string {
+  if (lost !== undefined) return `${topic}-${partition}: ${lost}`
   if (upTo < 0)
     return `${topic}-${partition}: its leader does not answer. The bucket ends before offset ${from}`
   return `${topic}-${partition}: ${from < upTo ? `offsets ${from} to ${upTo - 1}` : 'its manifest'}`
@@ -81,7 +87,10 @@ async function awaitUploads({ ask, clock, progress }: Site): Promise<string[]> {
       return [...(hasMetadata ? [] : [`${METADATA_KEY} was not written again`]), ...behind.map(behindText)]
     const names = new Set(behind.map(({ topic }) => topic))
     due = due.filter(({ name }) => names.has(name))
-    tell([`waiting for the uploads of ${counted(behind.length, 'partition')}`])
+    const seconds = Math.ceil((movedMs + PATIENCE_MS - nowMs) / 1000)
+    tell([
+      `waiting for the uploads of ${counted(behind.length, 'partition')}, such as ${behindText(behind[0]!)}. Without progress, this ends in ${seconds} s`,
+    ])
     await clock.sleep(Math.min(Math.max(POLL_MS, (nowMs - startedMs) / 5), SLOWEST_POLL_MS))
   }
 }

@@ -1,11 +1,12 @@
 /** The drill: says whether a restore would work with only the bucket and this person's age key. It writes nothing. */
+import { isTiered } from '../../../broker/bucket/manifest.ts'
 import { formatBytes } from '../../../broker/storage/disk-space.ts'
 import { EXIT_CODES, type Outcome } from '../../operator/outcome.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { behindOf, behindText } from './catch-up.ts'
 import { backupText, findingsOf, planCluster } from './cluster-plan.ts'
 import { openBackup, type OpenedBackup } from './open-backup.ts'
-import { sumOf } from './planned-topic.ts'
+import { lossesOf, sumOf } from './planned-topic.ts'
 import { paragraphs, section, summaryOf } from './report.ts'
 import { type Site, tellBytes } from './site.ts'
 
@@ -16,9 +17,13 @@ export async function checkBackup(site: Site, { readAll }: { readonly readAll: b
       site.ask('readEnds', {}).catch(() => undefined),
     ])
     const isLive = live !== undefined && live.clusterId === listed.owner?.clusterId
-    const behind = isLive ? behindOf(live.topics, listed.stored) : null
+    const behind = isLive
+      ? behindOf(live.topics, listed.stored).filter(({ lost }) => lost === undefined)
+      : null
     const backup = readAll ? await withContent(site, listed) : listed
-    const found = findingsOf(backup, planCluster(backup))
+    const plan = planCluster(backup)
+    const found = findingsOf(backup, plan)
+    const tiered = plan.topics.filter((topic) => isTiered(topic) && lossesOf(topic).length > 0)
     const ok = found.losses.length === 0
     const checked = readAll
       ? 'All records match their checksums.'
@@ -29,7 +34,10 @@ export async function checkBackup(site: Site, { readAll }: { readonly readAll: b
       behind === null
         ? 'The cluster of this backup does not answer here. A restore lacks the records that waited for their upload.'
         : section('Not in the bucket yet', behind.map(behindText)) ||
-            'The bucket has all records of the cluster.',
+            (ok ? 'The bucket has all records of the cluster.' : ''),
+      tiered.length === 0
+        ? ''
+        : `DELETE NO OBJECT of these tiered topics, because it may be the only copy: ${tiered.map(({ name }) => name).join(', ')}`,
       ok
         ? `The backup is usable. ${checked}`
         : 'THE BACKUP IS DAMAGED. See docs/runbooks/restore-from-bucket.md',
@@ -37,7 +45,7 @@ export async function checkBackup(site: Site, { readAll }: { readonly readAll: b
     return { exitCode: ok ? EXIT_CODES.done : EXIT_CODES.unwell, text, json: { ok, ...found, behind } }
   } catch (error) {
     if (!(error instanceof ProvisionError)) throw error
-    const text = `THE BACKUP CANNOT BE USED: ${error.message}`
+    const text = `A RESTORE WOULD FAIL NOW: ${error.message}`
     return { exitCode: EXIT_CODES.unwell, text, json: { ok: false, error: error.message } }
   }
 }

@@ -6,7 +6,7 @@ import { decodeSnapshot, type MetadataSnapshot } from '../../../broker/metadata/
 import { labelOf, unseal } from '../../../common/security/age.ts'
 import type { Top } from '../../on-host/restore/bucket-jobs.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
-import { hasKey, namesOf, parseLabel, type Team } from '../../secrets/label.ts'
+import { hasKey, parseLabel, type Team } from '../../secrets/label.ts'
 import type { Secrets } from '../../secrets/merge.ts'
 import { noOwnKey, type OwnKey, ownKeys } from '../../secrets/own-key.ts'
 import { openSealed } from '../../secrets/secrets-file.ts'
@@ -50,7 +50,11 @@ async function openSecrets(
   const label = parseLabel(await labelOf(text))
   if (label === undefined) return undefined
   if (!keys.some(({ publicKey }) => hasKey(label.people, publicKey)))
-    throw wrongKey(SECRETS_KEY, keys, namesOf(label.people))
+    throw wrongKey(
+      SECRETS_KEY,
+      keys,
+      label.people.map(({ name, publicKey }) => `${name} (${publicKey})`).join(', '),
+    )
   return openSealed('', { label, text }).then(
     (secrets) => ({ team: label, secrets }),
     () => undefined,

@@ -40,6 +40,8 @@ const ATTEMPTS = 3
 export interface TopicWish extends Choice {
   /** The topic's new name. */
   readonly as?: string | undefined
+  /** Also check the tiered records, which no download reads. */
+  readonly readAll?: boolean
 }
 
 export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent): Promise<Outcome> {
@@ -61,7 +63,7 @@ export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent
     return site.changing(`restore the group offsets of ${name}`, () => finish(site, found, []))
   }
   const [chosen, ...others] = candidatesFor(wish, holdings)
-  refuseTakenName(name, wish, cluster)
+  refuseTakenName(name, { ...wish, id: chosen!.id }, cluster)
   const nodes = site.nodes.map(({ id }) => id)
   const brokers = cluster.brokers.filter(({ id }) => nodes.includes(nodeOfBroker(id, nodes)))
   const topic = placed({ ...(await whenFinal(site, chosen!)), name }, brokers, nodes.length)
@@ -90,14 +92,15 @@ function checkName(name: string): void {
   }
 }
 
-function refuseTakenName(name: string, { topic }: Choice, { topics }: LiveCluster): void {
+function refuseTakenName(name: string, { topic, id }: Choice, { topics }: LiveCluster): void {
   const other = topics.find((each) => plainName(each.name) === plainName(name))?.name
   if (other === undefined) return
+  const restore = `npm run provision -- restore --topic ${topic} --id ${id}`
   throw new ProvisionError(
     [
       `the cluster has another topic ${other}. A client may have created it automatically. It was not changed.`,
-      `To restore beside it: npm run provision -- restore --topic ${topic} --as ${name}-restored`,
-      `To get the name back, stop the clients of ${other}, delete that topic, and run this again.`,
+      `To restore beside it: ${restore} --as ${name}-restored`,
+      `To get the name back, stop the clients of ${other}, delete that topic, and run: ${restore}${name === topic ? '' : ` --as ${name}`}`,
     ].join('\n'),
   )
 }
@@ -155,7 +158,7 @@ async function bringBack(
   site: Site,
   topic: PlacedTopic,
   { clusterId }: LiveCluster,
-  wish: Choice & Consent,
+  wish: TopicWish & Consent,
 ): Promise<Staged> {
   const { ask, progress } = site
   const { name, id: topicId } = topic
@@ -165,10 +168,15 @@ async function bringBack(
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     // Before the download, which is quick if an earlier attempt has done it.
     const cluster = await ask('readCluster', {})
-    refuseTakenName(name, wish, cluster)
+    refuseTakenName(name, { ...wish, id: topicId }, cluster)
     const brokers = cluster.brokers.filter(({ id }) => ids.has(id))
     if (brokers.length < ids.size) break
-    const taken = await surveyed(site, [topic], [topicId], 'listing')
+    const taken = await surveyed(
+      site,
+      [topic],
+      [topicId],
+      wish.readAll && attempt === 0 ? 'content' : 'listing',
+    )
     const staged = await stage(site, taken, { clusterId, topicId, acceptLoss: wish.acceptLoss })
     losses.push(...staged.losses)
     const entries = entriesOf(wish.keepRecords ? withoutRetention(staged.topics[0]!) : staged.topics[0]!)

@@ -1,3 +1,6 @@
+import assert from 'node:assert'
+
+import { Claim } from '../../../broker/bucket/claim.ts'
 import { encodeDocument } from '../../../broker/bucket/documents.ts'
 import { manifestKey, segmentKey } from '../../../broker/bucket/layout.ts'
 import { isTail } from '../../../broker/bucket/manifest-changes.ts'
@@ -174,6 +177,21 @@ test('a new leader with other segments goes on, and the former one can change no
   await one.log.raiseLogStartOffset(21)
   await expect(one.upload()).rejects.toThrow('has changed')
   await expect(one.upload()).rejects.toThrow('has leader epoch 2, and this broker leads in 1')
+  expect(two.inBucket).toEqual(two.inLog)
+})
+
+test('a deposed leader does not bring back a deleted manifest that lacks later uploads', async () => {
+  const one = await leader()
+  const two = await new Replica(PLAIN, one).open()
+  await one.write(5)
+  const stale = await one.upload()
+  await two.copy(one)
+  await two.lead(2).write(5)
+  const latest = await two.upload()
+  one.bucket.objects.delete(manifestKey(AT))
+  const fit = (found?: Manifest): Manifest => found ?? assert.fail('no manifest')
+  await expect(Claim.take(one.bucket, stale, fit, {}, stale)).rejects.toThrow('no manifest')
+  await Claim.take(two.bucket, latest, fit, {}, latest)
   expect(two.inBucket).toEqual(two.inLog)
 })
 

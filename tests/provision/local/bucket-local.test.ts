@@ -78,7 +78,7 @@ await describeWith(seaweedfs, 'a local cluster with a bucket', (program) => {
     'another cluster is refused before it has a folder',
     async () => {
       expect((await other.attempt(`--secure ${options()}`)).stderr).toMatch(
-        /restore --from-bucket\n.*choose another prefix/,
+        /restore --from-bucket --bucket \S+ --bucket-login .+\n.*choose another prefix/,
       )
       expect(existsSync(other.folder)).toBe(false)
     },

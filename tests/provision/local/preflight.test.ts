@@ -28,6 +28,19 @@ test('a taken port is reported with the process that has it', async () => {
   }
 })
 
+test('a cluster with a bucket and without metadata gets the command that restores it', async () => {
+  const bucket = { url: 'http://127.0.0.1:1/backups/local', loginFile: '/my login' }
+  const cluster = new LocalCluster(newPath('half'), [{ id: 1, port: 1 }], undefined, undefined, bucket)
+  const { logs } = cluster.files(cluster.brokers[0]!)
+  mkdirSync(`${logs}/restoring`, { recursive: true })
+  writeFileSync(`${logs}/meta.properties`, 'cluster.id=abc\n')
+  await expect(preflight(cluster, [])).rejects.toThrow(
+    `restore --from-bucket --bucket ${bucket.url} --bucket-login '/my login'`,
+  )
+  writeFileSync(`${logs}/restoring/cluster.json`, '{}')
+  await expect(preflight(cluster, [])).rejects.toThrow('a restore from the bucket is not finished')
+})
+
 test('logs without their metadata file are refused', async () => {
   const cluster = new LocalCluster(newPath('lost'), [{ id: 1, port: 1 }])
   const { logs } = cluster.files(cluster.brokers[0]!)

@@ -318,6 +318,11 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     { node: null, problem: 'the backup in the bucket is 5 min behind on node 2' },
   ],
   [
+    'bucket-lost',
+    facts(host({ bucket: { ...BUCKET, lostRead: 'clicks-0: an object is missing' } })),
+    { node: null, severity: 'critical', cause: 'clicks-0: an object is missing.' },
+  ],
+  [
     'bucket-missed',
     facts(host({ bucket: { ...BUCKET, missedRecords: 3 } })),
     { node: null, severity: 'notice' },

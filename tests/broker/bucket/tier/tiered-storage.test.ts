@@ -7,6 +7,7 @@ import { AlterReplicaLogDirs } from '../../../../common/protocol/apis/alter-repl
 import { CreatePartitions } from '../../../../common/protocol/apis/create-partitions.ts'
 import { Fetch } from '../../../../common/protocol/apis/fetch.ts'
 import { errorName } from '../../../../common/protocol/errors.ts'
+import { bucketSignsIn } from '../../../../diagnosis/bucket-problems.ts'
 import { askedPartition, fetchRequest } from '../../../support/fetch-request.ts'
 import { type Carrier, reliably } from '../../../support/memory-bucket.ts'
 import { askFor, moveTo, waitUntilAt } from '../../../support/reassigning.ts'
@@ -440,9 +441,17 @@ describe('a bucket that fails', () => {
       for (const key of lost) t.bucket.objects.delete(key)
       expect((await t.fetch(0)).error).toBe('CORRUPT_MESSAGE')
       await t.logged(/"error".*0\.log is missing in the bucket; it belongs to the offsets 0 to 0/)
+      expect(bucketSignsIn([t.cluster.server(1).metrics.text()])?.lostRead).toMatch(/^t-0: .*is missing/)
       expect(await t.read(1)).toEqual(['b'])
     },
   )
+
+  tieredTest('the leader writes a deleted manifest again, with the tiered records', {}, async (t) => {
+    await t.tier(['a'])
+    for (const key of t.bucket.keys()) if (key.endsWith('manifest.json')) t.bucket.objects.delete(key)
+    await t.tier(['b'])
+    expect(await t.read()).toEqual(['a', 'b'])
+  })
 
   tieredTest(
     'a segment stays on disk until the bucket has it again',

@@ -120,7 +120,10 @@ describe('a deleted topic', () => {
       const { site, client, admin } = await withOrders([1], 9)
       await client.deleteTopic('orders')
       await client.createTopic('orders', { replicationFactor: 1 })
-      await expect(restoreTopic(site, ORDERS, YES)).rejects.toThrow('--as orders-restored')
+      // After the next deletion, the name alone could choose the other topic.
+      await expect(restoreTopic(site, ORDERS, YES)).rejects.toThrow(
+        new RegExp(`--id ${orders().topicId} --as orders-restored\n.*--id ${orders().topicId}$`),
+      )
       await expect(restoreTopic(site, { ...ORDERS, as: '../up' }, YES)).rejects.toThrow('cannot be a topic')
       await client.waitUntilServed('orders')
       await client.deleteTopic('orders')
@@ -224,6 +227,28 @@ describe('a deleted topic', () => {
       expect(globSync('*.log', { cwd: `${scene.brokers.logDir(1)}/orders-0` })).toEqual([
         '00000000000000000004.log',
       ])
+    },
+    LONG_MS,
+  )
+
+  test(
+    'that is tiered loses only its damaged segment, and the drill warns against deleting that',
+    async () => {
+      const scene = await machines(1).start()
+      const configs = { 'remote.storage.enable': 'true', 'segment.bytes': '1048576' }
+      await scene.client.createTopic('orders', { replicationFactor: 1, configs })
+      const values = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(600_000))
+      for (const value of values) await scene.client.write('orders', 0, [value])
+      await uploaded(scene)
+      await waitUntil(() => orders().segments[2]?.files['.index'] !== undefined, 'three segments are up')
+      const second = segmentKey(orders(), orders().segments[1]!.name, '.log')
+      bucket.objects.get(second)!.fill(1, 100, 104)
+      const { text } = await checkBackup(scene.site, { readAll: true })
+      expect(text).toMatch(/offsets 1 to 1[^]*DELETE NO OBJECT.*orders/)
+      expect(text).not.toContain('has all records')
+      await scene.client.deleteTopic('orders')
+      await restoreTopic(scene.site, { ...ORDERS, readAll: true }, { ...YES, acceptLoss: true })
+      await expectGoesOn(scene, values.toSpliced(1, 1))
     },
     LONG_MS,
   )
