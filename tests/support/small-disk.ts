@@ -4,10 +4,18 @@
  */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs'
+import {
+  appendFileSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
-import { waitUntil } from './wait-until.ts'
 
 export type DiskKind = 'tmpfs' | 'ext4'
 
@@ -54,18 +62,16 @@ export class SmallDisk {
   }
 
   /** Fills the disk until only this much is free, even while other processes write. */
-  leaveFree(bytes: number): Promise<void> {
-    const isFilled = async (): Promise<boolean> => {
-      const excess = this.usableBytes - bytes
-      if (excess <= 0) return true
-      // On ext4, an attempt that fails keeps the space that it has got.
-      const taken = statSync(this.#ballast, { throwIfNoEntry: false })?.size ?? 0
-      return this.#fill(taken + excess).then(
-        () => true,
-        () => false,
-      )
+  async leaveFree(bytes: number): Promise<void> {
+    const excess = (): number => Math.max(0, this.usableBytes - bytes)
+    appendFileSync(this.#ballast, '')
+    // On tmpfs, fallocate takes nothing if another writer has got one of its pages. A write takes what is left.
+    while (excess() > 8 * MiB) await this.#fill(statSync(this.#ballast).size + Math.floor(excess() / 2))
+    try {
+      appendFileSync(this.#ballast, Buffer.alloc(excess()))
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
     }
-    return waitUntil(isFilled, `${this.path} has ${bytes} bytes free`)
   }
 
   async #fill(bytes: number): Promise<void> {
@@ -73,7 +79,7 @@ export class SmallDisk {
   }
 
   giveBack(): void {
-    rmSync(this.#ballast, { force: true })
+    rmSync(this.#ballast)
   }
 
   /** Makes every write fail from now on, as after an error that the kernel has found. For ext4 only. */
