@@ -54,7 +54,7 @@ async function planned(
     [/memoryKiB/, FACTS],
     [/^date /, String(Date.now())],
     [/back-to/, `${THEIRS}\n-\n${THEIRS}`],
-    [/encryption\.ts|console\/main\.ts|ask-worker\.ts/, 'absent'],
+    [/encryption\.ts|tiered-storage\.ts|console\/main\.ts|ask-worker\.ts/, 'absent'],
     [/VERIFIED/, `${THEIRS} present 1000`],
     [/meta\.properties|secure-cluster/, 'absent'],
     [/plan-program/, JSON.stringify(TEXTS)],
