@@ -97,7 +97,7 @@ export async function replaceManifest(
   return { value, tag: await store.put(manifestKey(next), encodeDocument(value), { ...options, ifTag }) }
 }
 
-export function isTiered({ configs }: TopicDescription): boolean {
+export function isTiered({ configs }: Pick<TopicDescription, 'configs'>): boolean {
   return configs['remote.storage.enable']?.trim().toLowerCase() === 'true'
 }
 

@@ -1,4 +1,5 @@
 /** Refuses a bucket that a cluster must not get, or must not lose. For hosts and for this machine. */
+import { isTiered } from '../../broker/bucket/manifest.ts'
 import type { MetadataImage } from '../../broker/metadata/image.ts'
 import { mayWrite, type AskBucket, type Prefix } from '../on-host/bucket-requests.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -42,7 +43,7 @@ export function refuseOtherOwner(
 /** Names the tiered topics, for a message. Empty if there are none. */
 export function tieredTopicsIn(image: Pick<MetadataImage, 'topics'>): string {
   const names = [...image.topics.values()]
-    .filter(({ configs }) => configs.get('remote.storage.enable')?.trim().toLowerCase() === 'true')
+    .filter(({ configs }) => isTiered({ configs: Object.fromEntries(configs) }))
     .map(({ name }) => name)
   const more = names.length > LISTED ? ` and ${names.length - LISTED} more` : ''
   return `${names.slice(0, LISTED).join(', ')}${more}`

@@ -103,8 +103,12 @@ test('clients go on while the bucket is away, the metrics say so, and the backup
 
 test('a broker with a bucket has all metrics of the bucket', async () => {
   const { cluster } = await start()
-  for (const name of Object.keys(METRICS).filter((each) => each.startsWith('kafka_bucket_')))
-    expect(cluster.server(1).metrics.text()).toContain(`# TYPE ${name} `)
+  const lines = cluster.server(1).metrics.text().split('\n')
+  for (const [name, { type, help }] of Object.entries(METRICS)) {
+    if (!name.startsWith('kafka_bucket_')) continue
+    expect(lines).toContain(`# TYPE ${name} ${type}`)
+    expect(lines).toContain(`# HELP ${name} ${help}`)
+  }
 })
 
 test('a broker that stops uploads its last records', async () => {
