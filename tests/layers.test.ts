@@ -74,6 +74,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/storage/**',
   ],
   client: [],
+  mirror: ['client'],
   diagnosis: ['broker/config', 'broker/storage/**', 'broker/metadata', 'broker/security'],
   // The browser gets console/page/ and console/api/, so these two import nothing that needs Node.
   'console/api': ['diagnosis'],
