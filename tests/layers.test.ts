@@ -74,7 +74,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'broker/storage/**',
   ],
   client: [],
-  mirror: ['client'],
+  mirror: ['client', 'diagnosis'],
   diagnosis: ['broker/config', 'broker/storage/**', 'broker/metadata', 'broker/security'],
   // The browser gets console/page/ and console/api/, so these two import nothing that needs Node.
   'console/api': ['diagnosis'],
@@ -157,6 +157,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
       'console',
       'console/api',
       'connect/**',
+      'mirror',
       'schemas/**',
     ],
   ),

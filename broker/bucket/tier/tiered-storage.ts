@@ -12,7 +12,7 @@ import type { BucketLoad, TieredRead, TieredRecords } from '../../replication/ti
 import type { TieredPast } from '../../storage/log/tiered-start.ts'
 import type { FoundRecord } from '../../storage/log/timestamp-search.ts'
 import type { Backup } from '../backup.ts'
-import { ByteRate } from '../byte-rate.ts'
+import { ByteRate } from '../../../common/runtime/byte-rate.ts'
 import type { ChoreOptions } from '../chore.ts'
 import { manifestKey } from '../layout.ts'
 import { BucketError } from '../object-store.ts'

@@ -1,5 +1,5 @@
 /** Limits the average rate of transfers. They begin in order, and each waits until the one before it is paid for. */
-import type { Clock } from '../../common/runtime/clock.ts'
+import type { Clock } from './clock.ts'
 
 /** The limit may be raised during a wait. */
 const MAX_SLEEP_MS = 1000
