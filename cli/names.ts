@@ -2,7 +2,8 @@
 import { readdirSync } from 'node:fs'
 
 const NO_SHARE_GROUPS = 'its brokers have no share groups. Use a consumer group.'
-const NO_MIRRORING = "it has no MirrorMaker. Use Apache Kafka's connect-mirror-maker."
+const NO_MIRRORING =
+  "it has no MirrorMaker. To copy another Kafka into this cluster, type: brokerkit mirror --help. For the other direction, use Apache Kafka's connect-mirror-maker."
 
 export const ABSENT_TOOLS: Readonly<Record<string, string>> = {
   'connect-mirror-maker': NO_MIRRORING,

@@ -16,6 +16,7 @@ import { NOTHING_DUE, type CompanionsLook, type NodeChange } from '../steps/comp
 import { lookAtDefragmentation } from '../steps/defragmentation.ts'
 import { lookAtDevice } from '../steps/device.ts'
 import { addressesOf } from '../steps/addresses.ts'
+import { refuseMirroredTopics } from '../steps/kept-mirror.ts'
 import { refuseTieredTopics } from '../steps/kept-tiering.ts'
 import { refuseEncryptedTopics } from '../steps/kept-topic-keys.ts'
 import { lookAtKernel } from '../steps/kernel.ts'
@@ -110,6 +111,8 @@ export async function lookAtCluster(
   for (const { release } of hosts) if (release.lacksTopicKeys) refuseEncryptedTopics(release.id, view?.image)
   for (const { release } of hosts)
     if (release.lacksTiering) refuseTieredTopics(release.id, view?.image, await tieredOn(hosts))
+  for (const { release } of hosts)
+    if (release.lacks?.includes('mirror')) refuseMirroredTopics(release.id, view?.image)
   const due = looks.flatMap(({ changes }) => changes.map(({ pending }) => pending))
   const unnamedKeys = checkKmsKeys(file, view, due)
   const { services, withheld } = servicesOf(looks, view)

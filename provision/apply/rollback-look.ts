@@ -19,6 +19,8 @@ import { addressesOf } from '../steps/addresses.ts'
 import { noBackupText } from '../steps/bucket.ts'
 import { withUsableEtcd } from '../steps/kept-etcd.ts'
 import { hasKept, keptHost, usedBy } from '../steps/kept-host.ts'
+import { releaseCan } from '../steps/files.ts'
+import { refuseMirroredTopics } from '../steps/kept-mirror.ts'
 import { refuseStrandedReplicas } from '../steps/kept-processes.ts'
 import { ignoredKeys, keysKnownTo } from '../steps/kept-settings.ts'
 import { refuseUnknownTiering } from '../steps/kept-tiering.ts'
@@ -107,6 +109,7 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   await refuseStrandedReplicas(holder, release, places, view?.image)
   await refuseUnknownTopicKeys(holder, release, view?.image)
   await refuseUnknownTiering(holder, release, view?.image, await tieredOn(nodes))
+  if (!(await releaseCan(holder.host, release, 'mirror'))) refuseMirroredTopics(release, view?.image)
   const look = await differences(hosts, used, release, view, sending)
   const weakened = weakeningsOf(hosts, look)
   refuseLessSafe(release, weakened)

@@ -23,7 +23,8 @@ import { meaningOf } from '../../broker/metadata/keys.ts'
 import type { Entry } from '../../broker/metadata/store.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { nodeFiles } from '../../broker/storage/files.ts'
-import type { UsersFile } from '../cluster-file/security.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
+import { masterKeysIn } from '../cluster-file/security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { assertShareable } from '../secrets/guard.ts'
 import { mergedKey, type KeyPlaces } from './merged-key.ts'
@@ -64,15 +65,12 @@ export class KeptKey {
   }
 
   /** Returns the keys in the cluster's folder, and new ones for the other names that the topics give. */
-  static allIn(clusterFolder: string, { topics = {} }: Pick<UsersFile, 'topics'>): KeptKey[] {
+  static allIn(clusterFolder: string, named: Pick<ClusterFile, 'topics' | 'mirror'>): KeptKey[] {
     const folder = path.join(clusterFolder, MASTER_KEYS_FOLDER)
     const kept = existsSync(folder)
       ? readdirSync(folder).flatMap((file) => /^(.+)\.key$/.exec(file)?.[1] ?? [])
       : []
-    const named = Object.values(topics).map(({ settings }) =>
-      String(settings?.['encryption.key'] ?? '').trim(),
-    )
-    return [...new Set([...kept, ...named])]
+    return [...new Set([...kept, ...masterKeysIn(named)])]
       .filter(isKeyFile)
       .toSorted()
       .map((name) => KeptKey.in(clusterFolder, name))

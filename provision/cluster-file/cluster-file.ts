@@ -25,6 +25,7 @@ import type {
 import { parseYaml, type Mistake, type YamlSource } from './yaml-source.ts'
 import { withPrefix, type BucketSettings } from './bucket.ts'
 import type { SchemasSettings } from './companions/schemas.ts'
+import type { MirrorSettings } from './companions/mirror.ts'
 
 /** A checked cluster.yaml, with defaults filled in and files as absolute paths. */
 export interface ClusterFile {
@@ -74,6 +75,7 @@ export interface ClusterFile {
   readonly connectors?: Readonly<Record<string, string | WrittenKeys>>
   readonly connect?: Partial<ConnectSettings>
   readonly schemas?: boolean | SchemasSettings
+  readonly mirror?: MirrorSettings
   readonly kafkaUser: { readonly sudo?: boolean }
   readonly accept: readonly AcceptedFinding[]
 }

@@ -68,12 +68,17 @@ export function kmsKeyIn(masterKey: unknown): string | undefined {
   return /^aws-kms:(.+)$/.exec(String(masterKey).trim())?.[1]
 }
 
-/** The KMS keys that the file names, in its topics and in `aws.kmsKeys`. */
-export function kmsKeysOf({ topics = {}, aws }: Pick<ClusterFile, 'topics' | 'aws'>): string[] {
-  const ofTopics = Object.values(topics).flatMap(
-    ({ settings }) => kmsKeyIn(settings?.['encryption.key']) ?? [],
+/** The values of `encryption.key` for the file's topics and for mirrored ones. */
+export function masterKeysIn({ topics = {}, mirror }: Pick<ClusterFile, 'topics' | 'mirror'>): string[] {
+  return [...Object.values(topics).map(({ settings }) => settings), mirror?.topicSettings].flatMap(
+    (settings) => String(settings?.['encryption.key'] ?? '').trim() || [],
   )
-  const listed = (aws?.kmsKeys ?? []).map((key) => kmsKeyIn(key) ?? key)
+}
+
+/** The KMS keys that the file names, for topics and in `aws.kmsKeys`. */
+export function kmsKeysOf(file: Pick<ClusterFile, 'topics' | 'mirror' | 'aws'>): string[] {
+  const ofTopics = masterKeysIn(file).flatMap((key) => kmsKeyIn(key) ?? [])
+  const listed = (file.aws?.kmsKeys ?? []).map((key) => kmsKeyIn(key) ?? key)
   return [...new Set([...ofTopics, ...listed])].toSorted()
 }
 

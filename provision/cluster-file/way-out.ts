@@ -28,6 +28,7 @@ function needsOf(file: ClusterFile, { region, sessionManager }: AwsSettings): st
     ...Object.keys(file.alerts?.channels ?? {}).map((name) => `the alert channel ${name}`),
     ...(file.bucket?.url?.startsWith('http') ? ['the bucket'] : []),
     ...Object.keys(file.connectors ?? {}).map((name) => `the connector ${name}`),
+    ...(file.mirror === undefined ? [] : ['the mirror']),
     ...kmsKeysOf(file)
       .filter(isElsewhere)
       .map((key) => `the KMS key ${key}`),

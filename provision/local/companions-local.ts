@@ -3,7 +3,7 @@
  * without it (console-local.ts).
  */
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rm } from 'node:fs/promises'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { readMetrics } from '../../common/http/read-metrics.ts'
@@ -42,8 +42,13 @@ export async function ensureCompanions(cluster: LocalCluster, progress: Progress
   for (const companion of COMPANIONS) {
     const [files, wished] = [cluster.companionFiles(companion), all.get(companion)]
     if (wished === undefined) {
+      await refuseRemoval(cluster, companion)
       if (await stopProcess(files)) changes.push(`stopped ${companion.title}`)
-      await rm(files.wishes, { force: true })
+      if (!existsSync(files.wishes)) continue
+      // The empty file tells `destroy` that the folder is ours.
+      await writeFile(files.secrets, '')
+      for (const file of [path.join(files.folder, companion.settingsFile), files.wishes])
+        await rm(file, { force: true })
       continue
     }
     const started = await progress
@@ -61,12 +66,22 @@ export async function planCompanions(cluster: LocalCluster): Promise<string[]> {
   const all = await wishedHere(cluster)
   const changes = COMPANIONS.map(async (companion) => {
     const [files, wishes] = [cluster.companionFiles(companion), all.get(companion)?.wishes]
-    if (wishes === undefined) return (await runningProcess(files)) ? [`stop ${companion.title}`] : []
+    if (wishes === undefined) {
+      await refuseRemoval(cluster, companion)
+      return (await runningProcess(files)) ? [`stop ${companion.title}`] : []
+    }
     const isSettled =
       (await textOf(files.wishes)) === JSON.stringify(wishes) && (await isReady(cluster, companion, wishes))
     return isSettled ? [] : [`start ${companion.title}`]
   })
   return (await Promise.all(changes)).flat()
+}
+
+async function refuseRemoval(cluster: LocalCluster, companion: Listed): Promise<void> {
+  if (!existsSync(cluster.companionFiles(companion).wishes)) return
+  const { INSTALLERS } = await import('../steps/companions/list.ts')
+  const { readImage } = await import('./users-local.ts')
+  INSTALLERS[companion.name].refuseRemoval?.(cluster.servicesFile, await readImage(cluster))
 }
 
 export async function stopCompanions(cluster: LocalCluster): Promise<void> {
@@ -121,7 +136,11 @@ async function settle(
   const { agreedSecrets, passwordOf, secretsText } = await import('../secrets/service-secrets.ts')
   const { ensureServiceUser } = await import('./users-local.ts')
   const files = cluster.companionFiles(companion)
-  const secrets = agreedSecrets([await textOf(files.secrets)], new Map(), Date.now())
+  const kept = agreedSecrets([await textOf(files.secrets)], new Map(), Date.now())
+  const secrets = new Map([
+    ...kept,
+    ...((await installer.localSecrets?.(wishes, cluster.servicesFile, kept)) ?? []),
+  ])
   const login =
     cluster.security &&
     (await ensureServiceUser(cluster, companion.user, installer.grants(wishes), passwordOf(secrets)))

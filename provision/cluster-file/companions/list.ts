@@ -3,10 +3,11 @@ import type { Checked } from '../cluster-file.ts'
 import { CONNECT } from '../connectors.ts'
 import { CONSOLE, addedMetricsPort, holderOfPort } from '../console.ts'
 import type { Companion, Described, Port, Report } from './companion.ts'
+import { MIRROR } from './mirror.ts'
 import { SCHEMAS } from './schemas.ts'
 
 /** In the order in which they start and stop. The console is first, because it reports on the others. */
-const LIST = [CONSOLE, SCHEMAS, CONNECT] as const
+const LIST = [CONSOLE, SCHEMAS, CONNECT, MIRROR] as const
 
 export type CompanionName = (typeof LIST)[number]['name']
 type PartOf<One> = One extends { readonly secrets?: infer Parts } ? keyof Parts : never

@@ -86,6 +86,10 @@ export interface Installer<Own extends Wanted = Wanted> {
   files(wishes: Own['wishes'], place: HostPlace): CompanionFile[]
   /** With this, the local cluster runs the companion if its services.yaml has the keys. It is usually the same as `files`. */
   localFiles?(wishes: Own['wishes'], place: Place): CompanionFile[]
+  /** Reads the secrets that services.yaml refers to. They replace the `kept` ones of the same names. Throws ProvisionError. */
+  localSecrets?(wishes: Own['wishes'], servicesFile: string, kept: KeptSecrets): Promise<KeptSecrets>
+  /** Throws ProvisionError if the cluster still needs the companion, although `file` no longer has it. */
+  refuseRemoval?(file: string, image: MetadataImage | undefined): void
   /** The rights of its Kafka user. */
   grants(wishes: Own['wishes']): readonly Grant[]
   /** For wishes that need more than `companion.wished`, such as other files. Throws ProvisionError. */

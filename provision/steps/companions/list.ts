@@ -5,12 +5,14 @@ import { wishedTrust } from '../companion.ts'
 import { consoleInstaller } from '../console.ts'
 import { workerInstaller } from '../workers.ts'
 import type { Installer, Wanted } from './installer.ts'
+import { mirrorInstaller } from './mirror.ts'
 import { schemasInstaller } from './schemas.ts'
 
 export const INSTALLERS: Readonly<Record<CompanionName, Installer>> = {
   console: consoleInstaller,
   schemas: schemasInstaller,
   connect: workerInstaller,
+  mirror: mirrorInstaller,
 }
 
 /** Null removes a companion. A run leaves a companion alone if its name is missing. */

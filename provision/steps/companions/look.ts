@@ -37,6 +37,7 @@ export async function lookAtCompanion(
   const hosts =
     wanted === null ? ours.filter(({ found }) => (found.wishes ?? found.secrets) !== undefined) : ours
   if (wanted === null && hosts.length === 0) return NOTHING_DUE
+  if (wanted === null) installer.refuseRemoval?.('cluster.yaml', image)
   const isOn = wanted !== null && installer.isOff?.(wanted.wishes) !== true
   const foreign = all.filter((one) => isOn && !ours.includes(one)).map((one) => giveWay(companion, one))
   const able = hosts.filter(({ releaseId }) => releaseId !== undefined)

@@ -25,7 +25,7 @@ import type { Connectors } from '../connectors.ts'
 import type { WantedWorkers } from '../workers.ts'
 import { registryKeys, SCHEMAS } from '../../cluster-file/companions/schemas.ts'
 
-/** The hosts keep the plugins among the wishes, and `readFile` of commands/files.ts reads no more than this. */
+/** The hosts keep the plugins among the wishes, which each run reads. */
 const MOST_WISHES_KIB = 256
 /** The HTTP sinks hide these keys like passwords, but most headers are no secret. */
 const ANY_HEADERS = /(?<!sensitive\.)headers(\.additional)?$/

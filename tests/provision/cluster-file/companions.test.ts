@@ -6,7 +6,6 @@ import {
   memoryText,
   nodeMemory,
 } from '../../../provision/cluster-file/companions/memory.ts'
-import { CONNECT } from '../../../provision/cluster-file/connectors.ts'
 import { BUNDLE_ITEMS } from '../../../provision/watch/bundle-items.ts'
 
 /** A machine with 8 GiB reports this much, or more. */
@@ -18,12 +17,9 @@ const fileWith = (keys: object) =>
   )
 const everything = fileWith(Object.assign({}, ...COMPANIONS.map(({ keys }) => keys)) as object)
 
-test('the defaults fit 8 GiB with every service on, and with room for a mirror', () => {
+test('the defaults fit 8 GiB with every service on', () => {
   expect(wishedIn(everything)).toHaveLength(COMPANIONS.length)
-  const more = [{ companion: CONNECT, wishes: { memoryMiB: 512 } }]
-  expect(
-    nodeMemory(everything, [...wishedIn(everything), ...more]).memoryMiB + SYSTEM_MEMORY_MIB,
-  ).toBeLessThan(EIGHT_GIB)
+  expect(nodeMemory(everything).memoryMiB + SYSTEM_MEMORY_MIB).toBeLessThan(EIGHT_GIB)
 })
 
 test('the sum names each part, and a large worker counts', () => {

@@ -1,0 +1,103 @@
+/** Says what each host, and this machine, gets for its mirror. */
+import { existsSync } from 'node:fs'
+
+import { formatProperties, parseProperties } from '../../../common/properties/properties-file.ts'
+import { CLUSTER_NAME } from '../../../common/protocol/acl-codes.ts'
+import {
+  MIRROR,
+  mirrorKeys,
+  type MirrorSettings,
+  type MirrorWishes,
+} from '../../cluster-file/companions/mirror.ts'
+import { clusterFolder } from '../../cluster-file/inventory.ts'
+import { settingsOf } from '../../hosts/fleet.ts'
+import { ProvisionError } from '../../operator/provision-error.ts'
+import type { Grant } from '../../plan/connect-rights.ts'
+import { readSource, sourceFileOf, sourceSecretName } from '../../secrets/mirror-source.ts'
+import { secretsInFolder } from '../../secrets/service-secrets.ts'
+import { wishedTrust } from '../companion.ts'
+import { refuseMirrorRemoval } from '../kept-mirror.ts'
+import type { CompanionFile, Installer, Place, Wanted } from './installer.ts'
+
+interface WantedMirror extends Wanted<MirrorWishes> {
+  /** What the file `from` gives on this machine. Undefined if the file is not here. */
+  readonly inFile?: string | Error | undefined
+}
+
+const OF_TOPICS = ['read', 'write', 'create', 'delete', 'alter', 'describeConfigs', 'alterConfigs'] as const
+
+export const mirrorInstaller: Installer<WantedMirror> = {
+  companion: MIRROR,
+  requiredWishes: ['from', 'port', 'memoryMiB'],
+  async wanted(target, isSecure) {
+    const file = settingsOf(target)
+    const wishes = MIRROR.wished(file)
+    if (wishes === undefined) return null
+    const [name, from] = [sourceSecretName(wishes.from), sourceFileOf(wishes.from, file.path)]
+    const inFile = existsSync(from) ? await readSource(from).catch((error: Error) => error) : undefined
+    return {
+      ...target.inventory,
+      wishes: { ...wishes, ...(await wishedTrust(file, isSecure)) },
+      inFile,
+      secrets:
+        typeof inFile === 'string'
+          ? new Map([[name, { text: inFile, setMs: 0 }]])
+          : await secretsInFolder(clusterFolder(file), [name]),
+    }
+  },
+  grants: ({ acls = true }) => [
+    ...OF_TOPICS.map((operation): Grant => [operation, 'Topic', '*']),
+    ['read', 'Group', '*'],
+    ['describe', 'Cluster', CLUSTER_NAME],
+    ...(acls ? [['alter', 'Cluster', CLUSTER_NAME] as const] : []),
+  ],
+  files: (wishes, place) => settingsFile(wishes, place, place.inventory.id),
+  localFiles: (wishes, place) => settingsFile(wishes, place, 1),
+  async localSecrets({ from }, servicesFile, kept) {
+    const [name, file] = [sourceSecretName(from), sourceFileOf(from, servicesFile)]
+    if (kept.has(name) && !existsSync(file)) return new Map()
+    return new Map([[name, { text: await readSource(file), setMs: 0 }]])
+  },
+  refuseRemoval: refuseMirrorRemoval,
+  async besides({ wanted, able, secrets }) {
+    if (wanted === null || able.length === 0) return {}
+    const { inFile, wishes } = wanted
+    const used = secrets.get(sourceSecretName(wishes.from))?.text
+    if (used === undefined) {
+      const why =
+        inFile instanceof Error
+          ? inFile.message
+          : `${wishes.from} does not exist, and the hosts have no copy of it`
+      throw new ProvisionError(
+        `mirror.from: ${why}\nThe mirror needs that file once, with the settings of a Java client for the source. Nothing was changed.`,
+      )
+    }
+    if (inFile === undefined || inFile === used) return {}
+    const why =
+      inFile instanceof Error
+        ? inFile.message
+        : `${wishes.from} has other ones. To use them: npm run provision -- mirror start`
+    return { remarks: [`the mirror keeps its settings for the source. ${why}`] }
+  },
+}
+
+/** The keys of mirror.properties that are the same for the service and for the commands. */
+export function sharedKeys(settings: MirrorSettings, source: string): [string, string][] {
+  return [...mirrorKeys(settings), ...under('source', parseProperties(source))]
+}
+
+function under(prefix: string, keys: Iterable<readonly [string, string]>): [string, string][] {
+  return Array.from(keys, ([key, value]) => [`${prefix}.${key}`, value])
+}
+
+function settingsFile(wishes: MirrorWishes, { kafka, secrets }: Place, node: number): CompanionFile[] {
+  const text = formatProperties([
+    ['node', String(node)],
+    ['port', String(wishes.port)],
+    ...sharedKeys(wishes, secrets.get(sourceSecretName(wishes.from))?.text ?? ''),
+    ...under('target', Object.entries(kafka)),
+  ])
+  return [
+    { name: MIRROR.settingsFile, text, isSecret: true, shownAs: 'the settings and logins of the mirror' },
+  ]
+}
