@@ -46,6 +46,7 @@ const EXIT_CODE_MEANINGS = [
   ['  2', 'plan: there are changes to make'],
   ['  3', 'status, doctor, self-test, alert-test: something is wrong'],
   ['', 'backup, restore: something is missing; access: no'],
+  ['', 'mirror check, status, verify: there is a problem'],
   ['  64', 'wrong command line'],
   ['  130', 'interrupted'],
 ] as const

@@ -186,6 +186,7 @@ const FOLDERS = [
   'container',
   'diagnosis',
   'docs',
+  'mirror',
   'packaging',
   'provision',
   'schemas',

@@ -39,7 +39,7 @@ import { lookAtSettings } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
 import { UNITS, lookAtUnits, startedSettings, unitStates, type UnitStates } from '../steps/units.ts'
 import { lookAtUser } from '../steps/user.ts'
-import { lookAtUsers, type UsersLook } from '../steps/users.ts'
+import { copiedOn, lookAtUsers, type UsersLook } from '../steps/users.ts'
 import { lookAtBucket, lookAtBucketFiles } from '../steps/bucket.ts'
 import { COMPANION_NAMES, type CompanionName } from '../cluster-file/companions/list.ts'
 import { readOn } from '../steps/companions/host.ts'
@@ -140,7 +140,7 @@ export async function lookAtCluster(
     step: 'anonymous',
     pending,
   }))
-  const users = lookAtUsers(hosts, file, view?.image)
+  const users = lookAtUsers(hosts, file, view?.image, await copiedOn(hosts, view?.image))
   const rights = users.pending.map((pending): PlannedChange => ({ host: hosts[0]!, step: 'users', pending }))
   const companionRemarks = [...companions.flatMap(({ remarks }) => remarks), ...(bucket.remarks ?? [])]
   const ofBucket = (['probe', 'secrets'] as const).flatMap((step) =>

@@ -68,7 +68,7 @@ export async function setAccountPassword(
 }
 
 /** `name` is the secret's name in the folder. It works while some hosts are down, and before they have the service. */
-async function setSecret(
+export async function setSecret(
   target: HostsTarget,
   options: HostsOptions,
   verb: string,

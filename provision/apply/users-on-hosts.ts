@@ -18,7 +18,7 @@ import { CLIENTS } from '../plan/security.ts'
 import { ownTrust } from '../steps/client-certificates.ts'
 import { presentHosts } from '../steps/present-hosts.ts'
 import type { PlannedHost } from '../steps/services.ts'
-import { imageOn, send } from '../steps/users.ts'
+import { copiedOn, imageOn, send } from '../steps/users.ts'
 import { lacksPassword, usesPassword } from '../users/differences.ts'
 import { addFirstUser, type Credentials } from '../users/manage.ts'
 import { changeInSteps, isSecure, type UserCluster } from '../users/user-cluster.ts'
@@ -128,6 +128,7 @@ function usersOnHosts(
     bootstrap: { [CLIENTS]: bootstrapOf(target.inventory), ...bootstrapByListener(target.inventory) },
     howToSecure: 'npm run provision -- secure',
     image: () => imageOn(hosts),
+    copiedAcls: (image) => copiedOn(hosts, image),
     trust: () => (file.tls === undefined ? trustOf(hosts) : ownTrust(file.tls)),
     registry: () => registryOf(target, hosts),
     issue(user) {

@@ -1,5 +1,5 @@
 /**
- * Changes settings, `release`, `security`, `broker.processes` and users in the text of a cluster.yaml. All other lines stay as they
+ * Changes settings, `release`, `security`, `broker.processes`, `mirror` and users in the text of a cluster.yaml. All other lines stay as they
  * are. The result is compared with the document as YAML reads it. So if this code does not understand a layout, it refuses the
  * change and never damages the file.
  */
@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 
 import { isMap, isScalar, parseDocument, type Document, type Pair, type YAMLMap } from 'yaml'
 
+import type { MirrorSettings } from './companions/mirror.ts'
 import { othersAt, placeInText, placeOfOverride } from './environments.ts'
 import type { SecurityMode, UserSettings } from './security.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -74,6 +75,29 @@ export function withProcesses(text: string, processes: number, file: string, env
   throw new ProvisionError(
     `${file}: a program cannot change the number of brokers in its layout. Write "processes: ${processes}" under ${place.join('.')}, and run this again`,
   )
+}
+
+/** Returns the text with `from`, `topics` and `port` of this mirror. `written` is what the text has. Throws ProvisionError. */
+export function withMirror(
+  text: string,
+  mirror: MirrorSettings,
+  written: MirrorSettings | undefined,
+  file: string,
+  environment?: string,
+): string {
+  const place = environment === undefined ? ['mirror'] : placeOfOverride(environment, ['mirror'])
+  return (['from', 'topics', 'port'] as const).reduce((before, key) => {
+    const value = mirror[key]
+    if (value === undefined || isDeepStrictEqual(value, written?.[key])) return before
+    const yaml = typeof value === 'object' ? `[${value.map(scalarText).join(', ')}]` : scalarText(value)
+    // A services.yaml may be empty, or have only comments.
+    if (meaningOf(before) === null) return `${before.trimEnd()}\nmirror:\n  ${key}: ${yaml}\n`.trimStart()
+    const after = withEntry(before, place, key, yaml)
+    if (after !== undefined) return after
+    throw new ProvisionError(
+      `${file}: a program cannot change the mirror in its layout. Write "${key}: ${yaml}" under ${place.join('.')}, and run this again`,
+    )
+  }, text)
 }
 
 function withTopValue(text: string, key: string, value: string, file: string, environment?: string): string {

@@ -100,6 +100,12 @@ export async function isUncommitted(file: string): Promise<boolean> {
   return Boolean(await git(path.dirname(file), ...status))
 }
 
+/** Whether the file is in a repository that tracks it, or does not ignore it. */
+export async function mayBeCommitted(file: string): Promise<boolean> {
+  const list = ['ls-files', '--cached', '--others', '--exclude-standard', '--', path.basename(file)]
+  return Boolean(await git(path.dirname(file), ...list))
+}
+
 /** The real place of a file, because git has no history for what a link points to. */
 export function placeOf(file: string): Promise<string> {
   return realpath(file).catch(() => file)

@@ -28,6 +28,7 @@ import { presentCluster, type LocalCluster } from './local-cluster.ts'
 import type { Grant } from '../plan/connect-rights.ts'
 import { withoutCanary } from '../../common/canary.ts'
 import { registryPortHere } from './registry-local.ts'
+import { copiedIn, type CopiedAcls } from '../users/copied-acls.ts'
 
 const OPEN_TIMEOUT_MS = 10_000
 
@@ -56,12 +57,13 @@ export interface UsersResult {
 /** Returns what `applyUsers` would do. */
 export async function planUsers(cluster: LocalCluster): Promise<UsersResult> {
   const [file, image] = [await readUsersFile(cluster), await readImage(cluster)]
-  const changes = differencesFrom(file, image, true).map(
+  const copied = await copiedHere(cluster, image)
+  const changes = differencesFrom(file, image, true, copied).map(
     ({ kind, name, before, after }) => `change ${kind} ${name}: ${before ?? 'none'} → ${after ?? 'none'}`,
   )
   const first = firstUserOf(file, image)
   if (first !== undefined) return { changes: [...changes, `set the password of ${first}`], remarks: [] }
-  return { changes, remarks: remarksOn(file, image, true) }
+  return { changes, remarks: remarksOn(file, image, true, copied) }
 }
 
 /** Makes a running secure cluster match its users.yaml. */
@@ -69,13 +71,14 @@ export async function applyUsers(cluster: LocalCluster, progress: Progress): Pro
   await ensureFile(cluster)
   const users = await usersHere(cluster, progress)
   const image = await users.image()
-  const due = differencesFrom(users.file, image, true)
+  const copied = await copiedHere(cluster, image)
+  const due = differencesFrom(users.file, image, true, copied)
   await users.change(due)
   const first = firstUserOf(users.file, image)
   const firstUser = first === undefined ? undefined : await addFirstUser(users, first)
   return {
     changes: [...due.map(({ done }) => done), ...(firstUser?.changes ?? [])],
-    remarks: remarksOn(await readUsersFile(cluster), await users.image(), true),
+    remarks: remarksOn(await readUsersFile(cluster), await users.image(), true, copied),
     ...(firstUser && { firstUser }),
   }
 }
@@ -114,6 +117,7 @@ async function usersHere(cluster: LocalCluster, progress: Progress): Promise<Use
         throw new ProvisionError('the cluster has never run. To start it: npm run provision')
       return image
     },
+    copiedAcls: (image) => copiedHere(cluster, image),
     trust: () => readFile(cluster.certificates(cluster.brokers[0]!).trust, 'utf8'),
     async registry() {
       const port = await registryPortHere(cluster)
@@ -132,6 +136,12 @@ async function usersHere(cluster: LocalCluster, progress: Progress): Promise<Use
       return changeInSteps(progress, changes, ({ request }) => carryOutRequest(route, request))
     },
   }
+}
+
+function copiedHere(cluster: LocalCluster, image: MetadataImage | undefined): Promise<CopiedAcls> {
+  return copiedIn(image, async () =>
+    (await import('../on-host/copied-acls.ts')).readCopiedAcls(await cluster.route()),
+  )
 }
 
 export async function readUsersFile(cluster: LocalCluster): Promise<UsersFile> {

@@ -9,6 +9,7 @@
  *   alter                           changes many settings; stdin: SettingsToAlter
  *   reassign                        assigns other replicas; stdin: {"topic": {"0": [4, 2, 3]}}
  *   users                           changes rights, a password or a topic; stdin: AdminRequest
+ *   copied-acls                     prints the ACLs that a mirror has created
  *   disk-use                        prints the DiskUse of each of these brokers; with their ids on stdin, [1, 2], of their nodes
  *   log-folders                     prints the LogFolders of each of these brokers
  *   move-to-folders                 moves replicas to other log directories; stdin: the FolderOrders of each of these brokers
@@ -99,6 +100,16 @@ program
     report(async () => {
       const request = JSON.parse(await text(process.stdin)) as AdminRequest
       return { unconfirmed: await carryOutRequest(await routeOf(command), request) }
+    }),
+  )
+
+program
+  .command('copied-acls')
+  .description('shows the ACLs that a mirror has created')
+  .action((_options, command: Command) =>
+    report(async () => {
+      const { readCopiedAcls } = await import('./copied-acls.ts')
+      return { acls: await readCopiedAcls(await routeOf(command)) }
     }),
   )
 

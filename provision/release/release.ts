@@ -91,6 +91,7 @@ const ENTRY_POINTS = [
   'provision/on-host/plan-program.ts',
   'provision/on-host/ask-worker.ts',
   'provision/on-host/ask-registry.ts',
+  'provision/on-host/ask-mirror.ts',
 ]
 const UNITS = ['systemd/broker.service', 'systemd/quorum.service']
 const LAUNCHERS = ['packaging/launch.sh', 'packaging/brokerkit.cjs']

@@ -10,8 +10,16 @@ import { hostAndPort } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Pending } from '../plan/difference.ts'
 import { plannedMode } from '../plan/plan.ts'
-import { differencesFrom, firstUserOf, remarksOn, type Change } from '../users/differences.ts'
+import {
+  differencesFrom,
+  firstUserOf,
+  remarksOn,
+  type Change,
+  type UsersDifference,
+} from '../users/differences.ts'
 import { nodesOf, type PlannedHost } from './services.ts'
+import type { Acl } from '../../common/protocol/acl-codes.ts'
+import { NONE_COPIED, copiedIn, type CopiedAcls } from '../users/copied-acls.ts'
 
 export interface UsersLook {
   readonly pending: readonly Pending[]
@@ -25,14 +33,17 @@ export function lookAtUsers(
   hosts: readonly PlannedHost[],
   file: UsersFile,
   image: MetadataImage | undefined,
+  copied = NONE_COPIED,
 ): UsersLook {
   const secure = plannedMode(hosts[0]!.plan) !== 'none'
-  let later: MetadataImage | undefined
+  let later: Promise<UsersDifference[]> | undefined
   const dueNow = async (name: string): Promise<readonly Change[]> => {
-    later ??= await imageOn(hosts)
-    return differencesFrom(file, later, secure).filter((one) => one.name === name)
+    later ??= imageOn(hosts).then(async (now) =>
+      differencesFrom(file, now, secure, await copiedOn(hosts, now)),
+    )
+    return (await later).filter((one) => one.name === name)
   }
-  const pending = differencesFrom(file, image, secure).map(({ request, ...found }): Pending => ({
+  const pending = differencesFrom(file, image, secure, copied).map(({ request, ...found }): Pending => ({
     ...found,
     async carryOut() {
       for (const one of image === undefined ? await dueNow(found.name) : [{ request }])
@@ -41,7 +52,7 @@ export function lookAtUsers(
   }))
   return {
     pending,
-    remarks: image === undefined && secure ? [] : remarksOn(file, image, secure),
+    remarks: image === undefined && secure ? [] : remarksOn(file, image, secure, copied),
     firstUser: secure ? firstUserOf(file, image) : undefined,
   }
 }
@@ -53,6 +64,15 @@ export async function send(hosts: readonly PlannedHost[], request: AdminRequest)
   )
   const input = JSON.stringify(request)
   return (await askAt<{ unconfirmed: readonly string[] }>(hosts[0]!, brokers, ['users'], input)).unconfirmed
+}
+
+export function copiedOn(nodes: readonly Node[], image: MetadataImage | undefined): Promise<CopiedAcls> {
+  const running = nodes.filter(({ inventory }) => image?.brokers.has(inventory.id))
+  return copiedIn(image, async () => {
+    if (running.length === 0) throw new ProvisionError('no broker runs')
+    const brokers = running.map(({ inventory }) => hostAndPort(inventory.address, 9092))
+    return (await askAt<{ acls: Acl[] }>(running[0]!, brokers, ['copied-acls'])).acls
+  })
 }
 
 export async function imageOn(nodes: readonly Node[]): Promise<MetadataImage> {

@@ -1,6 +1,6 @@
 /**
  * Compares the users and topics of cluster.yaml with a cluster, as pure functions. The file decides what its users are allowed.
- * Other users, all rules that deny, and other topics are left as they are. No topic is ever deleted.
+ * Other users, all rules that deny or that a mirror has copied, and other topics are left as they are. No topic is ever deleted.
  */
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -15,6 +15,8 @@ import { inLine } from '../operator/printable.ts'
 import type { Found } from '../plan/difference.ts'
 import { aclsByUser, entryOf, rulesText, wantedAcls } from './rights.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
+import { SOURCE_KEY } from '../../common/mirror.ts'
+import { NONE_COPIED, type CopiedAcls } from './copied-acls.ts'
 
 export interface Change {
   readonly request: AdminRequest
@@ -29,12 +31,13 @@ export function differencesFrom(
   file: UsersFile,
   image: MetadataImage | undefined,
   isSecure: boolean,
+  copied = NONE_COPIED,
 ): UsersDifference[] {
   const present = image && aclsByUser(image)
   const users = isSecure ? Object.entries(file.users ?? {}) : []
   return [
     // Rights come first, so that a topic that brokers refuse does not hold up a revocation.
-    ...users.flatMap(([name, user]) => rightsDifferences(name, user, present?.get(name))),
+    ...users.flatMap(([name, user]) => rightsDifferences(name, user, present?.get(name), copied)),
     ...Object.entries(file.topics ?? {}).flatMap(([name, topic]) =>
       topicDifferences(name, topic, image?.topics.get(name)),
     ),
@@ -45,8 +48,16 @@ export function rightsDifferences(
   name: string,
   user: UserSettings,
   acls: readonly Acl[] = [],
+  copied = NONE_COPIED,
 ): UsersDifference[] {
-  return aclDifferences(name, wantedAcls(name, user), acls, user.admin === true)
+  const wanted = wantedAcls(name, user)
+  const spared = new Set(missingIn(wanted, acls).filter(copied.has))
+  return aclDifferences(
+    name,
+    wanted,
+    acls.filter((acl) => !spared.has(acl)),
+    user.admin === true,
+  )
 }
 
 export function aclDifferences(
@@ -102,7 +113,7 @@ export function topicDifferences(
   }
   const found: UsersDifference[] = []
   const count = present.partitions.length
-  if (partitions > count)
+  if (partitions > count && !present.configs.get(SOURCE_KEY))
     found.push(
       difference(`${count} partitions`, `${partitions} partitions`, { to: 'grow topic', topic, partitions }),
     )
@@ -118,12 +129,13 @@ export function remarksOn(
   file: UsersFile & Pick<ClusterFile, 'tls'>,
   image: MetadataImage | undefined,
   isSecure: boolean,
+  copied = NONE_COPIED,
 ): string[] {
   const topics = Object.entries(file.topics ?? {}).flatMap(([name, wanted]) => {
     const present = image?.topics.get(name)
     return present === undefined ? [] : topicRemarks(wanted, present)
   })
-  if (isSecure) return [...userRemarks(file, image), ...topics]
+  if (isSecure) return [...userRemarks(file, image, copied), ...copiedRemarks(file, image, copied), ...topics]
   const ignored = [
     ...(Object.keys(file.users ?? {}).length === 0 ? [] : ['users have no effect']),
     ...(file.tls === undefined ? [] : ['tls has no effect, and clients connect in plain text']),
@@ -135,11 +147,16 @@ export function remarksOn(
   ]
 }
 
-function topicRemarks({ partitions = Infinity, replicas }: TopicSettings, present: TopicImage): string[] {
+function topicRemarks(wanted: TopicSettings, present: TopicImage): string[] {
+  const { partitions = present.partitions.length, replicas } = wanted
   const remarks: string[] = []
   const has = `topic ${present.name} has`
   if (partitions < present.partitions.length)
     remarks.push(`${has} ${present.partitions.length} partitions, not ${partitions}. A topic cannot shrink`)
+  if (partitions > present.partitions.length && present.configs.get(SOURCE_KEY))
+    remarks.push(
+      `${has} ${present.partitions.length} partitions, not ${partitions}. It is mirrored, so apply adds the others only after its cut-over`,
+    )
   const other = present.partitions.find(
     (one) => one.replicas.length - one.removingReplicas.length !== replicas,
   )
@@ -150,7 +167,26 @@ function topicRemarks({ partitions = Infinity, replicas }: TopicSettings, presen
   return remarks
 }
 
-function userRemarks(file: UsersFile, image: MetadataImage | undefined): string[] {
+function copiedRemarks(
+  file: UsersFile,
+  image: MetadataImage | undefined,
+  { has, failure }: CopiedAcls,
+): string[] {
+  const names = [...(image ? aclsByUser(image) : [])].flatMap(([name, acls]) =>
+    isOperators(name) && missingIn(wantedAcls(name, entryOf(file, name) ?? {}), acls).some(has)
+      ? inLine(name)
+      : [],
+  )
+  if (names.length === 0) return []
+  const kept = `these users keep ACLs that are not in ${path.basename(file.path)}: ${names.toSorted().join(', ')}`
+  const why =
+    failure === undefined
+      ? 'The mirror has copied them'
+      : `The mirror may have copied them, but its notes cannot be read (${inLine(failure)})`
+  return [`${kept}. ${why}. kafka-acls lists and removes them`]
+}
+
+function userRemarks(file: UsersFile, image: MetadataImage | undefined, copied: CopiedAcls): string[] {
   const fileName = path.basename(file.path)
   const present = image && aclsByUser(image)
   const names = new Set([
@@ -159,9 +195,12 @@ function userRemarks(file: UsersFile, image: MetadataImage | undefined): string[
     ...(image?.credentials.keys() ?? []),
   ])
   return [...names].filter(isOperators).flatMap((name) => {
-    const { allow = [], deny = [] } = Object.groupBy(present?.get(name) ?? [], ({ permission }) => permission)
+    const own = present?.get(name)?.filter((acl) => !copied.has(acl)) ?? []
+    const { allow = [], deny = [] } = Object.groupBy(own, ({ permission }) => permission)
     if (name === '*')
-      return [`all users have rules that are not in ${fileName}: ${rulesText([...allow, ...deny])}`]
+      return own.length === 0
+        ? []
+        : [`all users have rules that are not in ${fileName}: ${rulesText([...allow, ...deny])}`]
     const remarks = deny.length === 0 ? [] : [`user ${name} has rules from kafka-acls: ${rulesText(deny)}`]
     const hasPassword = image?.credentials.has(name) === true
     const user = entryOf(file, name)

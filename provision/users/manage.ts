@@ -23,6 +23,8 @@ import { rightsDifferences, topicDifferences, usesPassword, type Change } from '
 import { aclsByUser, entryOf, rulesText } from './rights.ts'
 import { demandSecurity, noSuchUser, superUsersOf, type UserCluster } from './user-cluster.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
+import { NONE_COPIED, type CopiedAcls } from './copied-acls.ts'
+import { SOURCE_KEY } from '../../common/mirror.ts'
 
 interface Changed {
   readonly changes: readonly string[]
@@ -53,7 +55,8 @@ export async function addUser(
   const { file } = cluster
   const image = await cluster.image()
   if (image.credentials.has(name)) refuseOwnUser(cluster, name)
-  refuseExisting(cluster, image, name, given)
+  const copied = (await cluster.copiedAcls?.(image)) ?? NONE_COPIED
+  refuseExisting(cluster, image, name, given, copied)
   const listed = entryOf(file, name)
   const user = listed ?? given
   if (wishes.password !== undefined) demandPasswordLogin(name, user)
@@ -64,7 +67,7 @@ export async function addUser(
     (topic) => !topic.endsWith('*') && !topic.startsWith('__') && !image.topics.has(topic),
   )
   return admit(cluster, name, user, wishes, [
-    ...rightsDifferences(name, user, aclsByUser(image).get(name)),
+    ...rightsDifferences(name, user, aclsByUser(image).get(name), copied),
     ...topics.flatMap((topic) => topicDifferences(topic, file.topics?.[topic] ?? {})),
   ])
 }
@@ -84,12 +87,13 @@ function refuseExisting(
   image: MetadataImage,
   name: string,
   given: UserSettings,
+  copied: CopiedAcls,
 ): void {
   const listed = entryOf(file, name)
   const hasRights =
     aclsByUser(image)
       .get(name)
-      ?.some(({ permission }) => permission === 'allow') === true
+      ?.some((acl) => acl.permission === 'allow' && !copied.has(acl)) === true
   const differs = Object.keys(given).length > 0 && !isDeepStrictEqual(listed, given)
   if (!image.credentials.has(name) && !(listed === undefined ? hasRights : differs)) return
   const fileName = path.basename(file.path)
@@ -210,6 +214,10 @@ export async function removeUser(cluster: UserCluster, name: string): Promise<Re
     )
     if (common.length > 0) remarks.push(`They keep the rights of all users: ${rulesText(common)}`)
   }
+  if (image.topics.values().some(({ configs }) => configs.get(SOURCE_KEY)))
+    remarks.push(
+      `If ${name} has ACLs at the mirror's source, remove them there too. The mirror may copy them again.`,
+    )
   if (securityModeOf(properties) === 'optional')
     remarks.push('Clients without a login still get in. To end that: npm run provision -- secure --require')
   if (superUsersOf(properties).has(`User:${name}`))

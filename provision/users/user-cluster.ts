@@ -7,6 +7,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
 import type { Change } from './differences.ts'
 import type { RegistryAddress } from './snippets.ts'
+import type { CopiedAcls } from './copied-acls.ts'
 
 /** All functions throw ProvisionError. */
 export interface UserCluster {
@@ -18,6 +19,7 @@ export interface UserCluster {
   /** The command that makes this cluster secure. */
   readonly howToSecure: string
   image(): Promise<MetadataImage>
+  copiedAcls?(image: MetadataImage): Promise<CopiedAcls>
   /** The authorities that clients must trust, as PEM. Undefined if they trust them already. */
   trust(): Promise<string | undefined>
   /** Undefined if the cluster has no schema registry. */

@@ -11,6 +11,7 @@ import { history } from './history.ts'
 import { init } from './init.ts'
 import { logs } from './logs.ts'
 import { masterKey } from './master-key.ts'
+import { mirror } from './mirror.ts'
 import { monitoring } from './monitoring.ts'
 import { plan } from './plan.ts'
 import { rebalance } from './rebalance.ts'
@@ -48,6 +49,7 @@ export const VERBS_BY_JOB: Readonly<Record<string, readonly Verb[]>> = {
   Alerts: [alertSecret, alertTest, silence, monitoring],
   Connectors: [connector, connectorSecret],
   Schemas: [schemas],
+  'Move in': [mirror],
 }
 
 export const VERBS: readonly Verb[] = Object.values(VERBS_BY_JOB).flat()
@@ -68,5 +70,7 @@ export const WITHOUT_SECRETS: ReadonlySet<string> = new Set(
     monitoring,
     connector,
     schemas,
+    // Only `mirror start` opens it, by itself.
+    mirror,
   ].map(({ name }) => name),
 )

@@ -30,13 +30,13 @@ const DAY_MS = 86_400_000
 const PAUSE_MS = 250
 const FOREIGN_CLUSTER_ID = 'AAAAAAAAQACAAAAAAAAAAQ'
 const OLD_RECORDS = Array.from({ length: 100 }, (_, index) => `old ${index}`)
+/** The mirror needs a second cluster, and its topics forbid the rollback. mirror.test.ts has its journey. */
+const SERVICES = COMPANION_NAMES.filter((name) => name !== 'mirror')
 const newPath = tempFolder()
 jest.setTimeout(900_000)
 
 test('each service of a node takes part', () => {
-  expect(Object.values(FEATURES).map(({ unit }) => unit)).toEqual(
-    expect.arrayContaining([...COMPANION_NAMES]),
-  )
+  expect(Object.values(FEATURES).map(({ unit }) => unit)).toEqual(expect.arrayContaining(SERVICES))
 })
 
 await describeWith(both(hostsWithEtcd, seaweedfs), 'a cluster with everything on', ([needed, store]) => {
@@ -171,7 +171,7 @@ await describeWith(both(hostsWithEtcd, seaweedfs), 'a cluster with everything on
 
   stage('restart --unit restarts each service, and no broker', async () => {
     const brokers = await livesOf('broker')
-    for (const unit of COMPANION_NAMES) {
+    for (const unit of SERVICES) {
       const before = await livesOf(unit)
       await world.operator.run(`restart --unit ${unit}`)
       expect((await livesOf(unit)).filter((life) => before.includes(life))).toEqual([])

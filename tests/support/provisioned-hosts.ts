@@ -50,6 +50,7 @@ export const CHECKOUT = [
   'console',
   'diagnosis',
   'lib',
+  'mirror',
   'packaging',
   'provision',
   'streams',

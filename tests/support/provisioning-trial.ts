@@ -78,6 +78,7 @@ export interface Wanted extends Pick<ClusterSettings, 'security' | 'processes'> 
   readonly consoles?: WantedConsoles
   readonly workers?: WantedWorkers | null
   readonly schemas?: WantedCompanion | null
+  readonly mirror?: WantedCompanion | null
 }
 
 const noHost: Pick<Host, 'hold' | 'close'> = {
@@ -149,6 +150,7 @@ export class ProvisioningTrial {
     consoles,
     workers,
     schemas,
+    mirror,
   }: Wanted = {}): ReleasedHost[] {
     const release = {
       id: releaseId,
@@ -174,7 +176,7 @@ export class ProvisioningTrial {
       inventory: inventory.nodes[index]!,
       release,
       authority: this.authority,
-      companions: { console: consoles, connect: workers, schemas },
+      companions: { console: consoles, connect: workers, schemas, mirror },
       plan: planNode(node, settings, release, TEMPLATES),
     }))
   }

@@ -42,6 +42,8 @@ export function smallCheckout(folder: string, integrity = 'sha512-x'): SmallChec
   write('provision/large.ts', `import 'cdktf'\n`)
   write('connect/child.ts', `export {}\n`)
   write('provision/on-host/ask-worker.ts', `export {}\n`)
+  write('mirror/main.ts', `export {}\n`)
+  write('provision/on-host/ask-mirror.ts', `export {}\n`)
   write('schemas/main.ts', `export {}\n`)
   write('provision/on-host/ask-registry.ts', `export {}\n`)
   write('console/main.ts', `export {}\n`)

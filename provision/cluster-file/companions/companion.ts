@@ -51,7 +51,7 @@ interface Description<Wishes, Name, Part extends string> {
   readonly state: 'disposable' | 'data'
   /** `bundle` leaves out a log that may have records, and settings that have secrets. */
   readonly inBundle: readonly ('log' | 'settings')[]
-  /** The kind of each part of its secrets. The verb that sets such a secret has the kind's name. */
+  /** The kind of each part of its secrets. The audit log names the setting of such a secret by its kind. */
   readonly secrets?: Readonly<Record<Part, string>>
   /** diagnosis/ has findings for this service, in the place of `service-down`. */
   readonly hasOwnFindings?: true

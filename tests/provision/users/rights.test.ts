@@ -11,6 +11,8 @@ import { explainAccess, type Question } from '../../../provision/users/access.ts
 import { differencesFrom, firstUserOf, remarksOn } from '../../../provision/users/differences.ts'
 import { tokenRemarks } from '../../../provision/users/manage.ts'
 import { rulesText, wantedAcls } from '../../../provision/users/rights.ts'
+import { MIRROR_TOPIC } from '../../../common/mirror.ts'
+import { copiedIn } from '../../../provision/users/copied-acls.ts'
 
 const fileOf = (text: string): UsersFile => parseUsersFile(text, 'users.yaml')
 const writes = (user: string, topic: string): Acl => wantedAcls(user, { write: [topic] })[0]!
@@ -179,4 +181,19 @@ test.each<[Partial<Question>, boolean, string]>([
     allowed,
     expect.stringContaining(reason),
   ])
+})
+
+test('ACLs that a mirror has copied stay, also if its notes cannot be read', async () => {
+  const image = {
+    ...imageWith([writes('shop', 'copied'), writes('shop', 'own')]),
+    topics: new Map([[MIRROR_TOPIC, {} as never]]),
+  }
+  const file = fileOf('users: { shop: {} }')
+  const copied = await copiedIn(image, async () => [writes('shop', 'copied')])
+  expect(differencesFrom(file, image, true, copied).map(({ done }) => done)).toEqual([
+    'revoked from shop: write Topic:own',
+  ])
+  const unknown = await copiedIn(image, () => Promise.reject(new Error('no broker runs')))
+  expect(differencesFrom(file, image, true, unknown)).toEqual([])
+  expect(remarksOn(file, image, true, unknown).join()).toContain('its notes cannot be read (no broker runs)')
 })

@@ -8,6 +8,7 @@ import { VERBS } from '../../../provision/verbs/registry.ts'
 const CHECKED = [
   ['plan', 'apply/apply-hosts.ts', 'risksOf('],
   ['apply', 'apply/apply-hosts.ts', 'risksOf('],
+  ['mirror', 'apply/mirror-on-hosts.ts', 'provisionHosts('],
   ['set', 'apply/set.ts', 'weakeningsOf('],
   ['secure', 'apply/secure.ts', 'refuseWeakening('],
   ['upgrade', 'apply/upgrade.ts', 'run.plannedHosts('],

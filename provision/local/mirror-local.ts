@@ -1,0 +1,66 @@
+/** Gives the verb `mirror` the cluster on this machine. */
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { createServer, type AddressInfo } from 'node:net'
+
+import { decodeText } from '../../common/runtime/text-file.ts'
+import { replaceFile } from '../apply/file-edit.ts'
+import type { MirrorSite } from '../apply/mirror-site.ts'
+import { MIRROR, type MirrorWishes } from '../cluster-file/companions/mirror.ts'
+import { withMirror } from '../cluster-file/edit.ts'
+import { callMirror } from '../on-host/mirror-call.ts'
+import { inLine } from '../operator/printable.ts'
+import type { Progress } from '../operator/progress.ts'
+import { ProvisionError } from '../operator/provision-error.ts'
+import { sourceSecretName } from '../secrets/mirror-source.ts'
+import { parseSecrets } from '../secrets/service-secrets.ts'
+import { readJson, runningProcess, textOf } from './companion-process.ts'
+import { ensureCompanions, wishedHere } from './companions-local.ts'
+import { ensureConsole } from './console-local.ts'
+import { withFolderLock } from './folder-lock.ts'
+import { CLUSTER_NAME, DEFAULT_PORT, presentCluster } from './local-cluster.ts'
+
+/** Throws ProvisionError. */
+export async function mirrorHere(folder: string, progress: Progress): Promise<MirrorSite> {
+  const cluster = await presentCluster(folder)
+  if (
+    !(await Promise.all(cluster.brokers.map((broker) => runningProcess(cluster.files(broker))))).some(Boolean)
+  )
+    throw new ProvisionError(
+      `the cluster in ${cluster.folder} does not run. To start it: npm run provision -- start`,
+    )
+  const [file, files] = [cluster.servicesFile, cluster.companionFiles(MIRROR)]
+  const written = (await wishedHere(cluster)).get(MIRROR)?.wishes as MirrorWishes | undefined
+  const wishes = await readJson<MirrorWishes>(files.wishes)
+  const source =
+    wishes && parseSecrets((await textOf(files.secrets)) ?? '').get(sourceSecretName(wishes.from))?.text
+  return {
+    cluster: CLUSTER_NAME,
+    bootstrap: cluster.bootstrap,
+    file,
+    written,
+    installed: wishes && source ? { settings: wishes, source } : undefined,
+    call: async (call) =>
+      callMirror(await cluster.route(), call, (line) => progress.line(`  ${inLine(line)}`)),
+    install: ({ settings }) =>
+      withFolderLock(folder, async () => {
+        // The usual port is for the cluster with the usual ports.
+        const port = written === undefined &&
+          cluster.brokers[0]!.port !== DEFAULT_PORT && { port: await freePort() }
+        if (!existsSync(file)) await writeFile(file, '')
+        await replaceFile(
+          file,
+          withMirror(decodeText(await readFile(file)), { ...settings, ...port }, written, file),
+        )
+        await ensureCompanions(cluster, progress)
+        return [...(await ensureConsole(cluster, progress)).remarks, `The mirror's settings are in ${file}.`]
+      }),
+  }
+}
+
+async function freePort(): Promise<number> {
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  return (server.address() as AddressInfo).port
+}
