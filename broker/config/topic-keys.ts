@@ -8,6 +8,7 @@ import { KEY_FILE_NAME } from './keys/broker-encryption.ts'
 import { TOPIC_TIERING_KEYS } from './keys/topic-tiering.ts'
 import { TOPIC_KEYS_WITHOUT_EFFECT } from './keys/topic-without-effect.ts'
 import { TOPIC_BACKUP_KEYS } from './keys/topic-backup.ts'
+import { TOPIC_MIRROR_KEYS } from './keys/topic-mirror.ts'
 import { TOPIC_SCHEMAS_KEYS } from './keys/topic-schemas.ts'
 
 const HOUR_MS = 3_600_000
@@ -34,6 +35,7 @@ export const OWN_TOPIC_KEYS: readonly string[] = [
   'remote.log.download.on.disable',
   ...Object.keys(TOPIC_BACKUP_KEYS),
   ...Object.keys(TOPIC_SCHEMAS_KEYS),
+  ...Object.keys(TOPIC_MIRROR_KEYS),
 ]
 
 export const TOPIC_KEYS = {
@@ -246,6 +248,7 @@ export const TOPIC_KEYS = {
   ...TOPIC_TIERING_KEYS,
   ...TOPIC_BACKUP_KEYS,
   ...TOPIC_SCHEMAS_KEYS,
+  ...TOPIC_MIRROR_KEYS,
   ...TOPIC_KEYS_WITHOUT_EFFECT,
 } as const satisfies Readonly<Record<string, TopicKeyRow>>
 

@@ -32,7 +32,7 @@ export function apiVersions(served: () => readonly ServedApi[]): Handler<typeof 
       finalizedFeaturesEpoch: FEATURES_EPOCH,
       finalizedFeatures: FINALIZED_FEATURES,
       // Some clients cannot skip a tagged field that they do not know.
-      ...(request.clientSoftwareName === 'brokerkit' && { checksLogEnd: true }),
+      ...(request.clientSoftwareName === 'brokerkit' && { checksLogEnd: true, takesCopies: true }),
     }
   }
 }

@@ -22,6 +22,7 @@ import { manualAssignment } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { checkCollision, checkNewTopicName, plainName } from '../metadata/topic-names.ts'
 import { demand, hasOnCluster } from './support/rights.ts'
+import { checkMirrorKeys } from './support/mirror-guard.ts'
 import { checkSchemasGuard } from './support/schemas-guard.ts'
 
 type Topic = RequestOf<typeof CreateTopics>['topics'][number]
@@ -114,6 +115,7 @@ function checkTopic(topic: Topic, context: RequestContext): Map<string, string> 
   checkTopicConfigsTogether(context.config, configs)
   checkTiering(context.config, topic.name, configs)
   checkSchemasGuard(context.config, topic.name, configs)
+  checkMirrorKeys(topic.name, configs)
   return configs
 }
 

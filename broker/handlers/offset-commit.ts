@@ -23,8 +23,15 @@ type Topic = Request['topics'][number]
 
 export const offsetCommit: Handler<typeof OffsetCommit> = async (request, context) => {
   demand(context, 'read', 'Group', request.groupId)
-  const { topics, retentionTimeMs } = request
-  const { good, errors } = checkOffsets(topics, (topic) => nameOf(topic, context), retentionTimeMs, context)
+  const { groupId, topics, retentionTimeMs, mirrorState: state } = request
+  const copy = state ? { state, present: context.groups.offsetsOf(groupId) } : undefined
+  const { good, errors } = checkOffsets(
+    topics,
+    (topic) => nameOf(topic, context),
+    retentionTimeMs,
+    context,
+    copy,
+  )
   const outcome = good.length === 0 ? 'NONE' : await commit(good, request, context)
   return {
     topics: topics.map((topic, index) => {

@@ -7,6 +7,8 @@
  * of its transaction (transaction-guard.ts). A request that is too large to overlap is appended in several turns of
  * the event loop.
  *
+ * The mirror sends the batches of another cluster, with `mirrorState` (docs/design/mirror.md).
+ *
  * v7 allows zstd. v8 adds errorMessage, and recordErrors for each invalid record (KIP-467). v10 says where the leader
  * is (KIP-951). Clients know TRANSACTION_ABORTABLE from v11 on. v12 adds partitions to the transaction (KIP-890). v13
  * names topics by id (KIP-516).
@@ -17,7 +19,7 @@ import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import { BATCH_HEADER_BYTES, BatchView } from '../../common/protocol/record-batch.ts'
 import { InvalidRecordsError } from '../../common/protocol/record-errors.ts'
 import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
-import type { AppendOptions, Partition } from '../replication/partition.ts'
+import type { AppendOptions, CopyOptions, Partition } from '../replication/partition.ts'
 import { inTurns } from '../../common/runtime/event-loop.ts'
 import type { Outcome } from '../../common/runtime/outcome.ts'
 import { isOneBatch } from '../storage/log/append-rules.ts'
@@ -26,6 +28,7 @@ import type { VerificationGuard } from '../storage/log/verification-guards.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { leaderEndpoints, leaderHint } from './support/leader-hint.ts'
+import { mustTakeClients } from './support/mirror-guard.ts'
 import { COORDINATOR_CANNOT_TELL, transactionGuard } from './support/transaction-guard.ts'
 import { demand, refusal } from './support/rights.ts'
 
@@ -197,6 +200,8 @@ class Append implements Outcome<AppendInfo> {
   readonly #name: string | undefined
   readonly #index: number
   readonly #expectedEnd: AppendOptions['expectedEnd']
+  /** Set if the mirror sends the records. */
+  readonly #copy: Pick<CopyOptions, 'state' | 'logStartOffset'> | undefined
   /** null unless the batch is transactional. */
   readonly #transactionalId: string | null
   /** Set when the batch is passed to the log. */
@@ -219,7 +224,9 @@ class Append implements Outcome<AppendInfo> {
     this.#index = index
     if (data.expectedOffset >= 0)
       this.#expectedEnd = { offset: data.expectedOffset, leaderEpoch: data.expectedLeaderEpoch }
-    this.#transactionalId = isTransactional(records) ? permittedTransaction(request, context) : null
+    if (data.mirrorState) this.#copy = { state: data.mirrorState, logStartOffset: data.logStartOffset }
+    this.#transactionalId =
+      !this.#copy && isTransactional(records) ? permittedTransaction(request, context) : null
   }
 
   /** Never throws. Only a transactional batch may wait before it is passed to the log. */
@@ -227,6 +234,8 @@ class Append implements Outcome<AppendInfo> {
     const { request, context } = this.#production
     try {
       const partition = writablePartition(this.#topic, this.#name, this.#index, context)
+      if (this.#copy !== undefined) return this.#passCopy(partition)
+      mustTakeClients(partition)
       const batch = checkBatch(this.records, context.apiVersion)
       const plain = appendOptions(request)
       if (this.#transactionalId === null) return this.#pass(partition, batch, plain)
@@ -245,11 +254,24 @@ class Append implements Outcome<AppendInfo> {
     partition.beginAppend(batch, expectedEnd === undefined ? options : { ...options, expectedEnd }, this)
   }
 
-  resolve({ baseOffset, lastOffset, logAppendTimeMs, logStartOffset, duplicate }: AppendInfo): void {
+  /** Copied batches skip the checks of producers, and can raise the log start offset. So they need more than the right to write. */
+  #passCopy(partition: Partition): void {
+    const { request, context } = this.#production
+    demand(context, 'alterConfigs', 'Topic', partition.topic)
+    demand(context, 'delete', 'Topic', partition.topic)
+    const options = { ...this.#copy!, expectedEnd: this.#expectedEnd, timeoutMs: request.timeoutMs }
+    partition.appendCopied(this.records ?? Buffer.alloc(0), options).then(
+      (info) => this.resolve(info),
+      (error: unknown) => this.reject(error),
+    )
+  }
+
+  resolve(info: AppendInfo): void {
+    const { baseOffset, lastOffset, logAppendTimeMs, logStartOffset, duplicate } = info
     if (!duplicate) {
       const { bytesIn, recordsIn } = this.#production.context.traffic
-      bytesIn.add(this.#name!, this.records!.length)
-      recordsIn.add(this.#name!, lastOffset - baseOffset + 1)
+      bytesIn.add(this.#name!, this.records?.length ?? 0)
+      recordsIn.add(this.#name!, info.recordCount ?? lastOffset - baseOffset + 1)
     }
     const response = { index: this.#index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
     this.#production.answer(this.#place, response)

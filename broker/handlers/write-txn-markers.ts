@@ -17,6 +17,7 @@ import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { auditChanges } from './support/audit-summaries.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answerEach, ANSWERS_PER_TURN } from './support/long-lists.ts'
+import { takesMarker } from './support/mirror-guard.ts'
 import { demandOnCluster, hasOnCluster } from './support/rights.ts'
 
 type Marker = RequestOf<typeof WriteTxnMarkers>['markers'][number]
@@ -63,6 +64,7 @@ async function writeMarker(
   if (producerId < 0 || producerEpoch < 0) {
     throw new KafkaError('INVALID_REQUEST', `there is no producer ${producerId} of epoch ${producerEpoch}`)
   }
+  if (!takesMarker(partition, producerId)) return
   const batch = encodeEndMarker({
     producerId,
     producerEpoch,

@@ -59,6 +59,15 @@ export interface AppendOptions extends ProducerAppend {
   readonly timeoutMs: number
 }
 
+export interface CopyOptions {
+  /** The `mirror.state` that the topic must have. */
+  readonly state: string
+  /** Only a request without batches may lack it. */
+  readonly expectedEnd: AppendOptions['expectedEnd']
+  readonly logStartOffset: number
+  readonly timeoutMs: number
+}
+
 export interface ProgressListener {
   /** Called when the log, its start offset, the high watermark or the role has changed. */
   progressed(): void
@@ -328,9 +337,7 @@ export class Partition {
     if (this.#takeOver !== undefined)
       return this.#afterTakeOver(() => this.beginAppend(records, options, outcome), outcome)
     try {
-      if (!this.isLeader) throw notLeader(this, `broker ${this.#options.brokerId} does not lead it`)
-      if (options.expectedEnd !== undefined) this.checkEpoch(options.expectedEnd.leaderEpoch)
-      if (options.acks === -1) this.#acks.mustBePossible()
+      this.#mustTake(options.acks, options.expectedEnd)
     } catch (error) {
       return outcome.reject(error)
     }
@@ -352,6 +359,29 @@ export class Partition {
   /** Like `beginAppend`, with a promise. */
   append(records: Buffer, options: AppendOptions): Promise<AppendInfo> {
     return promised((outcome) => this.beginAppend(records, options, outcome))
+  }
+
+  /** Appends batches of another cluster with acks=all, and then raises the log start offset. Rejects like `beginAppend`. */
+  async appendCopied(records: Buffer, options: CopyOptions): Promise<AppendInfo> {
+    const { state, expectedEnd, timeoutMs } = options
+    while (this.#takeOver !== undefined) await this.#takeOver
+    this.#mustTake(-1, expectedEnd)
+    const info = await this.#writes.track(
+      this.log.appendCopied(records, this.leaderEpoch, state, expectedEnd?.offset),
+    )
+    await promised<AppendInfo>((outcome) => this.#acknowledge(info, { acks: -1, timeoutMs }, outcome))
+    const start = Math.min(options.logStartOffset, info.lastOffset + 1)
+    if (start <= this.log.logStartOffset) return info
+    while (this.#takeOver !== undefined) await this.#takeOver
+    this.#mustTake(1, expectedEnd)
+    await this.#writes.track(this.log.raiseLogStartOffset(start))
+    return info
+  }
+
+  #mustTake(acks: number, expectedEnd: AppendOptions['expectedEnd']): void {
+    if (!this.isLeader) throw notLeader(this, `broker ${this.#options.brokerId} does not lead it`)
+    if (expectedEnd !== undefined) this.checkEpoch(expectedEnd.leaderEpoch)
+    if (acks === -1) this.#acks.mustBePossible()
   }
 
   /** Called when the batch is in the log. */
@@ -377,6 +407,11 @@ export class Partition {
   /** Whether this broker counts itself as leader, but another one may have been elected without its knowledge. */
   get isCutOff(): boolean {
     return this.#acks.isCutOff
+  }
+
+  /** Whether this broker has lost touch with the quorum, so that its settings and states may be old. */
+  get mayBeBehind(): boolean {
+    return this.#options.metadata.mayBeBehind()
   }
 
   /** If this broker is cut off from the other replicas, fails all appends that wait for them. */
@@ -434,8 +469,7 @@ export class Partition {
       if (this.#acks.isCutOff) throw this.#acks.cutOff()
       const mayBeElsewhere =
         request.offset >= this.log.logStartOffset && (this.#state?.replicas.length ?? 0) > 1
-      if (request.replica !== undefined || !mayBeElsewhere || !this.#options.metadata.mayBeBehind())
-        throw error
+      if (request.replica !== undefined || !mayBeElsewhere || !this.mayBeBehind) throw error
       throw notLeader(
         this,
         `broker ${this.#options.brokerId} has lost touch with the metadata quorum, and another replica may have offset ${request.offset}`,

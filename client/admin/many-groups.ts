@@ -35,19 +35,23 @@ export async function fetchesManyGroups(coordinator: Coordinator): Promise<boole
   )
 }
 
-/** All that the groups have committed. */
+/** All that the groups have committed. With `requireStable`, an offset in an open transaction is an error of its partition. */
 export async function fetchOffsetsOfGroups(
   coordinator: Coordinator,
   groupIds: readonly string[],
+  { requireStable = false } = {},
 ): Promise<Map<string, FetchedOffsets>> {
   if (await fetchesManyGroups(coordinator)) {
-    const request = { groups: groupIds.map((groupId) => ({ groupId, topics: null })) }
+    const request = { groups: groupIds.map((groupId) => ({ groupId, topics: null })), requireStable }
     const { groups } = await coordinator.request(OffsetFetch, request, MANY_GROUPS)
     return new Map(groups.map((group) => [group.groupId, group]))
   }
   const answers = new Map<string, FetchedOffsets>()
   await atOnce(SINGLE_REQUESTS_AT_ONCE, groupIds, async (groupId) => {
-    answers.set(groupId, await coordinator.request(OffsetFetch, { groupId, topics: null }, { minVersion: 2 }))
+    answers.set(
+      groupId,
+      await coordinator.request(OffsetFetch, { groupId, topics: null, requireStable }, { minVersion: 2 }),
+    )
   })
   return answers
 }

@@ -26,7 +26,7 @@ export interface Command<Name extends keyof Reports = keyof Reports> {
 /** Gets a line for each step of long work. */
 export type Progress = (line: string) => void
 
-interface Report {
+export interface Report {
   /** The command has failed if there is a problem. */
   readonly problems: readonly MirrorProblem[]
   readonly remarks: readonly string[]

@@ -3,6 +3,8 @@ import { isCurrent } from '../../broker/metadata/controller-decisions.ts'
 import type { PartitionImage } from '../../broker/metadata/image.ts'
 import { isReassigned } from '../../broker/metadata/reassignment.ts'
 import { Client } from './client.ts'
+import { Faults } from './faults.ts'
+import { DeadProcessError } from './simulated-process.ts'
 import { SimulatedBroker } from './simulated-broker.ts'
 import { SimulatedBucket } from './simulated-bucket.ts'
 import { SimulatedNetwork } from './simulated-network.ts'
@@ -66,10 +68,10 @@ export class Cluster {
   /** Settings of every broker. */
   readonly settings: Record<string, string> = { ...SETTINGS }
 
-  /** `processes`: the number of brokers on each node. */
-  constructor(seed: number, processes = 1) {
-    this.world = new World(seed)
-    this.story = new Story(this.world)
+  /** `processes`: the number of brokers on each node. With `mirroredBy`, this is a second cluster in that one's world. */
+  constructor(seed: number, processes = 1, mirroredBy?: Cluster) {
+    this.world = mirroredBy?.world ?? new World(seed)
+    this.story = mirroredBy?.story ?? new Story(this.world)
     this.network = new SimulatedNetwork(this.world)
     this.quorum = new SimulatedQuorum(this.world, this.network)
     const { world, story, network, quorum, settings } = this
@@ -79,7 +81,16 @@ export class Cluster {
     quorum.onRestore = () => rules.restart(quorum.wholeTree())
     const truncations = new Truncations(story)
     this.bucket = new SimulatedBucket(world, story)
-    const cluster = { world, story, network, quorum, settings, truncations, bucket: this.bucket }
+    const cluster = {
+      world,
+      story,
+      network,
+      quorum,
+      settings,
+      truncations,
+      bucket: this.bucket,
+      hosts: mirroredBy ? 'source' : 'broker',
+    }
     this.brokers = NODES.flatMap((node) => SimulatedBroker.ofNode(node, processes, cluster))
     checkMemory({ story, disks: this.brokers.map(({ disk }) => disk) })
     checkPartitions(story)
@@ -100,6 +111,51 @@ export class Cluster {
       START_LIMIT_MS,
       'all brokers serve',
     )
+  }
+
+  /** Starts the brokers, runs `work`, and kills them. Each error becomes a violation. */
+  async guarded<T>(work: () => Promise<T>): Promise<T | undefined> {
+    const { story } = this
+    const onStray = (error: unknown): void => {
+      if (!(error instanceof DeadProcessError)) story.violation(`nobody caught ${(error as Error).stack}`)
+    }
+    process.on('unhandledRejection', onStray)
+    try {
+      await this.start()
+      return await work()
+    } catch (error) {
+      if (story.violations.length === 0) story.violation((error as Error).message)
+      return undefined
+    } finally {
+      for (const broker of this.brokers) broker.kill()
+      process.off('unhandledRejection', onStray)
+    }
+  }
+
+  get outcome() {
+    const { violations, lines, digest } = this.story
+    return {
+      violations,
+      story: lines,
+      digest,
+      simulatedMs: this.world.nowMs,
+      happenings: this.world.happenings,
+    }
+  }
+
+  /** Begins faults with these names. None of them may lose an acknowledged record. */
+  faults(only: readonly string[]): Faults {
+    const { world, network, quorum, brokers, story, bucket } = this
+    const ground = { world, network, quorum, brokers, story, bucket }
+    const faults = new Faults({
+      ...ground,
+      only,
+      isWhole: () => this.isWhole(),
+      holdsAlone: () => false,
+      powerWentEverywhere() {},
+    })
+    faults.start()
+    return faults
   }
 
   /** Resolves when the condition holds. */

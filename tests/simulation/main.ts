@@ -1,5 +1,5 @@
 /**
- * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--mistakes] [--story] [--plant BUG]`
+ * `npm run sim [-- --seed N] [--runs M] [--minutes T] [--seconds S] [--partitions P] [--processes B] [--work W] [--faults F] [--durable] [--bucket] [--mistakes] [--mirror] [--story] [--plant BUG]`
  * runs simulations with the seeds N, N+1, … The exit code is 1 if a run found a violation. The last line of the output
  * is then a command that repeats the first such run exactly.
  */
@@ -10,6 +10,7 @@ import { Simulation, type SimulationResult } from './simulation.ts'
 import { Watchdog } from './watchdog.ts'
 import { WORK, type Work } from './topics.ts'
 import { MistakesRun } from './backup/mistakes-run.ts'
+import { MirrorRun } from './mirror/mirror-run.ts'
 
 interface Options {
   readonly seed: number
@@ -23,6 +24,7 @@ interface Options {
   readonly durable?: boolean
   readonly bucket?: boolean
   readonly mistakes?: boolean
+  readonly mirror?: boolean
   readonly story?: boolean
   readonly plant?: string
 }
@@ -68,6 +70,7 @@ const program = new Command('npm run sim --')
     '--mistakes',
     'run transfers with an operator who errs, and restore the bucket; takes only seeds and a plant',
   )
+  .option('--mirror', 'move transfers to a second cluster by a mirror; takes only seeds and a plant')
   .option('--story', 'print all that happened, also of runs that are fine')
   .parse()
 
@@ -100,8 +103,9 @@ for (
   runs += 1
   watchdog.begin(seed)
   const { seconds, partitions, processes, work, faults, plant } = options
-  const simulation = options.mistakes
-    ? new MistakesRun(seed, PLANTS[plant ?? ''])
+  const Run = options.mirror ? MirrorRun : options.mistakes && MistakesRun
+  const simulation = Run
+    ? new Run(seed, PLANTS[plant ?? ''])
     : new Simulation({
         seed,
         durationMs: seconds * 1000,
@@ -124,7 +128,9 @@ if (failed.length > 0) {
   const several = processes === 1 ? '' : ` --processes ${processes}`
   const only = faults === undefined ? '' : ` --faults '${faults.join()}'`
   const durable = options.durable === true ? ' --durable' : ''
-  const bucket = options.mistakes ? ' --mistakes' : options.bucket ? ' --bucket' : ''
+  const bucket = (['mirror', 'mistakes', 'bucket'] as const)
+    .map((kind) => (options[kind] ? ` --${kind}` : ''))
+    .join('')
   const busy = work === undefined ? '' : ` --work ${work.join()}`
   console.log(
     `  npm run sim -- --seed ${failed[0]} --seconds ${seconds} --partitions ${partitions}${several}${busy}${only}${durable}${bucket} --story`,

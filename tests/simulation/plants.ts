@@ -19,6 +19,7 @@ import type { Plant } from './simulation.ts'
 import { TransactionCoordinator } from '../../broker/coordinator/transaction-coordinator.ts'
 import { AcknowledgementPause } from '../../broker/replication/acknowledgement-pause.ts'
 import { TieredStart } from '../../broker/storage/log/tiered-start.ts'
+import { Notes } from '../../mirror/notes.ts'
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The new leader may lack acknowledged records, which are then lost. */
@@ -41,6 +42,14 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       }
     })
   },
+  /** With --mirror. */
+  'the mirror forgets early offsets': () =>
+    replace(Notes.prototype, 'get', (get) => {
+      return function getWithoutEarly(kind, name) {
+        const note = get.call(this, kind, name)
+        return kind === 'groups' && note ? { ...note, early: [] } : note
+      }
+    }),
   /** With --mistakes, like the next three: each broker notes its positions at another moment. */
   'brokers do not pause': () =>
     void Object.defineProperty(AcknowledgementPause.prototype, 'isOn', { value: false }),

@@ -32,6 +32,8 @@ export interface SimulatedCluster {
   readonly bucket: SimulatedBucket
   readonly story: Story
   readonly truncations: Truncations
+  /** The names of the hosts begin with this word. */
+  readonly hosts: string
   readonly settings: Readonly<Record<string, string>>
 }
 
@@ -74,7 +76,7 @@ export class SimulatedBroker {
     this.id = id
     this.node = node
     this.machine = machine
-    this.host = `broker-${node}`
+    this.host = `${cluster.hosts}-${node}`
     this.#cluster = cluster
     this.disk = new SimulatedDisk(cluster.world.random)
     this.#process = this.#newProcess()

@@ -97,3 +97,13 @@ test(
   },
   TIMEOUT_MS,
 )
+
+test(
+  'a mirror loses nothing at a cut-over, and names each group that a fail-over leaves ahead of its output',
+  async () => {
+    const count = isSoak ? 100 : 4
+    const report = await simulate('records', '--mirror', '--seed', '3', '--runs', String(count))
+    expect(report.match(/: ok, /g)).toHaveLength(count)
+  },
+  TIMEOUT_MS,
+)

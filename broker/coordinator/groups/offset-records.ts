@@ -17,7 +17,7 @@ import { ZERO_UUID } from '../../../common/protocol/schema.ts'
 import { sizeOfBytes, sizeOfUnsignedVarint, sizeOfVarlong } from '../../../common/protocol/varints.ts'
 import { writeInt32 } from '../../../common/protocol/int64.ts'
 import { ByteWriter, writeInt64 } from '../../../common/protocol/writer.ts'
-import type { CommittedOffset, TopicPartition } from './offsets.ts'
+import { type CommittedOffset, COPIED, type TopicPartition } from './offsets.ts'
 
 export const OFFSET_KEY = 1
 /** The versions that Apache Kafka 4 writes: 1 if the client set a retention time, 4 with a topic id, 3 otherwise. */
@@ -135,6 +135,7 @@ function encodeValue(value: OffsetValue): Buffer {
       topicId,
       commitTimestamp: commitTimestampMs,
       expireTimestamp: expireTimestampMs,
+      isCopy: expireTimestampMs === COPIED,
     },
     writer,
   )
@@ -152,6 +153,6 @@ export function decodeOffsetValue(value: Buffer): OffsetValue {
     metadata,
     topicId,
     commitTimestampMs: fields.commitTimestamp,
-    expireTimestampMs: fields.expireTimestamp,
+    expireTimestampMs: fields.isCopy ? COPIED : fields.expireTimestamp,
   }
 }

@@ -10,6 +10,9 @@ export interface TopicPartition {
   readonly partition: number
 }
 
+/** The `expireTimestampMs` of an offset from the mirror. A field of its own would cost memory for every offset. */
+export const COPIED = -2
+
 export interface CommittedOffset {
   /** The offset of the next record to read. */
   readonly offset: number
@@ -18,7 +21,7 @@ export interface CommittedOffset {
   /** Free text from the client. */
   readonly metadata: string
   readonly commitTimestampMs: number
-  /** When the offset may expire, if the client set that (OffsetCommit v2-4). -1: the broker's retention applies. */
+  /** When the offset may expire, if the client set that (OffsetCommit v2-4). Below 0, the broker's retention applies. */
   readonly expireTimestampMs: number
   /** ZERO_UUID if the id is not known. */
   readonly topicId: string
@@ -64,6 +67,11 @@ export class CommittedOffsets {
     const committed = this.#topics.get(topic)?.get(partition)
     if (committed === undefined || topicId === undefined || committed.topicId === ZERO_UUID) return committed
     return committed.topicId === topicId ? committed : undefined
+  }
+
+  /** Whether a client has committed this partition's offset, and not the mirror. */
+  isFromClient(topic: string, partition: number, topicId: string): boolean {
+    return (this.get(topic, partition, topicId)?.expireTimestampMs ?? COPIED) !== COPIED
   }
 
   set(topic: string, partition: number, committed: CommittedOffset): void {

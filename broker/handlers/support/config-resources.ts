@@ -29,6 +29,7 @@ import { quorumErrors } from './quorum-errors.ts'
 import { checkTopicName } from '../../metadata/topic-names.ts'
 import { demand, demandOnCluster } from './rights.ts'
 import { checkTiering } from './tiering-rules.ts'
+import { checkMirrorKeys } from './mirror-guard.ts'
 import { checkSchemasGuard } from './schemas-guard.ts'
 
 /** The protocol's codes for resource types. */
@@ -194,6 +195,7 @@ function topicResource(name: string, context: RequestContext): Resource {
       checkTopicConfigsTogether(context.config, all)
       checkTiering(context.config, name, all, former)
       checkSchemasGuard(context.config, name, all, former)
+      checkMirrorKeys(name, all, former)
       return settings.flatMap(([key]) => {
         const row: KeyRow | undefined = isTopicKey(key) ? TOPIC_KEYS[key] : undefined
         return row?.withoutEffect === undefined ? [] : [{ key, reason: row.withoutEffect }]

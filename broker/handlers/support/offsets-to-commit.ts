@@ -3,6 +3,8 @@
  * offsets are stored together, all or none. Each invalid offset has its own error.
  */
 import type { OffsetToCommit } from '../../coordinator/groups/offset-store.ts'
+import { type CommittedOffsets, COPIED } from '../../coordinator/groups/offsets.ts'
+import { STATE_KEY } from '../../../common/mirror.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import { type ErrorName, errorCode } from '../../../common/protocol/errors.ts'
 import type { RequestContext } from '../context.ts'
@@ -16,6 +18,12 @@ export interface AskedPartition {
 
 interface AskedTopic {
   readonly partitions: readonly AskedPartition[]
+}
+
+/** A commit of the mirror. */
+interface Copy {
+  readonly state: string
+  readonly present: CommittedOffsets
 }
 
 export interface CheckedOffsets {
@@ -33,6 +41,7 @@ export function checkOffsets<Topic extends AskedTopic>(
   nameOf: (topic: Topic) => string | undefined,
   retentionMs: number,
   context: RequestContext,
+  copy?: Copy,
 ): CheckedOffsets {
   const { config, clock } = context
   // Apache Kafka counts characters, although the key says bytes.
@@ -45,12 +54,14 @@ export function checkOffsets<Topic extends AskedTopic>(
     const metadata = committedMetadata ?? ''
     if (topic.partitions[partitionIndex] === undefined) return 'UNKNOWN_TOPIC_OR_PARTITION'
     if (metadata.length > maxMetadata) return 'OFFSET_METADATA_TOO_LARGE'
+    const refusal = copy && whyNotCopied(copy, topic, partitionIndex)
+    if (refusal !== undefined) return refusal
     const committed = {
       offset: committedOffset,
       leaderEpoch: committedLeaderEpoch,
       metadata,
       commitTimestampMs,
-      expireTimestampMs,
+      expireTimestampMs: copy ? COPIED : expireTimestampMs,
       topicId: topic.id,
     }
     good.push({ topic: topic.name, partition: partitionIndex, committed })
@@ -61,6 +72,12 @@ export function checkOffsets<Topic extends AskedTopic>(
     return asked.partitions.map((partition) => (typeof topic === 'string' ? topic : check(partition, topic)))
   })
   return { good, errors }
+}
+
+function whyNotCopied({ state, present }: Copy, topic: TopicImage, index: number): ErrorName | undefined {
+  if (topic.configs.get(STATE_KEY) !== state) return 'FENCED_STATE_EPOCH'
+  if (present.isFromClient(topic.name, index, topic.id)) return 'POLICY_VIOLATION'
+  return present.pending.has(topic.name, index) ? 'UNSTABLE_OFFSET_COMMIT' : undefined
 }
 
 function topicOf(name: string | undefined, { access, metadata }: RequestContext): TopicImage | ErrorName {

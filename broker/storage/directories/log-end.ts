@@ -2,6 +2,7 @@
  * Reads where a partition's log begins and ends, without changing its files. The result is what recovery
  * (recovery.ts) would find. With it the logs of several nodes can be compared while no broker runs.
  */
+import { COPIED_PRODUCERS } from '../../../common/mirror.ts'
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import { BatchScanner } from '../segment/batch-scanner.ts'
 import { CorruptCheckpointError } from '../checkpoint-file.ts'
@@ -33,7 +34,7 @@ export interface LogEnd {
   readonly endOffset: number
   /** Leader epoch of the last record. For an empty log, the last known epoch. -1 if no epoch is known. */
   readonly lastEpoch: number
-  /** The largest producer id in the batches that were read and in the producer snapshots. -1 if there is none. */
+  /** This cluster's largest producer id in the batches that were read and in the producer snapshots. -1 if there is none. */
   readonly maxProducerId: number
   /** Describes the damage because of which recovery will cut off the log, or rename segments to `*.lost`. */
   readonly problem?: string
@@ -155,7 +156,7 @@ function take(batch: BatchView, walk: Walk): void {
   walk.lastOffset = batch.lastOffset
   walk.lastEpoch = batch.leaderEpoch
   walk.epochs.take(batch)
-  walk.maxProducerId = Math.max(walk.maxProducerId, batch.producerId)
+  if (batch.producerId < COPIED_PRODUCERS) walk.maxProducerId = Math.max(walk.maxProducerId, batch.producerId)
 }
 
 function checkpointedEpochs({ files, directory }: LogEndOptions): LeaderEpochs {
@@ -173,7 +174,8 @@ function newestProducerId({ files, directory }: LogEndOptions, names: readonly s
     const content = files.readFile(`${directory}/${offsetFileName(offset, '.snapshot')}`)
     if (content === undefined) continue
     try {
-      for (const [id] of decodeSnapshot(content).entries()) largest = Math.max(largest, id)
+      for (const [id] of decodeSnapshot(content).entries())
+        if (id < COPIED_PRODUCERS) largest = Math.max(largest, id)
     } catch (error) {
       if (!(error instanceof CorruptSnapshotError)) throw error
     }

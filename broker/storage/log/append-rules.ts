@@ -5,6 +5,8 @@
  */
 import type { TopicConfig } from '../../config/topic-config.ts'
 import type { Codec } from '../../../common/protocol/compression.ts'
+import { COPIED_PRODUCERS } from '../../../common/mirror.ts'
+import { whyNotCopyable } from '../../../common/protocol/copied-batch.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import {
   BATCH_HEADER_BYTES,
@@ -165,5 +167,22 @@ export function checkReplicated(records: Buffer, endOffset: number): BatchView[]
     }
     next = batch.lastOffset + 1
   }
+  return batches
+}
+
+/** Returns the batches that the mirror sent for a log that ends at `endOffset`. Throws CORRUPT_MESSAGE or INVALID_RECORD. */
+export function checkCopied(records: Buffer, endOffset: number): BatchView[] {
+  let [next, bytes] = [endOffset, 0]
+  const batches = splitBatches(records)
+  for (const batch of batches) {
+    const { producerId, baseOffset } = batch
+    const isOurs = producerId >= 0 && producerId < COPIED_PRODUCERS
+    const problem = isOurs ? `producer ${producerId} may be one of this cluster` : whyNotCopyable(batch, next)
+    if (problem !== undefined)
+      throw new KafkaError('INVALID_RECORD', `the copied batch at offset ${baseOffset}: ${problem}`)
+    next = batch.lastOffset + 1
+    bytes += batch.sizeBytes
+  }
+  if (bytes < records.length) throw corrupt(`after offset ${next - 1} is incomplete`)
   return batches
 }

@@ -12,7 +12,7 @@ import { KafkaError } from '../../../common/protocol/errors.ts'
 import { type BatchView, stampBatch } from '../../../common/protocol/record-batch.ts'
 import { isSealed } from '../../../common/protocol/sealed-batch.ts'
 import { AppendPreparation } from './append-preparation.ts'
-import { checkReplicated } from './append-rules.ts'
+import { checkCopied, checkReplicated } from './append-rules.ts'
 import { type EpochEnd, type EpochStart, LeaderEpochs } from './leader-epochs.ts'
 import { LogBounds } from './log-bounds.ts'
 import { LogCopies } from './log-copies.ts'
@@ -110,6 +110,8 @@ export interface AppendInfo {
   /** The producer has sent this batch before. The offsets are those of the first time. */
   readonly duplicate: boolean
   readonly sizeBytes: number
+  /** Only for copied batches, whose offsets may have gaps. */
+  readonly recordCount?: number
 }
 
 export interface AppendOutcome extends Outcome<AppendInfo> {
@@ -395,12 +397,7 @@ export class PartitionLog {
       const info = { ...first, logAppendTimeMs: timestamp, duplicate: true }
       return this.#writer.stage([], nowMs, this.#whenWritten(batch, info, outcome))
     }
-    if (append.expectedEnd !== undefined && append.expectedEnd.offset !== this.#writer.nextOffset) {
-      throw new KafkaError(
-        'OFFSET_OUT_OF_RANGE',
-        `${this.topic}-${this.partition} ends at offset ${this.#writer.nextOffset}, the request expects ${append.expectedEnd.offset}`,
-      )
-    }
+    if (append.expectedEnd !== undefined) this.#mustEndAt(append.expectedEnd.offset)
     if (append.origin === 'coordinator') this.#options.health.mustHaveSpace()
     else this.#options.health.mustHaveRoom()
     this.producers.mustHaveRoomFor(batch)
@@ -412,6 +409,14 @@ export class PartitionLog {
     const stored = append.origin === 'coordinator' ? batch : this.sealing.seal(batch)
     this.#writer.stage([stored], nowMs, this.#whenWritten(stored, info, outcome))
     if (append.endsTurn === true) this.#writer.write()
+  }
+
+  #mustEndAt(offset: number | undefined): void {
+    if (offset === this.#writer.nextOffset) return
+    throw new KafkaError(
+      'OFFSET_OUT_OF_RANGE',
+      `${this.topic}-${this.partition} ends at offset ${this.#writer.nextOffset}, the request expects ${offset ?? 'no offset'}`,
+    )
   }
 
   #whenWritten(batch: BatchView, info: AppendInfo, outcome: AppendOutcome): Outcome<void> {
@@ -445,6 +450,38 @@ export class PartitionLog {
     if (first === undefined) return
     if (batches.some(isSealed)) await this.sealing.keepKeysOf(batches.filter(isSealed))
     if (first.baseOffset < nextOffset) await this.truncateFullyAndStartAt(first.baseOffset)
+    return this.#appendWithOffsets(batches)
+  }
+
+  /**
+   * Appends batches of another cluster as the leader. They keep their offsets, and get `leaderEpoch`. The topic must have
+   * this `mirror.state`, and the log must end at `end`. After a failure, the log may have the first of the batches.
+   */
+  async appendCopied(records: Buffer, leaderEpoch: number, state: string, end?: number): Promise<AppendInfo> {
+    if (records.length > 0) await this.sealing.prepare()
+    this.#guard.mustBeUsable()
+    if (this.#topicConfig.get('mirror.state') !== state)
+      throw new KafkaError('FENCED_STATE_EPOCH', `the mirror.state of ${this.topic} is not ${state}`)
+    if (end !== undefined || records.length > 0) this.#mustEndAt(end)
+    const baseOffset = this.#writer.nextOffset
+    const batches = checkCopied(records, baseOffset)
+    if (batches.some(({ isControl }) => !isControl)) this.#options.health.mustHaveRoom()
+    for (const batch of batches) stampBatch(batch.buffer, batch.position, batch.baseOffset, leaderEpoch)
+    await this.#appendWithOffsets(
+      batches.map((batch) => (batch.isControl || batch.recordCount === 0 ? batch : this.sealing.seal(batch))),
+    )
+    return {
+      baseOffset,
+      lastOffset: batches.at(-1)?.lastOffset ?? baseOffset - 1,
+      logAppendTimeMs: -1,
+      logStartOffset: this.logStartOffset,
+      duplicate: false,
+      sizeBytes: records.length,
+      recordCount: batches.reduce((sum, batch) => sum + (batch.isControl ? 0 : batch.recordCount), 0),
+    }
+  }
+
+  async #appendWithOffsets(batches: readonly BatchView[]): Promise<void> {
     this.#options.recent.forget(this)
     await promised<void>((written) => this.#writer.stage(batches, this.#options.clock.now(), written))
     this.#writer.producers.whenGrown(this.#thinOut)

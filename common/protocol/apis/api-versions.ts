@@ -38,5 +38,7 @@ export const ApiVersions = defineApi({
     zkMigrationReady: t.boolean.versions('3+').default(false).tagged(3),
     /** Our own, and only to our client: the broker checks `expectedOffset` in Produce. */
     checksLogEnd: t.boolean.versions('3+').default(false).tagged(1000),
+    /** Our own, and only to our client: the broker knows `mirrorState` in Produce and in OffsetCommit. */
+    takesCopies: t.boolean.versions('3+').default(false).tagged(1001),
   },
 })

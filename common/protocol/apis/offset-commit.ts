@@ -25,6 +25,11 @@ export const OffsetCommit = defineApi({
         committedMetadata: t.text.nullable(),
       }),
     }),
+    /**
+     * Our own, from the mirror. The `mirror.state` of each topic must have this value, or the error is FENCED_STATE_EPOCH. An
+     * offset that a client has committed here stays, and the error is POLICY_VIOLATION.
+     */
+    mirrorState: t.string.versions('8+').default('').tagged(1000),
   },
   response: {
     throttleTimeMs: t.int32.versions('3+'),

@@ -26,6 +26,13 @@ export const Produce = defineApi({
         expectedOffset: t.int64.versions('9+').default(-1).tagged(1000),
         /** With `expectedOffset`: append only in this leader epoch. Another leader may have other records before that offset. */
         expectedLeaderEpoch: t.int32.versions('9+').default(-1).tagged(1001),
+        /**
+         * From the mirror: `records` are any number of batches that keep their offsets. They need `expectedOffset`. The topic's
+         * `mirror.state` must have this value. Otherwise the error is FENCED_STATE_EPOCH.
+         */
+        mirrorState: t.string.versions('9+').default('').tagged(1002),
+        /** With `mirrorState`: raise the log start offset to this offset afterwards, at most to the high watermark. */
+        logStartOffset: t.int64.versions('9+').default(-1).tagged(1003),
       }),
     }),
   },

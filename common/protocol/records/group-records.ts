@@ -26,6 +26,8 @@ export const OffsetCommitValue = defineMessage({
     commitTimestamp: t.int64,
     expireTimestamp: t.int64.versions('1').default(-1),
     topicId: t.uuid.versions('4+').tagged(0),
+    /** Our own: the mirror has copied this offset from another cluster. */
+    isCopy: t.boolean.versions('4+').default(false).tagged(1000),
   },
 })
 

@@ -57,7 +57,16 @@ async function send(sequence: number, version = V2, epoch = 0): Promise<string> 
         {
           name: topic,
           topicId: '',
-          partitionData: [{ index: 0, records, expectedOffset: -1, expectedLeaderEpoch: -1 }],
+          partitionData: [
+            {
+              index: 0,
+              records,
+              expectedOffset: -1,
+              expectedLeaderEpoch: -1,
+              mirrorState: '',
+              logStartOffset: -1,
+            },
+          ],
         },
       ],
     },

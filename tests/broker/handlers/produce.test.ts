@@ -35,6 +35,8 @@ async function send(sent: Sent): Promise<Awaited<ReturnType<typeof produce>>> {
           records,
           expectedOffset: sent.expectedOffset ?? -1,
           expectedLeaderEpoch: sent.expectedLeaderEpoch ?? -1,
+          mirrorState: '',
+          logStartOffset: -1,
         })),
       },
     ],
@@ -163,6 +165,8 @@ test('appends only the last batch if a request repeats a partition', async () =>
       records,
       expectedOffset: -1,
       expectedLeaderEpoch: -1,
+      mirrorState: '',
+      logStartOffset: -1,
     })),
   })
   const topicData = [

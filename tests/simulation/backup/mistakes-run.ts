@@ -6,12 +6,10 @@ import { viewOf } from '../../../broker/bucket/restore/moment.ts'
 import { batchesIn, manifestIn } from '../../support/bucket-content.ts'
 import { MemoryBucket } from '../../support/memory-bucket.ts'
 import { Cluster } from '../cluster.ts'
-import { Faults } from '../faults.ts'
 import { Operator } from '../operator.ts'
 import { between, pick } from '../random.ts'
 import { fetchFrom, recordsOf } from '../reads.ts'
 import { BUCKET_SETTINGS, LATE_MS } from '../simulated-bucket.ts'
-import { DeadProcessError } from '../simulated-process.ts'
 import type { Plant, SimulationResult } from '../simulation.ts'
 import { Bank, PLANS, type Topics } from './bank.ts'
 import { MISTAKES } from './mistakes.ts'
@@ -60,33 +58,10 @@ export class MistakesRun extends Cluster {
   }
 
   async run(): Promise<SimulationResult> {
-    const { world, story } = this
-    const onStray = (error: unknown): void => {
-      if (!(error instanceof DeadProcessError)) story.violation(`nobody caught ${(error as Error).stack}`)
-    }
-    process.on('unhandledRejection', onStray)
-    let copied = 0
-    try {
-      await this.start()
-      copied = await this.#check(
-        await world.until(this.#play(), LIMIT_MS, 'the run ends with a complete backup'),
-      )
-    } catch (error) {
-      if (story.violations.length === 0) story.violation((error as Error).message)
-    }
-    for (const broker of this.brokers) broker.kill()
-    process.off('unhandledRejection', onStray)
-    const { violations, lines, digest } = story
+    const play = () => this.world.until(this.#play(), LIMIT_MS, 'the run ends with a complete backup')
+    const copied = (await this.guarded(async () => this.#check(await play()))) ?? 0
     const counts = { acknowledged: this.#uploaded.size, committed: copied, copied, faults: this.#faults }
-    return {
-      seed: this.#seed,
-      violations,
-      story: lines,
-      digest,
-      ...counts,
-      simulatedMs: world.nowMs,
-      happenings: world.happenings,
-    }
+    return { ...this.outcome, seed: this.#seed, ...counts }
   }
 
   #valuesOf(manifest: Manifest): string[] {
@@ -143,21 +118,8 @@ export class MistakesRun extends Cluster {
   }
 
   async #withFaults(): Promise<void> {
-    const { world, network, quorum, brokers, story, bucket } = this
-    const faults = new Faults({
-      world,
-      network,
-      quorum,
-      brokers,
-      story,
-      bucket,
-      only: FAULTS,
-      isWhole: () => this.isWhole(),
-      holdsAlone: () => false,
-      powerWentEverywhere() {},
-    })
-    faults.start()
-    await world.sleep(FAULTS_MS)
+    const faults = this.faults(FAULTS)
+    await this.world.sleep(FAULTS_MS)
     faults.stop()
     this.#faults += faults.count
     await this.recovered()

@@ -16,7 +16,16 @@ test.each([
   const topic = {
     name: 'x'.repeat(32_000),
     topicId: ZERO_UUID,
-    partitionData: [{ index: 0, records: null, expectedOffset: -1, expectedLeaderEpoch: -1 }],
+    partitionData: [
+      {
+        index: 0,
+        records: null,
+        expectedOffset: -1,
+        expectedLeaderEpoch: -1,
+        mirrorState: '',
+        logStartOffset: -1,
+      },
+    ],
   }
   const request = { transactionalId: null, acks: 1, timeoutMs: 1000, topicData: [topic] }
   const response = await produce(request, { ...broker.context(9), access })

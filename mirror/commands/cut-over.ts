@@ -1,0 +1,282 @@
+/** Ends the mirror of topics whose clients have left the source. It loses nothing, or it refuses. */
+import { forEachKey } from '../../client/admin/coordinators.ts'
+import { partitionName } from '../../client/admin/leaders.ts'
+import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
+import type { TopicPartition } from '../../client/cluster.ts'
+import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
+import { counted } from '../../diagnosis/words.ts'
+import { matchAt, tailOf } from '../copy/log-ends.ts'
+import type { EndedNote, Entry } from '../notes.ts'
+import { atSource, command as commandText, distinct, diverged, listed, problem } from '../problems.ts'
+import { withLeader } from '../requests.ts'
+import { lateWrites, NOT_RUNNING, runningNodes } from '../status.ts'
+import { syncAcls } from '../sync/acls.ts'
+import { commitCopies, readGroups } from '../sync/group-offsets.ts'
+import { indexed, select } from '../sync/groups.ts'
+import { syncTopics } from '../sync/topics.ts'
+import { hasEnded, isLinked, type Linked, look, lookAtBoth, offsetsOf, partitionsOf } from '../topics.ts'
+import { type Activity, activityOf, usersBetween } from './activity.ts'
+import { close, NOT_DONE, release, reportOf, unfinished } from './ending.ts'
+import { type Job, namesOf, setState } from './job.ts'
+import type { EndReport } from './reports.ts'
+
+/** The source must be quiet for so many intervals. */
+const QUIET_INTERVALS = 2
+
+/** Ends the command with these problems. */
+class Refused extends Error {
+  readonly problems: readonly MirrorProblem[]
+
+  constructor(problems: readonly MirrorProblem[]) {
+    super(problems[0]?.what)
+    this.problems = problems
+  }
+}
+
+function refuseFor(problems: readonly MirrorProblem[]): void {
+  if (problems.length > 0) throw new Refused(distinct(problems))
+}
+
+export async function cutOver(job: Job): Promise<EndReport> {
+  const { mirror, scene, chosen, command } = job
+  const done = { groups: [] as string[], remarks: [] as string[] }
+  try {
+    if (chosen.length === 0 || !chosen.every(hasEnded)) {
+      if (scene.sourceFailure) throw scene.sourceFailure
+      if (chosen.length === 0)
+        refuseFor([problem('not-running', {}, 'The mirror has no topic.', `See: ${commandText('check')}`)])
+      Object.assign(done, await move(job))
+    }
+  } catch (error) {
+    return { ...NOT_DONE, problems: error instanceof Refused ? error.problems : [unfinished(error)] }
+  }
+  const sourceSeenAtMs = scene.sourceFailure ? null : mirror.clock.now()
+  if (command.dryRun)
+    return { ...NOT_DONE, ...done, sourceSeenAtMs, topics: chosen.map(({ name }) => ({ name, lag: 0 })) }
+  const report = reportOf(job, new Map(chosen.map(({ name }) => [name, mirror.notes.get('ended', name)!])))
+  const problems = scene.sourceFailure ? [] : await lastLook(job).catch(() => [])
+  return {
+    ...report,
+    ...done,
+    remarks: [...done.remarks, ...report.remarks],
+    isDone: true,
+    sourceSeenAtMs,
+    problems,
+  }
+}
+
+async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
+  const { mirror, command, progress } = job
+  const open = job.chosen.filter((pair) => !hasEnded(pair))
+  refuseFor(open.flatMap((pair) => pair.problem ?? []))
+  const topics = open.map(({ theirs }) => theirs!)
+  const names = new Set(namesOf(topics))
+  const known = new Set(
+    select((await readGroups(mirror, mirror.target)).offsets, ({ topic }) => names.has(topic)).keys(),
+  )
+  const watch = async (): Promise<Activity> => {
+    const activity = await activityOf(mirror, topics, known)
+    for (const group of activity.groups.keys()) known.add(group)
+    return activity
+  }
+  progress(`watching the source for ${(QUIET_INTERVALS * mirror.settings.intervalMs) / 1000} s`)
+  const first = await watch()
+  const [remarks] = await Promise.all([syncSettings(job), mirror.rest(QUIET_INTERVALS)])
+  const quiet = await watch()
+  refuseFor(await usersBetween(mirror, first, quiet))
+  const pairs = await untilCopied(job, quiet)
+  progress(`comparing the last batches of ${counted(quiet.partitions.length, 'partition')}`)
+  await compareTails(job, pairs)
+  remarks.push(...(await shorterLogs(job, pairs, quiet)))
+  const groups = [...quiet.groups.keys()].sort()
+  if (command.dryRun) return { groups, remarks }
+
+  progress(`copying the last offsets of ${counted(groups.length, 'group')}`)
+  const { closed, problems } = await close(
+    job,
+    pairs.map(({ ours }) => ours),
+  )
+  let doubts: LateGroup[]
+  try {
+    refuseFor(problems)
+    const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
+    doubts = await commitLast(job, quiet, ends)
+    refuseFor(await usersBetween(mirror, quiet, await watch()))
+    refuseFor(
+      quiet.partitions
+        .filter(({ topic, partition, end }) => ends.get(topic)![partition] !== end)
+        .map((place) => diverged(place, place.end)),
+    )
+  } catch (error) {
+    await reopen(job, pairs)
+    throw error
+  }
+  const noteOf = ({ name, source, ends, aborted }: (typeof closed)[number]): EndedNote => ({
+    how: 'cut-over',
+    source: source!,
+    ends,
+    aborted,
+    lag: 0,
+    doubtfulGroups: doubts.filter(({ group }) =>
+      quiet.groups.get(group)!.some(({ topic }) => topic === name),
+    ),
+  })
+  refuseFor(await release(mirror, closed, noteOf))
+  return { groups, remarks }
+}
+
+async function syncSettings({ mirror, chosen, command }: Job): Promise<string[]> {
+  const { problems, remarks } = await syncTopics(mirror, chosen, command.dryRun)
+  refuseFor(problems)
+  return command.dryRun ? remarks : [...remarks, ...(await syncAcls(mirror, await lookAtBoth(mirror)))]
+}
+
+/** Returns the topics as they are now. */
+async function untilCopied({ mirror, progress }: Job, { partitions }: Activity): Promise<Linked[]> {
+  const counts = new Map(partitions.map(({ topic, partition }) => [topic, partition + 1]))
+  for (const endMs = mirror.clock.monotonicMs() + mirror.patienceMs; ; await mirror.rest(0.2)) {
+    const all = (await lookAtBoth(mirror)).pairs.filter(({ name }) => counts.has(name))
+    refuseFor(all.flatMap((pair) => pair.problem ?? []))
+    const pairs = all.filter(isLinked).filter(({ name, theirs }) => theirs.partitions === counts.get(name))
+    const ends = await offsetsOf(
+      mirror.target,
+      pairs.map(({ ours }) => ours),
+      LATEST,
+    )
+    const behind = partitions.filter(
+      ({ topic, partition, end }) => (ends.get(topic)?.[partition] ?? -1) < end,
+    )
+    if (behind.length === 0) return pairs
+    const lagOf = (some: typeof behind): string =>
+      counted(
+        some.reduce((sum, { topic, partition, end }) => sum + end - (ends.get(topic)?.[partition] ?? 0), 0),
+        'offset',
+      )
+    progress(`waiting for the last ${lagOf(behind)}`)
+    if (mirror.clock.monotonicMs() < endMs) continue
+    const [nodes, byTopic] = [runningNodes(mirror), Map.groupBy(behind, ({ topic }) => topic)]
+    refuseFor([
+      ...(nodes.size === 0 ? [NOT_RUNNING] : []),
+      ...[...nodes.values()]
+        .flatMap((node) => node.problems)
+        .filter(({ topic }) => topic === undefined || byTopic.has(topic)),
+      ...[...byTopic].map(([topic, own]) => {
+        const stands = all.some(
+          ({ name, state }) => name === topic && (state === 'paused' || state === 'closing'),
+        )
+        const remedy = stands
+          ? `Its copy stands still. Run: ${commandText('resume', topic)}`
+          : `Repeat the cut-over when this shows no lag: ${commandText('status')}`
+        return problem(
+          'behind',
+          { topic },
+          `${topic} lacks ${lagOf(own)} of the source, in ${listed(own.map(partitionName))}.`,
+          remedy,
+        )
+      }),
+    ])
+  }
+}
+
+/** Equal ends do not prove equal records. */
+async function compareTails(
+  { mirror: { source, target, notes } }: Job,
+  pairs: readonly Linked[],
+): Promise<void> {
+  const places = pairs.flatMap((pair) => partitionsOf(pair.ours).map((place) => ({ place, pair })))
+  const found = await forEachKey(places, async ({ place, pair }) => {
+    const tail = await withLeader(target, place, tailOf, pair.ours.id)
+    const isCompacted = notes.get('topic', pair.name)?.tombstonesMs !== null
+    const { match } = await atSource(
+      withLeader(source, place, (theirs) => matchAt(theirs, tail, isCompacted), pair.theirs.id),
+      place,
+    )
+    const wasStopped = notes.get('stop', `${pair.ours.id}/${place.partition}`)?.kind === 'diverged'
+    return match === 'different' || (wasStopped && match !== 'equal') ? [diverged(place, tail.end - 1)] : []
+  })
+  refuseFor(found.flat())
+}
+
+/** Retention removes whole segments, and the segments of the two clusters differ. A client may also have deleted records here. */
+async function shorterLogs(
+  { mirror }: Job,
+  pairs: readonly Linked[],
+  { partitions, groups }: Activity,
+): Promise<string[]> {
+  const topics = pairs.map(({ ours }) => ours)
+  const [ours, theirs] = await Promise.all([
+    offsetsOf(mirror.target, topics, EARLIEST),
+    atSource(offsetsOf(mirror.source, topics, EARLIEST)),
+  ])
+  const lacksFrom = ({ topic, partition }: TopicPartition, offset = 0): boolean =>
+    Math.max(offset, theirs.get(topic)![partition] ?? 0) < (ours.get(topic)![partition] ?? 0)
+  const shorter = partitions.filter((place) => lacksFrom(place)).map(partitionName)
+  const readers = [...select(groups, (one) => lacksFrom(one, one.offset)).keys()]
+  const unread = readers.length > 0 ? ` These groups have not read them: ${listed(readers)}.` : ''
+  return shorter.length > 0
+    ? [
+        `Retention or a client has removed old records of ${listed(shorter)} here, which the source still has.${unread}`,
+      ]
+    : []
+}
+
+/** Returns the groups that do not get the source's offsets. */
+async function commitLast(
+  { mirror }: Job,
+  { groups }: Activity,
+  ends: ReadonlyMap<string, readonly number[]>,
+): Promise<LateGroup[]> {
+  const wanted = new Map(
+    [...select(groups, ({ topic, partition }) => partition < ends.get(topic)!.length)].map(
+      ([group, offsets]) => [
+        group,
+        offsets.map((one) => ({
+          ...one,
+          offset: Math.min(one.offset, ends.get(one.topic)![one.partition]!),
+        })),
+      ],
+    ),
+  )
+  const refusals = await commitCopies(mirror, wanted, 'closing')
+  const remedy = 'Repeat the cut-over. To leave the group behind, add it to excludeGroups of the mirror.'
+  refuseFor(
+    refusals
+      .filter(({ isOurs }) => !isOurs)
+      .map(({ group, why }) => problem('refused', {}, `The group ${group} ${why}`, remedy)),
+  )
+  const here = indexed(
+    (await readGroups(mirror, mirror.target, { known: refusals.map(({ group }) => group) })).offsets,
+  )
+  const refused = new Set(refusals.map(({ group }) => group))
+  return [
+    ...select(
+      groups,
+      (one, group) =>
+        (refused.has(group) || one.offset > ends.get(one.topic)![one.partition]!) &&
+        here(group, one)?.offset !== one.offset,
+    ),
+  ].map(([group, offsets]) => ({
+    group,
+    why: `${refused.has(group) ? 'has run here, and keeps its offsets' : "was beyond the source's end"}: ${listed(offsets.map((one) => `${partitionName(one)} is at ${here(group, one)?.offset ?? 'no offset'} here and at ${one.offset} there`))}.`,
+  }))
+}
+
+/** Nothing was written to the topics yet, so their copy can go on. */
+async function reopen({ mirror }: Job, pairs: readonly Linked[]): Promise<void> {
+  const problems = [
+    ...(await setState(mirror, namesOf(pairs.filter(({ state }) => state === 'paused')), 'paused')),
+    ...(await setState(mirror, namesOf(pairs.filter(({ state }) => state !== 'paused')), 'copying')),
+  ]
+  refuseFor(problems)
+  await mirror.notes.write(...pairs.map(({ name }): Entry => ['ended', name, null]))
+}
+
+async function lastLook({ mirror, chooses }: Job): Promise<MirrorProblem[]> {
+  const pairs = (await look(mirror)).pairs.filter(({ name }) => chooses(name))
+  const ends = await offsetsOf(
+    mirror.source,
+    pairs.flatMap(({ theirs }) => theirs ?? []),
+    LATEST,
+  )
+  return pairs.flatMap((pair) => lateWrites(mirror, pair, ends))
+}

@@ -1,0 +1,149 @@
+/** The last steps of a cut-over and of a fail-over. Each step can be repeated. */
+import { forEachKey } from '../../client/admin/coordinators.ts'
+import { LATEST } from '../../client/admin/offsets.ts'
+import type { TopicPartition } from '../../client/cluster.ts'
+import { COPIED_PRODUCERS, type LateGroup, type MirrorProblem } from '../../common/mirror.ts'
+import { abortMarkers } from '../copy/batches.ts'
+import { openTransactionsAt } from '../copy/log-ends.ts'
+import type { Mirror } from '../mirror.ts'
+import type { EndedNote, Entry } from '../notes.ts'
+import { listed, stopOf } from '../problems.ts'
+import { appendOne, offsetAt, withLeader } from '../requests.ts'
+import { heldChanges } from '../status.ts'
+import { aclText, covers } from '../sync/acls.ts'
+import { type OurTopic, partitionsOf } from '../topics.ts'
+import { type Job, namesOf, setState } from './job.ts'
+import type { EndReport } from './reports.ts'
+
+export const NOT_DONE: EndReport = {
+  isDone: false,
+  topics: [],
+  sourceSeenAtMs: null,
+  groups: [],
+  doubtfulGroups: [],
+  aborted: [],
+  problems: [],
+  remarks: [],
+}
+
+export interface ClosedTopic extends OurTopic, Pick<EndedNote, 'ends' | 'aborted'> {}
+
+/** Afterwards no copier can add a record, and all in-sync replicas have the same end. A dry run only reads the ends. */
+export async function close(
+  { mirror, command }: Job,
+  topics: readonly OurTopic[],
+): Promise<{ closed: ClosedTopic[]; problems: MirrorProblem[] }> {
+  const problems = command.dryRun ? [] : await setState(mirror, namesOf(topics), 'closing')
+  if (problems.length > 0) return { closed: [], problems }
+  const closed = await forEachKey(topics, async (topic) => {
+    try {
+      // The mirror may have added partitions since the look.
+      const partitions = Math.max(
+        topic.partitions,
+        (await mirror.target.metadata([topic.name])).topics[0]!.partitions.length,
+      )
+      const found = await forEachKey(partitionsOf({ ...topic, partitions }), (place) =>
+        withLeader(
+          mirror.target,
+          place,
+          async (to) => {
+            const end = await offsetAt(to, LATEST)
+            if (!command.dryRun) await appendOne({ to, end }, 'closing')
+            const open = await openTransactionsAt(to)
+            return {
+              end,
+              open: open.map((one) => ({
+                ...place,
+                producerId: one.producerId - COPIED_PRODUCERS,
+                firstOffset: one.transactionStartOffset,
+              })),
+            }
+          },
+          topic.id,
+        ),
+      )
+      return [
+        {
+          ...topic,
+          partitions,
+          ends: found.map(({ end }) => end),
+          aborted: found.flatMap(({ open }) => open),
+        },
+      ]
+    } catch (error) {
+      problems.push(unfinished(error, topic.name))
+      return []
+    }
+  })
+  return { closed: closed.flat(), problems }
+}
+
+/** Writes the notes, aborts the open transactions, and lets clients write. */
+export async function release(
+  mirror: Mirror,
+  topics: readonly ClosedTopic[],
+  noteOf: (topic: ClosedTopic) => EndedNote,
+): Promise<MirrorProblem[]> {
+  try {
+    await mirror.notes.write(...topics.map((topic): Entry => ['ended', topic.name, noteOf(topic)]))
+    await forEachKey(topics, async ({ id, aborted }) => {
+      for (const place of new Map(aborted.map((one) => [one.partition, one])).values())
+        await abortAt(mirror, place, id)
+    })
+  } catch (error) {
+    return [unfinished(error)]
+  }
+  return setState(mirror, namesOf(topics), undefined)
+}
+
+/** A repeated command reports the same, because the notes have it. */
+export function reportOf(
+  { mirror }: Job,
+  notes: ReadonlyMap<string, EndedNote>,
+): Pick<EndReport, 'topics' | 'aborted' | 'doubtfulGroups' | 'remarks'> {
+  const doubts = [...notes.values()].flatMap(({ doubtfulGroups }) => doubtfulGroups)
+  const names = [...notes.keys()]
+  const denials = (mirror.notes.get('acls') ?? []).filter(
+    ({ acl }) =>
+      acl.permission === 'deny' && (acl.resourceType !== 'Topic' || names.some((name) => covers(acl, name))),
+  )
+  return {
+    topics: [...notes].map(([name, { lag }]) => ({ name, lag })),
+    aborted: [...notes.values()].flatMap(({ aborted }) => aborted),
+    doubtfulGroups: [
+      ...new Map(doubts.map((one): [string, LateGroup] => [`${one.group} ${one.why}`, one])).values(),
+    ],
+    remarks: [
+      ...heldChanges(mirror, new Set(names)).map(
+        ({ what }) => `${what} The mirror has not repeated that here, and no longer will.`,
+      ),
+      ...(denials.length > 0
+        ? [
+            `These ACLs came along: ${listed(denials.map(({ acl }) => aclText(acl)))}. If one only had to stop clients at the source, remove it here with kafka-acls.`,
+          ]
+        : []),
+    ],
+  }
+}
+
+function abortAt({ target, clock }: Mirror, place: TopicPartition, topicId: string): Promise<void> {
+  return withLeader(
+    target,
+    place,
+    async (to) => {
+      const end = await offsetAt(to, LATEST)
+      await appendOne(
+        { to, end, records: abortMarkers(await openTransactionsAt(to), end, clock.now()) },
+        'closing',
+      )
+    },
+    topicId,
+  )
+}
+
+export function unfinished(error: unknown, topic?: string): MirrorProblem {
+  const { problem } = stopOf(error, topic === undefined ? {} : { topic })
+  return problem.kind === 'refused'
+    ? { ...problem, remedy: 'Repeat the command. To find the cause: npm run provision -- doctor' }
+    : problem
+}

@@ -1,0 +1,172 @@
+/** Ends the mirror of topics without the source, and says what that may cost. */
+import { partitionName } from '../../client/admin/leaders.ts'
+import { EARLIEST } from '../../client/admin/offsets.ts'
+import { allChecked } from '../../client/errors.ts'
+import type { LateGroup } from '../../common/mirror.ts'
+import { splitBatches } from '../../common/protocol/record-batch.ts'
+import { decodeRecords } from '../../common/protocol/record-codec.ts'
+import { MAX_SCHEMA_ID, RESERVED_KEY, RESTORED_ID_MARGIN, SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
+import type { Mirror } from '../mirror.ts'
+import type { EndedNote, Survey } from '../notes.ts'
+import { command as commandText, listed, problem, Stop } from '../problems.ts'
+import { fetchOne, offsetAt, withLeader } from '../requests.ts'
+import { survey } from '../status.ts'
+import { type Groups, readGroups } from '../sync/group-offsets.ts'
+import { NO_GROUPS, select } from '../sync/groups.ts'
+import { overridesOf } from '../sync/settings.ts'
+import { settingsOf } from '../sync/topics.ts'
+import { changeSettings, hasEnded, isMirrored, offsetsOf } from '../topics.ts'
+import { close, type ClosedTopic, NOT_DONE, release, reportOf, unfinished } from './ending.ts'
+import { type Job, namesOf } from './job.ts'
+import type { EndReport } from './reports.ts'
+
+const SCHEMAS_FETCH_BYTES = 2 ** 20
+
+export async function failOver(job: Job): Promise<EndReport> {
+  const { mirror, scene, chosen, command, progress } = job
+  const { notes } = mirror
+  if (!chosen.some((pair) => isMirrored(pair) || hasEnded(pair)))
+    return {
+      ...NOT_DONE,
+      problems: [
+        problem(
+          'not-running',
+          {},
+          'This cluster has no such mirrored topic.',
+          `See: ${commandText('status')}`,
+        ),
+      ],
+    }
+  if (!command.dryRun) progress('ending the copy')
+  const { closed, problems } = await close(
+    job,
+    chosen.filter(isMirrored).map(({ ours }) => ours),
+  )
+  await notes.refresh()
+  const [found, groups] = await Promise.all([survey(mirror, scene), readGroups(mirror, mirror.target)])
+  const doubtfulGroups = await doubtsAbout(mirror, closed, groups, found)
+  const ended = new Map(
+    chosen
+      .filter(({ state }) => state === 'failed-over')
+      .map(({ name }) => [name, notes.get('ended', name)!]),
+  )
+  const surveyed = new Map(found.topics.map(({ name, partitions }) => [name, partitions]))
+  for (const [index, { name, state, source, ends, aborted }] of closed.entries()) {
+    const lag = surveyed
+      .get(name)!
+      .reduce((sum, { sourceEnd }, partition) => sum + Math.max(0, sourceEnd - (ends[partition] ?? 0)), 0)
+    // An interrupted fail-over may have appended its markers already.
+    const first = state === 'closing' ? notes.get('ended', name) : undefined
+    const note: EndedNote =
+      first?.how === 'failed-over'
+        ? first
+        : { how: 'failed-over', source: source!, ends, aborted, lag, doubtfulGroups: [] }
+    // The doubts are about all topics, so one note is enough.
+    ended.set(
+      name,
+      index === 0 ? { ...note, doubtfulGroups: [...note.doubtfulGroups, ...doubtfulGroups] } : note,
+    )
+  }
+  if (!command.dryRun) {
+    progress('aborting the open transactions, and opening the topics for writers')
+    try {
+      for (const topic of closed) if (topic.name === SCHEMAS_TOPIC) await reserveSchemaIds(mirror, topic)
+      problems.push(...(await release(mirror, closed, ({ name }) => ended.get(name)!)))
+    } catch (error) {
+      problems.push(unfinished(error, SCHEMAS_TOPIC))
+    }
+  }
+  const report = reportOf(job, ended)
+  return {
+    ...report,
+    isDone: !command.dryRun && problems.length === 0,
+    sourceSeenAtMs: found.sourceSeenAtMs,
+    groups: [...select(groups.offsets, ({ topic }) => ended.has(topic)).keys()].sort(),
+    problems,
+    remarks: [...remarksOn(job, found), ...report.remarks],
+  }
+}
+
+async function doubtsAbout(
+  mirror: Mirror,
+  closed: readonly ClosedTopic[],
+  groups: Groups,
+  found: Survey,
+): Promise<LateGroup[]> {
+  const { notes } = mirror
+  const { early, missing, late } = notes.get('groups') ?? NO_GROUPS
+  const starts = await offsetsOf(mirror.target, closed, EARLIEST)
+  const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
+  // The ends of such a topic say nothing about the output that has arrived.
+  const unsure = found.topics.filter(({ id, partitions }) =>
+    partitions.some((_, index) => notes.get('stop', `${id}/${index}`)?.kind === 'diverged'),
+  )
+  const ahead = new Set([
+    ...early,
+    ...(unsure.length > 0 ? select(groups.offsets, ({ topic }) => ends.has(topic)).keys() : []),
+  ])
+  const outside = select(
+    groups.offsets,
+    ({ topic, partition, offset }) =>
+      offset < (starts.get(topic)?.[partition] ?? 0) || offset > (ends.get(topic)?.[partition] ?? Infinity),
+  )
+  return [
+    ...[...ahead].map((group) => ({
+      group,
+      why: 'may be ahead of its output, because its offsets were copied while records were missing. If it writes to Kafka, move it back with kafka-consumer-groups --reset-offsets.',
+    })),
+    ...missing.map((group) => ({
+      group,
+      why: 'may lack offsets here. It then begins where its auto.offset.reset says.',
+    })),
+    ...[...outside].map(([group, offsets]) => ({
+      group,
+      why: `has offsets outside of ${listed(offsets.map(partitionName))}. It begins where its auto.offset.reset says.`,
+    })),
+    ...late,
+  ]
+}
+
+function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): string[] {
+  const copiedAtMs = mirror.notes.get('groups')?.copiedAtMs ?? null
+  const absent = namesOf(found.topics.filter(({ name, state }) => state === 'waiting' && chooses(name)))
+  const ofConnect = namesOf(chosen).filter((name) => /connect.*offsets?$/i.test(name))
+  return [
+    copiedAtMs === null
+      ? 'No group offsets were copied. Each group begins where its auto.offset.reset says.'
+      : `The groups have their offsets of ${new Date(copiedAtMs).toISOString()}, so they process the later records again. A group that is younger has no offsets here.`,
+    'Each partition was copied by itself. So one of the last transactions may be whole in one partition and missing in another.',
+    ...(scene.sourceFailure
+      ? []
+      : ['The source still answers. Stop its writers, because their records no longer arrive here.']),
+    ...(absent.length > 0 ? [`These topics were never copied: ${listed(absent)}.`] : []),
+    ...(ofConnect.length > 0
+      ? [
+          `The source offsets of Connect in ${listed(ofConnect)} may be ahead of the records that have arrived.`,
+        ]
+      : []),
+    ...found.remarks,
+  ]
+}
+
+/** Records may have arrived without their schema. The registry must not give its id to another schema. */
+async function reserveSchemaIds({ target }: Mirror, topic: ClosedTopic): Promise<void> {
+  const { entries } = allChecked(await settingsOf(target, [topic]))[0]!
+  let highest = Number(overridesOf(entries)[RESERVED_KEY] ?? 0)
+  const place = { topic: topic.name, partition: 0 }
+  for (
+    let offset = await withLeader(target, place, (from) => offsetAt(from, EARLIEST));
+    offset < topic.ends[0]!;
+  ) {
+    const batches = splitBatches(
+      (await withLeader(target, place, (from) => fetchOne(from, offset, SCHEMAS_FETCH_BYTES))).records,
+    )
+    for (const { value } of batches.flatMap(decodeRecords))
+      highest = Math.max(highest, Number(/"id"\s*:\s*(\d+)/.exec(String(value))?.[1] ?? 0))
+    offset = (batches.at(-1)?.lastOffset ?? Infinity) + 1
+  }
+  const [refusal] = await changeSettings(target, [
+    [topic.name, { [RESERVED_KEY]: String(Math.min(MAX_SCHEMA_ID, highest + RESTORED_ID_MARGIN)) }],
+  ])
+  if (refusal !== undefined) throw new Stop(refusal)
+}

@@ -1,0 +1,55 @@
+/** What each command gets, and how it changes the state of topics. */
+import { askAllBrokers } from '../../client/admin/coordinators.ts'
+import { type MirrorProblem, type MirrorState, SOURCE_KEY, STATE_KEY } from '../../common/mirror.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
+import type { Mirror } from '../mirror.ts'
+import { stopOf } from '../problems.ts'
+import { changeSettings, mirrorKeysOf, type Pair, type Scene } from '../topics.ts'
+import type { Command, Progress } from './reports.ts'
+
+export interface Job {
+  readonly mirror: Mirror
+  readonly command: Command
+  readonly scene: Scene
+  readonly chosen: readonly Pair[]
+  readonly chooses: (topic: string) => boolean
+  readonly progress: Progress
+}
+
+export function namesOf(topics: readonly { readonly name: string }[]): string[] {
+  return topics.map(({ name }) => name)
+}
+
+/** Without a state, the topics become ordinary topics. Resolves when every running broker knows the change. */
+export async function setState(
+  { target }: Mirror,
+  names: readonly string[],
+  state: MirrorState | undefined,
+): Promise<MirrorProblem[]> {
+  const settings = state === undefined ? { [STATE_KEY]: null, [SOURCE_KEY]: null } : { [STATE_KEY]: state }
+  try {
+    const problems = await changeSettings(
+      target,
+      names.map((name) => [name, settings]),
+    )
+    const changed = names.filter((name) => !problems.some(({ topic }) => topic === name))
+    await askAllBrokers(target, 'DescribeConfigs', {}, async (broker, nodeId) => {
+      await broker.versions()
+      for (const [name, keys] of await mirrorKeysOf(target, changed, broker.address))
+        if (keys.state !== state)
+          throw new KafkaError(
+            'REQUEST_TIMED_OUT',
+            `Broker ${nodeId} does not know the new state of ${name}.`,
+          )
+      return []
+    })
+    return problems
+  } catch (error) {
+    return [
+      {
+        ...stopOf(error).problem,
+        remedy: 'Repeat the command. To find the cause: npm run provision -- doctor',
+      },
+    ]
+  }
+}

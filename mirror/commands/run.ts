@@ -1,0 +1,50 @@
+/** Runs one command. It needs only Kafka's protocol, so it works on any node. */
+import { ConfigError } from '../../common/properties/config-error.ts'
+import { matcherOf, Mirror } from '../mirror.ts'
+import { listed } from '../problems.ts'
+import type { MirrorOptions } from '../settings.ts'
+import { statusOf, survey } from '../status.ts'
+import { BRIEFLY, look } from '../topics.ts'
+import { check } from './check.ts'
+import { cutOver } from './cut-over.ts'
+import { failOver } from './fail-over.ts'
+import type { Job } from './job.ts'
+import type { Command, Progress, Reports } from './reports.ts'
+import { pause, resume } from './steer.ts'
+import { verify } from './verify.ts'
+
+const COMMANDS: { readonly [Name in keyof Reports]: (job: Job) => Promise<Reports[Name]> } = {
+  check,
+  status: async ({ mirror, scene, chosen }) =>
+    statusOf(mirror, await survey(mirror, { ...scene, pairs: chosen })),
+  verify,
+  pause,
+  resume,
+  'cut-over': cutOver,
+  'fail-over': failOver,
+}
+const NEEDS_SOURCE: ReadonlySet<string> = new Set(['check', 'verify', 'cut-over'])
+
+/** Expected failures are problems of the report. Throws KafkaError if this cluster cannot be asked, and ConfigError for a wrong choice. */
+export async function runCommand<Name extends keyof Reports>(
+  options: MirrorOptions,
+  command: Command<Name>,
+  progress: Progress = () => {},
+): Promise<Reports[Name]> {
+  const patterns = command.topics?.length ? command.topics : undefined
+  const chooses = matcherOf(patterns ?? ['.*'])
+  const mirror = new Mirror(options)
+  try {
+    const scene = await look(mirror, NEEDS_SOURCE.has(command.name) ? {} : BRIEFLY)
+    const names = scene.pairs.map(({ name }) => name)
+    const unused = patterns?.find((pattern) => !names.some(matcherOf([pattern])))
+    if (unused !== undefined && !(scene.sourceFailure && NEEDS_SOURCE.has(command.name)))
+      throw new ConfigError(
+        `No topic of the mirror matches the regular expression ${unused}. Its topics are: ${listed(names) || 'none'}.`,
+      )
+    const chosen = scene.pairs.filter(({ name }) => chooses(name))
+    return await COMMANDS[command.name]({ mirror, command, scene, chosen, chooses, progress })
+  } finally {
+    mirror.close()
+  }
+}

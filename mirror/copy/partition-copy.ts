@@ -1,0 +1,186 @@
+/**
+ * The copy of one partition. The end of our log is its only position. After any error or election, it finds that end again and
+ * compares the last batch with the source's. It never truncates.
+ */
+import { partitionName } from '../../client/admin/leaders.ts'
+import type { TopicPartition } from '../../client/cluster.ts'
+import type { MirrorProblem } from '../../common/mirror.ts'
+import type { BatchView } from '../../common/protocol/record-batch.ts'
+import type { Mirror } from '../mirror.ts'
+import type { SurveyedPartition } from '../notes.ts'
+import { atSource, command, diverged, problem, sourceStop, Stop } from '../problems.ts'
+import { type Append, appendOne, type Fetched, fetchOne, type Leadership, leadershipOf } from '../requests.ts'
+import { isRepartition, type Linked } from '../topics.ts'
+import { abortMarkers, emptyBatchBefore, hasGaps, takeBatches } from './batches.ts'
+import { matchAt, openTransactionsAt, type Tail, tailOf } from './log-ends.ts'
+
+const FIRST_BACKOFF_MS = 50
+
+export interface Position {
+  readonly theirs: Leadership
+  readonly ours: Leadership
+  readonly end: number
+  /** The offset to fetch. It is above `end` if the source's log begins later. */
+  readonly next: number
+  /** The next append raises our log start offset to this offset. */
+  readonly logStartOffset: number
+}
+
+export class PartitionCopy {
+  readonly place: TopicPartition
+  position: Position | undefined
+  problem: MirrorProblem | undefined
+  retryAtMs = 0
+  readonly #mirror: Mirror
+  readonly #pair: Linked
+  #failingSinceMs: number | undefined
+  /** Fresher than the survey's. */
+  #completeAtMs = -Infinity
+
+  constructor(mirror: Mirror, pair: Linked, partition: number) {
+    this.#mirror = mirror
+    this.#pair = pair
+    this.place = { topic: pair.name, partition }
+  }
+
+  /** Sets `position`, or throws. */
+  async locate(lane: string): Promise<void> {
+    const { source, target, notes } = this.#mirror
+    const { place } = this
+    const theirs = await atSource(
+      (async () => leadershipOf(source, place, lane, this.#pair.theirs.id))(),
+      place,
+    )
+    await atSource(theirs.connection.versions())
+    const ours = leadershipOf(target, place, lane, this.#pair.ours.id)
+    await ours.connection.versions()
+    const tail = await tailOf(ours)
+    const isCompacted = notes.get('topic', place.topic)?.tombstonesMs !== null
+    const { match, start } = await atSource(matchAt(theirs, tail, isCompacted), place)
+    const { end } = tail
+    const stop = notes.get('stop', this.#key)
+    const stoppedBy = stop?.end === end ? stop.kind : undefined
+    if (match === 'different' || (stoppedBy === 'diverged' && match !== 'equal'))
+      return this.#stopAt(end, 'diverged')
+    if (stoppedBy === 'missed-tombstones' && !this.#acceptsLossAt(end)) return this.#stopAt(end, stoppedBy)
+    if (stop !== undefined) await notes.write(['stop', this.#key, null])
+    const position = { theirs, ours, end, next: end, logStartOffset: -1 }
+    this.position = start > end ? await this.#skipTo(start, position, tail) : position
+  }
+
+  /** Returns what to append, with the new end. `askedAtMs` is the time before the fetch. */
+  async take(
+    fetched: Fetched,
+    askedAtMs: number,
+  ): Promise<(Append & { readonly newEnd: number }) | undefined> {
+    const { ours, end, next, logStartOffset } = this.position!
+    if (fetched.error !== undefined) throw sourceStop(fetched.error, this.place)
+    if (end === 0 || fetched.highWatermark === end) this.#completeAtMs = askedAtMs
+    const batches = takeBatches(this.place, fetched.records, end)
+    const last = batches.at(-1)
+    if (last !== undefined) {
+      if (this.#mayMissTombstones(batches)) await this.#stopAt(end, 'missed-tombstones')
+      const records = fetched.records.subarray(0, last.position + last.sizeBytes)
+      return { to: ours, records, end, logStartOffset, newEnd: last.lastOffset + 1 }
+    }
+    if (fetched.highWatermark !== next) return undefined
+    if (next > end) return { to: ours, records: emptyBatchBefore(next), end, logStartOffset, newEnd: next }
+    this.advanceTo(end)
+    return undefined
+  }
+
+  advanceTo(end: number): void {
+    if (this.problem !== undefined) this.#mirror.logger.info(this.place, 'the copy goes on')
+    this.position = { ...this.position!, end, next: end, logStartOffset: -1 }
+    this.problem = this.#failingSinceMs = undefined
+  }
+
+  fail({ problem: found, mayPass }: Stop): void {
+    const { clock, logger, settings, patienceMs } = this.#mirror
+    const nowMs = clock.monotonicMs()
+    const failingMs = nowMs - (this.#failingSinceMs ??= nowMs)
+    this.position = undefined
+    this.retryAtMs = nowMs + Math.min(FIRST_BACKOFF_MS + failingMs, settings.intervalMs * (mayPass ? 0.5 : 2))
+    if (mayPass && failingMs < patienceMs) return
+    if (found.kind !== this.problem?.kind) logger.warn({ ...this.place, ...found }, 'the copy has stopped')
+    this.problem = found
+  }
+
+  /** The source has removed the records from our end up to `start`. */
+  async #skipTo(start: number, position: Position, { batch }: Tail): Promise<Position> {
+    const { clock, logger, notes } = this.#mirror
+    const [{ ours, end }, { place }] = [position, this]
+    const isExpired =
+      batch === undefined ||
+      (batch.maxTimestamp >= 0 &&
+        clock.now() - batch.maxTimestamp > (notes.get('topic', place.topic)?.retentionMs ?? Infinity))
+    // A first copy begins with the oldest records, so the source's retention often takes them away.
+    const beginsThere =
+      isRepartition(place.topic) || (isExpired && (this.#surveyed?.isFirstCopy ?? end === 0))
+    if (!beginsThere && !this.#acceptsLossAt(end)) {
+      const what = `The source has removed the offsets ${end} to ${start - 1} of ${partitionName(place)} before they were copied.`
+      throw new Stop(
+        problem(
+          'overtaken',
+          place,
+          what,
+          `To go on without them: ${command('resume --accept-loss', place.topic)}`,
+        ),
+      )
+    }
+    if (end > 0) logger.warn({ ...place, from: end, to: start }, 'skips offsets that the source has removed')
+    // Their markers may be among the removed records. The source's first batch may begin before its log start offset.
+    const open = await openTransactionsAt(ours)
+    const aborted =
+      open.length === 0 ? [] : open.slice(0, (await this.#firstOffsetFrom(position.theirs, start)) - end)
+    if (aborted.length > 0)
+      await appendOne({ to: ours, records: abortMarkers(aborted, end, clock.now()), end }, 'copying')
+    return {
+      ...position,
+      end: end + aborted.length,
+      next: start,
+      logStartOffset: beginsThere || batch === undefined ? start : -1,
+    }
+  }
+
+  async #firstOffsetFrom(theirs: Leadership, start: number): Promise<number> {
+    const { records } = await atSource(fetchOne(theirs, start), this.place)
+    return Math.min(start, takeBatches(this.place, records)[0]?.baseOffset ?? start)
+  }
+
+  /** Compaction removes a tombstone no sooner than `delete.retention.ms` after the record that it deletes. */
+  #mayMissTombstones(batches: readonly BatchView[]): boolean {
+    const { notes, clock } = this.#mirror
+    const { end, logStartOffset } = this.position!
+    const note = notes.get('topic', this.place.topic)
+    if (note === undefined || note.tombstonesMs === null || end === 0 || logStartOffset > 0) return false
+    if (!hasGaps(batches, end) || this.#acceptsLossAt(end)) return false
+    return (
+      clock.now() - Math.max(this.#completeAtMs, this.#surveyed?.completeAtMs ?? note.sinceMs) >
+      note.tombstonesMs
+    )
+  }
+
+  async #stopAt(end: number, kind: 'diverged' | 'missed-tombstones'): Promise<never> {
+    const { place } = this
+    await this.#mirror.notes.write(['stop', this.#key, { end, kind }])
+    if (kind === 'diverged') throw new Stop(diverged(place, end - 1))
+    const what = `The copy of ${partitionName(place)} was behind for longer than the source's delete.retention.ms. It may miss tombstones after offset ${end}, so deleted keys would stay here.`
+    const remedy = `Raise delete.retention.ms at the source if it is short, and run: ${command('resume --recopy', place.topic)}. If deleted keys do no harm: ${command('resume --accept-loss', place.topic)}`
+    throw new Stop(problem(kind, place, what, remedy))
+  }
+
+  #acceptsLossAt(end: number): boolean {
+    return end < (this.#mirror.notes.get('accepted', this.#pair.ours.id)?.[this.place.partition] ?? 0)
+  }
+
+  get #key(): string {
+    return `${this.#pair.ours.id}/${this.place.partition}`
+  }
+
+  get #surveyed(): SurveyedPartition | undefined {
+    return this.#mirror.notes.get('survey')?.topics.find(({ id }) => id === this.#pair.ours.id)?.partitions[
+      this.place.partition
+    ]
+  }
+}

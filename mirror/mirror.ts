@@ -1,0 +1,85 @@
+/** What the service and the commands work with: the two clusters, the notes, and the choice of topics and groups. */
+import { setMaxListeners } from 'node:events'
+
+import { Cluster } from '../client/cluster.ts'
+import { ConfigError } from '../common/properties/config-error.ts'
+import { type Clock, systemClock } from '../common/runtime/clock.ts'
+import { type Logger, silentLogger } from '../common/runtime/logger.ts'
+import { SCHEMAS_TOPIC } from '../common/schemas-topic.ts'
+import { Notes } from './notes.ts'
+import { DEFAULTS, type MirrorOptions } from './settings.ts'
+
+/** Each cluster has its own. */
+const INTERNAL =
+  /^(__(consumer_offsets|transaction_state|share_group_state|cluster_metadata)$|__brokerkit_|brokerkit-probe-)/
+/** Vendors and MirrorMaker keep their state in such topics. They come along only by their exact names. */
+const OF_TOOLS = /^(__|_confluent(?!-ksql)|_redpanda|mm2-.*\.internal$)|\.checkpoints\.internal$/
+const CLIENT = { clientId: 'brokerkit-mirror', callTimeoutMs: 15_000 }
+
+export class Mirror {
+  readonly settings: Readonly<typeof DEFAULTS>
+  readonly source: Cluster
+  readonly target: Cluster
+  readonly notes: Notes
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly takesTopic: (name: string) => boolean
+  readonly takesGroup: (name: string) => boolean
+  readonly #closing = new AbortController()
+
+  /** Throws ConfigError for a wrong pattern. */
+  constructor({ source, target, clock = systemClock, logger = silentLogger, ...given }: MirrorOptions) {
+    const { topics, excludeTopics, groups, excludeGroups } = (this.settings = { ...DEFAULTS, ...given })
+    const [isTopic, isExcludedTopic] = [matcherOf([...topics, SCHEMAS_TOPIC]), matcherOf(excludeTopics)]
+    const [isGroup, isExcludedGroup] = [matcherOf(groups), matcherOf(excludeGroups)]
+    this.takesTopic = (name) =>
+      !isInternal(name) &&
+      !isExcludedTopic(name) &&
+      (OF_TOOLS.test(name) ? topics.includes(name) : isTopic(name))
+    this.takesGroup = (name) => isGroup(name) && !isExcludedGroup(name)
+    this.source = new Cluster({ ...CLIENT, ...source })
+    this.target = new Cluster({ ...CLIENT, ...target })
+    this.notes = new Notes(this.target, clock)
+    this.clock = clock
+    this.logger = logger
+    setMaxListeners(0, this.signal)
+  }
+
+  get signal(): AbortSignal {
+    return this.#closing.signal
+  }
+
+  /** A note or an answer that is older counts as silence. */
+  get patienceMs(): number {
+    return Math.max(4 * this.settings.intervalMs, 3000)
+  }
+
+  /** Ends early if the mirror is closed. */
+  async rest(intervals: number): Promise<void> {
+    await this.clock.sleep(intervals * this.settings.intervalMs, this.signal).catch(() => {})
+  }
+
+  close(): void {
+    this.#closing.abort()
+    this.source.close()
+    this.target.close()
+  }
+}
+
+export function isInternal(topic: string): boolean {
+  return INTERNAL.test(topic)
+}
+
+/** Throws ConfigError. */
+export function matcherOf(patterns: readonly string[]): (name: string) => boolean {
+  const expressions = patterns.map((pattern) => {
+    try {
+      return new RegExp(`^(?:${new RegExp(pattern).source})$`, 's')
+    } catch {
+      throw new ConfigError(
+        `${pattern} is no regular expression. For all names that begin with orders, write orders.*`,
+      )
+    }
+  })
+  return (name) => expressions.some((expression) => expression.test(name))
+}

@@ -1,0 +1,204 @@
+/** What the mirrors of all nodes and the commands tell each other. Each note is a JSON record in a compacted topic. */
+import { EARLIEST, LATEST } from '../client/admin/offsets.ts'
+import { createTopics } from '../client/admin/topic-changes.ts'
+import type { Cluster } from '../client/cluster.ts'
+import { errorOf } from '../client/errors.ts'
+import { type LateGroup, MIRROR_TOPIC, type MirroredTopic, type MirrorProblem } from '../common/mirror.ts'
+import type { Acl } from '../common/protocol/acl-codes.ts'
+import { KafkaError } from '../common/protocol/errors.ts'
+import { splitBatches } from '../common/protocol/record-batch.ts'
+import { decodeRecords, encodeBatch } from '../common/protocol/record-codec.ts'
+import type { Clock } from '../common/runtime/clock.ts'
+import type { EndReport } from './commands/reports.ts'
+import { isError } from './problems.ts'
+import { appendOne, fetchOne, type Leadership, offsetAt, withLeader } from './requests.ts'
+
+export interface SurveyedPartition {
+  /** The last known high watermarks. */
+  readonly sourceEnd: number
+  readonly end: number
+  /** This cluster has all that the source had at this time. During the first copy, it is the time of the beginning. */
+  readonly completeAtMs: number
+  readonly isFirstCopy: boolean
+  /** The next `completeAtMs`, and the offset that the copy must reach for it. */
+  readonly goal: readonly [atMs: number, end: number]
+}
+
+export interface SurveyedTopic extends Pick<MirroredTopic, 'name' | 'state'> {
+  /** The topic's id here. */
+  readonly id: string
+  readonly partitions: readonly SurveyedPartition[]
+}
+
+export interface Survey {
+  readonly sourceSeenAtMs: number | null
+  readonly topics: readonly SurveyedTopic[]
+  readonly problems: readonly MirrorProblem[]
+  readonly remarks: readonly string[]
+}
+
+export interface TopicNote {
+  /** The topic's `mirror.source`. */
+  readonly source: string
+  readonly sinceMs: number
+  /** The source's `delete.retention.ms`, if it compacts the topic. */
+  readonly tombstonesMs: number | null
+  /** The retention here, if the topic has one. */
+  readonly retentionMs: number | null
+  /** The values that the mirror may have given each setting. Any other value is the operator's. */
+  readonly written: Readonly<Record<string, readonly string[]>>
+  /** The operator's settings. A new copy of the topic gets them too. */
+  readonly own: Readonly<Record<string, string>>
+  readonly held: Readonly<Record<string, { readonly value: string; readonly sinceMs: number }>>
+  /** The source's log start offsets, oldest first. 0 stands for no change. */
+  readonly starts: readonly { readonly sinceMs: number; readonly offsets: readonly number[] }[]
+}
+
+export interface GroupsNote {
+  readonly count: number
+  readonly copiedAtMs: number | null
+  readonly late: readonly LateGroup[]
+  /** These groups have offsets at the source, and none here yet. */
+  readonly missing: readonly string[]
+  /** These groups got their offsets before all records had arrived. */
+  readonly early: readonly string[]
+  /** Grows with each such commit. */
+  readonly earlyCommits: number
+}
+
+export interface EndedNote extends Pick<EndReport, 'aborted' | 'doubtfulGroups'> {
+  readonly how: 'cut-over' | 'failed-over'
+  readonly source: string
+  /** Where the copy of each partition ended. */
+  readonly ends: readonly number[]
+  readonly lag: number
+}
+
+interface Kinds {
+  /** For each node number. It also shows that the node's mirror runs. */
+  node: {
+    readonly atMs: number
+    readonly problems: readonly MirrorProblem[]
+    readonly remarks: readonly string[]
+  }
+  survey: Survey
+  groups: GroupsNote
+  /** The ACLs that the mirror has created. */
+  acls: readonly { readonly acl: Acl; readonly goneSinceMs?: number }[]
+  /** The next two are for each topic's name. */
+  topic: TopicNote
+  ended: EndedNote
+  /** For each topic's id: the operator accepts losses below these offsets. */
+  accepted: readonly number[]
+  /** For each `ID/PARTITION`. The source may lose the evidence for these stops. */
+  stop: { readonly end: number; readonly kind: 'diverged' | 'missed-tombstones' }
+}
+
+/** The value null removes the note. */
+export type Entry = { [Kind in keyof Kinds]: readonly [Kind, name: string, Kinds[Kind] | null] }[keyof Kinds]
+
+const PLACE = { topic: MIRROR_TOPIC, partition: 0 }
+const FETCH_BYTES = 256 * 1024
+const SETTINGS = {
+  'cleanup.policy': 'compact',
+  'segment.ms': '600000',
+  'segment.bytes': String(8 * 2 ** 20),
+  'max.message.bytes': String(8 * 2 ** 20),
+  'min.compaction.lag.ms': '0',
+  'message.timestamp.type': 'LogAppendTime',
+  'compression.type': 'producer',
+}
+
+export class Notes {
+  readonly #cluster: Cluster
+  readonly #clock: Clock
+  /** A start reads many versions of a note, so `get` parses it. */
+  readonly #notes = new Map<string, { readonly text: string; value?: unknown }>()
+  #read = { topicId: '', offset: 0 }
+
+  constructor(cluster: Cluster, clock: Clock) {
+    this.#cluster = cluster
+    this.#clock = clock
+  }
+
+  get<Kind extends keyof Kinds>(kind: Kind, name = ''): Kinds[Kind] | undefined {
+    const note = this.#notes.get(`${kind} ${name}`)
+    return note && ((note.value ??= JSON.parse(note.text)) as Kinds[Kind])
+  }
+
+  all<Kind extends keyof Kinds>(kind: Kind): [string, Kinds[Kind]][] {
+    const names = [...this.#notes.keys()]
+      .filter((key) => key.startsWith(`${kind} `))
+      .map((key) => key.slice(kind.length + 1))
+    return names.map((name) => [name, this.get(kind, name)!])
+  }
+
+  /** Reads all notes that were written before this call. */
+  async refresh(): Promise<void> {
+    if (await this.#exists())
+      await withLeader(this.#cluster, PLACE, (leadership) => this.#readToEnd(leadership))
+  }
+
+  write(...entries: Entry[]): Promise<void> {
+    return this.#append(() => entries, false)
+  }
+
+  /** Writes what `decide` returns for the newest notes. It decides again if another process writes in between. */
+  change(decide: () => Entry[]): Promise<void> {
+    return this.#append(decide, true)
+  }
+
+  async #append(decide: () => Entry[], isConditional: boolean): Promise<void> {
+    if (!(await this.#exists())) await this.#create()
+    await withLeader(this.#cluster, PLACE, async (to) => {
+      await this.#readToEnd(to)
+      const timestamp = this.#clock.now()
+      const records = decide().flatMap(([kind, name, value]) => {
+        const [key, text] = [`${kind} ${name}`, value && JSON.stringify(value)]
+        if (text === (this.#notes.get(key)?.text ?? null)) return []
+        return { timestamp, key: Buffer.from(key), value: text === null ? null : Buffer.from(text) }
+      })
+      if (records.length === 0) return
+      const end = isConditional ? this.#read.offset : -1
+      await appendOne({ to, records: encodeBatch(records, { codec: 'gzip' }), end }, '')
+      await this.#readToEnd(to)
+    })
+  }
+
+  async #exists(): Promise<boolean> {
+    if (this.#cluster.topic(MIRROR_TOPIC)?.errorCode === 0) return true
+    const { topics } = await this.#cluster.metadata([MIRROR_TOPIC])
+    return !isError(errorOf(topics[0]!), 'UNKNOWN_TOPIC_OR_PARTITION')
+  }
+
+  async #create(): Promise<void> {
+    const { error } = (
+      await createTopics(this.#cluster, [{ name: MIRROR_TOPIC, partitions: 1, configs: SETTINGS }])
+    )[0]!
+    if (error !== undefined && !isError(error, 'TOPIC_ALREADY_EXISTS')) throw error
+  }
+
+  /** Calls may overlap. */
+  async #readToEnd(from: Leadership): Promise<void> {
+    const [former, known] = [this.#read, this.#read.offset]
+    const end = await offsetAt(from, LATEST)
+    if (from.topicId !== former.topicId || end < known) {
+      const offset = await offsetAt(from, EARLIEST)
+      // The notes in memory stay until the topic replaces them. So no caller sees a note vanish for a moment.
+      if (this.#read === former) this.#read = { topicId: from.topicId, offset }
+    }
+    while (this.#read.offset < end) {
+      const read = this.#read
+      const batches = splitBatches((await fetchOne(from, read.offset, FETCH_BYTES)).records)
+      if (batches.length === 0)
+        throw new KafkaError('OFFSET_NOT_AVAILABLE', `${MIRROR_TOPIC} returns no records.`)
+      for (const batch of batches.filter(({ lastOffset }) => lastOffset >= read.offset)) {
+        for (const { key, value } of decodeRecords(batch)) {
+          if (value === null) this.#notes.delete(String(key))
+          else this.#notes.set(String(key), { text: String(value) })
+        }
+        read.offset = batch.lastOffset + 1
+      }
+    }
+  }
+}

@@ -1,0 +1,126 @@
+/** The words for what stops a mirror. */
+import { partitionName } from '../client/admin/leaders.ts'
+import type { TopicPartition } from '../client/cluster.ts'
+import type { MirrorProblem, MirrorProblemKind } from '../common/mirror.ts'
+import { KafkaError } from '../common/protocol/errors.ts'
+import { shellWord } from '../diagnosis/words.ts'
+
+type Place = Pick<MirrorProblem, 'topic' | 'partition'>
+
+const LISTED = 10
+export const OR_EXCLUDE = 'To leave the topic behind, add it to excludeTopics of the mirror.'
+
+/** Carries a problem to the code that reports it. */
+export class Stop extends Error {
+  readonly problem: MirrorProblem
+  /** An election or a restart causes such errors, so they count only if they last. */
+  readonly mayPass: boolean
+
+  constructor(found: MirrorProblem, mayPass = false) {
+    super(found.what)
+    this.problem = found
+    this.mayPass = mayPass
+  }
+}
+
+export function problem(
+  kind: MirrorProblemKind,
+  { topic, partition }: Place,
+  what: string,
+  remedy: string,
+): MirrorProblem {
+  return {
+    kind,
+    ...(topic !== undefined && { topic }),
+    ...(partition !== undefined && { partition }),
+    what,
+    remedy,
+  }
+}
+
+export function command(words: string, topic?: string): string {
+  const choice = topic === undefined ? '' : ` --topics ${shellWord(topic.replaceAll('.', String.raw`\.`))}`
+  return `npm run provision -- mirror ${words}${choice}`
+}
+
+export function keepOrRecopy(topic: string): string {
+  return `To keep the records here: ${command('fail-over', topic)}. To delete them and copy the source's: ${command('resume --recopy', topic)}`
+}
+
+/** "a, b and 12 more" */
+export function listed(names: readonly string[]): string {
+  return (
+    names.slice(0, LISTED).join(', ') + (names.length > LISTED ? ` and ${names.length - LISTED} more` : '')
+  )
+}
+
+export function diverged(place: TopicPartition, offset: number): MirrorProblem {
+  return problem(
+    'diverged',
+    place,
+    `${partitionName(place)} differs from the source at offset ${offset}. One of the clusters has lost records, for example in an unclean election or a restore.`,
+    keepOrRecopy(place.topic),
+  )
+}
+
+/** The reason for a failed call of the source. */
+export function sourceStop(error: unknown, place: Place = {}): Stop {
+  if (error instanceof Stop) return error
+  const [name, text] = [error instanceof KafkaError ? error.error : '', sentenceOf(error)]
+  if (name.endsWith('AUTHORIZATION_FAILED')) {
+    const remedy =
+      "Give the mirror's user these rights at the source: Read and DescribeConfigs on the topics, Describe on the groups and on the cluster."
+    return new Stop(
+      problem('forbidden', place, `The source refuses to show ${nameOf(place, 'its data')}: ${text}`, remedy),
+    )
+  }
+  const remedy =
+    name === 'SASL_AUTHENTICATION_FAILED'
+      ? `Put a valid password into the source's properties file, and run: ${command('start --from FILE')}.`
+      : "Check that the source runs, and that each node reaches every address that the source's brokers advertise."
+  const what = `The mirror cannot read ${nameOf(place, 'anything')} at the source. ${text}`
+  return new Stop(problem('unreachable', place, what.replace(' anything at', ''), remedy), mayPass(error))
+}
+
+/** Calls of the source throw a Stop. So any other error comes from this cluster. */
+export function stopOf(error: unknown, place: Place = {}): Stop {
+  if (error instanceof Stop) return error
+  const what = `This cluster does not take ${nameOf(place, 'the requests')} from the mirror: ${sentenceOf(error)}`
+  const remedy = 'The mirror tries again by itself. To find the cause: npm run provision -- doctor'
+  return new Stop(problem('refused', place, what, remedy), mayPass(error))
+}
+
+export async function atSource<T>(call: Promise<T>, place?: Place): Promise<T> {
+  try {
+    return await call
+  } catch (error) {
+    throw sourceStop(error, place)
+  }
+}
+
+/** Many partitions or nodes meet the same failure. */
+export function distinct(problems: readonly MirrorProblem[]): MirrorProblem[] {
+  return [...new Map(problems.map((one) => [one.what, one])).values()]
+}
+
+export function isError(error: unknown, ...names: KafkaError['error'][]): boolean {
+  return error instanceof KafkaError && names.includes(error.error)
+}
+
+function mayPass(error: unknown): boolean {
+  return (
+    (error instanceof KafkaError && error.retriable) ||
+    isError(error, 'OFFSET_OUT_OF_RANGE', 'FENCED_STATE_EPOCH')
+  )
+}
+
+function nameOf({ topic, partition }: Place, otherwise: string): string {
+  return topic === undefined || partition === undefined
+    ? (topic ?? otherwise)
+    : partitionName({ topic, partition })
+}
+
+function sentenceOf(error: unknown): string {
+  const text = error instanceof KafkaError ? error.text : String(error)
+  return text.replace(/^\w+ did not succeed within \d+ ms\. /, '').replace(/\.?$/, '.')
+}

@@ -1,0 +1,169 @@
+/**
+ * The mirror of one node. It copies the partitions that its node leads. The running mirror with the lowest node number also copies
+ * topics, ACLs and group offsets. Nothing is elected: the brokers' conditions make the work of a second mirror harmless.
+ */
+import { isBrokerOf } from '../common/broker-ids.ts'
+import type { MirrorStatus } from '../common/mirror.ts'
+import type { Report } from './commands/reports.ts'
+import { Copier } from './copy/copier.ts'
+import { Mirror } from './mirror.ts'
+import type { Survey } from './notes.ts'
+import { distinct, stopOf } from './problems.ts'
+import type { MirrorOptions } from './settings.ts'
+import { runningNodes, statusOf, survey } from './status.ts'
+import { syncAcls } from './sync/acls.ts'
+import { GroupSync } from './sync/groups.ts'
+import { followLogStarts } from './sync/log-starts.ts'
+import { syncTopics } from './sync/topics.ts'
+import { hasEnded, isLinked, isMirrored, look, lookAtBoth, type Pair, type Scene } from './topics.ts'
+
+/** In intervals. */
+const EVERY = { look: 0.4, report: 1, settings: 6 }
+const MAX_REPORTED = 1000
+
+export interface RunningMirror {
+  /** Undefined until the mirror has read its notes. */
+  status(): MirrorStatus | undefined
+  stop(): Promise<void>
+}
+
+/** Throws ConfigError for a wrong pattern. It tries again after any other failure, and `status` names the failure. */
+export function startMirror(options: MirrorOptions): RunningMirror {
+  return new Service(new Mirror(options))
+}
+
+class Service implements RunningMirror {
+  readonly #mirror: Mirror
+  readonly #copier: Copier
+  /** The last result of each job. */
+  readonly #reports = new Map<string, Partial<Report>>()
+  readonly #jobs: Promise<void>[]
+  #scene: Scene | undefined
+  /** The last survey, while the cluster does not take it as a note. */
+  #unwritten: Survey | undefined
+  #synced = { atMs: -Infinity, lacking: '' }
+
+  constructor(mirror: Mirror) {
+    this.#mirror = mirror
+    this.#copier = new Copier(mirror)
+    const groups = new GroupSync(mirror)
+    const leads = (): boolean => this.#scene !== undefined && this.#nodes[0] === mirror.settings.node
+    const copies = (): boolean => leads() && this.#scene!.pairs.some(isMirrored)
+    this.#jobs = [
+      this.#repeat(
+        'report',
+        EVERY.report,
+        () => true,
+        () => this.#report(),
+      ),
+      this.#repeat(
+        'look',
+        EVERY.look,
+        () => true,
+        () => this.#assign(),
+      ),
+      this.#repeat('lag', EVERY.report, leads, () => this.#survey()),
+      this.#repeat('topics', EVERY.look, leads, () => this.#syncTopics()),
+      this.#repeat('groups', EVERY.report, copies, () => groups.round(() => this.status()?.problems ?? [])),
+      this.#repeat('acls', EVERY.settings, copies, async () => ({
+        remarks: await syncAcls(mirror, await lookAtBoth(mirror)),
+      })),
+      this.#repeat('log starts', EVERY.settings, copies, async () =>
+        followLogStarts(mirror, (await lookAtBoth(mirror)).pairs.filter(isLinked)),
+      ),
+    ]
+  }
+
+  status(): MirrorStatus | undefined {
+    const mirror = this.#mirror
+    const found = this.#unwritten ?? mirror.notes.get('survey')
+    return found && statusOf(mirror, found, runningNodes(mirror).set(mirror.settings.node, this.#own))
+  }
+
+  async stop(): Promise<void> {
+    this.#mirror.close()
+    await Promise.all(this.#jobs)
+  }
+
+  /** The nodes whose mirrors run, in ascending order. */
+  get #nodes(): number[] {
+    return [...new Set(runningNodes(this.#mirror).keys()).add(this.#mirror.settings.node)].sort(
+      (one, other) => one - other,
+    )
+  }
+
+  get #own(): Report {
+    const reports = [...this.#reports.values()]
+    return {
+      problems: distinct([
+        ...reports.flatMap(({ problems = [] }) => problems),
+        ...this.#copier.problems,
+      ]).slice(0, MAX_REPORTED),
+      remarks: reports.flatMap(({ remarks = [] }) => remarks).slice(0, MAX_REPORTED),
+    }
+  }
+
+  async #repeat(
+    name: string,
+    intervals: number,
+    isDue: () => boolean,
+    job: () => Promise<Partial<Report> | void>,
+  ): Promise<void> {
+    const mirror = this.#mirror
+    const { clock, signal, logger, patienceMs } = mirror
+    let failingSinceMs: number | undefined
+    while (!signal.aborted) {
+      const [runs, begunMs] = [isDue(), clock.monotonicMs()]
+      try {
+        this.#reports.set(name, (runs && (await job())) || {})
+        failingSinceMs = undefined
+      } catch (error) {
+        const { problem, mayPass } = stopOf(error)
+        if (failingSinceMs === undefined && !signal.aborted)
+          logger.warn({ job: name, reason: problem.what }, 'a job has failed, and is tried again')
+        failingSinceMs ??= begunMs
+        if (!mayPass || clock.monotonicMs() - failingSinceMs >= patienceMs)
+          this.#reports.set(name, { problems: [problem] })
+      }
+      await mirror.rest(runs ? Math.min(intervals, failingSinceMs === undefined ? Infinity : 1) : 0.1)
+    }
+  }
+
+  #report(): Promise<void> {
+    const { notes, clock, settings } = this.#mirror
+    return notes.write(['node', String(settings.node), { atMs: clock.now(), ...this.#own }])
+  }
+
+  async #assign(): Promise<void> {
+    const scene = (this.#scene = await look(this.#mirror))
+    const nodes = this.#nodes
+    if (nodes[0] !== this.#mirror.settings.node) this.#unwritten = undefined
+    const nodeOf = (broker: number): number | undefined =>
+      nodes.find((node) => isBrokerOf(node, broker)) ?? nodes.at(broker % nodes.length)
+    const pairs = scene.pairs.filter(isLinked).filter(({ state }) => state === 'copying')
+    this.#copier.assign(pairs, (broker) => nodeOf(broker) === this.#mirror.settings.node)
+  }
+
+  async #survey(): Promise<void> {
+    const found = (this.#unwritten = await survey(this.#mirror, await look(this.#mirror)))
+    await this.#mirror.notes.write(['survey', '', found])
+    this.#unwritten = undefined
+  }
+
+  /** New topics and partitions do not wait for the next comparison of all settings. */
+  async #syncTopics(): Promise<Partial<Report> | undefined> {
+    const mirror = this.#mirror
+    const lacks = (pair: Pair): boolean =>
+      !hasEnded(pair) && (!isMirrored(pair) || pair.ours.partitions < (pair.theirs?.partitions ?? 0))
+    const lacking = JSON.stringify(this.#scene!.pairs.filter(lacks))
+    const atMs = mirror.clock.monotonicMs()
+    if (
+      lacking === this.#synced.lacking &&
+      atMs - this.#synced.atMs < EVERY.settings * mirror.settings.intervalMs
+    )
+      return this.#reports.get('topics')
+    const { problems, remarks } = await syncTopics(mirror, (await lookAtBoth(mirror)).pairs)
+    this.#synced = { atMs, lacking }
+    return { problems, remarks }
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Copies the offsets of groups. A group writes its output before it commits. So a round reads the offsets first and the ends of all
+ * partitions afterwards, and commits when the copy has reached those ends. Then no group is ahead of its output.
+ */
+import { partitionName } from '../../client/admin/leaders.ts'
+import { LATEST } from '../../client/admin/offsets.ts'
+import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
+import type { Mirror } from '../mirror.ts'
+import type { GroupsNote } from '../notes.ts'
+import { atSource, sourceStop } from '../problems.ts'
+import {
+  BRIEFLY,
+  hasEnded,
+  isLinked,
+  lookAtBoth,
+  type Offsets,
+  offsetsOf,
+  type Pair,
+  partitionsOf,
+} from '../topics.ts'
+import { commitCopies, type GroupOffset, readGroups } from './group-offsets.ts'
+
+/** After so many intervals, old offsets do more harm than early ones. */
+const WAIT_INTERVALS = 12
+/** The offsets of a group without members expire, so the mirror commits all of them again. */
+const RENEW_MS = 3_600_000
+export const NO_GROUPS: GroupsNote = {
+  count: 0,
+  copiedAtMs: null,
+  late: [],
+  missing: [],
+  early: [],
+  earlyCommits: 0,
+}
+
+export class GroupSync {
+  readonly #mirror: Mirror
+  #renewAtMs = 0
+  #known: readonly string[] = []
+
+  constructor(mirror: Mirror) {
+    this.#mirror = mirror
+  }
+
+  /** `stopped` returns the problems of all nodes. */
+  async round(stopped: () => readonly MirrorProblem[]): Promise<void> {
+    const mirror = this.#mirror
+    const { source, target, notes, clock } = mirror
+    const [readAtMs, { earlyCommits }] = [clock.now(), notes.get('groups') ?? NO_GROUPS]
+    const theirs = await atSource(readGroups(mirror, source, { known: this.#known }))
+    const pairs = (await lookAtBoth(mirror)).pairs.filter((pair) => pair.theirs && !hasEnded(pair))
+    const goals = await atSource(
+      offsetsOf(
+        source,
+        pairs.map((pair) => pair.theirs!),
+        LATEST,
+      ),
+    )
+    const groups = select(theirs.offsets, ({ topic }) => goals.has(topic))
+    this.#known = [...groups.keys(), ...theirs.failures.keys()]
+    const present = indexed((await readGroups(mirror, target)).offsets)
+    const missing = [...select(groups, (one, group) => !present(group, one)).keys()]
+    await this.#note(() => ({ count: groups.size, missing }))
+
+    const isWhole = groups.size === 0 || (await this.#reaches(pairs, goals, stopped))
+    // The last whole offsets are the best for a fail-over. So this throws if the source has died meanwhile.
+    const now = isWhole ? pairs : (await lookAtBoth(mirror)).pairs
+    const copying = new Map(
+      now
+        .filter(isLinked)
+        .filter(({ state }) => state === 'copying')
+        .map(({ name, ours }) => [name, ours]),
+    )
+    const ends = await offsetsOf(target, [...copying.values()], LATEST)
+    const endOf = ({ topic, partition }: GroupOffset): number | undefined =>
+      notes.get('stop', `${copying.get(topic)?.id}/${partition}`)?.kind === 'diverged'
+        ? undefined
+        : ends.get(topic)?.[partition]
+    const wanted = new Map(
+      [...select(groups, (one) => endOf(one) !== undefined)].map(([group, offsets]) => [
+        group,
+        offsets.map((one) => ({ ...one, offset: Math.min(one.offset, endOf(one)!) })),
+      ]),
+    )
+    const differs = (one: GroupOffset, group: string): boolean =>
+      present(group, one)?.offset !== one.offset || present(group, one)?.metadata !== one.metadata
+    const changed = select(wanted, differs)
+    if (!isWhole && changed.size > 0)
+      await this.#note((note) => ({
+        early: [...new Set([...note.early, ...changed.keys()])],
+        earlyCommits: note.earlyCommits + 1,
+      }))
+    const renews = clock.monotonicMs() >= this.#renewAtMs
+    const refusals = (await commitCopies(mirror, renews ? wanted : changed, 'copying')).filter(({ group }) =>
+      changed.has(group),
+    )
+    if (renews) this.#renewAtMs = clock.monotonicMs() + RENEW_MS
+
+    const waiting = select(groups, (one, group) => differs(one, group) && (endOf(one) ?? -1) < one.offset)
+    const late: LateGroup[] = [
+      ...[...theirs.failures].map(([group, error]) => ({
+        group,
+        why: `cannot be read at the source: ${error.text}`,
+      })),
+      ...refusals.map(({ group, why }) => ({ group, why })),
+      ...[...waiting].map(([group, [one]]) => ({
+        group,
+        why: `is at offset ${one!.offset} of ${partitionName(one!)} at the source, and that offset is not copied yet.`,
+      })),
+    ]
+    await this.#note((note) => ({
+      copiedAtMs: readAtMs,
+      late,
+      missing: [],
+      ...(isWhole && groups.size > 0 && note.earlyCommits === earlyCommits && { early: [] }),
+    }))
+    if (theirs.unlisted !== undefined) throw sourceStop(theirs.unlisted)
+  }
+
+  /** The last stable offset counts, because a fail-over aborts the open transactions. */
+  async #reaches(
+    pairs: readonly Pair[],
+    goals: Offsets,
+    stopped: () => readonly MirrorProblem[],
+  ): Promise<boolean> {
+    const mirror = this.#mirror
+    const { target, clock, settings } = mirror
+    const endMs = clock.monotonicMs() + WAIT_INTERVALS * settings.intervalMs
+    let open = pairs.flatMap((pair) => partitionsOf(pair.theirs!).map((place) => ({ ...place, pair })))
+    for (;;) {
+      const topics = new Set(open.flatMap(({ pair }) => (isLinked(pair) ? pair.ours : [])))
+      const stable = await offsetsOf(target, [...topics], LATEST, { ...BRIEFLY, readCommitted: true })
+      open = open.filter(
+        ({ topic, partition }) =>
+          (stable.get(topic)?.[partition] ?? 0) < (goals.get(topic)![partition] ?? Infinity),
+      )
+      const stuck = new Set(stopped().map(({ topic, partition }) => `${topic} ${partition}`))
+      const mayArrive = open.some(
+        ({ topic, partition, pair }) =>
+          isLinked(pair) && pair.state === 'copying' && !stuck.has(`${topic} ${partition}`),
+      )
+      if (!mayArrive || clock.monotonicMs() >= endMs) return open.length === 0
+      await mirror.rest(0.2)
+    }
+  }
+
+  #note(change: (note: GroupsNote) => Partial<GroupsNote>): Promise<void> {
+    const { notes } = this.#mirror
+    return notes.change(() => {
+      const note = notes.get('groups') ?? NO_GROUPS
+      return [['groups', '', { ...note, ...change(note) }]]
+    })
+  }
+}
+
+type ByGroup = ReadonlyMap<string, readonly GroupOffset[]>
+
+/** Leaves out the groups that keep no offset. */
+export function select(
+  groups: ByGroup,
+  keeps: (offset: GroupOffset, group: string) => boolean,
+): Map<string, GroupOffset[]> {
+  const kept = [...groups].map(
+    ([group, offsets]) => [group, offsets.filter((one) => keeps(one, group))] as const,
+  )
+  return new Map(kept.filter(([, offsets]) => offsets.length > 0))
+}
+
+/** Returns a function that finds a group's offset of the same partition. */
+export function indexed(groups: ByGroup): (group: string, like: GroupOffset) => GroupOffset | undefined {
+  const all = new Map(
+    [...groups].map(([group, offsets]) => [group, new Map(offsets.map((one) => [partitionName(one), one]))]),
+  )
+  return (group, like) => all.get(group)?.get(partitionName(like))
+}

@@ -1,0 +1,205 @@
+/** Creates the mirrored topics, and keeps their partitions and settings like the source's. */
+import { describeConfigs } from '../../client/admin/configs.ts'
+import { askAllBrokers } from '../../client/admin/coordinators.ts'
+import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
+import { createPartitions, createTopics, type TopicResult } from '../../client/admin/topic-changes.ts'
+import type { Cluster } from '../../client/cluster.ts'
+import { type MirrorProblem, SOURCE_KEY, STATE_KEY } from '../../common/mirror.ts'
+import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
+import type { Mirror } from '../mirror.ts'
+import type { Entry, TopicNote } from '../notes.ts'
+import { atSource, isError, OR_EXCLUDE, problem, sourceStop, stopOf } from '../problems.ts'
+import { mustTakeCopies } from '../requests.ts'
+import { changeSettings, hasEnded, offsetsOf, type Pair, type TheirTopic } from '../topics.ts'
+import { leftOutSettings, overridesOf, planSettings, wantedSettings } from './settings.ts'
+
+const TOPICS_AT_ONCE = 100
+const KEY_SETTING = 'encryption.key'
+
+type Offered = Pair & { readonly theirs: TheirTopic }
+
+export interface Synced {
+  readonly problems: MirrorProblem[]
+  readonly remarks: string[]
+}
+
+export interface TopicPlan {
+  readonly pair: Offered
+  readonly note: TopicNote
+  readonly changes: Readonly<Record<string, string | null>>
+  readonly leftOut: readonly string[]
+}
+
+/** With `validateOnly`, the brokers only check the changes. */
+export async function syncTopics(
+  mirror: Mirror,
+  pairs: readonly Pair[],
+  validateOnly = false,
+): Promise<Synced & { readonly plans: TopicPlan[] }> {
+  const offered = pairs.filter(
+    (pair): pair is Offered => pair.theirs !== undefined && !pair.problem && !hasEnded(pair),
+  )
+  if (offered.some(({ state }) => state === 'waiting'))
+    await askAllBrokers(mirror.target, 'ApiVersions', {}, (broker) => mustTakeCopies(broker).then(() => []))
+  const synced = { problems: [] as MirrorProblem[], remarks: [], plans: [] as TopicPlan[] }
+  for (let from = 0; from < offered.length; from += TOPICS_AT_ONCE) {
+    const some = offered.slice(from, from + TOPICS_AT_ONCE)
+    const notes = (): string => JSON.stringify(some.map(({ name }) => mirror.notes.get('topic', name)))
+    const before = notes()
+    const plans = await plansOf(mirror, some, synced)
+    const entries = plans.map(({ pair, note }): Entry => ['topic', pair.name, note])
+    let isOutdated = false
+    if (!validateOnly) await mirror.notes.change(() => ((isOutdated = notes() !== before) ? [] : entries))
+    // Another process has just done the same work.
+    if (!isOutdated) synced.problems.push(...(await carryOut(mirror, plans, validateOnly)))
+    synced.plans.push(...plans)
+  }
+  return synced
+}
+
+export function settingsOf(
+  cluster: Cluster,
+  topics: readonly { readonly name: string }[],
+): ReturnType<typeof describeConfigs> {
+  return describeConfigs(
+    cluster,
+    topics.map(({ name }) => ({ type: 'topic', name })),
+  )
+}
+
+async function plansOf(
+  mirror: Mirror,
+  pairs: readonly Offered[],
+  { problems, remarks }: Synced,
+): Promise<TopicPlan[]> {
+  const { source, target, notes, settings, clock } = mirror
+  const waiting = pairs.filter(({ state }) => state === 'waiting')
+  const [theirs, ours, ends, starts] = await Promise.all([
+    atSource(settingsOf(source, pairs)),
+    settingsOf(target, pairs),
+    offsetsOf(
+      target,
+      waiting.flatMap((pair) => pair.ours ?? []),
+      LATEST,
+    ),
+    atSource(
+      offsetsOf(
+        source,
+        waiting.map((pair) => pair.theirs),
+        EARLIEST,
+      ),
+    ),
+  ])
+  const nowMs = clock.now()
+  return pairs.flatMap((pair, index): TopicPlan[] => {
+    const [{ name: topic, state }, there, here] = [pair, theirs[index]!, ours[index]!]
+    const refuse = (found: MirrorProblem): [] => (problems.push(found), [])
+    if (there.error) return refuse(sourceStop(there.error, { topic }).problem)
+    if (ends.get(topic)?.some((end) => end !== undefined && end > 0)) return refuse(occupied(topic))
+    // The topic has come or gone since the look, or has no leader yet.
+    if (!here.error !== (pair.ours !== undefined) || ends.get(topic)?.includes(undefined)) return []
+    const [former, wanted, overrides] = [
+      notes.get('topic', topic),
+      wantedSettings(there.entries),
+      overridesOf(here.entries),
+    ]
+    const isNew = state === 'waiting'
+    const present = isNew
+      ? { ...(!pair.ours && former?.own), ...settings.topicSettings, ...overrides }
+      : overrides
+    if (isNew && wanted['cleanup.policy']?.includes('compact')) dropTiering(present)
+    if (overridesOf(there.entries)[KEY_SETTING] && !present[KEY_SETTING]) {
+      problems.push(needsKey(topic))
+      if (isNew) return []
+    }
+    // The copier raises the log start offset of a new copy. This entry does it if the copier dies in between.
+    const first = { sinceMs: 0, offsets: (starts.get(topic) ?? []).map((offset) => offset ?? 0) }
+    const fresh = {
+      source: pair.ours?.source ?? pair.theirs.source,
+      sinceMs: nowMs,
+      written: {},
+      held: {},
+      starts: first.offsets.some(Boolean) ? [first] : [],
+    }
+    const note = isNew ? fresh : (former ?? { ...fresh, written: asWritten(wanted) })
+    const dueIfSinceMs = state === 'copying' ? nowMs - settings.delayMs : -Infinity
+    const { changes, ...planned } = planSettings(wanted, present, note, { nowMs, dueIfSinceMs })
+    for (const [key, value] of Object.entries(planned.own))
+      if ((wanted[key] ?? value) !== value)
+        remarks.push(`${topic} keeps ${key}=${value}, which was set here. The source has ${wanted[key]}.`)
+    const all = isNew ? { ...present, ...changes, [STATE_KEY]: 'copying' } : changes
+    return [{ pair, note: { ...note, ...planned }, changes: all, leftOut: leftOutSettings(there.entries) }]
+  })
+}
+
+async function carryOut(
+  { target, logger }: Mirror,
+  plans: readonly TopicPlan[],
+  validateOnly: boolean,
+): Promise<MirrorProblem[]> {
+  const changed = plans.filter(({ changes }) => Object.keys(changes).length > 0)
+  const settings = ({ changes, note }: TopicPlan): TopicPlan['changes'] => ({
+    ...changes,
+    [SOURCE_KEY]: note.source,
+  })
+  const problemsOf = (results: readonly TopicResult[]): MirrorProblem[] =>
+    results.flatMap(({ name, error }) =>
+      error && !isError(error, 'TOPIC_ALREADY_EXISTS') ? stopOf(error, { topic: name }).problem : [],
+    )
+  const created = changed
+    .filter(({ pair }) => !pair.ours)
+    .map((plan) => ({
+      name: plan.pair.name,
+      partitions: plan.pair.theirs.partitions,
+      configs: settings(plan) as Record<string, string>,
+    }))
+  const altered = changed
+    .filter(({ pair }) => pair.ours)
+    .map((plan) => [plan.pair.name, settings(plan)] as const)
+  const problems = [
+    ...problemsOf(await createTopics(target, created, { validateOnly })),
+    ...(await changeSettings(target, altered, { validateOnly })),
+  ]
+  if (validateOnly) return problems
+  for (const { pair, changes } of changed)
+    if (!problems.some(({ topic }) => topic === pair.name))
+      logger.info({ topic: pair.name, changes }, 'copied the settings')
+  const grown = plans.flatMap(({ pair: { name, ours, theirs } }) =>
+    ours?.state !== undefined && ours.state !== 'closing' && ours.partitions < theirs.partitions
+      ? { name, count: theirs.partitions }
+      : [],
+  )
+  return [...problems, ...problemsOf(await createPartitions(target, grown))]
+}
+
+/** Without its note, the mirror claims the settings that equal the source's. */
+function asWritten(wanted: Readonly<Record<string, string>>): TopicNote['written'] {
+  return Object.fromEntries(Object.entries(wanted).map(([key, value]) => [key, [value]]))
+}
+
+/** `topicSettings` are for all topics, but a compacted topic cannot be tiered. */
+function dropTiering(settings: Record<string, string>): void {
+  for (const key of Object.keys(settings)) if (/^(remote|local)\./.test(key)) delete settings[key]
+}
+
+function occupied(topic: string): MirrorProblem {
+  const remedy =
+    topic === SCHEMAS_TOPIC
+      ? `Add ${topic} to excludeTopics of the mirror, and bring the schemas with: npm run provision -- schemas import`
+      : `If nobody needs these records: kafka-topics --delete --topic ${topic}. ${OR_EXCLUDE}`
+  return problem(
+    'occupied',
+    { topic },
+    `${topic} has had records of its own here, so it cannot get the source's offsets.`,
+    remedy,
+  )
+}
+
+function needsKey(topic: string): MirrorProblem {
+  return problem(
+    'needs-key',
+    { topic },
+    `${topic} is encrypted at the source, and has no ${KEY_SETTING} here. Its records arrive decrypted.`,
+    `Give the topic ${KEY_SETTING} under topics in cluster.yaml, or give it to all new topics under topicSettings of the mirror.`,
+  )
+}

@@ -1,0 +1,153 @@
+import { Consumer } from '../../client/consumer/consumer.ts'
+import { waitUntil } from '../support/wait-until.ts'
+import { useTwoClusters } from './two-clusters.ts'
+
+const twoClusters = useTwoClusters()
+
+test('check says what the copy needs and what stays behind, and changes nothing', async () => {
+  const two = await twoClusters()
+  await two.source.create('orders', { 'min.insync.replicas': '1' }, 2)
+  await two.source.write('orders', 'x'.repeat(5000))
+  for (const name of ['other', '_schemas']) await two.source.create(name)
+  await two.source.commit('shop', 'orders', 1)
+  two.options = { ...two.options, topics: ['orders', 'ordres'], intervalMs: 1000 }
+  const report = await two.run('check')
+  expect(report).toMatchObject({
+    topics: [
+      { name: '_schemas', bytes: 0 },
+      { name: 'orders', partitions: 2 },
+    ],
+    groups: 1,
+    problems: [],
+  })
+  expect(Math.round(report.neededBytes / 1000)).toBe(10)
+  expect(report.hours).toBeGreaterThan(0)
+  expect(report.staysBehind.join()).toMatch(/these topics: other\..*min.insync.replicas of orders/)
+  expect(report.remarks).toEqual(['The source shows no topic for the regular expression ordres.'])
+  expect((await two.target.client.metadata(null)).topics).toEqual([])
+  await expect(two.run('pause', { topics: ['*'] })).rejects.toThrow('* is no regular expression')
+  await expect(two.run('cut-over', { topics: ['order'] })).rejects.toThrow(
+    'Its topics are: _schemas, orders.',
+  )
+})
+
+test('check names an advertised address that it cannot reach', async () => {
+  const two = await twoClusters({ 'advertised.listeners': 'PLAINTEXT://127.0.0.1:1' })
+  const [problem] = (await two.run('check')).problems
+  expect(problem!.what).toBe('The mirror cannot read the source. Nothing listens at 127.0.0.1:1.')
+})
+
+test('cut-over names writers, readers and open transactions; afterwards the first write is stored', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.write('orders', 'a')
+  await source.write('busy', 'a')
+  two.start()
+  const open = await source.begin('till-7', 'orders', 'b')
+  const consumer = new Consumer(source.client, { groupId: 'packing', autoOffsetReset: 'earliest' })
+  consumer.subscribe(['orders'])
+  await consumer.poll()
+  await two.copied('orders')
+  const writer = { isOn: true }
+  const writing = (async () => {
+    while (writer.isOn) await source.write('busy', 'x')
+  })()
+  two.options = { ...two.options, intervalMs: 500 }
+  const refused = await two.run('cut-over')
+  expect(refused.isDone).toBe(false)
+  expect(refused.problems.map(({ what }) => what)).toEqual([
+    expect.stringMatching(/^busy has just got \d+ records? at the source, from producer \d+/),
+    'orders-0 has an open transaction at the source, from producer 2 (transactional id till-7).',
+    'The group packing reads at the source, with brokerkit on 127.0.0.1.',
+  ])
+  two.options = { ...two.options, intervalMs: 50 }
+  await open.commit()
+  await source.read('orders')
+  await consumer.close({ commit: false })
+  await source.commit('packing', 'orders', 2)
+  expect(await two.run('cut-over', { topics: ['orders'], dryRun: true })).toMatchObject({
+    isDone: false,
+    problems: [],
+  })
+  expect(await two.run('cut-over', { topics: ['orders'] })).toMatchObject({
+    isDone: true,
+    groups: ['packing'],
+    doubtfulGroups: [],
+    problems: [],
+  })
+  writer.isOn = false
+  await writing
+  expect(await target.offsetOf('packing')).toBe(2)
+  // This producer has the id and the sequence of the source's first producer.
+  await target.write('orders', 'here')
+  expect(await target.read('orders')).toEqual(['0 a', '1 b', '3 here'])
+  await expect(target.write('busy', 'x')).rejects.toThrow('busy is mirrored from another cluster')
+  expect(await two.run('cut-over', { topics: ['orders'] })).toMatchObject({ isDone: true, problems: [] })
+  expect((await two.run('verify')).problems).toEqual([])
+  await source.write('orders', 'late')
+  expect((await two.problem('late-writes')).what).toContain('offsets 3 to 3 of partition 0')
+})
+
+test('cut-over refuses a topic that is behind', async () => {
+  const two = await twoClusters()
+  await two.source.write('orders', 'a')
+  two.start()
+  await two.copied('orders')
+  await two.run('pause')
+  await two.source.write('orders', 'b')
+  expect((await two.run('status')).topics).toMatchObject([{ state: 'paused', lag: 1, isFirstCopy: false }])
+  const { problems } = await two.run('cut-over')
+  expect(problems).toMatchObject([{ kind: 'behind', remedy: expect.stringContaining('mirror resume') }])
+})
+
+test('fail-over aborts open transactions, and names the lag and a group that is ahead of its output', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.write('input', 'a', 'b')
+  await source.write('output', 'A')
+  for (const group of ['idle', 'copier']) await source.commit(group, 'input', 1)
+  two.start()
+  await two.until(
+    ({ groups }) => groups.copiedAtMs !== null && groups.count === 2 && groups.late.length === 0,
+  )
+  await two.run('pause', { topics: ['output'] })
+  await source.write('output', 'B')
+  await source.commit('copier', 'input', 2)
+  await source.begin('one', 'input', 'open')
+  await waitUntil(async () => (await target.offsetOf('copier')) === 2, 'the offset arrives')
+  await two.copied('input')
+  await two.until(({ topics }) => topics[1]!.lag === 1)
+  await source.brokers.stop()
+  const report = await two.run('fail-over')
+  expect(report).toMatchObject({
+    isDone: true,
+    topics: [
+      { name: 'input', lag: 0 },
+      { name: 'output', lag: 1 },
+    ],
+    aborted: [{ topic: 'input', partition: 0, producerId: 3, firstOffset: 2 }],
+    doubtfulGroups: [{ group: 'copier', why: expect.stringContaining('ahead of its output') }],
+  })
+  await target.write('input', 'here', 'too')
+  expect(await target.read('input')).toEqual(['0 a', '1 b', '4 here', '5 too'])
+  await source.brokers.start(1)
+  expect(await two.run('fail-over')).toMatchObject({
+    isDone: true,
+    aborted: report.aborted,
+    doubtfulGroups: report.doubtfulGroups,
+  })
+  await two.until(({ problems }) =>
+    problems.some(({ kind, topic }) => kind === 'late-writes' && topic === 'output'),
+  )
+})
+
+test('cut-over says which records only the source still has', async () => {
+  const two = await twoClusters()
+  await two.source.write('orders', 'a', 'b')
+  await two.source.commit('slow', 'orders', 0)
+  two.start()
+  await two.copied('orders')
+  await two.target.deleteBefore('orders', 1)
+  const { remarks } = await two.run('cut-over', { dryRun: true })
+  expect(remarks).toEqual([expect.stringMatching(/old records of orders-0 here.* have not read them: slow/)])
+})

@@ -1,0 +1,297 @@
+import { cpSync, rmSync } from 'node:fs'
+
+import { createAcls, deleteAcls, filterOf } from '../../client/admin/acls.ts'
+import { deleteGroup, listGroupOffsets } from '../../client/admin/groups.ts'
+import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
+import type { Acl } from '../../common/protocol/acl-codes.ts'
+import { aclsOf, aclText } from '../../mirror/sync/acls.ts'
+import { waitUntil } from '../support/wait-until.ts'
+import { DAY_MS, useTwoClusters } from './two-clusters.ts'
+
+const twoClusters = useTwoClusters()
+const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
+
+test('records keep their offsets and transactions, and each log begins where it does at the source', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.write('orders', 'gone', 'a')
+  await (await source.begin('one', 'orders', 'aborted')).abort()
+  await (await source.begin('one', 'orders', 'committed')).commit()
+  await source.deleteBefore('orders', 1)
+  await source.write('emptied', 'a', 'b', 'c')
+  await source.deleteBefore('emptied', 3)
+  two.start()
+  await waitUntil(async () => String(await target.bounds('orders')) === '1,6', 'orders is copied')
+  expect(await target.read('orders')).toEqual(['1 a', '4 committed'])
+  await waitUntil(async () => String(await target.bounds('emptied')) === '3,3', 'the empty log is copied')
+  await source.write('emptied', 'd')
+  await createPartitions(source.client, [{ name: 'orders', count: 3 }])
+  await two.copied('emptied')
+  expect(await target.read('emptied')).toEqual(['3 d'])
+  await waitUntil(
+    async () => (await target.client.metadata(['orders'])).topics[0]!.partitions.length === 3,
+    'it grows',
+  )
+  expect(await two.run('verify')).toEqual({
+    topics: [
+      { name: 'emptied', records: 1, lag: 0 },
+      { name: 'orders', records: 3, lag: 0 },
+    ],
+    problems: [],
+    remarks: [],
+  })
+})
+
+test("a topic keeps the retention of the source's brokers, and a setting of the operator wins", async () => {
+  const two = await twoClusters(
+    { 'log.retention.hours': '720' },
+    { 'log.retention.hours': '1', 'log.retention.bytes': '9' },
+  )
+  await two.source.create('orders', { 'min.insync.replicas': '1', 'max.message.bytes': '2000' })
+  await two.target.create('orders', { 'max.message.bytes': '5000' })
+  two.start()
+  const { remarks } = await two.until((status) => status.remarks.length > 0)
+  expect(remarks).toEqual(['orders keeps max.message.bytes=5000, which was set here. The source has 2000.'])
+  const settings = await two.target.settings('orders')
+  expect(settings).toMatchObject({
+    'retention.ms': String(30 * DAY_MS),
+    'retention.bytes': '-1',
+    'max.message.bytes': '5000',
+  })
+  expect(Object.keys(settings)).not.toContain('min.insync.replicas')
+})
+
+test('mistakes at the source follow a day later, and a deleted topic stays', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  for (const topic of ['shorter', 'purged', 'deleted']) await source.write(topic, 'a', 'b')
+  two.start()
+  for (const topic of ['shorter', 'purged', 'deleted']) await two.copied(topic)
+  await source.set('shorter', {
+    'retention.ms': '3600000',
+    'retention.bytes': '1',
+    'cleanup.policy': 'compact',
+    'max.message.bytes': '777',
+  })
+  await source.deleteBefore('purged', 1)
+  await deleteTopics(source.client, ['deleted'])
+  await two.until(({ held }) => held.length === 4)
+  await waitUntil(
+    async () => (await target.settings('shorter'))['max.message.bytes'] === '777',
+    'a harmless change arrives',
+  )
+  expect(await target.settings('shorter')).toMatchObject({
+    'retention.ms': String(7 * DAY_MS),
+    'cleanup.policy': '',
+  })
+  expect(await target.read('purged')).toEqual(['0 a', '1 b'])
+  await source.set('shorter', { 'retention.bytes': null })
+  await two.until(({ held }) => held.length === 3)
+  two.laterMs = DAY_MS
+  await two.until(({ held }) => held.length === 0)
+  await waitUntil(
+    async () => (await target.settings('shorter'))['retention.ms'] === '3600000',
+    'the retention follows',
+  )
+  expect(await target.read('purged')).toEqual(['1 b'])
+  expect(await two.problem('deleted')).toMatchObject({ topic: 'deleted' })
+  expect((await two.run('resume', { topics: ['deleted'], recopy: true })).topics).toEqual([])
+  expect(await target.read('deleted')).toEqual(['0 a', '1 b'])
+})
+
+test('offsets come without their epoch, and a group that has run here keeps its own', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.write('orders', 'a', 'b', 'c')
+  for (const group of ['copied', 'moved', 'excluded']) await source.commit(group, 'orders', 2)
+  two.start({ excludeGroups: ['ex.*'] })
+  await waitUntil(
+    async () => (await target.offsetOf('moved')) === 2 && (await target.offsetOf('copied')) === 2,
+    'the offsets arrive',
+  )
+  expect(await listGroupOffsets(target.client, 'copied')).toMatchObject([
+    { offset: 2, leaderEpoch: null, metadata: 'm' },
+  ])
+  await target.commit('moved', 'orders', 3)
+  await target.brokers.stop()
+  await target.brokers.start(1)
+  await source.commit('copied', 'orders', 1)
+  await waitUntil(async () => (await target.offsetOf('copied')) === 1, 'a reset arrives')
+  await two.until(({ groups }) =>
+    groups.late.some(({ group, why }) => group === 'moved' && why.includes('--delete')),
+  )
+  expect([await target.offsetOf('moved'), await target.offsetOf('excluded')]).toEqual([3, undefined])
+  await deleteGroup(target.client, 'moved')
+  await waitUntil(async () => (await target.offsetOf('moved')) === 2, 'the remedy works')
+})
+
+test('ACLs open only mirrored topics, and go a day after the source has removed them', async () => {
+  const secured = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+  }
+  const two = await twoClusters(secured, secured)
+  const acl = (principal: string, resourceType: Acl['resourceType'], resourceName: string): Acl => ({
+    principal,
+    resourceType,
+    resourceName,
+    patternType: 'literal',
+    host: '*',
+    operation: 'all',
+    permission: 'allow',
+  })
+  await two.source.create('orders')
+  await two.target.create('private')
+  await createAcls(two.source.client, [
+    acl('User:shop', 'Topic', '*'),
+    acl('User:shop', 'Group', 'g'),
+    acl('User:root', 'Cluster', 'kafka-cluster'),
+  ])
+  await createAcls(two.target.client, [acl('User:local', 'Topic', 'orders')])
+  expect(await two.run('check')).toMatchObject({ acls: 2, users: ['shop'], problems: [] })
+  two.start()
+  const here = async (): Promise<string[]> => (await aclsOf(two.target.client))!.map(aclText).sort()
+  await waitUntil(async () => (await here()).length === 3, 'the ACLs arrive')
+  await deleteAcls(two.source.client, [filterOf({ principal: 'User:shop' })])
+  await two.until(({ held }) => held.length === 2)
+  expect(await here()).toEqual([
+    'allow User:local all on Topic:orders',
+    'allow User:shop all on Group:g',
+    'allow User:shop all on Topic:orders',
+  ])
+  two.laterMs = DAY_MS
+  await waitUntil(async () => (await here()).length === 1, 'the ACLs go')
+  expect(await here()).toEqual(['allow User:local all on Topic:orders'])
+})
+
+test('a topic with records here, or a topic that was made again, stops only itself', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  for (const topic of ['taken', 'again', 'fine']) await source.write(topic, 'a')
+  await target.write('taken', 'own')
+  expect((await two.run('check')).problems).toMatchObject([{ kind: 'occupied', topic: 'taken' }])
+  two.start()
+  await two.copied('again')
+  await target.set('again', { 'backup.enable': 'false' })
+  await deleteTopics(source.client, ['again'])
+  await source.create('again')
+  await source.client.metadata(['again'])
+  await source.write('again', 'x', 'y')
+  expect((await two.problem('made-again')).remedy).toContain('mirror resume --recopy --topics again')
+  expect(await two.problem('occupied')).toMatchObject({ topic: 'taken' })
+  await source.write('fine', 'b')
+  await two.copied('fine')
+  expect([await target.read('again'), await target.read('taken')]).toEqual([['0 a'], ['0 own']])
+  expect((await two.run('resume', { topics: ['.*'], recopy: true })).problems).toMatchObject([
+    { topic: 'taken' },
+  ])
+  await two.run('resume', { topics: ['again'], recopy: true })
+  await two.copied('again')
+  await target.client.metadata(['again'])
+  expect(await target.read('again')).toEqual(['0 x', '1 y'])
+  expect(await target.settings('again')).toMatchObject({ 'backup.enable': 'false' })
+})
+
+test('a source that has lost copied records stops the partition, also if its log is as long as before', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  const [logs, kept] = [source.brokers.logDir(1), `${source.brokers.logDir(1)}.kept`]
+  await source.write('orders', 'a')
+  cpSync(`${logs}/orders-0`, kept, { recursive: true })
+  await source.write('orders', 'lost')
+  two.start()
+  await two.copied('orders')
+  await two.stop()
+  await source.brokers.stop()
+  rmSync(`${logs}/orders-0`, { recursive: true })
+  cpSync(kept, `${logs}/orders-0`, { recursive: true })
+  await source.brokers.start(1)
+  await source.write('orders', 'other')
+  expect(await two.run('cut-over')).toMatchObject({ isDone: false, problems: [{ kind: 'diverged' }] })
+  expect((await two.run('verify')).problems).toMatchObject([{ kind: 'diverged', partition: 0 }])
+  await source.write('orders', 'more')
+  two.start()
+  expect((await two.problem('diverged')).what).toContain('orders-0 differs from the source at offset 1')
+  await two.stop()
+  await source.deleteBefore('orders', 2)
+  two.start()
+  await two.problem('diverged')
+  expect(await target.read('orders')).toEqual(['0 a', '1 lost'])
+})
+
+test('retention that overtakes the copy stops it until the operator accepts that one loss', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.write('orders', 'a')
+  await source.write('app-repartition', 'a')
+  const producer = await source.begin('one', 'orders', 'aborted')
+  two.start()
+  const overtake = async (topic: string, work?: () => Promise<unknown>): Promise<void> => {
+    await two.copied(topic)
+    await two.run('pause')
+    await two.stop()
+    await work?.()
+    await source.write(topic, 'missed')
+    await source.deleteBefore(topic, -1)
+    await source.write(topic, 'next')
+    await two.run('resume')
+    two.start()
+  }
+  await overtake('orders', () => producer.abort().then(() => source.read('orders')))
+  expect((await two.problem('overtaken')).what).toContain('the offsets 2 to 3 of orders-0')
+  await two.run('resume', { acceptLoss: true })
+  await two.copied('orders')
+  expect(await target.read('orders')).toEqual(['0 a', '4 next'])
+  await overtake('app-repartition')
+  await two.copied('app-repartition')
+  await overtake('orders')
+  expect((await two.problem('overtaken')).what).toContain('the offsets 5 to 5')
+})
+
+test('a pause that outlasts a tombstone stops a compacted topic, and verify finds the key that stayed', async () => {
+  const two = await twoClusters()
+  const { source } = two
+  await source.create('users', { ...COMPACTED, 'delete.retention.ms': '1' })
+  await source.write('users', 'anna=1')
+  two.start()
+  await two.copied('users')
+  await two.stop()
+  await source.write('users', 'anna=')
+  await waitUntil(async () => {
+    await source.write('users', 'ben=1')
+    return (await source.read('users')).every((line) => line.includes('ben'))
+  }, 'the tombstone is gone')
+  two.start()
+  await two.problem('missed-tombstones')
+  await two.run('resume', { acceptLoss: true })
+  await two.copied('users')
+  expect((await two.run('verify')).problems[0]!.what).toContain(
+    'Only one cluster has the record at offset 0 of users-0',
+  )
+})
+
+test('verify accepts logs that were compacted differently', async () => {
+  const two = await twoClusters({}, { 'log.cleaner.enable': 'false' })
+  const { source } = two
+  await source.create('users', COMPACTED)
+  await source.write('users', 'anna=1', 'ben=1', 'cleo=1')
+  const producer = await source.begin('one', 'users', 'aborted')
+  two.start()
+  await two.copied('users')
+  await producer.abort()
+  await waitUntil(async () => {
+    await source.write('users', 'anna=2', 'cleo=')
+    return (await source.read('users'))[0] === '1 ben=1'
+  }, 'the source has compacted')
+  await two.copied('users')
+  expect((await two.target.read('users'))[0]).toBe('0 anna=1')
+  expect((await two.run('verify')).problems).toEqual([])
+})
+
+test('a mirror of itself copies nothing', async () => {
+  const two = await twoClusters()
+  await two.target.create('orders')
+  two.start({ source: two.options.target })
+  expect((await two.problem('wrong-source')).what).toContain('cannot be its own mirror')
+  await two.target.write('orders', 'a')
+})
