@@ -86,7 +86,7 @@ export function sourceStop(error: unknown, place: Place = {}): Stop {
 export function stopOf(error: unknown, place: Place = {}): Stop {
   if (error instanceof Stop) return error
   const what = `This cluster does not take ${nameOf(place, 'the requests')} from the mirror: ${sentenceOf(error)}`
-  const remedy = 'The mirror tries again by itself. To find the cause: npm run provision -- doctor'
+  const remedy = 'A running mirror tries again by itself. To find the cause: npm run provision -- doctor'
   return new Stop(problem('refused', place, what, remedy), mayPass(error))
 }
 

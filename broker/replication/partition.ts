@@ -364,7 +364,7 @@ export class Partition {
   /** Appends batches of another cluster with acks=all, and then raises the log start offset. Rejects like `beginAppend`. */
   async appendCopied(records: Buffer, options: CopyOptions): Promise<AppendInfo> {
     const { state, expectedEnd, timeoutMs } = options
-    while (this.#takeOver !== undefined) await this.#takeOver
+    if (this.#takeOver !== undefined) await this.#takenOver()
     this.#mustTake(-1, expectedEnd)
     const info = await this.#writes.track(
       this.log.appendCopied(records, this.leaderEpoch, state, expectedEnd?.offset),
@@ -372,7 +372,7 @@ export class Partition {
     await promised<AppendInfo>((outcome) => this.#acknowledge(info, { acks: -1, timeoutMs }, outcome))
     const start = Math.min(options.logStartOffset, info.lastOffset + 1)
     if (start <= this.log.logStartOffset) return info
-    while (this.#takeOver !== undefined) await this.#takeOver
+    if (this.#takeOver !== undefined) await this.#takenOver()
     this.#mustTake(1, expectedEnd)
     await this.#writes.track(this.log.raiseLogStartOffset(start))
     return info

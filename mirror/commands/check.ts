@@ -8,7 +8,6 @@ import { describeConfigs } from '../../client/admin/configs.ts'
 import { describeQuotas } from '../../client/admin/quotas.ts'
 import { describeUsers } from '../../client/admin/users.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'
-import { BROKER_STEP } from '../../common/broker-ids.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
 import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
@@ -161,12 +160,11 @@ async function checkSizes(
   const { entries } = (
     await describeConfigs(target, [{ type: 'broker', name: String(target.brokers[0]!.nodeId) }])
   )[0]!
-  // The further brokers of a node share its disks.
-  const nodes = target.brokers.filter(
-    ({ nodeId }) => !target.brokers.some((first) => first.nodeId === nodeId - BROKER_STEP),
-  )
+  // The brokers of a machine share its disks.
+  const nodes = [...new Map(target.brokers.map((broker) => [broker.host, broker])).values()]
   const replicas = Number(
-    entries.find(({ name }) => name === 'default.replication.factor')?.value ?? Math.min(3, nodes.length),
+    entries.find(({ name }) => name === 'default.replication.factor')?.value ??
+      Math.min(3, target.brokers.length),
   )
   const stored = sum(
     ours?.flatMap((dir) =>

@@ -115,7 +115,8 @@ export function reportOf(
     ],
     remarks: [
       ...heldChanges(mirror, new Set(names)).map(
-        ({ what }) => `${what} The mirror has not repeated that here, and no longer will.`,
+        ({ what }) =>
+          `${what} The mirror has not repeated that here. If it was no mistake, repeat it yourself.`,
       ),
       ...(denials.length > 0
         ? [

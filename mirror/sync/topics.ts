@@ -49,7 +49,11 @@ export async function syncTopics(
     const plans = await plansOf(mirror, some, synced)
     const entries = plans.map(({ pair, note }): Entry => ['topic', pair.name, note])
     let isOutdated = false
-    if (!validateOnly) await mirror.notes.change(() => ((isOutdated = notes() !== before) ? [] : entries))
+    if (!validateOnly)
+      await mirror.notes.change(() => {
+        isOutdated = notes() !== before
+        return isOutdated ? [] : entries
+      })
     // Another process has just done the same work.
     if (!isOutdated) synced.problems.push(...(await carryOut(mirror, plans, validateOnly)))
     synced.plans.push(...plans)

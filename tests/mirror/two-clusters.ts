@@ -57,7 +57,8 @@ export class Side {
       key: value.split('=')[0]!,
       value: value.endsWith('=') ? null : value,
     }))
-    await producer.sendAll(records).finally(() => producer.close())
+    await producer.sendAll(records)
+    await producer.close()
   }
 
   /** Leaves a transaction open. */
@@ -81,7 +82,8 @@ export class Side {
       for (const { offset, value } of await consumer.poll({ timeoutMs: 20 }))
         lines.push(`${offset} ${String(value)}`)
       return (await consumer.position(place)) >= end
-    }, `${topic} is read`).finally(() => consumer.close())
+    }, `${topic} is read`)
+    await consumer.close()
     return lines
   }
 

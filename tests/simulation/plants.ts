@@ -19,7 +19,7 @@ import type { Plant } from './simulation.ts'
 import { TransactionCoordinator } from '../../broker/coordinator/transaction-coordinator.ts'
 import { AcknowledgementPause } from '../../broker/replication/acknowledgement-pause.ts'
 import { TieredStart } from '../../broker/storage/log/tiered-start.ts'
-import { Notes } from '../../mirror/notes.ts'
+import { type GroupsNote, Notes } from '../../mirror/notes.ts'
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The new leader may lack acknowledged records, which are then lost. */
@@ -47,7 +47,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     replace(Notes.prototype, 'get', (get) => {
       return function getWithoutEarly(kind, name) {
         const note = get.call(this, kind, name)
-        return kind === 'groups' && note ? { ...note, early: [] } : note
+        return kind === 'groups' && note ? { ...(note as GroupsNote), early: [] } : note
       }
     }),
   /** With --mistakes, like the next three: each broker notes its positions at another moment. */

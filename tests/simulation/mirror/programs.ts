@@ -105,13 +105,13 @@ function replaceOnce(): void {
   syncBuiltinESMExports()
 }
 
-function inPrograms<Args extends unknown[]>(
+function inPrograms(
   owner: object,
   name: string,
-  simulated: (program: Program, ...args: Args) => unknown,
+  simulated: (program: Program, ...args: never[]) => unknown,
 ): void {
-  const real = Reflect.get(owner, name) as (...args: Args) => unknown
-  Reflect.set(owner, name, (...args: Args) => {
+  const real = Reflect.get(owner, name) as (...args: never[]) => unknown
+  Reflect.set(owner, name, (...args: never[]) => {
     const program = present.getStore()
     return program === undefined ? real(...args) : simulated(program, ...args)
   })
