@@ -83,3 +83,10 @@ export interface Codec {
    */
   fromJson(text: string, room: number, style?: 'standard' | 'plain'): Buffer
 }
+
+/** Names the two versions in a sentence of `Schema.misreadings`. The reader's version may have no number yet. */
+export function withVersions(misreading: string, writer: number, reader?: number): string {
+  return misreading
+    .replace('for the writer', `in version ${writer}`)
+    .replace('for the reader', reader === undefined ? 'in the new one' : `in version ${reader}`)
+}

@@ -9,7 +9,7 @@ import type { Decision } from './store.ts'
 export interface Parcel {
   readonly versions: readonly Version[]
   readonly configs: readonly (Config & { readonly subject: string | null })[]
-  /** Of the whole import. New schemas get higher ids from the first part on. */
+  /** The highest id of the whole import. New schemas get higher ids from the first part on. */
   readonly highestId: number
 }
 

@@ -1,5 +1,5 @@
 /** Decides whom a new schema would break, and says it in words. */
-import type { Problem } from '../formats/format.ts'
+import { type Problem, withVersions } from '../formats/format.ts'
 import type { Judge } from './judge.ts'
 import type { Source } from './judge-thread.ts'
 import { configOf, referencedTexts } from './lookups.ts'
@@ -63,13 +63,7 @@ export async function misreadings(state: State, judge: Judge, fresh: Version): P
   const old = state.versionsOf(fresh.subject).findLast(({ version }) => version < fresh.version)
   if (old === undefined || typeOf(old) !== typeOf(fresh) || typeOf(fresh) === 'JSON') return []
   const found = await judge('misreadings', sourceOf(state, fresh), sourceOf(state, old))
-  return found
-    .slice(0, MAX_MESSAGES)
-    .map((text) =>
-      text
-        .replace('for the writer', `in version ${old.version}`)
-        .replace('for the reader', `in version ${fresh.version}`),
-    )
+  return found.slice(0, MAX_MESSAGES).map((text) => withVersions(text, old.version, fresh.version))
 }
 
 function messageOf(problem: Problem, roleOfNew: 'reader' | 'writer', version: number): string {

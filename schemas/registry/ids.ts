@@ -20,8 +20,8 @@ export interface IdFacts {
 
 /** The highest id that a client may have got. */
 export function highestUsedId({ known, reserved, lastEpoch, epoch, endsForeign }: IdFacts): number {
-  // A log loses its end only between two leaders.
-  if (lastEpoch === epoch && !endsForeign) return known
+  // A log loses its end only between two leaders, or in a mirror's fail-over, which reserves many ids.
+  if (lastEpoch === epoch && !endsForeign && reserved - known <= RESERVED_AT_ONCE) return known
   const used = Math.max(known, reserved)
   const restores = Math.floor(epoch / EPOCHS_OF_A_RESTORE)
   if (restores <= Math.max(0, Math.floor(lastEpoch / EPOCHS_OF_A_RESTORE))) return used

@@ -41,7 +41,7 @@ export async function importSchemas(source: Registry, ours: Registry, isTrial = 
       leftOut.push(`${field} of ${config.subject ?? 'all subjects'}`)
       delete config[field]
     }
-  // A schema is older than those that refer to it, so an interrupted import has no open reference.
+  // A schema is older than the schemas that refer to it, so an interrupted import has no open reference.
   whole.versions.sort((a, b) => a.id - b.id)
   const highestId = await highestIdAt(source, whole.versions.at(-1))
   const send = async (query: string): Promise<Adopted> => {

@@ -64,7 +64,7 @@ export function referencedTexts(state: State, definition: Definition): Map<strin
   return texts
 }
 
-/** The subjects that have this id, and then those that refer to it, also through others. */
+/** The subjects that have this id, and then the subjects that refer to it directly or indirectly. */
 export function subjectsThatUse(state: State, id: number): string[] {
   const users = new Set(state.withId(id))
   for (const user of users) for (const referrer of state.referrersOf(user)) users.add(referrer)

@@ -189,7 +189,7 @@ export function typeOf({ schemaType = 'AVRO' }: Definition): SchemaType {
   return schemaType
 }
 
-/** The fields of a definition in Confluent's order, without those that have their default. */
+/** The fields of a definition in Confluent's order. A field with its default value is left out. */
 export function definitionOf({ schemaType, references, metadata, ruleSet, schema }: Definition): Definition {
   return {
     schemaType: schemaType === 'AVRO' ? undefined : schemaType,

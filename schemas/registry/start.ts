@@ -42,7 +42,7 @@ export interface RegistryOptions {
 }
 
 export interface RunningRegistry {
-  /** Of the first listener. */
+  /** The URL of the first listener. */
   readonly url: string
   /** Resolves when the registry has read its topic. It tries until the registry stops. */
   readonly ready: Promise<void>

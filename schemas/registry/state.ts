@@ -36,7 +36,7 @@ export class State {
   readonly #byReference = new Index<string>()
   /** The other spellings of a key that the log has. Each needs its own tombstone. */
   readonly #spellings = new Map<string, Set<string>>()
-  /** By key, because a later record with the same key replaces an unreadable one. */
+  /** A later record with the same key replaces an unreadable record, so the map uses that key. */
   readonly #unreadable = new Map<string, Unreadable>()
 
   constructor(defaultLevel: Level = 'BACKWARD') {

@@ -3,6 +3,7 @@ import { createTopics } from '../../client/admin/topic-changes.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import type { Connection } from '../../client/connection.ts'
 import { checked } from '../../client/errors.ts'
+import { STATE_KEY } from '../../common/mirror.ts'
 import { DescribeConfigs } from '../../common/protocol/apis/describe-configs.ts'
 import { Fetch } from '../../common/protocol/apis/fetch.ts'
 import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
@@ -125,11 +126,17 @@ export class Leader {
     return true
   }
 
-  /** Returns the reserved id. It also turns the guard on, unless an operator has turned it off. */
+  /** Returns the reserved id. It also turns the guard on, unless an operator has turned it off. It refuses a mirrored topic. */
   async guard(): Promise<number> {
-    const resource = { ...this.#resource, configurationKeys: [GUARD_KEY, RESERVED_KEY] }
+    const resource = { ...this.#resource, configurationKeys: [GUARD_KEY, RESERVED_KEY, STATE_KEY] }
     const { results } = await this.#connection.request(DescribeConfigs, { resources: [resource] })
     const own = checked(results[0]!).configs.filter(({ configSource }) => configSource === TOPIC_SOURCE)
+    if (own.some(({ name, value }) => name === STATE_KEY && value))
+      throw new Refusal(
+        'notPermitted',
+        `The registry only reads, because ${this.#name} is mirrored from another cluster. Send changes to the registry of that cluster. ` +
+          `To move the registry here, type: npm run provision -- mirror cut-over --topics ${this.#name}`,
+      )
     if (!own.some(({ name }) => name === GUARD_KEY)) checked(await this.#set(GUARDED))
     return Number(own.find(({ name }) => name === RESERVED_KEY)?.value ?? 0)
   }

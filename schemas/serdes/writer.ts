@@ -1,5 +1,5 @@
 /** Chooses the schema with which a key or value is written, and gets its id. Serdes, tools and the page share these rules. */
-import { type Codec, type Schema, SchemaError, type SchemaType } from '../formats/format.ts'
+import { type Codec, type Schema, SchemaError, type SchemaType, withVersions } from '../formats/format.ts'
 import { hasCode, NO_SUCH_SCHEMA, NO_SUCH_SUBJECT, RegistryError } from './errors.ts'
 import type { Reference, SchemaRegistry, SchemaText } from './registry-client.ts'
 import { type TextWithReferences, parseWithReferences } from './wire.ts'
@@ -189,7 +189,7 @@ async function misreadingsOf(
     const found = fresh.misreadings?.(await parseWithReferences(registry, latest, signal)) ?? []
     return found.map(
       (text) =>
-        `The subject ${subject} has a new version. ${text.replace('for the writer', `in version ${latest.version}`).replace('for the reader', 'in the new one')} Go back to the former type, unless each consumer reads a record with its writer's schema.`,
+        `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Go back to the former type, unless each consumer reads a record with its writer's schema.`,
     )
   } catch (error) {
     // The registration says what is wrong, if anything is.

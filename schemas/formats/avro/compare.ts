@@ -1,4 +1,4 @@
-/** Why a reader cannot read a writer. The verdicts are those of Java's SchemaCompatibility, so logical types do not count. */
+/** Why a reader cannot read a writer. The rules follow Java's SchemaCompatibility, so logical types do not count. */
 import { SchemaError } from '../format.ts'
 import { defaultOf } from './json.ts'
 import { Misfit } from './misfit.ts'

@@ -11,7 +11,7 @@ export class Defaults {
   readonly #forArrays: Node[]
   readonly #values = new Map<string, Json | undefined>()
   readonly #tupleLength: number
-  /** By the name of a listed property, or by the index of an item. */
+  /** The key is the name of a listed property, or the index of an item. */
   readonly #inner = new Map<string | number, Defaults>()
   /** The places of a recursive schema share one object. */
   readonly #shared: Map<Node, Defaults>
@@ -63,7 +63,7 @@ const NO_SCHEMA: Node = {}
 const hasParts = (value: unknown): value is Record<string, unknown> | unknown[] =>
   typeof value === 'object' && value !== null && !(value instanceof JsonNumber)
 
-/** Of an `anyOf` or `oneOf`, only a schema counts that is alone with its type. */
+/** A branch of `anyOf` or `oneOf` counts only if no other branch has its type. */
 function certainFor(nodes: Node[], kind: Kind): Node[] {
   const choices = withAllOf(nodes).map((node) =>
     (node.anyOf ?? node.oneOf ?? []).filter((choice) =>

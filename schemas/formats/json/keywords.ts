@@ -1,4 +1,4 @@
-/** Checks the keywords of one schema object, and translates those of older drafts. */
+/** Checks the keywords of one schema object, and translates the keywords of older drafts. */
 import { nearestKey } from '../../../common/properties/nearest-key.ts'
 import { JsonNumber, printJson, type Json, type JsonObject } from '../exact-json.ts'
 import { SchemaError } from '../format.ts'

@@ -30,7 +30,7 @@ interface Target {
 export function parseSchema(text: string, references: References): { json: Json; root: Node } {
   const nodes = new Map<JsonObject, Node>()
   const places = new Map<Node, string>()
-  /** By their addresses, with `#name` for an anchor. */
+  /** The key is the address of a target. An anchor ends in `#name`. */
   const targets = new Map<string, Target>()
   const byName = new Map<string, Target>()
   const links = new Map<Node, { keyword: string; ref: string; scope: Scope }[]>()

@@ -1,4 +1,4 @@
-/** Whether a reader understands a writer's records. The verdicts are those of Confluent's registry. */
+/** Whether a reader understands a writer's records. The rules follow Confluent's registry. */
 import type { DescField, DescFile, DescMessage } from '@bufbuild/protobuf'
 import {
   FeatureSet_FieldPresence as Presence,

@@ -66,7 +66,7 @@ export function readFile(text: string, references: References): LinkedFile {
   const source = sourceOf(OWN_NAME, text, false)
   add(source, [])
   const registry = createFileRegistry(create(FileDescriptorSetSchema, { file: [...done.values()] }))
-  // Custom options need the finished types. Those of the imports change nothing here.
+  // Custom options need the finished types. The options of imported files change nothing here.
   for (const option of source.options) if (isCustom(option)) applyOption(option, source, names, registry)
   const writtenEntries = new Set(
     source.options.flatMap(({ owner, path }) => (path[0]!.name === 'map_entry' ? [owner] : [])),

@@ -50,7 +50,7 @@ export interface Slot extends Item {
 export interface Layout {
   readonly slots: readonly Slot[]
   readonly byNumber: ReadonlyMap<number, Slot>
-  /** By the names of the schema and the names of JSON. */
+  /** Has each field under its name in the schema, and under its JSON name. */
   readonly byName: ReadonlyMap<string, Slot>
   readonly withMessages: readonly Slot[]
   readonly required: readonly Slot[]

@@ -2,7 +2,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 
 import { Cluster } from '../../../client/cluster.ts'
 import { call } from '../../../common/http/call.ts'
@@ -104,11 +103,15 @@ async function underFire(count: number, between: number): Promise<{ faults: numb
     const wanted = Math.min(count, answered.size + more)
     return waitUntil(() => done.signal.aborted || answered.size >= wanted, 'clients go on', PATIENCE_MS)
   }
-  const leader = (): Promise<number> =>
-    admin.retry('The leader', async () => {
-      const { leaderId, isrNodes } = (await admin.refresh(['_schemas'])).topics[0]!.partitions[0]!
-      return isrNodes.length === 3 ? leaderId : sleep(100).then(leader)
-    })
+  async function leader(): Promise<number> {
+    const partition = () => admin.topic('_schemas')?.partitions[0]
+    const isInSync = async (): Promise<boolean> => {
+      await admin.retry('The leader', () => admin.refresh(['_schemas']))
+      return partition()?.isrNodes.length === 3
+    }
+    await waitUntil(isInSync, 'all replicas of _schemas are in sync', PATIENCE_MS)
+    return partition()!.leaderId
+  }
   // A fault lasts until the others have taken over.
   const faults = [
     async () => {
