@@ -1,6 +1,6 @@
 /**
  * Limits the state that clients pile up in the heap (docs/sizing.md). Each kind has its own share, so one job with ever new ids does
- * not shut out new groups. A limit refuses only new entries. Stored entries always load.
+ * not shut out new groups. A limit refuses only new entries. Stored entries load as long as the heap has room.
  */
 import { getHeapStatistics } from 'node:v8'
 
@@ -20,6 +20,10 @@ export interface StateUse {
   /** An estimate of their heap. */
   readonly bytes: number
   readonly topic?: string
+  /** Forgets the oldest entries until the rest fits into `bytes`. */
+  readonly shrinkTo?: (bytes: number) => void
+  /** Two measurements of one part have the same owner. */
+  readonly owner?: object
 }
 
 interface Watched {
@@ -32,18 +36,31 @@ interface Watched {
   topic?: string | undefined
 }
 
-const HEAP_BYTES = getHeapStatistics().heap_size_limit
+/** V8's limit includes the young generation and the broker's code. */
+const OWN_BYTES = 48 * 2 ** 20
+const HEAP_BYTES = Math.max(OWN_BYTES, getHeapStatistics().heap_size_limit - OWN_BYTES)
+/** All kinds together may take this part of the heap. It holds each share once, and the shares of the coordinators twice. */
+const FULL_SHARE = 0.82
 /** A measurement visits all logs or groups. */
 const FRESH_MS = 1_000
 /** Clients that most likely have not filled a share are refused only at this ratio. */
 export const LAST_RATIO = 1.2
+/**
+ * At `ratio`, producers are forgotten down to `leftRatio`. For `againMs` after that, `againRatio` is the ceiling. So a
+ * broker that has read a long log has room for new producers.
+ */
+const CEILING = { ratio: 1.3, leftRatio: 0.8, againRatio: 0.9, againMs: 60_000 }
+/** A start opens thousands of logs. It measures all of them only after growth by this ratio. */
+const UNMEASURED_RATIO = 0.05
 
 export class StateLimits {
   readonly #options
   readonly #watched = new Map<StateKind, Watched>()
+  #unmeasuredBytes = 0
+  #shrunkMs = -Infinity
 
-  constructor(options: { config: Pick<Config, 'get'>; clock: Clock; logger: Logger }) {
-    this.#options = options
+  constructor(options: { config: Pick<Config, 'get'>; clock: Clock; logger: Logger; heapBytes?: number }) {
+    this.#options = { heapBytes: HEAP_BYTES, ...options }
   }
 
   /** `stretch` multiplies the limit while this broker stands in for other brokers. */
@@ -69,10 +86,16 @@ export class StateLimits {
     })
   }
 
-  /** Throws an error that is not retriable. */
+  /** A broker gets there only if it stands in for several others, or after its heap was made smaller. */
+  isHeapFull(freshMs = 0): boolean {
+    const kinds = Array.from(this.#watched.keys(), (kind) => this.#measured(kind, freshMs)!)
+    return bytesOf(kinds) >= FULL_SHARE * this.#wholeHeapBytes
+  }
+
+  /** Throws an error that is not retriable. A `limit` above 1 also lets a client into a full heap. */
   mustHaveRoom(kind: StateKind, limit = 1): void {
     const { entries = 0, ratio = 0 } = this.#measured(kind) ?? {}
-    if (ratio < limit) return
+    if (ratio < limit && (limit > 1 || !this.isHeapFull(FRESH_MS))) return
     const { title, advice } = STATE_KINDS[kind]
     throw new KafkaError(
       'POLICY_VIOLATION',
@@ -80,8 +103,37 @@ export class StateLimits {
     )
   }
 
+  /**
+   * Bounds the producers that no refusal can stop, whatever their records say. The largest partitions shrink to one
+   * size. `grown` need not be among the watched parts yet.
+   */
+  keepProducersUnderCeiling(grown: StateUse): void {
+    const shareBytes = this.#wholeHeapBytes * STATE_KINDS.producer_ids.heapShare
+    const watched = this.#watched.get('producer_ids')
+    this.#unmeasuredBytes += grown.bytes
+    if (watched === undefined || this.#unmeasuredBytes < UNMEASURED_RATIO * shareBytes) return
+    this.#unmeasuredBytes = 0
+    const parts = [...watched.parts()].filter(({ owner }) => owner !== grown.owner).concat(grown)
+    const nowMs = this.#options.clock.monotonicMs()
+    const ceiling = nowMs - this.#shrunkMs < CEILING.againMs ? CEILING.againRatio : CEILING.ratio
+    if (bytesOf(parts) < ceiling * shareBytes) return
+    this.#shrunkMs = nowMs
+    watched.measuredMs = -Infinity
+    let leftBytes = CEILING.leftRatio * shareBytes
+    for (const [done, { bytes, shrinkTo }] of parts.sort((a, b) => a.bytes - b.bytes).entries()) {
+      const fairBytes = leftBytes / (parts.length - done)
+      if (bytes > fairBytes) shrinkTo?.(fairBytes)
+      leftBytes -= Math.min(bytes, fairBytes)
+    }
+  }
+
+  /** A setting below the real heap only refuses new entries. It takes no stored entry away. */
+  get #wholeHeapBytes(): number {
+    return Math.max(this.#options.config.get('state.limits.heap.bytes'), this.#options.heapBytes)
+  }
+
   #limitOf(kind: StateKind, { stretch }: Watched): number {
-    const heapBytes = this.#options.config.get('state.limits.heap.bytes') || HEAP_BYTES
+    const heapBytes = this.#options.config.get('state.limits.heap.bytes') || this.#options.heapBytes
     return heapBytes * STATE_KINDS[kind].heapShare * stretch()
   }
 
@@ -111,4 +163,8 @@ export class StateLimits {
       measuredMs: clock.monotonicMs(),
     })
   }
+}
+
+function bytesOf(parts: readonly Pick<StateUse, 'bytes'>[]): number {
+  return parts.reduce((sum, { bytes }) => sum + bytes, 0)
 }

@@ -350,6 +350,7 @@ function createShards(
     isLeaderOf: (index) =>
       metadata.image.topics.get(OFFSETS_TOPIC)?.partitions[index]?.leader === config.brokerId,
     appendTimeoutMs: config.get('offsets.commit.timeout.ms'),
+    limits,
     loadBufferBytes: config.get('offsets.load.buffer.size'),
     clock,
     logger,

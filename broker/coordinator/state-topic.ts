@@ -7,6 +7,7 @@
  * state in memory is carried over.
  */
 import { KafkaError } from '../../common/protocol/errors.ts'
+import type { StateLimits } from '../config/state-limits.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { LeadershipChange } from '../replication/replica-manager.ts'
 import type { Clock } from '../../common/runtime/clock.ts'
@@ -61,12 +62,15 @@ export interface StateTopicOptions<Owner> {
   readonly appendTimeoutMs: number
   /** Bytes to read from the log at a time. */
   readonly loadBufferBytes: number
+  readonly limits?: Pick<StateLimits, 'isHeapFull'> | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
 
 /** The delay before another attempt to load a partition whose log could not be read. */
 const LOAD_RETRY_MS = 5000
+/** A log with more offsets may need much of the heap. */
+const LONG_LOG = 1_000
 
 interface Term<Owner> {
   readonly owner: Owner
@@ -84,6 +88,8 @@ export class StateTopic<Owner extends StateOwner> {
   readonly #terms = new Map<number, Term<Owner>>()
   /** Wakes the requests that wait for a partition to be read. Each connection has one of them at most. */
   readonly #waiting = new Set<() => void>()
+  /** Long logs load one after another, so that the limits have counted each before the next begins. */
+  #longLoad: Term<Owner> | undefined
   #unsubscribe: () => void = () => {}
 
   constructor(options: StateTopicOptions<Owner>) {
@@ -210,6 +216,7 @@ export class StateTopic<Owner extends StateOwner> {
     if (term === undefined) return
     this.#terms.delete(index)
     term.ended = true
+    if (this.#longLoad === term) this.#longLoad = undefined
     term.writer.end()
     term.owner.stop()
     this.#changed()
@@ -221,9 +228,10 @@ export class StateTopic<Owner extends StateOwner> {
     const fields = { topic, partition: index, leaderEpoch: term.leaderEpoch }
     try {
       if (this.#options.onlyReplicated) await untilReplicated(partition)
+      if (partition.log.logEndOffset - partition.log.logStartOffset > LONG_LOG)
+        await this.#untilRoom(term, fields)
       const records = await this.#loadLog(term, partition)
       if (term.ended) return
-      this.#changed()
       const tookMs = Math.round(clock.monotonicMs() - startedMs)
       logger[records > 0 ? 'info' : 'debug']({ ...fields, records, tookMs }, 'loaded state')
     } catch (error) {
@@ -233,7 +241,24 @@ export class StateTopic<Owner extends StateOwner> {
       clock.after(LOAD_RETRY_MS, () => {
         if (!term.ended) this.#begin(index, partition)
       })
+    } finally {
+      if (this.#longLoad === term) this.#longLoad = undefined
+      this.#changed()
     }
+  }
+
+  /** The last living broker leads all partitions. If it loaded more than fits, it would die, and again at each start. */
+  async #untilRoom(term: Term<Owner>, fields: object): Promise<void> {
+    const { limits, logger } = this.#options
+    while (!term.ended && this.#longLoad !== undefined) await this.#nextChange(LOAD_RETRY_MS)
+    if (term.ended) return
+    this.#longLoad = term
+    if (!limits?.isHeapFull()) return
+    logger.error(
+      fields,
+      'the broker has no heap for more groups or transactional ids, so their clients wait. Start the other brokers, or raise broker.memoryMiB',
+    )
+    while (!term.ended && limits.isHeapFull()) await this.#nextChange(LOAD_RETRY_MS)
   }
 
   /**

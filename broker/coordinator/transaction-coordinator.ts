@@ -244,6 +244,7 @@ function createShards(
     // Otherwise this broker could send markers for an outcome that is then lost, and end only half of a transaction.
     onlyReplicated: true,
     appendTimeoutMs: APPEND_TIMEOUT_MS,
+    limits: options.limits,
     loadBufferBytes: config.get('transaction.state.log.load.buffer.size'),
     clock,
     logger,

@@ -17,14 +17,14 @@ export const STATE_KINDS = {
   },
   producer_ids: {
     title: 'producer ids in its partitions',
-    heapShare: 0.2,
+    heapShare: 0.15,
     atLimit:
       'partitions with many producers refuse new producers. From 90 %, they forget a producer after an idle hour',
     advice: 'let applications keep their producers open, or lower producer.id.expiration.ms',
   },
   segments: {
     title: 'closed segments',
-    heapShare: 0.15,
+    heapShare: 0.1,
     atLimit:
       'logs with many segments let the next segment grow to 1 GiB, so their retention and compaction come later',
     advice:

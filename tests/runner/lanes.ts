@@ -11,9 +11,11 @@ const TESTS = path.resolve(import.meta.dirname, '..')
 /** Paths below tests/, without `.test.ts`. CI has no time for these suites. */
 export const SLOW = [
   'broker/worst-clients',
+  'browser/mirror',
   'chaos/chaos',
+  'cluster/full-state',
   'compat/{engines,kafka-directories,schemas,snippets}',
-  'container/compose',
+  'compat/mirror/{clients,from-*,full-disk}',
   'provision/local/{listen-for-others,restore-local}',
   'connect/connectors/postgres/take-over',
   'connect/connectors/jdbc/{crashes,mysql}',
@@ -28,8 +30,8 @@ export const SLOW = [
   'hosts/{connectors,restore,taken-over,workers}',
   'provision/{lost-words,local/restore-word-count}',
   'simulation/backup/requests',
-  'hosts/{schemas,toy-service}',
-  'provision/local/registry-local',
+  'hosts/{mirror,schemas,toy-service}',
+  'provision/local/{mirror,registry}-local',
   'schemas/formats/avro/like-java',
   'streams/runtime/backlog',
 ]
@@ -64,7 +66,7 @@ export const HEAVY = [
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/{doctor,users},watch/client-problems}',
   'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,verbs/secrets}',
   'simulation/{damaged-coordinator,planted-bugs,simulation,stalled-disk,transactions/crash-matrix}',
-  'schemas/registry/under-fire',
+  'schemas/registry/{mirrored,under-fire}',
   'stacks/{main,operations}',
   'streams/runtime/{bad-input,defaults,earlier-moment,one-process,order,schemas,several-processes,under-fire}',
   'testing/*',

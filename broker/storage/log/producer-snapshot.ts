@@ -8,7 +8,7 @@ import { crc32c } from '../../../common/protocol/crc32c.ts'
 import { ByteReader } from '../../../common/protocol/reader.ts'
 import { addSequence } from '../../../common/protocol/record-batch.ts'
 import { ByteWriter } from '../../../common/protocol/writer.ts'
-import { type Producer, ProducerState } from './producer-state.ts'
+import { type Producer, ProducerState, type ThinOut } from './producer-state.ts'
 
 const VERSION = 1
 const HEADER_BYTES = 6
@@ -42,7 +42,7 @@ export function encodeSnapshot(state: ProducerState): Buffer {
 }
 
 /** Throws CorruptSnapshotError. */
-export function decodeSnapshot(bytes: Buffer): ProducerState {
+export function decodeSnapshot(bytes: Buffer, thinOut?: ThinOut): ProducerState {
   const version = bytes.length < HEADER_BYTES + COUNT_BYTES ? undefined : bytes.readInt16BE(0)
   if (version !== VERSION) {
     throw new CorruptSnapshotError(`${bytes.length} bytes of version ${version ?? 'unknown'}`)
@@ -55,7 +55,11 @@ export function decodeSnapshot(bytes: Buffer): ProducerState {
   if (bytes.length !== HEADER_BYTES + COUNT_BYTES + count * ENTRY_BYTES) {
     throw new CorruptSnapshotError(`${bytes.length} bytes for ${count} producers`)
   }
-  return ProducerState.of(Array.from({ length: count }, () => decodeProducer(reader)))
+  return ProducerState.of(decodeProducers(reader, count), thinOut)
+}
+
+function* decodeProducers(reader: ByteReader, count: number): Generator<readonly [number, Producer]> {
+  for (let left = count; left > 0; left -= 1) yield decodeProducer(reader)
 }
 
 function decodeProducer(reader: ByteReader): readonly [number, Producer] {

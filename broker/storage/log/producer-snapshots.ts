@@ -7,7 +7,7 @@ import type { Logger } from '../../../common/runtime/logger.ts'
 import { offsetFileName } from '../file-names.ts'
 import type { Files } from '../files.ts'
 import { CorruptSnapshotError, decodeSnapshot } from './producer-snapshot.ts'
-import type { ProducerState } from './producer-state.ts'
+import type { ProducerState, ThinOut } from './producer-state.ts'
 
 export class ProducerSnapshots {
   readonly #files: Files
@@ -48,19 +48,19 @@ export class ProducerSnapshots {
    * Returns the state from the newest usable snapshot at or before `offset`, and the offset of that snapshot. The
    * caller adds the later batches. Returns undefined if there is none.
    */
-  newest(offset: number): { state: ProducerState; offset: number } | undefined {
+  newest(offset: number, thinOut?: ThinOut): { state: ProducerState; offset: number } | undefined {
     for (const candidate of this.#offsets.filter((known) => known <= offset).reverse()) {
-      const state = this.#read(candidate)
+      const state = this.#read(candidate, thinOut)
       if (state !== undefined) return { state, offset: candidate }
       this.remove(candidate)
     }
     return undefined
   }
 
-  #read(offset: number): ProducerState | undefined {
+  #read(offset: number, thinOut?: ThinOut): ProducerState | undefined {
     const path = this.#path(offset)
     try {
-      return decodeSnapshot(this.#files.readFile(path) ?? Buffer.alloc(0))
+      return decodeSnapshot(this.#files.readFile(path) ?? Buffer.alloc(0), thinOut)
     } catch (error) {
       if (!(error instanceof CorruptSnapshotError)) throw error
       this.#logger.warn({ path, reason: error.message }, 'producer snapshot unusable, removed')

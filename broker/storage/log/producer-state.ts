@@ -13,14 +13,13 @@ import { addSequence, type BatchView } from '../../../common/protocol/record-bat
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { type Beginning, type VerificationGuard, VerificationGuards } from './verification-guards.ts'
 import type { StateUse } from '../../config/state-limits.ts'
+import { COPIED_PRODUCERS } from '../../../common/mirror.ts'
 
 /** A client keeps at most this many batches in flight. */
 const BATCHES_KEPT = 5
 /** The heap of a producer, and of each of its batches. `npm run bench -- state` measures them. */
 const PRODUCER_BYTES = 200
 const BATCH_BYTES = 100
-/** So few producers need no look at the heap. */
-export const FEW_PRODUCERS = 100
 /** While a log is opened, the high watermark is not known yet, and a segment may have millions of transactions. */
 const MAX_UNREPLICATED = 10_000
 
@@ -87,6 +86,9 @@ interface EndedTransaction {
   readonly lastOffset: number
 }
 
+/** May forget producers of a state that grows. */
+export type ThinOut = (state: ProducerState) => void
+
 export class ProducerState {
   readonly #producers = new Map<number, Producer>()
   /** Producer ids of the open transactions, by first offset in ascending order. */
@@ -94,18 +96,22 @@ export class ProducerState {
   /** Ended transactions whose markers may not be below the high watermark yet. */
   #unreplicated: EndedTransaction[] = []
   #batchCount = 0
-  #sizeAtLastLook = FEW_PRODUCERS
+  #sizeAtLastLook = 0
   #firstUnstableOffset: number | undefined
   readonly #guards = new VerificationGuards()
 
   /** Creates the state from the producers in a snapshot. */
-  static of(producers: Iterable<readonly [number, Producer]>): ProducerState {
+  static of(producers: Iterable<readonly [number, Producer]>, thinOut?: ThinOut): ProducerState {
     const state = new ProducerState()
     for (const [id, producer] of producers) {
       state.#producers.set(id, producer)
       state.#batchCount += producer.batches.length
+      if (thinOut) state.whenGrown(thinOut)
     }
-    const open = [...state.#producers].filter(([, producer]) => producer.transactionFirstOffset >= 0)
+    const open = state
+      .entries()
+      .filter(([, producer]) => producer.transactionFirstOffset >= 0)
+      .toArray()
     open.sort(([, a], [, b]) => a.transactionFirstOffset - b.transactionFirstOffset)
     for (const [id, { transactionFirstOffset }] of open) state.#open.set(transactionFirstOffset, id)
     state.#findFirstUnstable()
@@ -124,7 +130,7 @@ export class ProducerState {
     return this.#producers.has(producerId)
   }
 
-  entries(): IterableIterator<[number, Producer]> {
+  entries(): MapIterator<[number, Producer]> {
     return this.#producers.entries()
   }
 
@@ -133,9 +139,10 @@ export class ProducerState {
     return this.#firstUnstableOffset
   }
 
-  /** Timestamp of the last batch in the earliest open transaction. Undefined if none is open. */
+  /** Timestamp of the last batch in the earliest open transaction. A copied one does not count, because only the source can end it. */
   get earliestTransactionTimestamp(): number | undefined {
-    for (const producerId of this.#open.values()) return this.#producers.get(producerId)?.lastTimestamp
+    for (const producerId of this.#open.values())
+      if (producerId < COPIED_PRODUCERS) return this.#producers.get(producerId)?.lastTimestamp
     return undefined
   }
 
@@ -306,9 +313,9 @@ export class ProducerState {
   }
 
   /** Calls `look` each time the producers have grown by an eighth. So it may visit all of them. */
-  whenGrown(look: (state: ProducerState) => void): void {
-    this.#sizeAtLastLook = Math.max(FEW_PRODUCERS, Math.min(this.#sizeAtLastLook, this.size))
-    if (this.size < 1.125 * this.#sizeAtLastLook) return
+  whenGrown(look: ThinOut): void {
+    this.#sizeAtLastLook = Math.min(this.#sizeAtLastLook, this.size)
+    if (this.size < 1.125 * this.#sizeAtLastLook + 10) return
     look(this)
     this.#sizeAtLastLook = this.size
   }
@@ -331,6 +338,12 @@ export class ProducerState {
       const isOld = producer.lastTimestamp < beforeMs && lastOffsetOf(producer) < firstSpared
       if (isOld && producer.transactionFirstOffset < 0) this.#forget(id, producer)
     }
+  }
+
+  /** Forgets the producers that wrote first, until the rest takes about `bytes`. Open transactions stay. */
+  shrinkTo(bytes: number): void {
+    const spared = Math.floor((this.size * bytes) / this.use.bytes)
+    this.forgetOlder(-Infinity, 0, Math.max(1, spared))
   }
 
   #forget(id: number, producer: Producer): void {

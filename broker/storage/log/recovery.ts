@@ -17,7 +17,7 @@ import { continuation } from './journal-file.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogSegments } from './log-segments.ts'
 import type { ProducerSnapshots } from './producer-snapshots.ts'
-import { ProducerState } from './producer-state.ts'
+import { ProducerState, type ThinOut } from './producer-state.ts'
 import type { TieredStart } from './tiered-start.ts'
 import { Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
@@ -200,9 +200,9 @@ export function loadProducers(
   segments: readonly Segment[],
   snapshots: ProducerSnapshots,
   endOffset: number,
-  thinOut: (state: ProducerState) => void = () => {},
+  thinOut: ThinOut = () => {},
 ): ProducerState {
-  const { state, offset: from } = snapshots.newest(endOffset) ?? {
+  const { state, offset: from } = snapshots.newest(endOffset, thinOut) ?? {
     state: new ProducerState(),
     offset: segments[0]?.baseOffset ?? 0,
   }

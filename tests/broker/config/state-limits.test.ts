@@ -122,11 +122,11 @@ test('with too many segments, records go into the active segment', async () => {
 test('new transactional ids stop before their producer ids shut out the producers of other applications', async () => {
   const clock = systemClock
   const limits = new StateLimits({
-    config: { get: () => 5_000 } as unknown as Config,
+    config: { get: () => 20_000 } as unknown as Config,
     clock,
     logger: silentLogger,
   })
-  limits.watch('producer_ids', () => [{ entries: 1, bytes: 1_150 }])
+  limits.watch('producer_ids', () => [{ entries: 1, bytes: 3_450 }])
   const shard = new TransactionShard({ limits, clock, logger: silentLogger } as TransactionShardOptions)
   const init = { kind: 'init', timeoutMs: 1, producerId: -1, producerEpoch: -1 } as const
   await expect(shard.ask('new', init)).rejects.toThrow('POLICY_VIOLATION')

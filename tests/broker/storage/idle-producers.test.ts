@@ -48,24 +48,32 @@ test('detects a repeated batch of old records, also after a restart, until its p
 describe('a log with more past producers than fit into the heap', () => {
   const COUNT = 4_000
   /** The share of producer ids has room for 2,000 of them. */
-  const SMALL_HEAP = 3_000_000
+  const SMALL_HEAP = 4_000_000
   const clock = new ManualClock()
 
   function open(files: CrashingFiles, heapBytes: number): Promise<LogManager> {
-    const config = { get: () => heapBytes } as unknown as Config
-    const stateLimits = new StateLimits({ config, clock, logger: silentLogger })
+    const config = { get: () => 0 } as unknown as Config
+    const stateLimits = new StateLimits({ config, clock, logger: silentLogger, heapBytes })
     return openLogs('/logs', files, { clock, stateLimits })
   }
 
-  /** A new producer came each 10 s. The first one has an open transaction, and the last one sent an old record. */
-  async function catchUp(manager: LogManager): Promise<void> {
-    const log = await manager.create('t', 0, TOPIC_ID, storageConfig.topic(new Map()))
-    const batches = Array.from({ length: COUNT }, (_, producerId) => {
-      const ageMs = producerId === COUNT - 1 ? 2 * DAY_MS : (COUNT - producerId) * 10_000
+  /** A new producer came each 10 s, and the last one sent an old record. */
+  const advancing = (n: number): number => (n === COUNT - 1 ? 2 * DAY_MS : (COUNT - n) * 10_000)
+  const AGES = Object.entries({ advance: advancing, 'stand still': () => 0, 'lie ahead': () => -DAY_MS })
+
+  /** The first producer has an open transaction. */
+  async function catchUp(
+    manager: LogManager,
+    ageOf: typeof advancing,
+    partition = 0,
+    length = COUNT,
+  ): Promise<void> {
+    const log = await manager.create('t', partition, TOPIC_ID, storageConfig.topic(new Map()))
+    const batches = Array.from({ length }, (_, producerId) => {
       const options = {
         producerId,
         sequence: 0,
-        timestamp: clock.now() - ageMs,
+        timestamp: clock.now() - ageOf(producerId),
         isTransactional: producerId === 0,
       }
       const batch = producerBatch(['v'], options)
@@ -85,23 +93,53 @@ describe('a log with more past producers than fit into the heap', () => {
   }
   const OPEN_AND_RECENT = [true, 0, COUNT - 1_000, COUNT - 1]
 
-  test('a replica that catches up keeps the recent ones', async () => {
+  test.each(AGES)('a replica that catches up keeps the recent ones, if timestamps %s', async (_, ageOf) => {
     const manager = await open(new CrashingFiles(), SMALL_HEAP)
-    await catchUp(manager)
+    await catchUp(manager, ageOf)
     expect(remembered(manager)).toEqual(OPEN_AND_RECENT)
     await manager.close()
   })
 
-  test('a start after a crash keeps the recent ones, and a larger heap keeps all', async () => {
+  test.each(AGES)('a start after a crash keeps the recent ones, if timestamps %s', async (_, ageOf) => {
     const files = new CrashingFiles()
     const roomy = await open(files, 10 * SMALL_HEAP)
-    await catchUp(roomy)
+    await catchUp(roomy, ageOf)
     expect(roomy.get('t', 0)!.producers.use.entries).toBe(COUNT)
     const manager = await open(
       files.afterCrash(() => 0.999),
       SMALL_HEAP,
     )
     expect(remembered(manager)).toEqual(OPEN_AND_RECENT)
+    await manager.close()
+  })
+
+  async function afterSmallerHeap(counts: readonly number[]): Promise<number[]> {
+    const files = new CrashingFiles()
+    const roomy = await open(files, 10 * SMALL_HEAP)
+    for (const [partition, count] of counts.entries()) await catchUp(roomy, () => 0, partition, count)
+    await roomy.close()
+    const manager = await open(files, SMALL_HEAP)
+    const left = counts.map((_, partition) => manager.get('t', partition)!.producers.use.entries)
+    await manager.close()
+    return left
+  }
+
+  test('the largest snapshot makes room for a log that opens later', async () => {
+    const [large, small] = await afterSmallerHeap([2_500, 500])
+    expect([large! < 1_500, small]).toEqual([true, 500])
+  })
+
+  test('many logs with few producers fit too', async () => {
+    const left = await afterSmallerHeap(Array.from({ length: 50 }, () => 80))
+    expect(left.reduce((sum, count) => sum + count)).toBeLessThan(2_000)
+    expect(Math.min(...left)).toBeGreaterThan(25)
+  })
+
+  test('a replica and a start keep all recent producers that the limits have let in', async () => {
+    expect(await afterSmallerHeap([2_400])).toEqual([2_400])
+    const manager = await open(new CrashingFiles(), SMALL_HEAP)
+    await catchUp(manager, () => 0, 0, 2_400)
+    expect(manager.get('t', 0)!.producers.use.entries).toBe(2_400)
     await manager.close()
   })
 })

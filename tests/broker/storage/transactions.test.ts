@@ -1,4 +1,5 @@
 /** Transactions in a partition's log: the last stable offset, aborted transactions, and which producers may write. */
+import { COPIED_PRODUCERS } from '../../../common/mirror.ts'
 import type { LogManager } from '../../../broker/storage/directories/log-manager.ts'
 import type { PartitionLog } from '../../../broker/storage/log/partition-log.ts'
 import { ProducerState } from '../../../broker/storage/log/producer-state.ts'
@@ -162,6 +163,8 @@ test('detects a transaction that is open for too long', async () => {
   const aMinute = 60_000
   const timestamp = Date.now() - 2 * aMinute
   await log.appendAsLeader(producerBatch(['plain'], { producerId: 6, sequence: 0, timestamp }), 1)
+  const copied = { producerId: COPIED_PRODUCERS, sequence: 0, isTransactional: true, timestamp }
+  await log.appendAsLeader(producerBatch(['of the source'], copied), 1)
   expect(log.producers.hasLateTransaction(aMinute)).toBe(false)
   const begun = { producerId: 7, sequence: 0, isTransactional: true, timestamp }
   await log.appendAsLeader(producerBatch(['v'], begun), 1)

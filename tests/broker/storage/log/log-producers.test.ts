@@ -24,7 +24,7 @@ test('a job that leaks producers harms only its own partition, and only until th
   const config = loadConfig({
     'node.id': '1',
     'quorum.connect': '127.0.0.1:2379',
-    'state.limits.heap.bytes': '1500000',
+    'state.limits.heap.bytes': '2000000',
   })
   const limits = new StateLimits({ config, clock, logger })
   const partitionWith = (count: number): LogProducers => {
