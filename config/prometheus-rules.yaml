@@ -212,6 +212,19 @@ groups:
         annotations:
           summary: The group {{ $labels.consumergroup }} has committed beyond the end of a log.
           command: npm run provision -- doctor
+      - alert: KafkaMirrorBehind
+        expr: max by (cluster) (brokerkit_mirror_problem{kind!="mirror-late-writes"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The mirror of {{ $labels.cluster }} cannot copy, or is behind.
+          command: npm run provision -- doctor
+      - alert: KafkaMirrorLateWrites
+        expr: max by (cluster) (brokerkit_mirror_problem{kind="mirror-late-writes"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: After a cut-over or a fail-over, the source has records that {{ $labels.cluster }} lacks.
+          command: npm run provision -- doctor
       - alert: KafkaConsolesUnreachable
         expr: max by (cluster) (up{job="brokerkit-console"}) == 0
         for: 1m

@@ -116,6 +116,7 @@ export const SETTINGS = objectOf<ConsoleSettings>(
     web: WEB,
     nodes: listOf(NODE),
     self: SELF,
+    mirror: objectOf<ConsoleSettings['mirror']>({ statusUrl: TEXT }, ['statusUrl']),
     connect: objectOf<ConsoleSettings['connect']>({ statusTopic: TEXT, healthUrl: TEXT }, [
       'statusTopic',
       'healthUrl',

@@ -21,6 +21,8 @@ export interface ConsoleSettings {
   readonly self?: OwnNode
   /** Set if the nodes run workers of Connect. `healthUrl` belongs to the worker on this node. */
   readonly connect?: { readonly statusTopic: string; readonly healthUrl: string }
+  /** Set if the cluster has a mirror. The address belongs to the mirror on this machine. */
+  readonly mirror?: { readonly statusUrl: string }
   /** The users whose rights cluster.yaml decides. Provisioning would undo a change from the page. */
   readonly managedUsers: readonly string[]
   /** The topics that cluster.yaml lists, each with the names of the settings that it gives. Provisioning would restore both. */

@@ -10,7 +10,13 @@ interface Effects {
   readonly any?: readonly ProblemKind[]
 }
 
-const SYMPTOMS = ['canary-fails', 'canary-slow', 'clients-refused'] as const
+const SYMPTOMS = [
+  'canary-fails',
+  'canary-slow',
+  'clients-refused',
+  'mirror-stopped',
+  'mirror-behind',
+] as const
 const CLIENTS = [
   ...SYMPTOMS,
   'group-still',

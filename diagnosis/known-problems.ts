@@ -770,6 +770,25 @@ const ENTRIES = {
     why: 'the registry serves the schemas that it has, but takes no new one. The record may be a schema that clients need.',
     cure: () => run(`${PROVISION} doctor`),
   },
+  'mirror-late-writes': {
+    severity: 'critical',
+    cause: 'a client still has the address of the source.',
+    why: 'these records do not arrive here, so the consumers of this cluster never get them.',
+    cure: () => run(`${PROVISION} mirror status`),
+  },
+  'mirror-stopped': {
+    severity: 'warning',
+    cause: 'its process has ended, or it cannot read its notes from this cluster.',
+    why: 'a fail-over loses what is not copied. Retention at the source may remove it too.',
+    cure: () => run(`${LOGS} --unit mirror`),
+  },
+  'mirror-behind': {
+    severity: 'warning',
+    cause:
+      'the source gets records faster than the mirror copies them, or the mirror is catching up after a stop.',
+    why: 'a fail-over loses the records that are not here yet, and a cut-over must wait for them.',
+    cure: () => run(`${PROVISION} mirror status`),
+  },
   'connector-failed': {
     severity: 'warning',
     cause: "the connector's own message is shown above.",

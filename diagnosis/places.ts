@@ -91,6 +91,7 @@ function onThisMachine(folder: string, node: NamedNode | undefined): Differences
     },
     'certificate-expires': { severity: 'notice', ...run(renew) },
     'certificate-expired': run(renew),
+    'mirror-stopped': run(verbHere(folder, 'doctor')),
   }
 }
 

@@ -280,6 +280,20 @@ export const RULES: readonly Rule[] = [
       }) as const,
   ),
   {
+    name: 'mirror',
+    summary: 'The mirror cannot copy, or is a minute behind',
+    kinds: ['mirror-stopped', 'mirror-behind'],
+    after: '2m',
+    hasNoNode: true,
+  },
+  {
+    name: 'mirror-late-writes',
+    summary: 'After a cut-over or a fail-over, the source has records that are not here',
+    kinds: ['mirror-late-writes'],
+    after: '0s',
+    hasNoNode: true,
+  },
+  {
     name: 'group-still',
     summary: 'Records wait, and a group has not committed for longer than it usually pauses',
     kinds: ['group-still'],
@@ -343,6 +357,7 @@ export const FLAPPING_MS = 10 * 60_000
 /** These findings report a loss, and go away by themselves. So their alerts end without a recovery. */
 export const LOSSES: ReadonlySet<string> = new Set([
   'group-missed',
+  'mirror-late-writes',
   'unclean-election',
   'bucket-lost',
   'bucket-set-aside',

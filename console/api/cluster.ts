@@ -57,6 +57,7 @@ export interface BrokerRow {
 export interface TopicRow {
   readonly name: string
   readonly isInternal: boolean
+  readonly isMirrored: boolean
   readonly partitions: number
   readonly replicationFactor: number
   readonly health: 'ok' | 'under-replicated' | 'under-min-isr' | 'offline'

@@ -7,6 +7,7 @@ export interface Session {
   readonly place: 'hosts' | 'local' | 'other'
   /** Set if the nodes run workers of Connect. */
   readonly hasConnect?: true
+  readonly hasMirror?: true
   /** Set if the console has a schema registry. */
   readonly hasSchemas?: true
   /** How the user types `npm run provision --`. It differs for an installed package. */

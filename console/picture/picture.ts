@@ -69,6 +69,7 @@ export interface DiskPicture {
 export interface TopicPicture {
   readonly name: string
   readonly isInternal: boolean
+  readonly isMirrored?: boolean | undefined
   readonly minInsyncReplicas: number | null
   readonly cleanup: string | null
   /** -1 is no limit. */

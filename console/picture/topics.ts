@@ -14,6 +14,7 @@ import { isRefusal } from './reasons.ts'
 import { sameListOr, sameOr } from './sharing.ts'
 import { UnlessSame } from './unless-same.ts'
 import { limitOnDisk } from '../../diagnosis/disk-forecast.ts'
+import { MIRROR_TOPIC, STATE_KEY } from '../../common/mirror.ts'
 
 interface Topic {
   readonly name: string
@@ -21,7 +22,7 @@ interface Topic {
   readonly isInternal: boolean
   readonly partitions: Partition[]
   /** Undefined until the console has asked. */
-  settings?: Pick<TopicPicture, keyof typeof KEYS | 'tiering'>
+  settings?: Pick<TopicPicture, keyof typeof KEYS | 'tiering' | 'isMirrored'>
 }
 
 const KEYS = {
@@ -90,7 +91,7 @@ export class Topics {
       const resources = part.map(({ name }) => ({
         resourceType: RESOURCE_TYPES.topic,
         resourceName: name,
-        configurationKeys: [...Object.values(KEYS), ...TIERING_KEYS],
+        configurationKeys: [...Object.values(KEYS), ...TIERING_KEYS, STATE_KEY],
       }))
       for (const result of (await broker.request(DescribeConfigs, { resources })).results) {
         const [topic, error] = [this.#topics.get(result.resourceName), errorOf(result)]
@@ -105,6 +106,7 @@ export class Topics {
           cleanup: valueOf(KEYS.cleanup),
           retentionMs: numberOf(KEYS.retentionMs),
           retentionBytes: numberOf(KEYS.retentionBytes),
+          isMirrored: valueOf(STATE_KEY) ? true : undefined,
           tiering:
             valueOf('remote.storage.enable') === 'true'
               ? sameOr(former?.tiering, {
@@ -142,6 +144,7 @@ export class Topics {
         retentionMs: settings?.retentionMs ?? null,
         retentionBytes: settings?.retentionBytes ?? null,
         tiering: settings?.tiering,
+        isMirrored: settings?.isMirrored,
         partitions: sameListOr(
           former?.partitions,
           partitions.map((partition) => partition.picture()),
@@ -163,7 +166,9 @@ export class Topics {
       const former = this.#topics.get(name)
       // A topic that was deleted and created again has a new id, or fewer partitions.
       const isSame = former?.id === id && former.partitions.length <= (partitions.length || Infinity)
-      const topic = isSame ? former : { name, id, isInternal, partitions: [] }
+      const topic = isSame
+        ? former
+        : { name, id, isInternal: isInternal || name === MIRROR_TOPIC, partitions: [] }
       while (topic.partitions.length < partitions.length)
         topic.partitions.push(new Partition(name, topic.partitions.length, this.#changed))
       for (const partition of partitions)

@@ -67,6 +67,7 @@ function changesOf<Row>(
 const topicChange = changesOf<TopicRow>({
   name: true,
   isInternal: true,
+  isMirrored: true,
   partitions: true,
   replicationFactor: true,
   health: true,

@@ -3,6 +3,9 @@ import type { Finding } from '../../diagnosis/finding.ts'
 import { MANY_GROUPS } from '../../diagnosis/group-problems.ts'
 import type { Picture } from '../picture/picture.ts'
 import { lagsByTopic } from '../picture/totals.ts'
+import type { MirrorStatus } from '../../common/mirror.ts'
+import type { Problem } from '../../diagnosis/known-problems.ts'
+import { mirroredTopics } from '../../diagnosis/mirror-problems.ts'
 
 export const PICTURE_METRICS = {
   kafka_consumergroup_lag: 'Records in a partition that the group has not committed yet.',
@@ -18,6 +21,7 @@ export const PICTURE_METRICS = {
 type Name = keyof typeof PICTURE_METRICS
 
 const MAX_SERIES = 10_000
+const MAX_MIRRORED_TOPICS = 1_000
 
 /** What is out of date is left out, so that a dashboard shows a gap and no flat line. */
 export function metricsOf(picture: Picture, maxSeries = MAX_SERIES): string {
@@ -80,6 +84,43 @@ export function groupProblemMetrics(findings: readonly Finding[]): string {
       (names?.groups ?? []).map((id) => `${name}{${labelsOf(id)},kind="${kind}"} 1\n`),
     )
   return `# HELP ${name} 1 while the console finds this problem of the group.\n# TYPE ${name} gauge\n${[...new Set(samples)].join('')}`
+}
+
+/** Without a status, the lag is left out. */
+export function mirrorMetrics(status: MirrorStatus | null, problems: readonly Problem[]): string {
+  const gauge = (name: string, help: string, samples: readonly string[]): string =>
+    `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${samples.map((sample) => `${name}${sample}\n`).join('')}`
+  const topics = (status ? mirroredTopics(status) : []).sort(byLag).slice(0, MAX_MIRRORED_TOPICS)
+  const kinds = new Set(problems.filter(({ severity }) => severity !== 'notice').map(({ kind }) => kind))
+  return [
+    gauge(
+      'brokerkit_mirror_problem',
+      '1 while the console finds this problem of the mirror.',
+      Array.from(kinds, (kind) => `{kind="${kind}"} 1`),
+    ),
+    gauge(
+      'brokerkit_mirror_lag',
+      'Offsets of a topic that the source has and this cluster lacks.',
+      topics.map(({ name, lag }) => `{topic="${escaped(name)}"} ${lag}`),
+    ),
+    gauge(
+      'brokerkit_mirror_lag_seconds',
+      'This cluster has all that the source had so long ago. A first copy has no value.',
+      topics
+        .filter(({ isFirstCopy }) => !isFirstCopy)
+        .map(({ name, lagMs }) => `{topic="${escaped(name)}"} ${lagMs / 1000}`),
+    ),
+    gauge(
+      'brokerkit_mirror_late_groups',
+      "Number of groups that do not have the source's offsets.",
+      status ? [` ${status.groups.late.length}`] : [],
+    ),
+    gauge(
+      'brokerkit_mirror_held_changes',
+      'Number of changes at the source that the mirror repeats after its delay.',
+      status ? [` ${status.held.length}`] : [],
+    ),
+  ].join('')
 }
 
 function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | null }): number {

@@ -153,6 +153,7 @@ function topicRow(topic: TopicPicture, lags: readonly (number | null)[], sight: 
   return {
     name: topic.name,
     isInternal: topic.isInternal,
+    isMirrored: topic.isMirrored === true,
     partitions: topic.partitions.length,
     replicationFactor,
     health:

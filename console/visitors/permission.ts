@@ -24,6 +24,7 @@ export function sessionOf(rules: Rules, visitor: Visitor | undefined): Session {
     cluster: name,
     place,
     ...(rules.settings.connect && { hasConnect: true }),
+    ...(rules.settings.mirror && { hasMirror: true }),
     ...(hasRegistry(rules) && { hasSchemas: true }),
     provision: asTyped('npm run provision --'),
     consumer: asTyped('bin/kafka-console-consumer.sh'),

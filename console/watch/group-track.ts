@@ -42,6 +42,7 @@ interface Learned {
   isLate: boolean
   /** It has had all partitions of these topics. */
   wholeTopics?: readonly string[]
+  hadMembers?: true
 }
 
 export type StoredTrack = readonly [Learned, topics: readonly string[], readonly StoredMark[]]
@@ -93,7 +94,7 @@ export class Track {
       for (const topic of heard.flatMap(([, read]) => read)) this.#topics.add(topic)
     this.#followMembers(group, limits.nowMs)
     this.#followTopics(group, limits.nowMs)
-    this.#followMarks(group, topics, limits.nowMs)
+    this.#followMarks(this.#withoutCopies(group, topics), topics, limits.nowMs)
     if (!this.#learned.isStill)
       this.#learned.usualMs = Math.max(usualMs(this.#learned.pauses), ...heard.map(([ms]) => ms))
     const count = this.problems.length
@@ -142,6 +143,13 @@ export class Track {
     for (const topic of this.#topics) if (!assigned.has(topic)) this.#topics.delete(topic)
     for (const { topic } of offsets)
       if (!assigned.has(topic) && !this.#leftMs.has(topic)) this.#leftMs.set(topic, nowMs)
+  }
+
+  /** The mirror commits for a group whose consumers are at the source. */
+  #withoutCopies(group: GroupPicture, topics: Picture['topics']): GroupPicture {
+    if (this.#learned.hadMembers) return group
+    for (const topic of this.#topics) if (topics.get(topic)?.isMirrored) this.#topics.delete(topic)
+    return { ...group, offsets: group.offsets.filter(({ topic }) => !topics.get(topic)?.isMirrored) }
   }
 
   #reads(topic: string): void {
@@ -210,7 +218,10 @@ export class Track {
   }
 
   #followMembers({ members }: GroupPicture, nowMs: number): void {
-    if (members.length > 0) this.#memberMs = nowMs
+    if (members.length > 0) {
+      this.#memberMs = nowMs
+      this.#learned.hadMembers = true
+    }
     if (members.some(({ id }) => !this.#memberIds.has(id))) {
       this.#memberIds = new Set(members.map(({ id }) => id))
       this.#joinsMs = [...this.#joinsMs, nowMs].slice(-MAX_JOINS)
@@ -259,8 +270,12 @@ export class Track {
     ]
     if (this.problems.length === 0 && this.#isOverdue(known.committedMs, nowMs))
       this.problems = this.#unclear(id, all, topics)
+    // A copied transaction has its coordinator at the source.
     this.holds = marks
-      .filter(({ isHeld, sinceMs }) => isHeld && this.#isOverdue(sinceMs, nowMs))
+      .filter(
+        ({ topic, isHeld, sinceMs }) =>
+          isHeld && !topics.get(topic)?.isMirrored && this.#isOverdue(sinceMs, nowMs),
+      )
       .map(({ topic, partition }) => ({ group: id, topic, partition }))
   }
 

@@ -21,6 +21,7 @@ import { thisHost, type HostSources } from './host-sources.ts'
 import { ListenerCertificates } from './listener-certificates.ts'
 import type { Look } from './looking.ts'
 import { NO_MEMORY, type Memory } from './memory.ts'
+import { MirrorWatch } from './mirror-watch.ts'
 import { clusterProblems, type Scene } from './node-problems.ts'
 import { NodeReports } from './node-reports.ts'
 import { OwnNodeWatch } from './own-node.ts'
@@ -53,6 +54,7 @@ export function startWatch(
   const reports = new NodeReports(context, neighbours, own)
   const groups = new GroupWatch(context, memory, neighbours)
   const connect = settings.connect && new ConnectWatch(context, settings.connect, neighbours)
+  const mirror = settings.mirror && new MirrorWatch(settings.mirror.statusUrl, place, neighbours)
   const bucket = new BucketWatch(settings.nodes, sources)
   const list: readonly (Check | undefined)[] = [
     { name: 'the nodes', problems: clusterProblems, looks: own ? looksAt(own, context, picture) : [] },
@@ -61,6 +63,7 @@ export function startWatch(
     bucket,
     { name: 'the groups', problems: (now) => groups.problems(now.picture) },
     connect,
+    mirror,
     { name: 'the clocks', problems: () => clockProblems(reports.clocks()) },
     certificates,
     clients,
@@ -126,7 +129,7 @@ export function startWatch(
       return () => void listeners.delete(listener)
     },
     bucket: () => bucket.current,
-    handlers: connect ? [connect.handler] : [],
+    handlers: [connect, mirror].flatMap((one) => one?.handler ?? []),
     metrics: () => checks.metrics(),
     failures: () => [...checks.failures(), ...(broken ? [broken] : [])],
     canSee: (finding) =>
@@ -136,6 +139,7 @@ export function startWatch(
     isGone: (finding) =>
       broken === undefined &&
       ((connect?.isGone(finding) ?? /^(?:connector|worker)-/.test(finding.kind)) ||
+        (mirror === undefined && finding.kind.startsWith('mirror-')) ||
         isGone(finding, scene, groups)),
     isBooting: () =>
       own?.report().isBooting === true && scene.nodes.every(({ report }) => report?.isBooting !== false),

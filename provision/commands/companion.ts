@@ -44,10 +44,10 @@ until timeout 5 bash -c "$ask" "$1" 2> /dev/null; do [ "$(date +%s)" -lt "$end" 
   )
 }
 
-/** Prints the body of the answer to GET /health on loopback. */
+/** Prints the body of the answer to a GET on loopback. */
 export function readHealth(port: number, path: '/health' | '/status' = '/health'): Command {
   return script(
-    `ask='exec 3<> "/dev/tcp/127.0.0.1/$0" && printf "GET ${path} HTTP/1.0\\r\\n\\r\\n" >&3 && head -c 8000000 <&3 | tail -n 1'
+    `ask='exec 3<> "/dev/tcp/127.0.0.1/$0" && printf "GET ${path} HTTP/1.0\\r\\nHost: 127.0.0.1\\r\\n\\r\\n" >&3 && head -c 8000000 <&3 | tail -n 1'
 timeout 5 bash -c "$ask" "$1"`,
     String(port),
   )

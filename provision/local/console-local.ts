@@ -36,6 +36,8 @@ import {
 } from './companion-process.ts'
 import { registryKeys } from '../cluster-file/companions/schemas.ts'
 import { registryPortHere } from './registry-local.ts'
+import { MIRROR, type MirrorWishes } from '../cluster-file/companions/mirror.ts'
+import { wishedHere } from './companions-local.ts'
 
 /** Not 8080, because a developer's own application usually wants that port. */
 const PAGE_PORT = 9080
@@ -122,6 +124,10 @@ async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<Co
     }
   })
   const usersFile = security && (await (await import('./users-local.ts')).readUsersFile(cluster))
+  // `ensureCompanions` reports a mistake in services.yaml.
+  const mirror = (await wishedHere(cluster).catch(() => undefined))?.get(MIRROR)?.wishes as
+    | MirrorWishes
+    | undefined
   return {
     name: CLUSTER_NAME,
     place: 'local',
@@ -143,6 +149,7 @@ async function settingsOf(cluster: LocalCluster, alerts = NO_ALERTS): Promise<Co
       allowExport: true,
     },
     nodes: await Promise.all(nodes),
+    ...(mirror && { mirror: { statusUrl: `http://127.0.0.1:${mirror.port}/status` } }),
     managedUsers: Object.keys(usersFile?.users ?? {}),
     managedTopics: managedTopicsOf(usersFile?.topics),
     alerts,

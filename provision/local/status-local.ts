@@ -22,8 +22,12 @@ import { lackOfRoom, spaceAt } from './room-for-records.ts'
 import { securityHere } from './security-local.ts'
 import { localServices, type LocalService } from './companions-local.ts'
 import { withoutCanary } from '../../common/canary.ts'
-import { readSymptoms } from '../../common/http/read-metrics.ts'
+import { readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
 import type { SymptomFacts } from '../watch/symptoms.ts'
+import type { MirrorStatus } from '../../common/mirror.ts'
+import { MIRROR, type MirrorWishes } from '../cluster-file/companions/mirror.ts'
+import { mirrorStatusIn, mirrorText } from '../../diagnosis/mirror-problems.ts'
+import { readJson } from './companion-process.ts'
 
 /** serving: the process runs and the cluster lists the broker. running: only the process runs. */
 export type BrokerRunState = 'serving' | 'running' | 'stopped'
@@ -71,6 +75,8 @@ export interface LocalStatus {
   readonly console: string | null
   /** Only with a services.yaml. */
   readonly services?: readonly LocalService[]
+  /** Only with a mirror. Null if it does not tell its status. */
+  readonly mirror?: MirrorStatus | null
   /** Only with a bucket. */
   readonly bucket?: BucketStatus
   readonly brokers: readonly LocalBrokerStatus[]
@@ -128,10 +134,12 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
   const offline = state?.offline ?? []
   const bucket = await localBucketStatus(cluster)
   const services = await localServices(cluster)
+  const mirror = await mirrorStatusOf(cluster, services)
   const image = state && (await imageOf(cluster))
   const findings = diagnoseLocal({
     clients: { ...(await symptomFacts(cluster, image)), asked: state?.brokers.map(({ id }) => id) ?? [] },
     services,
+    mirror,
     folder: cluster.folder,
     nowMs: Date.now(),
     nodes: await Promise.all(brokers.map((first, index) => nodeFacts(cluster, first, nodes[index]!))),
@@ -161,6 +169,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     bootstrapForOthers: cluster.bootstrapForOthers,
     console: (await pageOf(cluster).catch(() => undefined)) ?? null,
     ...(services.length > 0 && { services }),
+    ...(mirror !== undefined && { mirror }),
     ...(bucket && { bucket }),
     brokers,
     nodes,
@@ -202,6 +211,17 @@ async function symptomFacts(cluster: LocalCluster, image: MetadataImage | undefi
     users: file?.users,
     bootstrap: cluster.bootstrap[0]!,
   }
+}
+
+async function mirrorStatusOf(
+  cluster: LocalCluster,
+  services: readonly LocalService[],
+): Promise<LocalStatus['mirror']> {
+  const wishes = await readJson<MirrorWishes>(cluster.companionFiles(MIRROR).wishes)
+  if (wishes === undefined) return undefined
+  // Otherwise the mirror of another cluster may have the port.
+  if (!services.some(({ name, isReady }) => name === MIRROR.name && isReady)) return null
+  return readMetrics(`http://127.0.0.1:${wishes.port}/status`).then(mirrorStatusIn, () => null)
 }
 
 async function imageOf(cluster: LocalCluster): Promise<MetadataImage | undefined> {
@@ -255,6 +275,7 @@ export function formatLocalStatus(status: LocalStatus): string {
   if (status.console !== null) lines.push('', `the web page is at ${status.console}`)
   for (const { name, isReady } of status.services ?? [])
     lines.push(`${name} is ${isReady ? 'ready' : 'not ready'}`)
+  if (status.mirror !== undefined) lines.push(`the mirror: ${mirrorText(status.mirror)}`)
   if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
   return [...lines, ...status.findings.flatMap(findingLines)].join('\n')
 }

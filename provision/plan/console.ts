@@ -27,6 +27,7 @@ import { storageTopicsOf } from './connect-rights.ts'
 import { plannedMode, processesOf, type NodePlan } from './plan.ts'
 import { wishedIn } from '../cluster-file/companions/list.ts'
 import { registryKeys, SCHEMAS } from '../cluster-file/companions/schemas.ts'
+import { MIRROR } from '../cluster-file/companions/mirror.ts'
 
 /**
  * What cluster.yaml says of the console. The hosts keep a copy. So a verb that only changes addresses or certificates can update the
@@ -38,6 +39,7 @@ export interface ConsoleWishes {
   readonly alerts: Partial<AlertSettings>
   readonly ports: { readonly page: number; readonly neighbours: number; readonly metrics?: number }
   readonly connect?: NonNullable<ConsoleSettings['connect']>
+  readonly mirror?: NonNullable<ConsoleSettings['mirror']>
   readonly services?: readonly WatchedService[]
   /** The port of the schema registry. */
   readonly registryPort?: number
@@ -66,6 +68,7 @@ export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishe
   const { page, neighbours, consoleMetrics } = consolePorts(file)
   const workers = connectOf(file)
   const registry = SCHEMAS.wished(file)
+  const mirror = MIRROR.wished(file)
   const services = wishedIn(file).flatMap(({ companion, wishes }) => {
     const port = companion.hasOwnFindings ? undefined : companion.healthPort?.(wishes)
     return port === undefined ? [] : [{ name: companion.name, healthUrl: `http://127.0.0.1:${port}/health` }]
@@ -82,6 +85,7 @@ export function wishesOf(file: ClusterFile, trust?: string | null): ConsoleWishe
     }),
     ...(services.length > 0 && { services }),
     ...(registry && { registryPort: registry.port }),
+    ...(mirror && { mirror: { statusUrl: `http://127.0.0.1:${mirror.port}/status` } }),
     ...(trust !== undefined && { trust }),
   }
 }
@@ -120,6 +124,7 @@ export function consoleSettingsOf(wishes: ConsoleWishes, facts: ConsoleFacts): C
       ...(wishes.services && { services: wishes.services }),
     },
     ...(wishes.connect && { connect: wishes.connect }),
+    ...(wishes.mirror && { mirror: wishes.mirror }),
     managedUsers: [CONSOLE_USER],
     managedFile: MANAGED_FILE,
     alerts: { channels: {}, rules: {}, ...wishes.alerts },

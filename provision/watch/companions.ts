@@ -15,6 +15,8 @@ import { askLastWords } from '../commands/last-words.ts'
 import { parseLastWords, type LogLine } from '../commands/log-line.ts'
 import { readHealth } from '../commands/companion.ts'
 import { schemaProblems, unreadableIn } from '../../diagnosis/schema-problems.ts'
+import type { MirrorStatus } from '../../common/mirror.ts'
+import { mirrorProblems, mirrorStatusIn } from '../../diagnosis/mirror-problems.ts'
 
 const OUTPUT_BYTES = 16 * 1024
 
@@ -22,6 +24,8 @@ export interface CompanionFacts extends Readiness {
   /** Only if the service uses a certificate. */
   readonly expiresMs?: number | undefined
   readonly lastWords?: readonly LogLine<string>[]
+  /** Only of the mirror. Null if it does not tell its status. */
+  readonly mirror?: MirrorStatus | null
 }
 
 export interface ServiceStatus {
@@ -45,12 +49,19 @@ async function lookAt(node: Node, companion: Listed): Promise<CompanionFacts[]> 
   const used = found.unit.text.includes(`${folder}/${certificateFile}`) ? found.certificate : undefined
   const { stdout } = await node.host.attempt(askLastWords(companion.unit, companion.output, OUTPUT_BYTES))
   const lastWords = parseLastWords(name, stdout)
-  const port =
-    isReady && wishes !== undefined && name === 'schemas' ? companion.healthPort?.(wishes) : undefined
-  const unreadable =
-    port === undefined ? [] : unreadableIn((await node.host.attempt(readHealth(port))).stdout)
+  const port = isReady && wishes !== undefined ? companion.healthPort?.(wishes) : undefined
+  const ask = async (path: '/health' | '/status'): Promise<string> =>
+    port === undefined ? '' : (await node.host.attempt(readHealth(port, path))).stdout
+  const unreadable = name === 'schemas' ? unreadableIn(await ask('/health')) : []
+  const ofMirror = name === 'mirror' && { mirror: mirrorStatusIn(await ask('/status')) }
   const expiresMs = used && firstCertificate(used.text)?.validToDate.getTime()
-  return [{ name, isReady, lastWords, expiresMs, ...(unreadable.length > 0 && { unreadable }) }]
+  return [{ name, isReady, lastWords, expiresMs, ...(unreadable.length > 0 && { unreadable }), ...ofMirror }]
+}
+
+/** Each mirror tells the status of the whole cluster. Null if none does, and undefined if no host has a mirror. */
+export function mirrorStatusOf({ nodes }: Pick<ClusterFacts, 'nodes'>): MirrorStatus | null | undefined {
+  const mirrors = nodes.flatMap(({ host }) => host?.companions ?? []).filter(({ name }) => name === 'mirror')
+  return (mirrors.find(({ mirror }) => mirror) ?? mirrors[0])?.mirror
 }
 
 export function servicesOf({ nodes }: Pick<ClusterFacts, 'nodes'>): ServiceStatus[] {
@@ -83,5 +94,9 @@ export function companionProblems({ nodes, nowMs }: ClusterFacts): Problem[] {
       ]
     }),
   )
-  return [...ofNodes, ...schemaProblems(nodes.flatMap(({ host }) => host?.companions ?? []))]
+  return [
+    ...ofNodes,
+    ...schemaProblems(nodes.flatMap(({ host }) => host?.companions ?? [])),
+    ...mirrorProblems(mirrorStatusOf({ nodes })),
+  ]
 }

@@ -23,6 +23,8 @@ import { withEvidence } from '../../diagnosis/evidence.ts'
 import { parseLastWords } from '../commands/log-line.ts'
 import { errorLines } from './error-lines.ts'
 import { schemaProblems, type UnreadableRecord } from '../../diagnosis/schema-problems.ts'
+import type { MirrorStatus } from '../../common/mirror.ts'
+import { mirrorProblems } from '../../diagnosis/mirror-problems.ts'
 
 export interface LocalFacts {
   readonly folder: string
@@ -43,6 +45,7 @@ export interface LocalFacts {
   readonly clients?: SymptomFacts
   readonly missingKeys: readonly KeyLack[]
   readonly bucket?: BucketStatus | undefined
+  readonly mirror?: MirrorStatus | null | undefined
   readonly services?: readonly (Readiness & {
     readonly output: string
     readonly unreadable?: readonly UnreadableRecord[]
@@ -115,6 +118,7 @@ export function diagnoseLocal(facts: LocalFacts): Finding[] {
           ...run(verbHere(folder, 'apply')),
         })),
     'the schemas': () => schemaProblems(facts.services ?? [], (words) => verbHere(folder, words)),
+    'the mirror': () => mirrorProblems(facts.mirror, (words) => verbHere(folder, words)),
     security: () => (facts.isOpened ? [OPENED] : []),
     'the metadata': () =>
       unreadable === undefined ? [] : [{ kind: 'quorum-corrupt', text: inLine(unreadable) } as const],

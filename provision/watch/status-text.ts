@@ -11,6 +11,7 @@ import { backupText } from './backup-problems.ts'
 import { hanging } from './hanging.ts'
 import type { BrokerStatus } from './node-brokers.ts'
 import { clientPortsText } from './port-problems.ts'
+import { mirrorText } from '../../diagnosis/mirror-problems.ts'
 
 const WIDTH = 80
 /** Longer addresses (IPv6, names) are cut, so that each row fits on one line. */
@@ -35,6 +36,7 @@ export function formatStatus(status: HostsStatus, nowMs = Date.now()): string {
     ...connectorTable(status),
     '',
     formatTable(summary(status)),
+    ...(status.mirror === undefined ? [] : [line('mirror lag', mirrorText(status.mirror))]),
     ...checkedLines(status),
     ...bucketFailure(status),
     ...(status.lastRun === null ? [] : [line('last change', runText(status.lastRun))]),

@@ -25,7 +25,8 @@ import { clientPortsOf, type ClientPortStatus } from './port-problems.ts'
 import { certificatesOn, modeInEffect } from './security-problems.ts'
 import type { SecurityMode } from '../cluster-file/security.ts'
 import { connectStatusOf } from './workers.ts'
-import { servicesOf, type ServiceStatus } from './companions.ts'
+import { mirrorStatusOf, servicesOf, type ServiceStatus } from './companions.ts'
+import type { MirrorStatus } from '../../common/mirror.ts'
 
 export interface HostsStatus extends PartitionCounts {
   readonly cluster: string
@@ -44,6 +45,8 @@ export interface HostsStatus extends PartitionCounts {
   readonly clientPorts: readonly ClientPortStatus[] | null
   /** The services beside broker and quorum. */
   readonly services?: readonly ServiceStatus[]
+  /** Only with a mirror. Null if no node's mirror tells its status. */
+  readonly mirror?: MirrorStatus | null | undefined
   /** Null if no host shows a worker of Connect. */
   readonly connect: ConnectStatus | null
   /** What was applied last. Null if no host has a record of that. */
@@ -186,6 +189,7 @@ export function statusFrom(
     nodes: nodes.map((node) => nodeStatus(node, facts)),
     ...checkedIn(facts),
     services: servicesOf(facts),
+    mirror: mirrorStatusOf(facts),
     connect: connectStatusOf(facts),
     lastRun: lastRunOf(facts) ?? null,
     ...countPartitions(image, facts),

@@ -9,6 +9,7 @@ import { AuditView } from '../views/audit.tsx'
 import { ConnectorsView } from '../views/connectors.tsx'
 import { GroupView } from '../views/group.tsx'
 import { GroupsView } from '../views/groups.tsx'
+import { MirrorView } from '../views/mirror.tsx'
 import { NodeView } from '../views/node.tsx'
 import { NodesView } from '../views/nodes.tsx'
 import { OverviewView } from '../views/overview.tsx'
@@ -86,6 +87,14 @@ export const SECTIONS: readonly Section[] = [
     key: 'c',
     exists: () => session.value?.hasConnect === true,
     View: ConnectorsView,
+  },
+  {
+    path: 'mirror',
+    title: 'Mirror',
+    icon: 'copy',
+    key: 'i',
+    exists: () => session.value?.hasMirror === true,
+    View: MirrorView,
   },
   { path: 'problems', title: 'Problems', icon: 'warning', key: 'p', heading: 'Watch', View: ProblemsView },
   { path: 'alerts', title: 'Alerts', icon: 'bell', key: 'a', View: AlertsView },

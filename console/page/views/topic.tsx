@@ -47,6 +47,7 @@ export function TopicView({ name }: { name: string }) {
           <>
             <Badge tone={HEALTH[topic.health][0]}>{HEALTH[topic.health][1]}</Badge>
             {topic.isInternal && <Badge>internal</Badge>}
+            {topic.isMirrored && <Badge tone="info">mirrored</Badge>}
             {topic.cleanup?.includes('compact') && <Badge>compacted</Badge>}
           </>
         )

@@ -22,9 +22,9 @@ import { NoTopics } from './first-steps.tsx'
 
 const COLUMNS: readonly Column<TopicRow>[] = [
   names('Topic', ({ name }) => name, {
-    cell: ({ name, isInternal, cleanup }) => (
+    cell: ({ name, isInternal, isMirrored, cleanup }) => (
       <>
-        <Text value={name} />{' '}
+        <Text value={name} /> {isMirrored && <Badge tone="info">mirrored</Badge>}{' '}
         {isInternal ? <Badge>internal</Badge> : cleanup?.includes('compact') && <Badge>compacted</Badge>}
       </>
     ),

@@ -78,6 +78,25 @@ test('a transaction that no coordinator names is reported with its partition', a
   expect(scene.finding('transaction-open').command).toMatch('describe-producers --topic orders --partition 0')
 })
 
+test('a copied transaction does not hang', async () => {
+  const scene = await settled('other')
+  scene.setPartitions(partition({ stableEnd: 10, end: 510 }), { isMirrored: true })
+  expect(foundWith(scene, { stillSinceMs: 0 })).toEqual([])
+})
+
+test('a group in a mirrored topic stands still only if it has had a member here', async () => {
+  const scene = await settled('other')
+  const foundAfterCommit = (committed: number): string[] => {
+    scene.setGroups(group('billing', { committed, member: null }, { members: [] }))
+    scene.skip(HOUR_MS)
+    return scene.found
+  }
+  scene.setPartitions(partition({ end: 510 }), { isMirrored: true })
+  expect([10, 11].flatMap(foundAfterCommit)).toEqual([])
+  foundWith(scene, { committed: 12 })
+  expect(foundAfterCommit(12)).toEqual(['group-still'])
+})
+
 test('a partition that the console cannot read makes no group stand still', async () => {
   const scene = await settled('other')
   foundWith(scene, {})

@@ -22,7 +22,7 @@ import { WireClient } from '../../support/wire-client.ts'
 const CONFIG = path.resolve(import.meta.dirname, '../../../config')
 /** One healthy broker without TLS, followers and alert channels has no such series. */
 const ABSENT =
-  /certificate|max_lag_records|channel_failing|alerts_open|group_problem|set_aside|lasting_refusals|canary_failures|kafka_connect_/
+  /certificate|max_lag_records|channel_failing|alerts_open|group_problem|set_aside|lasting_refusals|canary_failures|kafka_connect_|brokerkit_mirror_/
 
 interface Rule {
   readonly alert: string

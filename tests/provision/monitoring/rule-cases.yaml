@@ -221,6 +221,18 @@ tests:
           - { labels: '{alertname="KafkaGroupNearRetention"}', value: 1 }
           - { labels: '{alertname="KafkaGroupMissedRecords"}', value: 1 }
           - { labels: '{alertname="KafkaGroupBeyondEnd"}', value: 1 }
+  - name: a mirror in trouble
+    interval: 15s
+    input_series:
+      - { series: 'brokerkit_mirror_problem{kind="mirror-stopped"}', values: '1+0x20' }
+      - { series: 'brokerkit_mirror_problem{kind="mirror-behind"}', values: '1+0x20' }
+      - { series: 'brokerkit_mirror_problem{kind="mirror-late-writes"}', values: '1+0x20' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="KafkaMirrorBehind"}', value: 1 }
+          - { labels: '{alertname="KafkaMirrorLateWrites"}', value: 1 }
   - name: connectors in trouble
     interval: 15s
     input_series:

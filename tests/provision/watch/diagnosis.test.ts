@@ -23,6 +23,7 @@ import {
   type Unit,
 } from '../../../provision/commands/host-layout.ts'
 import { GIB, NOW_MS, facts, host, node, unit, viewOf, viewWithout } from '../../support/cluster-facts.ts'
+import { mirrorStatus } from '../../support/mirror-status.ts'
 import { encodedBroker } from '../../support/fake-brokers.ts'
 import { rebalanceThrottle } from '../../../provision/membership/throttle.ts'
 
@@ -211,11 +212,17 @@ test("the canary's topic gives no finding", () => {
   expect(diagnose(withTopic('brokerkit-probe-canary', [1]))).toEqual([])
 })
 
+const withMirror = (...given: Parameters<typeof mirrorStatus>): ClusterFacts =>
+  facts(host({ companions: [{ name: 'mirror', isReady: true, mirror: mirrorStatus(...given) }] }))
+
 const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[] = [
   ['clients-refused', withSymptoms(['LOGIN_FAILED']), { node: null, severity: 'warning' }],
   ['clients-throttled', withSymptoms(['THROTTLED']), { severity: 'notice' }],
   ['state-nearly-full', withSymptoms([], 1, 0.8), { about: 'groups', severity: 'warning' }],
   ['state-nearly-full', withSymptoms([], 1, 1), { severity: 'critical' }],
+  ['mirror-stopped', withMirror({}, {}), { node: null, cause: 'It fails.' }],
+  ['mirror-behind', withMirror({ lagMs: 600_000 }), { problem: 'the mirror is 10 min behind in orders' }],
+  ['mirror-late-writes', withMirror({}, { kind: 'late-writes' }), { severity: 'critical' }],
   ['heap-fills', withSymptoms([], 90), { node: 2, severity: 'critical' }],
   ['state-topic-deletes', withTopic('__consumer_offsets', [1, 2, 3]), { severity: 'warning' }],
   ['single-replica', withTopic('clicks', [1]), { problem: '1 topic with only one replica: clicks' }],
