@@ -61,8 +61,9 @@ export class PartitionCopy {
     const stop = notes.get('stop', this.#key)
     const stoppedBy = stop?.end === end ? stop.kind : undefined
     if (match === 'different' || (stoppedBy === 'diverged' && match !== 'equal'))
-      return this.#stopAt(end, 'diverged')
-    if (stoppedBy === 'missed-tombstones' && !this.#acceptsLossAt(end)) return this.#stopAt(end, stoppedBy)
+      return this.#stopAt(ours, end, 'diverged')
+    if (stoppedBy === 'missed-tombstones' && !this.#acceptsLossAt(end))
+      return this.#stopAt(ours, end, stoppedBy)
     if (stop !== undefined) await notes.write(['stop', this.#key, null])
     const position = { theirs, ours, end, next: end, logStartOffset: -1 }
     this.position = start > end ? await this.#skipTo(start, position, tail) : position
@@ -79,7 +80,7 @@ export class PartitionCopy {
     const batches = takeBatches(this.place, fetched.records, end)
     const last = batches.at(-1)
     if (last !== undefined) {
-      if (this.#mayMissTombstones(batches)) await this.#stopAt(end, 'missed-tombstones')
+      if (this.#mayMissTombstones(batches)) await this.#stopAt(ours, end, 'missed-tombstones')
       const records = fetched.records.subarray(0, last.position + last.sizeBytes)
       return { to: ours, records, end, logStartOffset, newEnd: last.lastOffset + 1 }
     }
@@ -161,8 +162,10 @@ export class PartitionCopy {
     )
   }
 
-  async #stopAt(end: number, kind: 'diverged' | 'missed-tombstones'): Promise<never> {
+  async #stopAt(to: Leadership, end: number, kind: 'diverged' | 'missed-tombstones'): Promise<never> {
     const { place } = this
+    // This fails after a cut-over. The log then differs because clients have written to it.
+    await appendOne({ to, end }, 'copying')
     await this.#mirror.notes.write(['stop', this.#key, { end, kind }])
     if (kind === 'diverged') throw new Stop(diverged(place, end - 1))
     const what = `The copy of ${partitionName(place)} was behind for longer than the source's delete.retention.ms. It may miss tombstones after offset ${end}, so deleted keys would stay here.`
