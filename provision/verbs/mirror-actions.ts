@@ -48,7 +48,7 @@ export async function act(
   if (name === 'pause' || name === 'resume')
     return outcome(
       await run(site, { name, topics, acceptLoss, recopy }),
-      (report) => steerText(name, report),
+      (report) => steerText(recopy ? 'recopy' : name, report),
       EXIT_CODES.failed,
     )
   return outcome(
@@ -81,10 +81,15 @@ async function start(site: MirrorSite, { from, topics }: Options): Promise<Outco
     )
   const mirror = await meant(site, from, topics && [...new Set([...(written?.topics ?? []), ...topics])])
   const report = await run(site, { name: 'check' }, mirror)
-  // The problem of one topic must not keep a running mirror from getting a new password.
+  // A problem of one topic or of this cluster must not keep a running mirror from getting a new password.
   const isRenewal =
     installed !== undefined && mirror.settings.topics?.join() === installed.settings.topics?.join()
-  if (report.problems.some(({ topic, kind }) => !isRenewal || topic === undefined || kind === 'wrong-source'))
+  if (
+    report.problems.some(
+      ({ topic, kind }) =>
+        !isRenewal || (topic === undefined && kind !== 'refused') || kind === 'wrong-source',
+    )
+  )
     return outcome(
       report,
       () => paragraphs(checkText(report), 'Nothing was changed. Mend the problems, and run this again.'),
@@ -143,11 +148,12 @@ async function isConfirmed(
   if (yes || dryRun) return true
   const ask = (found: string, action: string): Promise<boolean> =>
     askFor({ found, action, word: site.cluster }, progress, { yes: false })
-  if (name === 'fail-over')
-    return ask(
-      endText(name, await run(site, { name, topics, dryRun: true }), site.bootstrap),
-      'end the copy of these topics for good, without the records that have not arrived',
-    )
+  if (name === 'fail-over') {
+    const report = await run(site, { name, topics, dryRun: true })
+    const found = endText(name, report, site.bootstrap)
+    if (report.topics.length === 0) throw new ProvisionError(found)
+    return ask(found, 'end the copy of these topics for good, without the records that have not arrived')
+  }
   if (!acceptLoss && !recopy) return true
   return ask(
     statusText(await run(site, { name: 'status', topics })),

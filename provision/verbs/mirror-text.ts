@@ -8,6 +8,7 @@ import { formatTable } from '../operator/table.ts'
 
 const SHOWN = 20
 const SHOWN_OF_A_KIND = 8
+const DEEDS = { pause: 'Paused', resume: 'Resumed', recopy: 'The copy begins again for' }
 
 export function checkText(report: CheckReport): string {
   const { topics, groups, acls, neededBytes, freeBytes, bytesPerSecond, hours } = report
@@ -108,11 +109,11 @@ export function verifyText(report: VerifyReport): string {
   )
 }
 
-export function steerText(name: 'pause' | 'resume', report: SteerReport): string {
+export function steerText(name: keyof typeof DEEDS, report: SteerReport): string {
   const { topics } = report
-  if (topics.length === 0) return paragraphs(`No topic was ${name}d.`, notes(report))
+  if (topics.length === 0) return paragraphs('No topic was changed.', notes(report))
   return paragraphs(
-    list(`${name === 'pause' ? 'Paused' : 'Resumed'} ${counted(topics.length, 'topic')}:`, topics),
+    list(`${DEEDS[name]} ${counted(topics.length, 'topic')}:`, topics),
     name === 'pause' && 'To go on copying: npm run provision -- mirror resume',
     notes(report),
   )
@@ -125,8 +126,9 @@ export function endText(
   nowMs = Date.now(),
 ): string {
   const { isDone, topics, groups, doubtfulGroups, aborted, problems } = report
-  if (!isDone && problems.length > 0)
-    return paragraphs(notes(report), `The ${name} is NOT done. Mend the problems, and run this again.`)
+  const refusal =
+    !isDone && problems.length > 0 && `The ${name} is NOT done. Mend the problems, and run this again.`
+  if (refusal && (name === 'cut-over' || topics.length === 0)) return paragraphs(notes(report), refusal)
   const scope = `${counted(topics.length, 'topic')} and ${counted(groups.length, 'group')}`
   return paragraphs(
     table(
@@ -152,7 +154,7 @@ export function endText(
     isDone
       ? `The ${name} of ${scope} is done. Restart their clients with\n\n  bootstrap.servers=${bootstrap.join()}\n\n` +
           'All settings for a client: npm run provision -- connect\nTo find clients that still write to the source: npm run provision -- mirror status'
-      : `A ${name} would take ${scope}.`,
+      : refusal || `A ${name} would take ${scope}.`,
   )
 }
 

@@ -16,6 +16,7 @@ export interface MirrorSource {
   /** Writes old.properties and its truststore into the folder. Returns the path of the former. */
   writeSettings(folder: string, password: string): string
   setPassword(password: string): Promise<void>
+  letWrite(user: string, topic: string): Promise<unknown>
   stop(): Promise<void>
 }
 
@@ -35,10 +36,14 @@ export async function startSource(host = LOOPBACK.host): Promise<MirrorSource> {
     await client.createTopic(topic, { replicationFactor: 1 })
     await client.write(topic, 0, ['one', 'two'])
   }
-  const acls = ['shop', 'mirror'].flatMap((user) => wantedAcls(user, { write: ['orders'] }))
-  await client.send(broker.address, CreateAcls, 3, { creations: acls.map(creationOf) })
+  const letWrite = (user: string, topic: string) =>
+    client.send(broker.address, CreateAcls, 3, {
+      creations: wantedAcls(user, { write: [topic] }).map(creationOf),
+    })
+  for (const user of ['shop', 'mirror']) await letWrite(user, 'orders')
   return {
     client,
+    letWrite,
     writeSettings(folder, password) {
       const file = path.join(folder, 'old.properties')
       writeFileSync(path.join(folder, 'old-ca.pem'), leaf.ca)

@@ -23,6 +23,7 @@ import {
 } from '../../support/provisioning-trial.ts'
 import { deathsAmong } from '../../support/deaths.ts'
 import { serveWorkers, workersWith } from '../../support/workers-in-memory.ts'
+import { sourceSecretName } from '../../../provision/secrets/mirror-source.ts'
 
 test('apply sets up three fresh hosts completely, and a second run changes nothing', async () => {
   const trial = new ProvisioningTrial()
@@ -51,7 +52,17 @@ test('the footprint names every path that apply writes, so that destroy finds it
   const trial = new ProvisioningTrial()
   serveWorkers(trial)
   const schemas = { ...consolesWith(), wishes: { port: 8081, memoryMiB: 384 } }
-  await trial.apply({ consoles: consolesWith(), workers: await workersWith({ connectors: {} }), schemas })
+  const mirror = {
+    ...consolesWith(),
+    wishes: { from: 'old', port: 9410, memoryMiB: 512 },
+    secrets: new Map([[sourceSecretName('old'), { text: 'bootstrap.servers=old:9092', setMs: 0 }]]),
+  }
+  await trial.apply({
+    consoles: consolesWith(),
+    workers: await workersWith({ connectors: {} }),
+    schemas,
+    mirror,
+  })
   const { entries } = trial.machine(1)
   expect([...entries.keys()].filter((name) => !isNamed(name))).toEqual([])
   expect([...entries.keys()]).toEqual(

@@ -82,6 +82,16 @@ test('pause, resume and cut-over take the chosen topics', async () => {
   await shop.write('orders', 0, ['three'])
 })
 
+test('apply has nothing to revoke after a later copy of the ACLs', async () => {
+  await source.letWrite('late', 'clicks')
+  await waitUntil(
+    async () => (await attempt('access late write clicks')).exitCode === 0,
+    'the ACL arrives',
+    120_000,
+  )
+  expect((await attempt('plan')).stdout).not.toContain('change acl')
+})
+
 test('fail-over needs no source, and the copied ACLs outlast the mirror', async () => {
   await source.stop()
   expect(await attempt('mirror fail-over')).toMatchObject(refusal('A fail-over would take'))
