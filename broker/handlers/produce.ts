@@ -13,6 +13,7 @@
  * is (KIP-951). Clients know TRANSACTION_ABORTABLE from v11 on. v12 adds partitions to the transaction (KIP-890). v13
  * names topics by id (KIP-516).
  */
+import { MIRROR_TOPIC } from '../../common/mirror.ts'
 import type { Produce } from '../../common/protocol/apis/produce.ts'
 import { errorName, KafkaError } from '../../common/protocol/errors.ts'
 import { lazyMap } from '../../common/protocol/lazy-list.ts'
@@ -301,6 +302,8 @@ function writablePartition(
   if (INTERNAL_TOPICS.has(name) && context.metadata.image.topics.has(name)) {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${name} is written by the brokers only`)
   }
+  // The mirror deletes records and ACLs by its notes, so the right to write to all topics must not be enough.
+  if (name === MIRROR_TOPIC) demand(context, 'alterConfigs', 'Topic', name)
   return context.replicas.leader(name, index)
 }
 

@@ -1,6 +1,6 @@
 /** What the mirror refuses to send, and what a broker refuses to take. */
 import { createAcls } from '../../client/admin/acls.ts'
-import { COPIED_PRODUCERS } from '../../common/mirror.ts'
+import { COPIED_PRODUCERS, MIRROR_TOPIC } from '../../common/mirror.ts'
 import { WriteTxnMarkers } from '../../common/protocol/apis/write-txn-markers.ts'
 import { errorName } from '../../common/protocol/errors.ts'
 import { BatchView } from '../../common/protocol/record-batch.ts'
@@ -119,18 +119,19 @@ test('the marker of a refused transaction takes no offset, and nobody ends a tra
   expect(await target.bounds('orders')).toEqual([0, 0])
 })
 
-test('the right to write is not enough for a copy', async () => {
+test('the right to write is not enough for a copy or a note', async () => {
   const authorizer = {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'allow.everyone.if.no.acl.found': 'true',
   }
   const { target } = await twoClusters({}, authorizer)
   await target.create('orders', MIRRORED)
+  await target.create(MIRROR_TOPIC)
   await createAcls(target.client, [
     {
       principal: 'User:*',
       resourceType: 'Topic',
-      resourceName: 'orders',
+      resourceName: '*',
       patternType: 'literal',
       host: '*',
       operation: 'write',
@@ -139,4 +140,5 @@ test('the right to write is not enough for a copy', async () => {
   ])
   await target.bounds('orders')
   expect(await append(target, { records: batch(0), end: 0 })).toBe('TOPIC_AUTHORIZATION_FAILED')
+  await expect(target.write(MIRROR_TOPIC, 'a')).rejects.toThrow('may not alterConfigs')
 })
