@@ -9,6 +9,7 @@ export type MirrorState = (typeof MIRROR_STATES)[number]
 
 /** The mirror keeps its notes in this compacted topic. */
 export const MIRROR_TOPIC = '__brokerkit_mirror'
+export const MIRROR_CLIENT = 'brokerkit-mirror'
 export const MIRROR_PORT = 9410
 
 /** Both clusters count their producers from 0. So a copied batch gets its producer id plus this number. */
@@ -36,11 +37,14 @@ export type MirrorProblemKind =
   /** A client has written to the source after a cut-over or a fail-over. */
   | 'late-writes'
   | 'not-running'
-  /** The next four only keep a cut-over from beginning. */
+  /** A cut-over or a fail-over was interrupted. */
+  | 'unfinished'
+  /** Records of the source are not here, and nothing is broken. */
+  | 'behind'
+  /** The next three only keep a cut-over from beginning. */
   | 'writer'
   | 'reader'
   | 'open-transaction'
-  | 'behind'
 
 export interface MirrorProblem {
   readonly kind: MirrorProblemKind

@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 
 import { Cluster } from '../client/cluster.ts'
+import { MIRROR_CLIENT } from '../common/mirror.ts'
 import { ConfigError } from '../common/properties/config-error.ts'
 import { type Clock, systemClock } from '../common/runtime/clock.ts'
 import { type Logger, silentLogger } from '../common/runtime/logger.ts'
@@ -14,7 +15,7 @@ const INTERNAL =
   /^(__(consumer_offsets|transaction_state|share_group_state|cluster_metadata)$|__brokerkit_|brokerkit-probe-)/
 /** Vendors and MirrorMaker keep their state in such topics. They come along only by their exact names. */
 const OF_TOOLS = /^(__|_confluent(?!-ksql)|_redpanda|mm2-.*\.internal$)|\.checkpoints\.internal$/
-const CLIENT = { clientId: 'brokerkit-mirror', callTimeoutMs: 15_000 }
+const CLIENT = { clientId: MIRROR_CLIENT, callTimeoutMs: 15_000 }
 
 export class Mirror {
   readonly settings: Readonly<typeof DEFAULTS>
@@ -38,7 +39,7 @@ export class Mirror {
       (OF_TOOLS.test(name) ? topics.includes(name) : isTopic(name))
     this.takesGroup = (name) => isGroup(name) && !isExcludedGroup(name)
     this.source = new Cluster({ ...CLIENT, ...source })
-    this.target = new Cluster({ ...CLIENT, ...target })
+    this.target = new Cluster({ ...CLIENT, ...target, clientId: MIRROR_CLIENT })
     this.notes = new Notes(this.target, clock)
     this.clock = clock
     this.logger = logger

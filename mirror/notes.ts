@@ -11,7 +11,7 @@ import { decodeRecords, encodeBatch } from '../common/protocol/record-codec.ts'
 import type { Clock } from '../common/runtime/clock.ts'
 import type { EndReport } from './commands/reports.ts'
 import { isError } from './problems.ts'
-import { appendOne, fetchOne, type Leadership, offsetAt, withLeader } from './requests.ts'
+import { appendOne, fetchOne, type Leadership, leadershipOf, offsetAt, withLeader } from './requests.ts'
 
 export interface SurveyedPartition {
   /** The last known high watermarks. */
@@ -43,15 +43,21 @@ export interface TopicNote {
   readonly sinceMs: number
   /** The source's `delete.retention.ms`, if it compacts the topic. */
   readonly tombstonesMs: number | null
+  /** One of the clusters has compacted the topic at some time. */
+  readonly wasCompacted: boolean
   /** The retention here, if the topic has one. */
   readonly retentionMs: number | null
   /** The values that the mirror may have given each setting. Any other value is the operator's. */
   readonly written: Readonly<Record<string, readonly string[]>>
   /** The operator's settings. A new copy of the topic gets them too. */
   readonly own: Readonly<Record<string, string>>
-  readonly held: Readonly<Record<string, { readonly value: string; readonly sinceMs: number }>>
+  readonly held: Readonly<
+    Record<string, { readonly value: string; readonly before: string; readonly sinceMs: number }>
+  >
   /** The source's log start offsets, oldest first. 0 stands for no change. */
   readonly starts: readonly { readonly sinceMs: number; readonly offsets: readonly number[] }[]
+  /** The mirror does not follow the source's log start offsets up to these. */
+  readonly refusedStarts?: readonly number[]
 }
 
 export interface GroupsNote {
@@ -62,16 +68,29 @@ export interface GroupsNote {
   readonly missing: readonly string[]
   /** These groups got their offsets before all records had arrived. */
   readonly early: readonly string[]
+  /** The partitions that lacked records at the last such commit. */
+  readonly lacking: string
   /** Grows with each such commit. */
   readonly earlyCommits: number
 }
 
 export interface EndedNote extends Pick<EndReport, 'aborted' | 'doubtfulGroups'> {
   readonly how: 'cut-over' | 'failed-over'
+  /** The topic's id here. */
+  readonly id: string
   readonly source: string
   /** Where the copy of each partition ended. */
   readonly ends: readonly number[]
   readonly lag: number
+}
+
+export interface CopiedAcl {
+  readonly acl: Acl
+  /** The mirror creates an ACL once, so an operator can remove it. */
+  readonly wasCreated?: boolean
+  readonly goneSinceMs?: number
+  /** The operator has refused its removal. */
+  readonly isKept?: boolean
 }
 
 interface Kinds {
@@ -84,7 +103,9 @@ interface Kinds {
   survey: Survey
   groups: GroupsNote
   /** The ACLs that the mirror has created. */
-  acls: readonly { readonly acl: Acl; readonly goneSinceMs?: number }[]
+  acls: readonly CopiedAcl[]
+  /** All topics are paused or have ended. The mirror takes no further topic while it has this source and these patterns. */
+  standstill: { readonly why: 'pause' | 'end'; readonly clusterId: string; readonly patterns: string }
   /** The next two are for each topic's name. */
   topic: TopicNote
   ended: EndedNote
@@ -146,6 +167,12 @@ export class Notes {
   /** Writes what `decide` returns for the newest notes. It decides again if another process writes in between. */
   change(decide: () => Entry[]): Promise<void> {
     return this.#append(decide, true)
+  }
+
+  /** Throws if the cluster takes no notes. */
+  async probe(): Promise<void> {
+    const records = encodeBatch([{ timestamp: this.#clock.now(), key: Buffer.from('probe'), value: null }])
+    if (await this.#exists()) await appendOne({ to: leadershipOf(this.#cluster, PLACE), records }, '')
   }
 
   async #append(decide: () => Entry[], isConditional: boolean): Promise<void> {

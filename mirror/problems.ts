@@ -39,8 +39,20 @@ export function problem(
 }
 
 export function command(words: string, topic?: string): string {
-  const choice = topic === undefined ? '' : ` --topics ${shellWord(topic.replaceAll('.', String.raw`\.`))}`
-  return `npm run provision -- mirror ${words}${choice}`
+  return `npm run provision -- mirror ${words}${topic === undefined ? '' : ` --topics ${patternOf(topic)}`}`
+}
+
+/** During a move, the operator's shell remembers the source's address. */
+export function toolHere(tool: string, words: string): string {
+  return `${tool} --bootstrap-server THIS_CLUSTER ${words}`
+}
+
+export function deletionOf(topic: string): string {
+  return toolHere('kafka-topics', `--delete --topic ${patternOf(topic)}`)
+}
+
+function patternOf(topic: string): string {
+  return shellWord(topic.replaceAll('.', String.raw`\.`))
 }
 
 export function keepOrRecopy(topic: string): string {

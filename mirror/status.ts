@@ -14,6 +14,7 @@ import {
   hasEnded,
   isMirrored,
   isRepartition,
+  lostCopy,
   type Offsets,
   offsetsOf,
   type Pair,
@@ -75,10 +76,27 @@ export async function survey(mirror: Mirror, { pairs, leftOut, sourceFailure }: 
     topics,
     problems: [
       ...(sourceFailure && !isOver ? [withFailOver(sourceFailure.problem, pairs)] : []),
-      ...pairs.flatMap((pair) => pair.problem ?? lateWrites(mirror, pair, sourceEnds)),
+      ...pairs.flatMap(
+        (pair) =>
+          pair.problem ??
+          lostCopy(mirror, pair) ??
+          unfinishedEnd(pair) ??
+          lateWrites(mirror, pair, sourceEnds),
+      ),
     ],
     remarks: sourceFailure ? (last?.remarks ?? []) : remarks,
   }
+}
+
+function unfinishedEnd({ name: topic, state }: Pair): MirrorProblem | undefined {
+  if (state !== 'closing') return undefined
+  const what = `A cut-over or fail-over of ${topic} has begun and not ended. The topic gets neither copies nor clients' records.`
+  return problem(
+    'unfinished',
+    { topic },
+    what,
+    `If the command no longer runs, repeat it. To go on copying instead: ${command('resume', topic)}`,
+  )
 }
 
 function withFailOver(found: MirrorProblem, pairs: readonly Pair[]): MirrorProblem {
@@ -135,13 +153,13 @@ export function runningNodes({ notes, clock, patienceMs }: Mirror): Map<number, 
 export const NOT_RUNNING = problem(
   'not-running',
   {},
-  'No mirror reports to this cluster. None runs, or the cluster takes no records, for example because a disk is full.',
+  'No mirror reports to this cluster.',
   `To find the cause: npm run provision -- doctor. To start the mirror: ${command('start')}`,
 )
 
 export function statusOf(mirror: Mirror, found: Survey, nodes = runningNodes(mirror)): MirrorStatus {
   const { notes, source, clock } = mirror
-  const { count, copiedAtMs, late, missing } = notes.get('groups') ?? NO_GROUPS
+  const { count, copiedAtMs, late, missing, early, lacking } = notes.get('groups') ?? NO_GROUPS
   const isOver = found.topics.length > 0 && found.topics.every(hasEnded)
   const open = new Set(found.topics.filter((topic) => !hasEnded(topic)).map(({ name }) => name))
   const reports = isOver ? [] : [...nodes.values()]
@@ -152,6 +170,7 @@ export function statusOf(mirror: Mirror, found: Survey, nodes = runningNodes(mir
     .filter(
       ({ topic, kind }) => (topic === undefined || open.has(topic)) && !(isSilent && kind === 'unreachable'),
     )
+  const doubt = `A fail-over now would leave ${counted(early.length, 'group')} in doubt. They got their offsets while ${lacking} lacked records or had an open transaction.`
   const named = new Set(late.map(({ group }) => group))
   const waiting = missing
     .filter((group) => !named.has(group))
@@ -167,7 +186,13 @@ export function statusOf(mirror: Mirror, found: Survey, nodes = runningNodes(mir
       ...found.problems,
       ...ofNodes,
     ]),
-    remarks: [...new Set([...found.remarks, ...reports.flatMap(({ remarks }) => remarks)])],
+    remarks: [
+      ...new Set([
+        ...found.remarks,
+        ...(early.length > 0 && !isOver ? [doubt] : []),
+        ...reports.flatMap(({ remarks }) => remarks),
+      ]),
+    ],
   }
 }
 
@@ -191,10 +216,10 @@ export function heldChanges(mirror: Mirror, topics: ReadonlySet<string>): Mirror
   const ofTopics = notes
     .all('topic')
     .filter(([topic]) => topics.has(topic))
-    .flatMap(([topic, { held, starts }]) => [
+    .flatMap(([topic, { held, starts, written }]) => [
       ...Object.entries(held).map(([key, { value, sinceMs }]) => ({
         topic,
-        what: `${topic} has ${key}=${value} at the source.`,
+        what: `${topic} has ${key}=${value} at the source, and ${written[key]?.at(-1) || 'no cleanup at all'} here.`,
         dueAtMs: sinceMs + settings.delayMs,
       })),
       ...starts

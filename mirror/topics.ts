@@ -15,7 +15,9 @@ import {
 import { DescribeConfigs } from '../common/protocol/apis/describe-configs.ts'
 import { ZERO_UUID } from '../common/protocol/schema.ts'
 import type { Mirror } from './mirror.ts'
+import type { Entry } from './notes.ts'
 import {
+  deletionOf,
   atSource,
   command,
   isError,
@@ -91,16 +93,24 @@ export async function look(mirror: Mirror, patience: RetryOptions = {}): Promise
       .filter(({ name }) => keys.has(name))
       .map((one) => [one.name, { ...one, ...keys.get(one.name)! }]),
   )
+  const ended = new Map(
+    mirror.notes
+      .all('ended')
+      .filter(([, note]) => source instanceof Stop || clusterOf(note.source) === source.clusterId),
+  )
   const names = new Set([
-    ...[...theirs.keys(), ...mirror.notes.all('ended').map(([name]) => name)].filter(mirror.takesTopic),
+    ...[...theirs.keys(), ...ended.keys()].filter(mirror.takesTopic),
     ...[...ours.values()].filter(({ state }) => state !== undefined).map(({ name }) => name),
   ])
   const pairs = [...names].sort().map((name): Pair => {
-    const state = ours.get(name)?.state ?? mirror.notes.get('ended', name)?.how ?? 'waiting'
+    const state = ours.get(name)?.state ?? ended.get(name)?.how ?? 'waiting'
     const pair = { name, state, ours: ours.get(name), theirs: theirs.get(name) } as const
     return {
       ...pair,
-      problem: source instanceof Stop || hasEnded(pair) ? undefined : mismatchOf(pair, source.clusterId),
+      problem:
+        source instanceof Stop || hasEnded(pair)
+          ? undefined
+          : (mismatchOf(pair, source.clusterId) ?? standstillOf(mirror, pair, source.clusterId)),
     }
   })
   return {
@@ -217,6 +227,58 @@ async function topicsOf(
   }
 }
 
+/** If these topics are the last that are copied, returns the note that keeps the mirror from taking new ones. */
+export function standstillAfter(
+  { settings }: Mirror,
+  { pairs }: Scene,
+  names: readonly string[],
+  why: 'pause' | 'end',
+): Entry[] {
+  const mirrored = pairs.filter(isMirrored)
+  if (mirrored.length === 0 || !mirrored.every(({ name }) => names.includes(name))) return []
+  return [
+    [
+      'standstill',
+      '',
+      { why, clusterId: clusterOf(mirrored[0]!.ours.source!), patterns: settings.topics.join('\n') },
+    ],
+  ]
+}
+
+function standstillOf(
+  { notes, settings }: Mirror,
+  { name: topic, state }: Omit<Pair, 'problem'>,
+  clusterId: string,
+): MirrorProblem | undefined {
+  const note = notes.get('standstill')
+  if (state !== 'waiting' || note?.clusterId !== clusterId || note.patterns !== settings.topics.join('\n'))
+    return undefined
+  const what = `The source has the topic ${topic}, but the mirror takes no new topics since its ${note.why}.`
+  return problem(
+    note.why === 'end' ? 'late-writes' : 'behind',
+    { topic },
+    what,
+    `To copy the new topics: ${command('resume', topic)}. ${OR_EXCLUDE}`,
+  )
+}
+
+/** A topic that was deleted here after its cut-over is not copied again by itself, because clients may make it again. */
+export function lostCopy({ notes }: Mirror, pair: Pair): MirrorProblem | undefined {
+  const { name: topic, ours, theirs } = pair
+  if (!hasEnded(pair) || theirs === undefined || ours?.id === notes.get('ended', topic)?.id) return undefined
+  const what = `${topic} was deleted here after its mirror had ended, so this cluster lacks the source's records.`
+  return problem(
+    'behind',
+    { topic },
+    what,
+    `To copy it again: ${command('resume --recopy', topic)}. ${OR_EXCLUDE}`,
+  )
+}
+
+function clusterOf(source: string): string {
+  return source.slice(0, source.lastIndexOf('/'))
+}
+
 function itself(clusterId: string): Stop {
   const what = `The source has the id of this cluster, ${clusterId}. A cluster cannot be its own mirror.`
   return new Stop(
@@ -234,8 +296,8 @@ function mismatchOf(
   clusterId: string,
 ): MirrorProblem | undefined {
   if (ours?.source !== undefined) {
-    if (!ours.source.startsWith(`${clusterId}/`)) {
-      const what = `${topic} came from the cluster ${ours.source.split('/')[0]}, but the source is now the cluster ${clusterId}.`
+    if (clusterOf(ours.source) !== clusterId) {
+      const what = `${topic} came from the cluster ${clusterOf(ours.source)}, but the source is now the cluster ${clusterId}.`
       return problem('wrong-source', { topic }, what, `Check the source's addresses. ${keepOrRecopy(topic)}`)
     }
     if (theirs === undefined) {
@@ -244,7 +306,7 @@ function mismatchOf(
         'deleted',
         { topic },
         what,
-        `To use the copy: ${command('fail-over', topic)}. To remove it: kafka-topics --delete --topic ${topic}`,
+        `To use the copy: ${command('fail-over', topic)}. To remove it: ${deletionOf(topic)}`,
       )
     }
     // An old source gives its topics their ids when it is upgraded.
@@ -258,10 +320,5 @@ function mismatchOf(
   }
   if (ours === undefined || theirs === undefined || ours.partitions <= theirs.partitions) return undefined
   const what = `${topic} has ${ours.partitions} partitions here and ${theirs.partitions} at the source, so keys would go to other partitions.`
-  return problem(
-    'occupied',
-    { topic },
-    what,
-    `Delete the topic here: kafka-topics --delete --topic ${topic}. ${OR_EXCLUDE}`,
-  )
+  return problem('occupied', { topic }, what, `Delete the topic here: ${deletionOf(topic)}. ${OR_EXCLUDE}`)
 }

@@ -16,6 +16,7 @@ import { checkReplicas } from './support/manual-assignment.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { isInternalTopic } from '../metadata/topic-names.ts'
 import { demand } from './support/rights.ts'
+import { mustTakePartitions } from './support/mirror-guard.ts'
 import { mustBeUnguarded } from './support/schemas-guard.ts'
 
 type Request = RequestOf<typeof CreatePartitions>
@@ -92,6 +93,7 @@ function additionOf(
     )
   }
   mustBeUnguarded(context.config, name, image.configs, 'more partitions')
+  mustTakePartitions(name, image.configs, context.clientId)
   if (more > MAX_PARTITIONS) {
     throw new KafkaError(
       'POLICY_VIOLATION',

@@ -18,10 +18,10 @@ import { isInternal, matcherOf, type Mirror } from '../mirror.ts'
 import { atSource, distinct, listed, problem, sourceStop } from '../problems.ts'
 import { fetchOne, offsetAt, withLeader } from '../requests.ts'
 import { aclsOf, aclText, copiesOf, OUR_PRINCIPALS, sourceAcls, withoutAuthorizer } from '../sync/acls.ts'
-import { readGroups } from '../sync/group-offsets.ts'
+import { mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
 import { select } from '../sync/groups.ts'
 import { syncTopics, type TopicPlan } from '../sync/topics.ts'
-import { BRIEFLY, hasEnded, partitionsOf, type Topic } from '../topics.ts'
+import { BRIEFLY, hasEnded, lostCopy, partitionsOf, type Topic } from '../topics.ts'
 import { unfinished } from './ending.ts'
 import { type Job, namesOf } from './job.ts'
 import type { CheckReport } from './reports.ts'
@@ -68,12 +68,24 @@ export async function check(job: Job): Promise<CheckReport> {
   if (report.problems.length > 0) return report
   const topics = chosen.flatMap((pair) => (hasEnded(pair) ? [] : (pair.theirs ?? [])))
   const synced = await step(syncTopics(mirror, chosen, true))
-  report.problems.push(...chosen.flatMap((pair) => pair.problem ?? []), ...(synced?.problems ?? []))
+  for (const found of chosen.flatMap((pair) => pair.problem ?? lostCopy(mirror, pair) ?? [])) {
+    // These come from an earlier mirror. Their remedies need a mirror that runs, so they must not prevent its start.
+    if (found.kind === 'behind' || found.kind === 'late-writes')
+      report.staysBehind.push(`${found.what} ${found.remedy}`)
+    else report.problems.push(found)
+  }
+  say(
+    report.staysBehind,
+    namesOf(chosen.filter(hasEnded)),
+    (list) => `The mirror of these topics has ended, so their further records stay behind: ${list}.`,
+  )
+  report.problems.push(...(synced?.problems ?? []))
   report.remarks.push(...(synced?.remarks ?? []))
   progress(`reading the first batches of ${counted(topics.length, 'topic')}`)
   await step(checkSizes(mirror, topics, synced?.plans ?? [], report))
   checkTopics(job, synced?.plans ?? [], report)
   progress('reading groups, ACLs and users')
+  await step(mustSeeAllGroups(mirror))
   await step(checkGroups(mirror, new Set(namesOf(topics)), report))
   await step(checkRights(job, namesOf(topics), report))
   return { ...report, problems: distinct(report.problems) }
@@ -302,7 +314,7 @@ async function checkRights({ mirror, scene }: Job, topics: readonly string[], re
     usersOf(target),
     describeQuotas(source, {}, BRIEFLY).catch(() => undefined),
   ])
-  const copies = acls.map((acl) => ({ acl, made: copiesOf(acl, topics, scene.own, mirror.takesGroup) }))
+  const copies = copiesOf(acls, topics, scene.own, mirror.takesGroup)
   const taken = copies.filter(({ made }) => made.length > 0)
   if (quotas?.length !== 0)
     staysBehind.push(
@@ -328,7 +340,9 @@ async function checkRights({ mirror, scene }: Job, topics: readonly string[], re
   }
   const { login } = source.settings
   const own = typeof login === 'object' && 'user' in login ? login.user : undefined
-  const entitled = new Set(taken.flatMap(({ acl }) => /^User:(?!\*$)(.+)/s.exec(acl.principal)?.[1] ?? []))
+  const entitled = new Set(
+    taken.flatMap(({ acl }) => /^User:(?!\*$|ANONYMOUS$)(.+)/s.exec(acl.principal)?.[1] ?? []),
+  )
   const users = [...new Set([...theirs, ...entitled])]
     .filter((name) => name !== own && !ours.includes(name) && !OUR_PRINCIPALS.test(`User:${name}`))
     .sort()

@@ -11,10 +11,19 @@ import { atSource, command as commandText, distinct, diverged, listed, problem }
 import { withLeader } from '../requests.ts'
 import { lateWrites, NOT_RUNNING, runningNodes } from '../status.ts'
 import { syncAcls } from '../sync/acls.ts'
-import { commitCopies, readGroups } from '../sync/group-offsets.ts'
+import { commitCopies, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
 import { indexed, select } from '../sync/groups.ts'
 import { syncTopics } from '../sync/topics.ts'
-import { hasEnded, isLinked, type Linked, look, lookAtBoth, offsetsOf, partitionsOf } from '../topics.ts'
+import {
+  hasEnded,
+  isLinked,
+  type Linked,
+  look,
+  lookAtBoth,
+  lostCopy,
+  offsetsOf,
+  partitionsOf,
+} from '../topics.ts'
 import { type Activity, activityOf, usersBetween } from './activity.ts'
 import { close, NOT_DONE, release, reportOf, unfinished } from './ending.ts'
 import { type Job, namesOf, setState } from './job.ts'
@@ -41,6 +50,7 @@ export async function cutOver(job: Job): Promise<EndReport> {
   const { mirror, scene, chosen, command } = job
   const done = { groups: [] as string[], remarks: [] as string[] }
   try {
+    refuseFor(chosen.flatMap((pair) => lostCopy(mirror, pair) ?? []))
     if (chosen.length === 0 || !chosen.every(hasEnded)) {
       if (scene.sourceFailure) throw scene.sourceFailure
       if (chosen.length === 0)
@@ -69,6 +79,7 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
   const { mirror, command, progress } = job
   const open = job.chosen.filter((pair) => !hasEnded(pair))
   refuseFor(open.flatMap((pair) => pair.problem ?? []))
+  await mustSeeAllGroups(mirror)
   const topics = open.map(({ theirs }) => theirs!)
   const names = new Set(namesOf(topics))
   const known = new Set(
@@ -101,6 +112,7 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
     refuseFor(problems)
     const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
     doubts = await commitLast(job, quiet, ends)
+    remarks.push(...(await dropDeleted(job, quiet, known, names)))
     refuseFor(await usersBetween(mirror, quiet, await watch()))
     refuseFor(
       quiet.partitions
@@ -111,8 +123,9 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
     await reopen(job, pairs)
     throw error
   }
-  const noteOf = ({ name, source, ends, aborted }: (typeof closed)[number]): EndedNote => ({
+  const noteOf = ({ name, id, source, ends, aborted }: (typeof closed)[number]): EndedNote => ({
     how: 'cut-over',
+    id,
     source: source!,
     ends,
     aborted,
@@ -121,7 +134,7 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
       quiet.groups.get(group)!.some(({ topic }) => topic === name),
     ),
   })
-  refuseFor(await release(mirror, closed, noteOf))
+  refuseFor(await release(job, closed, noteOf))
   return { groups, remarks }
 }
 
@@ -186,7 +199,7 @@ async function compareTails(
   const places = pairs.flatMap((pair) => partitionsOf(pair.ours).map((place) => ({ place, pair })))
   const found = await forEachKey(places, async ({ place, pair }) => {
     const tail = await withLeader(target, place, tailOf, pair.ours.id)
-    const isCompacted = notes.get('topic', pair.name)?.tombstonesMs !== null
+    const isCompacted = notes.get('topic', pair.name)?.wasCompacted ?? true
     const { match } = await atSource(
       withLeader(source, place, (theirs) => matchAt(theirs, tail, isCompacted), pair.theirs.id),
       place,
@@ -237,13 +250,7 @@ async function commitLast(
       ],
     ),
   )
-  const refusals = await commitCopies(mirror, wanted, 'closing')
-  const remedy = 'Repeat the cut-over. To leave the group behind, add it to excludeGroups of the mirror.'
-  refuseFor(
-    refusals
-      .filter(({ isOurs }) => !isOurs)
-      .map(({ group, why }) => problem('refused', {}, `The group ${group} ${why}`, remedy)),
-  )
+  const refusals = await commitOrRefuse(mirror, wanted)
   const here = indexed(
     (await readGroups(mirror, mirror.target, { known: refusals.map(({ group }) => group) })).offsets,
   )
@@ -259,6 +266,40 @@ async function commitLast(
     group,
     why: `${refused.has(group) ? 'has run here, and keeps its offsets' : "was beyond the source's end"}: ${listed(offsets.map((one) => `${partitionName(one)} is at ${here(group, one)?.offset ?? 'no offset'} here and at ${one.offset} there`))}.`,
   }))
+}
+
+/** People delete a group to read its topics again. The offset -1 stands for none, and replaces only copied offsets. */
+async function dropDeleted(
+  { mirror }: Job,
+  { groups }: Activity,
+  asked: ReadonlySet<string>,
+  topics: ReadonlySet<string>,
+): Promise<string[]> {
+  const theirs = indexed(groups)
+  const stale = select(
+    (await readGroups(mirror, mirror.target)).offsets,
+    (one, group) => asked.has(group) && topics.has(one.topic) && !theirs(group, one),
+  )
+  const refusals = await commitOrRefuse(
+    mirror,
+    new Map([...stale].map(([group, offsets]) => [group, offsets.map((one) => ({ ...one, offset: -1 }))])),
+  )
+  const dropped = [...stale.keys()].filter((name) => !refusals.some(({ group }) => group === name))
+  return dropped.length > 0
+    ? [`The source no longer has offsets of these groups, so their copies are gone too: ${listed(dropped)}.`]
+    : []
+}
+
+/** Returns the groups that have run here. */
+async function commitOrRefuse(mirror: Job['mirror'], groups: Activity['groups']): Promise<LateGroup[]> {
+  const refusals = await commitCopies(mirror, groups, 'closing')
+  const remedy = 'Repeat the cut-over. To leave the group behind, add it to excludeGroups of the mirror.'
+  refuseFor(
+    refusals
+      .filter(({ isOurs }) => !isOurs)
+      .map(({ group, why }) => problem('refused', {}, `The group ${group} ${why}`, remedy)),
+  )
+  return refusals
 }
 
 /** Nothing was written to the topics yet, so their copy can go on. */
@@ -278,5 +319,5 @@ async function lastLook({ mirror, chooses }: Job): Promise<MirrorProblem[]> {
     pairs.flatMap(({ theirs }) => theirs ?? []),
     LATEST,
   )
-  return pairs.flatMap((pair) => lateWrites(mirror, pair, ends))
+  return pairs.flatMap((pair) => pair.problem ?? lateWrites(mirror, pair, ends))
 }

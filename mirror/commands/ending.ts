@@ -11,7 +11,7 @@ import { listed, stopOf } from '../problems.ts'
 import { appendOne, offsetAt, withLeader } from '../requests.ts'
 import { heldChanges } from '../status.ts'
 import { aclText, covers } from '../sync/acls.ts'
-import { type OurTopic, partitionsOf } from '../topics.ts'
+import { type OurTopic, type Pair, partitionsOf, standstillAfter } from '../topics.ts'
 import { type Job, namesOf, setState } from './job.ts'
 import type { EndReport } from './reports.ts'
 
@@ -80,12 +80,15 @@ export async function close(
 
 /** Writes the notes, aborts the open transactions, and lets clients write. */
 export async function release(
-  mirror: Mirror,
+  { mirror, scene }: Job,
   topics: readonly ClosedTopic[],
   noteOf: (topic: ClosedTopic) => EndedNote,
 ): Promise<MirrorProblem[]> {
   try {
-    await mirror.notes.write(...topics.map((topic): Entry => ['ended', topic.name, noteOf(topic)]))
+    await mirror.notes.write(
+      ...topics.map((topic): Entry => ['ended', topic.name, noteOf(topic)]),
+      ...standstillAfter(mirror, scene, namesOf(topics), 'end'),
+    )
     await forEachKey(topics, async ({ id, aborted }) => {
       for (const place of new Map(aborted.map((one) => [one.partition, one])).values())
         await abortAt(mirror, place, id)
@@ -98,10 +101,11 @@ export async function release(
 
 /** A repeated command reports the same, because the notes have it. */
 export function reportOf(
-  { mirror }: Job,
+  { mirror, chosen }: Job,
   notes: ReadonlyMap<string, EndedNote>,
 ): Pick<EndReport, 'topics' | 'aborted' | 'doubtfulGroups' | 'remarks'> {
   const doubts = [...notes.values()].flatMap(({ doubtfulGroups }) => doubtfulGroups)
+  const lossy = withAcceptedLoss(mirror, chosen)
   const names = [...notes.keys()]
   const denials = (mirror.notes.get('acls') ?? []).filter(
     ({ acl }) =>
@@ -115,9 +119,10 @@ export function reportOf(
     ],
     remarks: [
       ...heldChanges(mirror, new Set(names)).map(
-        ({ what }) =>
-          `${what} The mirror has not repeated that here. If it was no mistake, repeat it yourself.`,
+        ({ what, topic }) =>
+          `${what} ${topic === undefined ? 'The clients that move now keep it here.' : 'That stays so until you change it here, with kafka-configs or kafka-delete-records.'}`,
       ),
+      ...(lossy.length > 0 ? [`${ACCEPTED_LOSS}: ${listed(lossy)}.`] : []),
       ...(denials.length > 0
         ? [
             `These ACLs came along: ${listed(denials.map(({ acl }) => aclText(acl)))}. If one only had to stop clients at the source, remove it here with kafka-acls.`,
@@ -125,6 +130,13 @@ export function reportOf(
         : []),
     ],
   }
+}
+
+export const ACCEPTED_LOSS =
+  'These topics may lack records or tombstones, because of an earlier resume --accept-loss'
+
+export function withAcceptedLoss({ notes }: Mirror, pairs: readonly Pair[]): string[] {
+  return namesOf(pairs.filter(({ ours }) => ours && notes.get('accepted', ours.id)))
 }
 
 function abortAt({ target, clock }: Mirror, place: TopicPartition, topicId: string): Promise<void> {

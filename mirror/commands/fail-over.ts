@@ -51,7 +51,7 @@ export async function failOver(job: Job): Promise<EndReport> {
       .map(({ name }) => [name, notes.get('ended', name)!]),
   )
   const surveyed = new Map(found.topics.map(({ name, partitions }) => [name, partitions]))
-  for (const [index, { name, state, source, ends, aborted }] of closed.entries()) {
+  for (const [index, { name, id, state, source, ends, aborted }] of closed.entries()) {
     const lag = surveyed
       .get(name)!
       .reduce((sum, { sourceEnd }, partition) => sum + Math.max(0, sourceEnd - (ends[partition] ?? 0)), 0)
@@ -60,7 +60,7 @@ export async function failOver(job: Job): Promise<EndReport> {
     const note: EndedNote =
       first?.how === 'failed-over'
         ? first
-        : { how: 'failed-over', source: source!, ends, aborted, lag, doubtfulGroups: [] }
+        : { how: 'failed-over', id, source: source!, ends, aborted, lag, doubtfulGroups: [] }
     // The doubts are about all topics, so one note is enough.
     ended.set(
       name,
@@ -71,7 +71,7 @@ export async function failOver(job: Job): Promise<EndReport> {
     progress('aborting the open transactions, and opening the topics for writers')
     try {
       for (const topic of closed) if (topic.name === SCHEMAS_TOPIC) await reserveSchemaIds(mirror, topic)
-      problems.push(...(await release(mirror, closed, ({ name }) => ended.get(name)!)))
+      problems.push(...(await release(job, closed, ({ name }) => ended.get(name)!)))
     } catch (error) {
       problems.push(unfinished(error, SCHEMAS_TOPIC))
     }
@@ -94,7 +94,7 @@ async function doubtsAbout(
   found: Survey,
 ): Promise<LateGroup[]> {
   const { notes } = mirror
-  const { early, missing, late } = notes.get('groups') ?? NO_GROUPS
+  const { early, lacking, missing, late } = notes.get('groups') ?? NO_GROUPS
   const starts = await offsetsOf(mirror.target, closed, EARLIEST)
   const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
   // The ends of such a topic say nothing about the output that has arrived.
@@ -113,7 +113,7 @@ async function doubtsAbout(
   return [
     ...[...ahead].map((group) => ({
       group,
-      why: 'may be ahead of its output, because its offsets were copied while records were missing. If it writes to Kafka, move it back with kafka-consumer-groups --reset-offsets.',
+      why: `may be ahead of its output. It got its offsets while records were missing, last in ${listed(namesOf(unsure)) || lacking}. If it writes to Kafka, move it back with kafka-consumer-groups --reset-offsets.`,
     })),
     ...missing.map((group) => ({
       group,
@@ -130,6 +130,16 @@ async function doubtsAbout(
 function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): string[] {
   const copiedAtMs = mirror.notes.get('groups')?.copiedAtMs ?? null
   const absent = namesOf(found.topics.filter(({ name, state }) => state === 'waiting' && chooses(name)))
+  const stale = namesOf(
+    found.topics.filter(
+      (topic) =>
+        !hasEnded(topic) &&
+        chooses(topic.name) &&
+        topic.partitions.some(
+          ({ completeAtMs }) => completeAtMs < (found.sourceSeenAtMs ?? 0) - 3 * mirror.patienceMs,
+        ),
+    ),
+  )
   const ofConnect = namesOf(chosen).filter((name) => /connect.*offsets?$/i.test(name))
   return [
     copiedAtMs === null
@@ -139,6 +149,11 @@ function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): stri
     ...(scene.sourceFailure
       ? []
       : ['The source still answers. Stop its writers, because their records no longer arrive here.']),
+    ...(stale.length > 0
+      ? [
+          `These topics were stopped or behind while the source still answered, so they may lack more than their known lag: ${listed(stale)}.`,
+        ]
+      : []),
     ...(absent.length > 0 ? [`These topics were never copied: ${listed(absent)}.`] : []),
     ...(ofConnect.length > 0
       ? [

@@ -17,6 +17,8 @@ export interface Command<Name extends keyof Reports = keyof Reports> {
   readonly topics?: readonly string[] | undefined
   /** `resume` goes on although the source has removed records or tombstones that were not copied. */
   readonly acceptLoss?: boolean | undefined
+  /** `resume` refuses the changes of the source that wait for their delay. */
+  readonly keep?: boolean | undefined
   /** `resume` deletes the topics here, so that they are copied again. It needs `topics`. */
   readonly recopy?: boolean | undefined
   /** `cut-over` and `fail-over` report what they would do, and change nothing. */

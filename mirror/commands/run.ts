@@ -1,9 +1,9 @@
 /** Runs one command. It needs only Kafka's protocol, so it works on any node. */
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { matcherOf, Mirror } from '../mirror.ts'
-import { listed } from '../problems.ts'
+import { listed, stopOf } from '../problems.ts'
 import type { MirrorOptions } from '../settings.ts'
-import { statusOf, survey } from '../status.ts'
+import { NOT_RUNNING, statusOf, survey } from '../status.ts'
 import { BRIEFLY, look } from '../topics.ts'
 import { check } from './check.ts'
 import { cutOver } from './cut-over.ts'
@@ -15,8 +15,7 @@ import { verify } from './verify.ts'
 
 const COMMANDS: { readonly [Name in keyof Reports]: (job: Job) => Promise<Reports[Name]> } = {
   check,
-  status: async ({ mirror, scene, chosen }) =>
-    statusOf(mirror, await survey(mirror, { ...scene, pairs: chosen })),
+  status,
   verify,
   pause,
   resume,
@@ -47,4 +46,15 @@ export async function runCommand<Name extends keyof Reports>(
   } finally {
     mirror.close()
   }
+}
+
+async function status({ mirror, scene, chosen }: Job): Promise<Reports['status']> {
+  const found = statusOf(mirror, await survey(mirror, { ...scene, pairs: chosen }))
+  if (!found.problems.includes(NOT_RUNNING)) return found
+  // A full disk also silences a mirror that runs.
+  const cause = await mirror.notes.probe().then(
+    () => NOT_RUNNING,
+    (error: unknown) => stopOf(error).problem,
+  )
+  return { ...found, problems: found.problems.map((one) => (one === NOT_RUNNING ? cause : one)) }
 }

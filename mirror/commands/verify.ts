@@ -27,8 +27,8 @@ import {
 } from '../problems.ts'
 import { fetchOne, type Leadership, offsetAt, withLeader } from '../requests.ts'
 import { lateWrites } from '../status.ts'
-import { hasEnded, offsetsOf, type Pair, partitionsOf } from '../topics.ts'
-import { unfinished } from './ending.ts'
+import { hasEnded, lostCopy, offsetsOf, type Pair, partitionsOf } from '../topics.ts'
+import { ACCEPTED_LOSS, unfinished, withAcceptedLoss } from './ending.ts'
 import type { Job } from './job.ts'
 import type { VerifyReport } from './reports.ts'
 
@@ -47,10 +47,14 @@ export async function verify({ mirror, scene, chosen, progress }: Job): Promise<
   )
   const problems = chosen.flatMap(
     (pair) =>
-      pair.problem ?? (pair.state === 'waiting' ? notCopied(pair.name) : lateWrites(mirror, pair, ends)),
+      pair.problem ??
+      lostCopy(mirror, pair) ??
+      (pair.state === 'waiting' ? notCopied(pair.name) : lateWrites(mirror, pair, ends)),
   )
   const isGone = (pair: Pair): boolean =>
-    hasEnded(pair) && (!pair.ours || pair.theirs?.source !== notes.get('ended', pair.name)?.source)
+    hasEnded(pair) &&
+    (pair.ours?.id !== notes.get('ended', pair.name)?.id ||
+      pair.theirs?.source !== notes.get('ended', pair.name)?.source)
   const pairs = chosen.filter((pair) => !pair.problem && pair.state !== 'waiting' && !isGone(pair))
   const topics = new Map(pairs.map(({ name }) => [name, { name, records: 0, lag: 0 }]))
   const places = pairs.flatMap((pair) => partitionsOf(pair.theirs!).map((place) => ({ pair, place })))
@@ -88,6 +92,7 @@ export async function verify({ mirror, scene, chosen, progress }: Job): Promise<
       crowded,
       `The clusters have compacted more than ${MAX_LONE_KEYS} keys of these partitions differently, and only so many were followed`,
     ],
+    [withAcceptedLoss(mirror, chosen), ACCEPTED_LOSS],
     [chosen.filter(isGone).map(({ name }) => name), 'One of the clusters no longer has these topics'],
   ] as const
   return {
@@ -120,10 +125,7 @@ async function compare(
   await theirs.findBounds()
   const end = hasEnded(pair) ? (notes.get('ended', pair.name)!.ends[place.partition] ?? 0) : ours.end
   if (theirs.end < end) throw new Stop(diverged(place, theirs.end))
-  const note = notes.get('topic', pair.name)
-  const policies = [note?.own['cleanup.policy'], ...(note?.written['cleanup.policy'] ?? [])]
-  const lone =
-    note?.tombstonesMs !== null || policies.join().includes('compact') ? new LoneRecords() : undefined
+  const lone = (notes.get('topic', pair.name)?.wasCompacted ?? true) ? new LoneRecords() : undefined
   for (let offset = 0; ;) {
     offset = Math.max(offset, ours.start, theirs.start)
     const [here, there] = await Promise.all([ours.batchAt(offset, end), theirs.batchAt(offset, end)])

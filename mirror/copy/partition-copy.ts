@@ -24,6 +24,8 @@ export interface Position {
   readonly next: number
   /** The next append raises our log start offset to this offset. */
   readonly logStartOffset: number
+  /** The operator accepts missed tombstones, and no transaction was open that could miss its marker. */
+  readonly takesGaps: boolean
 }
 
 export class PartitionCopy {
@@ -55,17 +57,18 @@ export class PartitionCopy {
     const ours = leadershipOf(target, place, lane, this.#pair.ours.id)
     await ours.connection.versions()
     const tail = await tailOf(ours)
-    const isCompacted = notes.get('topic', place.topic)?.tombstonesMs !== null
+    const isCompacted = notes.get('topic', place.topic)?.wasCompacted ?? true
     const { match, start } = await atSource(matchAt(theirs, tail, isCompacted), place)
     const { end } = tail
     const stop = notes.get('stop', this.#key)
     const stoppedBy = stop?.end === end ? stop.kind : undefined
     if (match === 'different' || (stoppedBy === 'diverged' && match !== 'equal'))
       return this.#stopAt(ours, end, 'diverged')
-    if (stoppedBy === 'missed-tombstones' && !this.#acceptsLossAt(end))
-      return this.#stopAt(ours, end, stoppedBy)
+    const takesGaps =
+      this.#acceptsLossAt(end) && (start > end || (await openTransactionsAt(ours)).length === 0)
+    if (stoppedBy === 'missed-tombstones' && !takesGaps) return this.#stopAt(ours, end, stoppedBy)
     if (stop !== undefined) await notes.write(['stop', this.#key, null])
-    const position = { theirs, ours, end, next: end, logStartOffset: -1 }
+    const position = { theirs, ours, end, next: end, logStartOffset: -1, takesGaps }
     this.position = start > end ? await this.#skipTo(start, position, tail) : position
   }
 
@@ -125,7 +128,7 @@ export class PartitionCopy {
           'overtaken',
           place,
           what,
-          `To go on without them: ${command('resume --accept-loss', place.topic)}`,
+          `To go on without them, and to abort the transactions that are open here: ${command('resume --accept-loss', place.topic)}`,
         ),
       )
     }
@@ -152,10 +155,10 @@ export class PartitionCopy {
   /** Compaction removes a tombstone no sooner than `delete.retention.ms` after the record that it deletes. */
   #mayMissTombstones(batches: readonly BatchView[]): boolean {
     const { notes, clock } = this.#mirror
-    const { end, logStartOffset } = this.position!
+    const { end, logStartOffset, takesGaps } = this.position!
     const note = notes.get('topic', this.place.topic)
     if (note === undefined || note.tombstonesMs === null || end === 0 || logStartOffset > 0) return false
-    if (!hasGaps(batches, end) || this.#acceptsLossAt(end)) return false
+    if (!hasGaps(batches, end) || (takesGaps && this.#acceptsLossAt(end))) return false
     return (
       clock.now() - Math.max(this.#completeAtMs, this.#surveyed?.completeAtMs ?? note.sinceMs) >
       note.tombstonesMs
@@ -169,7 +172,11 @@ export class PartitionCopy {
     await this.#mirror.notes.write(['stop', this.#key, { end, kind }])
     if (kind === 'diverged') throw new Stop(diverged(place, end - 1))
     const what = `The copy of ${partitionName(place)} was behind for longer than the source's delete.retention.ms. It may miss tombstones after offset ${end}, so deleted keys would stay here.`
-    const remedy = `Raise delete.retention.ms at the source if it is short, and run: ${command('resume --recopy', place.topic)}. If deleted keys do no harm: ${command('resume --accept-loss', place.topic)}`
+    const otherwise =
+      (await openTransactionsAt(to)).length > 0
+        ? 'Nothing else helps, because an open transaction may also miss its marker.'
+        : `If deleted keys do no harm: ${command('resume --accept-loss', place.topic)}`
+    const remedy = `Raise delete.retention.ms at the source if it is short, and run: ${command('resume --recopy', place.topic)}. ${otherwise}`
     throw new Stop(problem(kind, place, what, remedy))
   }
 

@@ -5,12 +5,13 @@ import { MIRROR_TOPIC } from '../../common/mirror.ts'
 import { type Acl, ANY_ACL } from '../../common/protocol/acl-codes.ts'
 import { counted } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
-import { isError, problem, sourceStop, Stop } from '../problems.ts'
-import { hasEnded, isMirrored, type Scene } from '../topics.ts'
+import type { CopiedAcl } from '../notes.ts'
+import { isError, listed, problem, sourceStop, Stop } from '../problems.ts'
+import { isMirrored, type Pair, type Scene } from '../topics.ts'
 
 const AT_ONCE = 500
 /** Provisioning gives these users their rights. */
-export const OUR_PRINCIPALS = /^User:(brokerkit-(console|schemas|connect|mirror)|ANONYMOUS)$/
+export const OUR_PRINCIPALS = /^User:brokerkit-(console|schemas|connect|mirror)$/
 
 export function aclText({
   permission,
@@ -31,21 +32,49 @@ export function covers({ resourceName, patternType }: Acl, name: string): boolea
     : resourceName === '*' || resourceName === name
 }
 
-/** An ACL that would also open a topic of this cluster becomes one ACL for each mirrored topic. */
+/** Returns the copies of each ACL. They never give more than the source does, and they touch no topic in `own`. */
 export function copiesOf(
-  acl: Acl,
+  acls: readonly Acl[],
   mirrored: readonly string[],
   own: readonly string[],
   takesGroup: (name: string) => boolean,
-): Acl[] {
-  const { resourceType, resourceName, patternType } = acl
-  if (OUR_PRINCIPALS.test(acl.principal)) return []
-  if (resourceType === 'TransactionalId') return [acl]
-  if (resourceType === 'Group')
-    return patternType === 'prefixed' || resourceName === '*' || takesGroup(resourceName) ? [acl] : []
-  const names = resourceType === 'Topic' ? mirrored.filter((name) => covers(acl, name)) : []
-  if (names.length > 0 && !covers(acl, MIRROR_TOPIC) && !own.some((name) => covers(acl, name))) return [acl]
-  return names.map((name) => ({ ...acl, resourceName: name, patternType: 'literal' }))
+): { readonly acl: Acl; readonly made: readonly Acl[] }[] {
+  const namesUnder = (acl: Acl): string[] => mirrored.filter((name) => covers(acl, name))
+  const isWide = (acl: Acl): boolean => [MIRROR_TOPIC, ...own].some((name) => covers(acl, name))
+  // It stays a prefix, because Streams creates further topics under its application's id.
+  const isPrefix = (acl: Acl): boolean =>
+    acl.patternType === 'prefixed' && !isWide(acl) && namesUnder(acl).length > 0
+  const prefixes = acls.filter(
+    (acl) => acl.resourceType === 'Topic' && acl.permission === 'allow' && isPrefix(acl),
+  )
+  const copies = (acl: Acl): Acl[] => {
+    const { resourceType, resourceName, patternType, permission, principal } = acl
+    if (OUR_PRINCIPALS.test(principal) || (principal === 'User:ANONYMOUS' && permission === 'allow'))
+      return []
+    if (resourceType === 'TransactionalId') return [acl]
+    if (resourceType === 'Group')
+      return patternType === 'prefixed' ||
+        resourceName === '*' ||
+        permission === 'deny' ||
+        takesGroup(resourceName)
+        ? [acl]
+        : []
+    if (resourceType !== 'Topic') return []
+    // A denial must also hold for the later topics under an allowed prefix.
+    const limited = permission === 'deny' ? prefixes : []
+    if (isPrefix(acl) || limited.some((prefix) => covers(prefix, resourceName))) return [acl]
+    return [
+      ...namesUnder(acl).map((name): Acl =>
+        name === resourceName && patternType === 'literal'
+          ? acl
+          : { ...acl, resourceName: name, patternType: 'literal' },
+      ),
+      ...limited
+        .filter((prefix) => covers(acl, prefix.resourceName))
+        .map((prefix): Acl => ({ ...acl, resourceName: prefix.resourceName, patternType: 'prefixed' })),
+    ]
+  }
+  return acls.map((acl) => ({ acl, made: copies(acl) }))
 }
 
 /** Undefined if the cluster has no authorizer. */
@@ -74,47 +103,89 @@ export function withoutAuthorizer(count: number): string {
 /** Returns remarks. An ACL goes only after the delay, because operators revoke rights at the source to stop its writers. */
 export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<string[]> {
   const { target, notes, clock, settings, logger } = mirror
-  const namesOf = (some: typeof pairs): string[] => some.map(({ name }) => name)
-  const mirrored = namesOf(pairs.filter(isMirrored))
+  const namesOf = (fits: (pair: Pair) => unknown): string[] => pairs.filter(fits).map(({ name }) => name)
+  const mirrored = namesOf(isMirrored)
   if (!settings.acls || mirrored.length === 0) return []
-  const ended = namesOf(pairs.filter(hasEnded))
-  const ours = [...own, ...ended, ...namesOf(pairs.filter((pair) => pair.ours && pair.state === 'waiting'))]
   const theirs = await sourceAcls(mirror)
-  const wanted = new Map(
-    theirs
-      .flatMap((acl) => copiesOf(acl, mirrored, ours, mirror.takesGroup))
-      .map((acl) => [aclText(acl), acl]),
+  const copies = copiesOf(
+    theirs,
+    mirrored,
+    [...own, ...namesOf((pair) => pair.ours && !isMirrored(pair))],
+    mirror.takesGroup,
   )
+  const wanted = new Map(copies.flatMap(({ made }) => made).map((acl) => [aclText(acl), acl]))
   const found = await aclsOf(target)
   if (found === undefined) return wanted.size > 0 ? [withoutAuthorizer(wanted.size)] : []
   const [present, atTheSource] = [new Set(found.map(aclText)), new Set(theirs.map(aclText))]
-  const missing = [...wanted].filter(([text]) => !present.has(text)).map(([, acl]) => acl)
-  // Clients that have moved here need their rights, whatever the source does.
-  const isHandedOver = (acl: Acl): boolean =>
-    ended.some((name) => acl.resourceType !== 'Topic' || covers(acl, name))
+  const isWanted = (acl: Acl): boolean => wanted.has(aclText(acl)) || atTheSource.has(aclText(acl))
+  // Clients that have moved here keep their rights, whatever the source does.
+  const hasMoved = concerning(
+    found,
+    notes
+      .all('ended')
+      .map(([name]) => name)
+      .filter((name) => !mirrored.includes(name)),
+  )
+  const isPaused = concerning(
+    found,
+    namesOf(({ state }) => state === 'paused'),
+  )
   const nowMs = clock.now()
-  await notes.change(() => {
-    const kept = (notes.get('acls') ?? []).filter(({ acl }) => present.has(aclText(acl)))
-    const dated = kept.map(({ acl, goneSinceMs = nowMs }) =>
-      isHandedOver(acl) || wanted.has(aclText(acl)) || atTheSource.has(aclText(acl))
-        ? { acl }
-        : { acl, goneSinceMs },
-    )
-    return [['acls', '', [...dated, ...missing.map((acl) => ({ acl }))]]]
-  })
-  const isCopying = pairs.some(({ state }) => state === 'copying')
-  const due = notes
-    .get('acls')!
-    .flatMap(({ acl, goneSinceMs = Infinity }) =>
-      isCopying && goneSinceMs + settings.delayMs <= nowMs ? acl : [],
-    )
+  const note = (added: readonly Acl[]): Promise<void> =>
+    notes.change(() => {
+      const former = (notes.get('acls') ?? []).filter(({ acl }) => present.has(aclText(acl)) || isWanted(acl))
+      const all = new Map(
+        [...added.map((acl): CopiedAcl => ({ acl })), ...former].map((one) => [aclText(one.acl), one]),
+      )
+      const next = [...all].map(([text, { goneSinceMs = nowMs, ...one }]) => ({
+        ...one,
+        ...(present.has(text) && { wasCreated: true }),
+        ...(!one.isKept &&
+          !isWanted(one.acl) &&
+          !hasMoved(one.acl) && { goneSinceMs: isPaused(one.acl) ? nowMs : goneSinceMs }),
+      }))
+      return [['acls', '', next]]
+    })
+
+  const created = new Set(
+    notes.get('acls')?.flatMap(({ acl, wasCreated }) => (wasCreated ? aclText(acl) : [])),
+  )
+  const { missing = [], spared = [] } = Object.groupBy(
+    [...wanted.values()].filter((acl) => !present.has(aclText(acl))),
+    (acl) =>
+      created.has(aclText(acl)) || (acl.permission === 'deny' && hasMoved(acl)) ? 'spared' : 'missing',
+  )
+  await note(missing)
   // Denials come first, so that no right is too wide in between.
   missing.sort((one, other) => other.permission.localeCompare(one.permission))
   for (let from = 0; from < missing.length; from += AT_ONCE)
     await createAcls(target, missing.slice(from, from + AT_ONCE))
+  for (const acl of missing) present.add(aclText(acl))
+  const due = notes
+    .get('acls')!
+    .flatMap(({ acl, goneSinceMs = Infinity }) =>
+      goneSinceMs + settings.delayMs <= nowMs && !isPaused(acl) ? acl : [],
+    )
   for (let from = 0; from < due.length; from += AT_ONCE)
     await deleteAcls(target, due.slice(from, from + AT_ONCE).map(filterOf))
-  if (missing.length + due.length > 0)
+  for (const acl of due) present.delete(aclText(acl))
+  if (missing.length + due.length > 0) {
+    await note([])
     logger.info({ created: missing.length, removed: due.length }, 'copied the ACLs')
-  return []
+  }
+  if (spared.length === 0) return []
+  return [
+    `These ACLs of the source are not here, because somebody has removed them or their clients have moved: ${listed(spared.map(aclText))}.`,
+  ]
+}
+
+/** Whether an ACL is about one of the topics, or about a group or transactional id of their users. `acls` name those users. */
+export function concerning(acls: readonly Acl[], topics: readonly string[]): (acl: Acl) => boolean {
+  const isOfTopics = (acl: Acl): boolean =>
+    acl.resourceType === 'Topic' && topics.some((name) => covers(acl, name))
+  const users = new Set(acls.filter(isOfTopics).map(({ principal }) => principal))
+  return (acl) =>
+    acl.resourceType === 'Topic'
+      ? isOfTopics(acl)
+      : users.has(acl.principal) || users.has('User:*') || (acl.principal === 'User:*' && topics.length > 0)
 }

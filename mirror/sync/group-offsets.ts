@@ -1,5 +1,6 @@
 /** Reads the offsets of all groups of a cluster, and commits copies of them here. */
 import { askCoordinator, forEachKey } from '../../client/admin/coordinators.ts'
+import { listGroupOffsets } from '../../client/admin/groups.ts'
 import { byTopic } from '../../client/admin/leaders.ts'
 import { type FetchedOffsets, fetchOffsetsOfGroups } from '../../client/admin/many-groups.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'
@@ -10,8 +11,9 @@ import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import { shellWord } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
-import { isError } from '../problems.ts'
+import { isError, problem, Stop, toolHere } from '../problems.ts'
 import { mustTakeCopies } from '../requests.ts'
+import { aclsOf } from './acls.ts'
 
 const GROUPS_AT_ONCE = 200
 /** Workers, registries and share groups commit no offsets. */
@@ -89,6 +91,27 @@ export async function readGroups(
   return { offsets, failures, active: [...active], unlisted }
 }
 
+/** Without Describe on the cluster, the source lists only the groups that the user may describe, and gives no error. */
+export async function mustSeeAllGroups({ source, settings }: Mirror): Promise<void> {
+  const isRefused = (call: Promise<unknown>): Promise<boolean> =>
+    call.then(
+      () => false,
+      (error: unknown) => isError(error, 'CLUSTER_AUTHORIZATION_FAILED', 'GROUP_AUTHORIZATION_FAILED'),
+    )
+  if (!settings.groups.includes('.*') || !(await isRefused(aclsOf(source)))) return
+  if (!(await isRefused(listGroupOffsets(source, 'brokerkit-any-group')))) return
+  const remedy =
+    "Give the mirror's user Describe on all groups at the source. Or list the groups that it may describe under groups of the mirror."
+  throw new Stop(
+    problem(
+      'forbidden',
+      {},
+      'The source may hide groups from the mirror. Their offsets would stay behind.',
+      remedy,
+    ),
+  )
+}
+
 /** With `requireStable`, this stands for an offset that waits for the end of a transaction. */
 export const UNSTABLE = -2
 
@@ -150,7 +173,7 @@ function refusalOf(group: string, error: KafkaError): Refusal {
     return {
       group,
       isOurs: true,
-      why: `has committed offsets here, and keeps them. To get the source's while it is mirrored: kafka-consumer-groups --delete --group ${shellWord(group)}`,
+      why: `has committed offsets here, and keeps them. To get the source's while it is mirrored: ${toolHere('kafka-consumer-groups', `--delete --group ${shellWord(group)}`)}`,
     }
   if (isError(error, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'REBALANCE_IN_PROGRESS'))
     return { group, isOurs: true, why: "has members here, so it does not get the source's offsets." }

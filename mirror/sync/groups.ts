@@ -7,7 +7,7 @@ import { LATEST } from '../../client/admin/offsets.ts'
 import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
 import type { Mirror } from '../mirror.ts'
 import type { GroupsNote } from '../notes.ts'
-import { atSource, sourceStop } from '../problems.ts'
+import { atSource, listed, sourceStop } from '../problems.ts'
 import {
   BRIEFLY,
   hasEnded,
@@ -30,6 +30,7 @@ export const NO_GROUPS: GroupsNote = {
   late: [],
   missing: [],
   early: [],
+  lacking: '',
   earlyCommits: 0,
 }
 
@@ -48,11 +49,11 @@ export class GroupSync {
     const { source, target, notes, clock } = mirror
     const [readAtMs, { earlyCommits }] = [clock.now(), notes.get('groups') ?? NO_GROUPS]
     const theirs = await atSource(readGroups(mirror, source, { known: this.#known }))
-    const pairs = (await lookAtBoth(mirror)).pairs.filter((pair) => pair.theirs && !hasEnded(pair))
+    const pairs = (await lookAtBoth(mirror)).pairs.filter((pair) => !hasEnded(pair))
     const goals = await atSource(
       offsetsOf(
         source,
-        pairs.map((pair) => pair.theirs!),
+        pairs.flatMap((pair) => pair.theirs ?? []),
         LATEST,
       ),
     )
@@ -62,7 +63,8 @@ export class GroupSync {
     const missing = [...select(groups, (one, group) => !present(group, one)).keys()]
     await this.#note(() => ({ count: groups.size, missing }))
 
-    const isWhole = groups.size === 0 || (await this.#reaches(pairs, goals, stopped))
+    const lacking = groups.size === 0 ? [] : await this.#waitFor(pairs, goals, stopped)
+    const isWhole = lacking.length === 0
     // The last whole offsets are the best for a fail-over. So this throws if the source has died meanwhile.
     const now = isWhole ? pairs : (await lookAtBoth(mirror)).pairs
     const copying = new Map(
@@ -88,6 +90,7 @@ export class GroupSync {
     if (!isWhole && changed.size > 0)
       await this.#note((note) => ({
         early: [...new Set([...note.early, ...changed.keys()])],
+        lacking: listed(lacking),
         earlyCommits: note.earlyCommits + 1,
       }))
     const renews = clock.monotonicMs() >= this.#renewAtMs
@@ -117,29 +120,31 @@ export class GroupSync {
     if (theirs.unlisted !== undefined) throw sourceStop(theirs.unlisted)
   }
 
-  /** The last stable offset counts, because a fail-over aborts the open transactions. */
-  async #reaches(
+  /** Returns the partitions that do not reach their goals. The last stable offset counts, because a fail-over aborts the open transactions. */
+  async #waitFor(
     pairs: readonly Pair[],
     goals: Offsets,
     stopped: () => readonly MirrorProblem[],
-  ): Promise<boolean> {
+  ): Promise<string[]> {
     const mirror = this.#mirror
     const { target, clock, settings } = mirror
     const endMs = clock.monotonicMs() + WAIT_INTERVALS * settings.intervalMs
-    let open = pairs.flatMap((pair) => partitionsOf(pair.theirs!).map((place) => ({ ...place, pair })))
+    let open = pairs.flatMap((pair) =>
+      partitionsOf(pair.theirs ?? pair.ours!).map((place) => ({ ...place, pair })),
+    )
     for (;;) {
       const topics = new Set(open.flatMap(({ pair }) => (isLinked(pair) ? pair.ours : [])))
       const stable = await offsetsOf(target, [...topics], LATEST, { ...BRIEFLY, readCommitted: true })
       open = open.filter(
         ({ topic, partition }) =>
-          (stable.get(topic)?.[partition] ?? 0) < (goals.get(topic)![partition] ?? Infinity),
+          (stable.get(topic)?.[partition] ?? 0) < (goals.get(topic)?.[partition] ?? Infinity),
       )
       const stuck = new Set(stopped().map(({ topic, partition }) => `${topic} ${partition}`))
       const mayArrive = open.some(
         ({ topic, partition, pair }) =>
           isLinked(pair) && pair.state === 'copying' && !stuck.has(`${topic} ${partition}`),
       )
-      if (!mayArrive || clock.monotonicMs() >= endMs) return open.length === 0
+      if (!mayArrive || clock.monotonicMs() >= endMs) return open.map(partitionName)
       await mirror.rest(0.2)
     }
   }

@@ -13,6 +13,22 @@ const SAMPLES = 24
 /** These topics have no retention, so a day of their records would fill the disk. */
 const REPARTITION_DELAY_MS = 600_000
 const AT_ONCE = 16
+const RETENTION = ['retention.ms', 'retention.bytes', 'cleanup.policy']
+
+/** The mirror then follows neither the log starts that wait nor the `present` ones. */
+export function refuseStarts(
+  note: TopicNote,
+  present: readonly (number | undefined)[],
+): Pick<TopicNote, 'starts' | 'refusedStarts'> {
+  const all = [present, note.refusedStarts ?? [], ...note.starts.map(({ offsets }) => offsets)]
+  const length = Math.max(...all.map((offsets) => offsets.length))
+  return {
+    starts: note.starts.filter(({ sinceMs }) => sinceMs === 0),
+    refusedStarts: Array.from({ length }, (_, index) =>
+      Math.max(...all.map((offsets) => offsets[index] ?? 0)),
+    ),
+  }
+}
 
 export function startDelayMs({ settings }: Mirror, topic: string): number {
   return isRepartition(topic) ? Math.min(settings.delayMs, REPARTITION_DELAY_MS) : settings.delayMs
@@ -35,7 +51,11 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
     .flatMap(partitionsOf)
     .filter(
       ({ topic, partition }) =>
-        (theirs.get(topic)![partition] ?? 0) > (starts.get(topic)![partition] ?? Infinity),
+        (theirs.get(topic)![partition] ?? 0) >
+        Math.max(
+          starts.get(topic)![partition] ?? Infinity,
+          notes.get('topic', topic)!.refusedStarts?.[partition] ?? 0,
+        ),
     )
   const queries = risen.map((place) => ({
     ...place,
@@ -46,11 +66,11 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
   )
   const deleted = new Set(young.map(partitionName))
 
-  const startsOf = ({ name, ours }: Linked, note: TopicNote): TopicNote['starts'] => {
+  const startsOf = ({ name, ours }: Linked, note: TopicNote): Pick<TopicNote, 'starts' | 'refusedStarts'> => {
+    // A held retention has removed these records. Ours removes them too, unless the source takes the change back.
+    if (RETENTION.some((key) => key in note.held)) return refuseStarts(note, theirs.get(name)!)
     // The operator keeps another history here than the source does.
-    const isOwn =
-      ['retention.ms', 'retention.bytes', 'cleanup.policy'].some((key) => key in note.own) &&
-      !isRepartition(name)
+    const isOwn = RETENTION.some((key) => key in note.own) && !isRepartition(name)
     const open = note.starts.filter(
       ({ offsets, sinceMs }) =>
         (!isOwn || sinceMs === 0) &&
@@ -60,15 +80,18 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
       deleted.has(partitionName(place)) ? theirs.get(name)![place.partition]! : 0,
     )
     const last = open.at(-1)
-    const isNews = offsets.some((offset, index) => offset > (last?.offsets[index] ?? 0))
-    if (isOwn || !isNews || nowMs - (last?.sinceMs ?? 0) < startDelayMs(mirror, name) / SAMPLES) return open
-    return [...open.slice(-SAMPLES), { sinceMs: nowMs, offsets }]
+    const isNews = offsets.some(
+      (offset, index) => offset > Math.max(last?.offsets[index] ?? 0, note.refusedStarts?.[index] ?? 0),
+    )
+    if (isOwn || !isNews || nowMs - (last?.sinceMs ?? 0) < startDelayMs(mirror, name) / SAMPLES)
+      return { starts: open }
+    return { starts: [...open.slice(-SAMPLES), { sinceMs: nowMs, offsets }] }
   }
   await notes.change(() =>
     pairs.flatMap((pair): Entry[] => {
       const note = notes.get('topic', pair.name)
       return note?.source === pair.ours.source && note
-        ? [['topic', pair.name, { ...note, starts: startsOf(pair, note) }]]
+        ? [['topic', pair.name, { ...note, ...startsOf(pair, note) }]]
         : []
     }),
   )

@@ -68,7 +68,7 @@ export function ownSettings(present: Settings, written: TopicNote['written']): R
 
 export interface SettingsPlan extends Pick<
   TopicNote,
-  'written' | 'own' | 'held' | 'tombstonesMs' | 'retentionMs'
+  'written' | 'own' | 'held' | 'wasCompacted' | 'tombstonesMs' | 'retentionMs'
 > {
   /** The value null removes a setting. */
   readonly changes: Readonly<Record<string, string | null>>
@@ -78,7 +78,7 @@ export interface SettingsPlan extends Pick<
 export function planSettings(
   wanted: Settings,
   present: Settings,
-  note: Pick<TopicNote, 'written' | 'held'>,
+  note: Pick<TopicNote, 'written' | 'held' | 'wasCompacted'>,
   { nowMs, dueIfSinceMs }: { readonly nowMs: number; readonly dueIfSinceMs: number },
 ): SettingsPlan {
   const own = ownSettings(present, note.written)
@@ -89,9 +89,10 @@ export function planSettings(
     const [value, before] = [wanted[key], present[key]]
     if (key in own || (key === RESERVED_KEY && !(Number(value) > Number(before ?? 0)))) continue
     const sinceMs = note.held[key]?.value === value ? (note.held[key]?.sinceMs ?? nowMs) : nowMs
-    const isDue = value === undefined || before === undefined || sinceMs <= dueIfSinceMs
-    const now = isDue ? value : keepingBoth(key, before, value)
-    if (now !== value) held[key] = { value: value!, sinceMs }
+    const first = note.held[key]?.before ?? before
+    const isDue = value === undefined || first === undefined || sinceMs <= dueIfSinceMs
+    const now = isDue ? value : keepingBoth(key, first, value)
+    if (now !== value) held[key] = { value: value!, before: first!, sinceMs }
     if (now !== before) changes[key] = now ?? null
     // The note is written before the change, so it needs both values.
     const values = [before, changes[key]].filter((one) => typeof one === 'string')
@@ -104,6 +105,8 @@ export function planSettings(
     written,
     own,
     held,
+    wasCompacted:
+      note.wasCompacted || [wanted, next].some((one) => one['cleanup.policy']?.includes('compact')),
     tombstonesMs: wanted['cleanup.policy']?.includes('compact')
       ? Number(wanted['delete.retention.ms'] ?? 0)
       : null,

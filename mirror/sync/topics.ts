@@ -8,7 +8,7 @@ import { type MirrorProblem, SOURCE_KEY, STATE_KEY } from '../../common/mirror.t
 import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import type { Mirror } from '../mirror.ts'
 import type { Entry, TopicNote } from '../notes.ts'
-import { atSource, isError, OR_EXCLUDE, problem, sourceStop, stopOf } from '../problems.ts'
+import { deletionOf, atSource, isError, OR_EXCLUDE, problem, sourceStop, stopOf } from '../problems.ts'
 import { mustTakeCopies } from '../requests.ts'
 import { changeSettings, hasEnded, offsetsOf, type Pair, type TheirTopic } from '../topics.ts'
 import { leftOutSettings, overridesOf, planSettings, wantedSettings } from './settings.ts'
@@ -108,9 +108,7 @@ async function plansOf(
       overridesOf(here.entries),
     ]
     const isNew = state === 'waiting'
-    const present = isNew
-      ? { ...(!pair.ours && former?.own), ...settings.topicSettings, ...overrides }
-      : overrides
+    const present = isNew ? { ...former?.own, ...settings.topicSettings, ...overrides } : overrides
     if (isNew && wanted['cleanup.policy']?.includes('compact')) dropTiering(present)
     if (overridesOf(there.entries)[KEY_SETTING] && !present[KEY_SETTING]) {
       problems.push(needsKey(topic))
@@ -121,6 +119,7 @@ async function plansOf(
     const fresh = {
       source: pair.ours?.source ?? pair.theirs.source,
       sinceMs: nowMs,
+      wasCompacted: false,
       written: {},
       held: {},
       starts: first.offsets.some(Boolean) ? [first] : [],
@@ -190,7 +189,7 @@ function occupied(topic: string): MirrorProblem {
   const remedy =
     topic === SCHEMAS_TOPIC
       ? `Add ${topic} to excludeTopics of the mirror, and bring the schemas with: npm run provision -- schemas import`
-      : `If nobody needs these records: kafka-topics --delete --topic ${topic}. ${OR_EXCLUDE}`
+      : `If nobody needs these records: ${deletionOf(topic)}. ${OR_EXCLUDE}`
   return problem(
     'occupied',
     { topic },

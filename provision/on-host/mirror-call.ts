@@ -30,8 +30,7 @@ export async function callMirror<Name extends keyof Reports>(
         : await optionsOf(
             new ClientProperties([...keys, ['target.bootstrap.servers', route.bootstrap.join()]]),
           )
-    const target = { ...route, clientId: 'brokerkit-mirror' }
-    return { report: await runCommand({ ...options, target }, command, progress) }
+    return { report: await runCommand({ ...options, target: route }, command, progress) }
   } catch (error) {
     if (error instanceof ConfigError) return { failure: error.message }
     if (!(error instanceof KafkaError)) throw error

@@ -41,13 +41,13 @@ export async function act(
     throw new ProvisionError(
       `this cluster runs no mirror. To start one: npm run provision -- mirror start${site.written ? '' : ' --from FILE'}`,
     )
-  const { topics, acceptLoss, recopy, dryRun } = options
+  const { topics, acceptLoss, keep, recopy, dryRun } = options
   if (name === 'status') return outcome(await run(site, { name, topics }), statusText, EXIT_CODES.unwell)
   if (name === 'verify') return outcome(await run(site, { name, topics }), verifyText, EXIT_CODES.unwell)
   if (!(await isConfirmed(site, name, options, progress))) return NOT_CONFIRMED
   if (name === 'pause' || name === 'resume')
     return outcome(
-      await run(site, { name, topics, acceptLoss, recopy }),
+      await run(site, { name, topics, acceptLoss, keep, recopy }),
       (report) => steerText(recopy ? 'recopy' : name, report),
       EXIT_CODES.failed,
     )
@@ -158,8 +158,8 @@ async function isConfirmed(
   return ask(
     statusText(await run(site, { name: 'status', topics })),
     recopy
-      ? 'DELETE these topics here, and copy what the source still has'
-      : 'go on without the records that the source has removed',
+      ? 'DELETE these topics here with the offsets of their groups, and copy what the source still has'
+      : 'go on without the records that the source has removed, and abort the transactions that they belong to',
   )
 }
 
@@ -176,9 +176,16 @@ async function run<Name extends keyof Reports>(
   throw new ProvisionError(answer.failure)
 }
 
-function deedOf({ name, topics, acceptLoss, recopy, dryRun }: Command): string | undefined {
+function deedOf({ name, topics, acceptLoss, keep, recopy, dryRun }: Command): string | undefined {
   if (dryRun || ['check', 'status', 'verify'].includes(name)) return undefined
-  return [name, acceptLoss && '--accept-loss', recopy && '--recopy', 'of', topics?.join() ?? 'all topics']
+  return [
+    name,
+    acceptLoss && '--accept-loss',
+    keep && '--keep',
+    recopy && '--recopy',
+    'of',
+    topics?.join() ?? 'all topics',
+  ]
     .filter(Boolean)
     .join(' ')
 }

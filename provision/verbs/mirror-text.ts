@@ -88,6 +88,7 @@ export function statusText(status: MirrorStatus, nowMs = Date.now()): string {
         .toSorted((a, b) => a.dueAtMs - b.dueAtMs)
         .map(({ what, dueAtMs }) => `in ${timeText(dueAtMs - nowMs)}: ${what}`),
     ),
+    held.length > 0 && 'To refuse them: npm run provision -- mirror resume --keep --topics NAME',
     notes(status),
   )
 }
@@ -112,11 +113,7 @@ export function verifyText(report: VerifyReport): string {
 export function steerText(name: keyof typeof DEEDS, report: SteerReport): string {
   const { topics } = report
   if (topics.length === 0) return paragraphs('No topic was changed.', notes(report))
-  return paragraphs(
-    list(`${DEEDS[name]} ${counted(topics.length, 'topic')}:`, topics),
-    name === 'pause' && 'To go on copying: npm run provision -- mirror resume',
-    notes(report),
-  )
+  return paragraphs(list(`${DEEDS[name]} ${counted(topics.length, 'topic')}:`, topics), notes(report))
 }
 
 export function endText(

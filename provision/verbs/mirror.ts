@@ -25,6 +25,7 @@ const ACTIONS: Readonly<Record<Action, string>> = {
 const ONLY_FOR: readonly (readonly [keyof Options, string, readonly Action[]])[] = [
   ['from', '--from', ['check', 'start']],
   ['acceptLoss', '--accept-loss', ['resume']],
+  ['keep', '--keep', ['resume']],
   ['recopy', '--recopy', ['resume']],
   ['dryRun', '--dry-run', ['cut-over', 'fail-over']],
 ]
@@ -46,6 +47,10 @@ export const mirror = verb<Options>({
       'regular expressions for whole names, with commas between them; start adds them (default: all)',
     ).argParser(parsePatterns),
     new Option('--accept-loss', 'resume: go on without the records that the source has removed'),
+    new Option(
+      '--keep',
+      "resume: refuse the source's deletions and settings that status lists as following later",
+    ),
     new Option('--recopy', 'resume: delete the --topics here, and copy them again'),
     new Option('--dry-run', 'cut-over, fail-over: only say what would happen'),
     new Option('--yes', 'do not ask'),
@@ -74,7 +79,8 @@ function actionOf(options: Options, words: readonly string[]): Action {
   for (const [key, flag, actions] of ONLY_FOR)
     if (key in options && !actions.includes(action))
       throw new UsageError(`${flag} is only for mirror ${actions.join(' and ')}. Nothing was changed.`)
-  if (options.recopy && options.acceptLoss) throw new UsageError('choose either --recopy or --accept-loss')
+  if (options.recopy && (options.acceptLoss || options.keep))
+    throw new UsageError(`choose either --recopy or ${options.keep ? '--keep' : '--accept-loss'}`)
   if (options.recopy && options.topics === undefined)
     throw new UsageError('--recopy deletes topics here, so it needs their names: --topics NAME')
   return action

@@ -1,3 +1,5 @@
+import { deleteGroup } from '../../client/admin/groups.ts'
+import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
 import { Consumer } from '../../client/consumer/consumer.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { useTwoClusters } from './two-clusters.ts'
@@ -150,4 +152,50 @@ test('cut-over says which records only the source still has', async () => {
   await two.target.deleteBefore('orders', 1)
   const { remarks } = await two.run('cut-over', { dryRun: true })
   expect(remarks).toEqual([expect.stringMatching(/old records of orders-0 here.* have not read them: slow/)])
+})
+
+test('after a rehearsal, the mirror takes no new topic and reports no false success', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.write('a.b', 'a')
+  await source.commit('deleted', 'a.b', 1)
+  two.start()
+  await waitUntil(async () => (await target.offsetOf('deleted')) === 1, 'the offset arrives')
+  expect((await createPartitions(target.client, [{ name: 'a.b', count: 2 }]))[0]!.error?.error).toBe(
+    'POLICY_VIOLATION',
+  )
+  await target.set('a.b', { 'mirror.state': 'closing' })
+  await two.problem('unfinished')
+  await deleteGroup(source.client, 'deleted')
+  expect(await two.run('cut-over')).toMatchObject({
+    isDone: true,
+    remarks: [expect.stringContaining('gone too: deleted')],
+  })
+  expect(await target.offsetOf('deleted')).toBeUndefined()
+  for (const side of [target, source]) await side.create('later')
+  expect(await two.problem('late-writes')).toMatchObject({ topic: 'later' })
+  await target.write('later', 'own')
+  const again = { topics: ['a.b'], recopy: true }
+  expect((await two.run('resume', again)).problems[0]!.remedy).toContain(String.raw`--delete --topic 'a\.b'`)
+  await deleteTopics(target.client, ['a.b'])
+  for (const name of ['cut-over', 'verify', 'status'] as const)
+    expect((await two.run(name, { topics: ['a.b'] })).problems).toMatchObject([{ kind: 'behind' }])
+  await two.run('resume', again)
+  await two.copied('a.b')
+  await target.commit('moved', 'a.b', 1)
+  expect((await two.run('resume', again)).remarks[0]).toContain('moved loses its offsets here')
+})
+
+test('a group is in doubt if the source no longer shows a topic that may be its output', async () => {
+  const two = await twoClusters()
+  for (const topic of ['input', 'output']) await two.source.write(topic, 'a')
+  two.start()
+  await two.copied('output')
+  await deleteTopics(two.source.client, ['output'])
+  await two.source.commit('copier', 'input', 1)
+  await two.until(({ remarks }) => remarks.join().includes('would leave 1 group in doubt'))
+  expect((await two.run('fail-over')).doubtfulGroups[0]).toMatchObject({
+    group: 'copier',
+    why: expect.stringContaining('output-0'),
+  })
 })

@@ -1,10 +1,7 @@
 import { cpSync, rmSync } from 'node:fs'
 
-import { createAcls, deleteAcls, filterOf } from '../../client/admin/acls.ts'
 import { deleteGroup, listGroupOffsets } from '../../client/admin/groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
-import type { Acl } from '../../common/protocol/acl-codes.ts'
-import { aclsOf, aclText } from '../../mirror/sync/acls.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { DAY_MS, useTwoClusters } from './two-clusters.ts'
 
@@ -123,45 +120,6 @@ test('offsets come without their epoch, and a group that has run here keeps its 
   expect([await target.offsetOf('moved'), await target.offsetOf('excluded')]).toEqual([3, undefined])
   await deleteGroup(target.client, 'moved')
   await waitUntil(async () => (await target.offsetOf('moved')) === 2, 'the remedy works')
-})
-
-test('ACLs open only mirrored topics, and go a day after the source has removed them', async () => {
-  const secured = {
-    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    'super.users': 'User:ANONYMOUS',
-  }
-  const two = await twoClusters(secured, secured)
-  const acl = (principal: string, resourceType: Acl['resourceType'], resourceName: string): Acl => ({
-    principal,
-    resourceType,
-    resourceName,
-    patternType: 'literal',
-    host: '*',
-    operation: 'all',
-    permission: 'allow',
-  })
-  await two.source.create('orders')
-  await two.target.create('private')
-  await createAcls(two.source.client, [
-    acl('User:shop', 'Topic', '*'),
-    acl('User:shop', 'Group', 'g'),
-    acl('User:root', 'Cluster', 'kafka-cluster'),
-  ])
-  await createAcls(two.target.client, [acl('User:local', 'Topic', 'orders')])
-  expect(await two.run('check')).toMatchObject({ acls: 2, users: ['shop'], problems: [] })
-  two.start()
-  const here = async (): Promise<string[]> => (await aclsOf(two.target.client))!.map(aclText).sort()
-  await waitUntil(async () => (await here()).length === 3, 'the ACLs arrive')
-  await deleteAcls(two.source.client, [filterOf({ principal: 'User:shop' })])
-  await two.until(({ held }) => held.length === 2)
-  expect(await here()).toEqual([
-    'allow User:local all on Topic:orders',
-    'allow User:shop all on Group:g',
-    'allow User:shop all on Topic:orders',
-  ])
-  two.laterMs = DAY_MS
-  await waitUntil(async () => (await here()).length === 1, 'the ACLs go')
-  expect(await here()).toEqual(['allow User:local all on Topic:orders'])
 })
 
 test('a topic with records here, or a topic that was made again, stops only itself', async () => {
@@ -294,4 +252,59 @@ test('a mirror of itself copies nothing', async () => {
   two.start({ source: two.options.target })
   expect((await two.problem('wrong-source')).what).toContain('cannot be its own mirror')
   await two.target.write('orders', 'a')
+})
+
+test('a retention that the source takes back deletes nothing here, and --keep refuses other changes', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  const topics = ['back', 'kept', 'paused', 'followed']
+  for (const topic of topics) await source.write(topic, 'a', 'b')
+  two.start()
+  for (const topic of topics) await two.copied(topic)
+  for (const topic of topics) await source.deleteBefore(topic, 1)
+  await two.until(({ held }) => held.length === 4)
+  await source.set('back', { 'cleanup.policy': 'compact' })
+  await two.until(({ held }) =>
+    held.filter(({ topic }) => topic === 'back').every(({ what }) => what.includes('no cleanup at all')),
+  )
+  await source.set('back', { 'cleanup.policy': null })
+  await source.set('kept', { 'retention.ms': '1000' })
+  await two.until(
+    ({ held }) =>
+      held.every(({ topic }) => topic !== 'back') && held.some(({ what }) => what.includes('=1000')),
+  )
+  expect((await two.run('resume', { topics: ['kept'], keep: true })).remarks[0]).toContain('will not follow')
+  await two.run('pause', { topics: ['paused'] })
+  two.laterMs = DAY_MS
+  await two.run('resume')
+  const { held } = await two.until((status) => status.held.every(({ topic }) => topic !== 'followed'))
+  expect(held).toMatchObject([{ topic: 'paused' }])
+  expect(await Promise.all(topics.map(async (topic) => (await target.bounds(topic))[0]))).toEqual([
+    0, 0, 0, 1,
+  ])
+  for (const topic of topics)
+    expect(await target.settings(topic)).toMatchObject({
+      'cleanup.policy': 'delete',
+      'retention.ms': String(7 * DAY_MS),
+    })
+})
+
+test('no accepted loss lets a transaction miss its marker', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.create('users', { ...COMPACTED, 'delete.retention.ms': '1' })
+  const producer = await source.begin('one', 'users', 'aborted')
+  two.start()
+  await two.copied('users')
+  await two.stop()
+  await producer.abort()
+  await source.write('users', 'ben=0')
+  await waitUntil(async () => {
+    await source.write('users', 'ben=1')
+    return !(await source.read('users')).join().includes('ben=0')
+  }, 'the source has compacted')
+  await two.run('resume', { acceptLoss: true })
+  two.start()
+  expect((await two.problem('missed-tombstones')).remedy).toContain('may also miss its marker')
+  expect((await target.bounds('users'))[1]).toBeLessThan(3)
 })

@@ -1,5 +1,5 @@
 /** Guards a mirrored topic. One record from another writer would take an offset that belongs to the source. */
-import { COPIED_PRODUCERS, SOURCE_KEY, STATE_KEY } from '../../../common/mirror.ts'
+import { COPIED_PRODUCERS, MIRROR_CLIENT, SOURCE_KEY, STATE_KEY } from '../../../common/mirror.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { notLeader } from '../../replication/not-leader.ts'
 import type { Partition } from '../../replication/partition.ts'
@@ -23,6 +23,11 @@ export function takesMarker(partition: Partition, producerId: number): boolean {
   return partition.log.producers.active().some((producer) => producer.producerId === producerId)
 }
 
+/** Frameworks add partitions at their start. This prevents that accident, so the client id is enough. */
+export function mustTakePartitions(topic: string, settings: Settings, clientId: string | null): void {
+  if (settings.get(STATE_KEY) && clientId !== MIRROR_CLIENT) throw refusal(topic, 'more partitions')
+}
+
 /** The mirror repeats `mirror.source` in each change of settings. So a change that comes after the cut-over fails. */
 export function checkMirrorKeys(topic: string, settings: Settings, former?: Settings): void {
   const [source, state] = [settings.get(SOURCE_KEY)?.trim(), settings.get(STATE_KEY)?.trim()]
@@ -40,6 +45,6 @@ function refusal(topic: string, what: string): KafkaError {
   return new KafkaError(
     'POLICY_VIOLATION',
     `${topic} is mirrored from another cluster, so the brokers refuse ${what}. ` +
-      `To end the mirror: npm run provision -- mirror cut-over --topics ${topic}`,
+      `To end the mirror, see: npm run provision -- mirror cut-over --help`,
   )
 }
