@@ -12,6 +12,7 @@ import { whenInMemory } from '../storage/cold-reads.ts'
 import type { Segment } from '../storage/segment/segment.ts'
 import { encodeAborted } from '../storage/segment/transaction-index.ts'
 import type { LargeContent } from './object-store.ts'
+import { largerOwnId } from './own-producers.ts'
 import type { BatchMark } from './manifest.ts'
 
 /** What one turn of the event loop reads and hashes. That takes about a millisecond. */
@@ -188,7 +189,7 @@ export class SegmentReading {
         this.#unindexedMax = lastOffset
       }
       if (this.sizeBytes - this.#indexedAt >= INDEX_INTERVAL_BYTES) this.#index(lastOffset)
-      this.maxProducerId = Math.max(this.maxProducerId, producerId)
+      this.maxProducerId = largerOwnId(this.maxProducerId, producerId)
       this.sizeBytes += sizeBytes
       this.records += recordCount
       this.endOffset = lastOffset + 1

@@ -9,6 +9,8 @@
 import { isBrokerOf, nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import { EPOCH_MARGIN, PRODUCER_ID_MARGIN } from '../../broker/metadata/margins.ts'
+import { SOURCE_KEY } from '../../common/mirror.ts'
+import { largerOwnId } from '../../broker/bucket/own-producers.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { bestLogs, type BestLogs } from './best-logs.ts'
@@ -150,6 +152,10 @@ function rebuildTopic(
   const settingsKnown = value !== undefined || isInternal(name)
   if (!settingsKnown)
     told.remarks.push(`${name}: its settings are not known. It keeps all records until you set them`)
+  if (value !== undefined && known.topicConfigs.get(name)?.includes(`"${SOURCE_KEY}"`))
+    told.remarks.push(
+      `${name} is mirrored in the snapshot, so clients cannot write to it. If it was cut over since: npm run provision -- mirror fail-over --topics ${name}`,
+    )
   const others = [...new Set(own.map(({ node }) => node))]
   const everybody = others.length > 0 ? others : nodes.map(({ node }) => node)
   const partitions = Array.from({ length: count }, (_, index) => {
@@ -267,7 +273,10 @@ function entriesOf(
   logs: ReadonlyMap<string, readonly Replica[]>,
 ): KeyValue[] {
   const controllerEpoch = known.controllerEpoch + EPOCH_MARGIN
-  const used = Math.max(known.lastProducerId, ...[...logs.values()].flat().map((log) => log.maxProducerId))
+  const used = [...logs.values()]
+    .flat()
+    .map((log) => log.maxProducerId)
+    .reduce(largerOwnId, known.lastProducerId)
   // Without a snapshot, more ids may have been handed out than the logs show. The time in milliseconds is larger than all of
   // them: no cluster hands out an id each millisecond for 50 years.
   const lastProducerId = snapshot === undefined ? Math.max(used, nowMs) : used + PRODUCER_ID_MARGIN

@@ -16,6 +16,7 @@ import {
   replaceManifest,
 } from '../manifest.ts'
 import type { ObjectStore } from '../object-store.ts'
+import { largerOwnId } from '../own-producers.ts'
 import { emptyBatches } from './empty-batches.ts'
 import { LostSegmentError, ObjectReader } from '../object-reader.ts'
 import { type LostSegment, unlessDamaged } from './survey.ts'
@@ -128,7 +129,7 @@ async function scan(store: ObjectStore, at: PartitionId, name: string, sizeBytes
         if (epoch > (epochs.at(-1)?.epoch ?? -1)) epochs.push({ epoch, startOffset: endOffset })
         endOffset = batch.lastOffset + 1
         maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp)
-        maxProducerId = Math.max(maxProducerId, batch.producerId)
+        maxProducerId = largerOwnId(maxProducerId, batch.producerId)
       }
     }
   } catch (error) {

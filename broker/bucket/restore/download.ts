@@ -50,6 +50,8 @@ export interface DownloadOptions extends CallOptions {
   readonly ends?: LogEnds | undefined
   /** Only for the copy of a topic. The manifest then has the id of the copy. */
   readonly copier?: BatchCopier | undefined
+  /** Open transactions stay open, because the next offsets belong to the mirror's source. */
+  readonly isMirrored?: boolean | undefined
   /** Hears of each further part of `downloadBytes`. */
   readonly onBytes?: (bytes: number) => void
   readonly saveEveryBytes?: number
@@ -81,7 +83,7 @@ export function downloadBytes(manifest: Manifest): number {
 export async function downloadReplica(options: DownloadOptions): Promise<Downloaded> {
   const { manifest, files, logDirectory, name = manifest.topic.name, ends, onBytes } = options
   const directory = stagedPath(logDirectory, manifest)
-  const source = digestOf([manifest, name, ends])
+  const source = digestOf([manifest, name, ends, ...(options.isMirrored ? ['mirrored'] : [])])
   const staged = readNote(files, `${directory}/${STAGED_FILE}`) as Downloaded | undefined
   if (staged?.source === source) {
     onBytes?.(downloadBytes(manifest))
@@ -241,7 +243,7 @@ function spanOf(batches: readonly BatchView[]): Buffer {
 /** Gives the log the bounds and keys of the manifest, ends its open transactions, and lowers group offsets. */
 async function complete(
   log: PartitionLog,
-  { manifest, ends, clock }: DownloadOptions,
+  { manifest, ends, clock, isMirrored }: DownloadOptions,
 ): Promise<Pick<Downloaded, 'aborted' | 'lowered'>> {
   const { startOffset, endOffset, leaderEpoch, updatedMs: timestamp } = manifest
   // Compaction may have removed the last batches.
@@ -255,7 +257,7 @@ async function complete(
   }
   const open = log.producers
     .active()
-    .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
+    .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0 && !isMirrored)
     .sort((a, b) => a.producerId - b.producerId)
   const committing = new Set(manifest.rewound?.committing)
   for (const { producerId, producerEpoch } of open)

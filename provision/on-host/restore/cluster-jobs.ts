@@ -24,11 +24,13 @@ import {
 } from '../../../broker/metadata/keys.ts'
 import type { KeyValue } from '../../../broker/metadata/snapshot.ts'
 import { MAX_OPERATIONS } from '../../../broker/metadata/store.ts'
-import { alterGroupOffsets, listGroupOffsets } from '../../../client/admin/groups.ts'
+import { listGroupOffsets } from '../../../client/admin/groups.ts'
 import { LATEST, listOffsets } from '../../../client/admin/offsets.ts'
 import { Cluster } from '../../../client/cluster.ts'
+import { STATE_KEY } from '../../../common/mirror.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'
 import { lastingSettings, RESERVED_KEY } from '../../../common/schemas-topic.ts'
+import { commitOffsets } from './commit-offsets.ts'
 import type { JobContext } from './context.ts'
 import type { MetadataImage } from '../../../broker/metadata/image.ts'
 import { atOnce } from '../../../common/runtime/at-once.ts'
@@ -159,6 +161,7 @@ export function finishTopic(
   const { store } = context
   return withBrokers(context, async (cluster) => {
     const ends = await awaitLeaders(cluster, { name, downloaded }, context)
+    const mirrorState = (await readImage(context)).topics.get(name)?.configs.get(STATE_KEY)
     const marked = given ?? (await readDeletion(store, id).catch(unlessDamaged))?.offsets ?? []
     const back = {
       groups: [] as string[],
@@ -176,10 +179,7 @@ export function finishTopic(
         if (now !== offset) back.left.push({ ...each, hasNewer: true })
         return []
       })
-      const results = due.length === 0 ? [] : await alterGroupOffsets(cluster, group, due)
-      const refused = new Set(
-        results.flatMap(({ error, partition }) => (error === undefined ? [] : partition)),
-      )
+      const refused = new Set(await commitOffsets(cluster, group, due, mirrorState))
       for (const { topic, from, ...each } of due) {
         const { partition, offset: to } = each
         if (refused.has(partition)) back.left.push({ ...each, hasNewer: false })

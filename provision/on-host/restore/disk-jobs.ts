@@ -76,6 +76,7 @@ export interface Replica extends PartitionId {
   readonly sizeBytes: number
   /** That of the manifest. All replicas must come from the same one. */
   readonly sequence: number
+  readonly isMirrored?: boolean
 }
 
 export interface Order {
@@ -185,13 +186,14 @@ export async function download(
     for (const id of copies ? copiers.keys() : [topicId]) await removeOthers(config, places, id)
     const result = { staged: [] as Downloaded[], damaged: [] as string[] }
     await atOnce(DOWNLOADS_AT_ONCE, places, async ([replica, logDirectory]) => {
-      const { name } = replica
+      const { name, isMirrored } = replica
       await makeFolder(logDirectory)
       const own = {
         ...context,
         files,
         logDirectory,
         name,
+        isMirrored,
         ends: name === '__consumer_offsets' ? ends : undefined,
       }
       try {

@@ -1,5 +1,6 @@
 /** Decides which topics a restored cluster has, and what its quorum gets. All is pure. */
 import { METADATA_KEY, SECRETS_KEY } from '../../../broker/bucket/layout.ts'
+import { largerOwnId } from '../../../broker/bucket/own-producers.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
 import { isKeyFile } from '../../../broker/encryption/key-file.ts'
 import type { PlaceableBroker } from '../../../broker/metadata/assignment.ts'
@@ -12,6 +13,7 @@ import type { Secrets } from '../../secrets/merge.ts'
 import { type Known, knownFrom, readable, reservedIdEntries, settingsKnownIn } from '../known-topics.ts'
 import { restoredAccess } from '../restored-access.ts'
 import { plannedFrom } from './deleted-topics.ts'
+import { mirrorRemarks, withPausedMirror } from './mirrored-topics.ts'
 import type { OpenedBackup } from './open-backup.ts'
 import {
   dataKeysOf,
@@ -78,7 +80,7 @@ export function planCluster(backup: OpenedBackup, own: Secrets = new Map()): Clu
   const present = alive.map(({ topic }) => topic)
   // A topic with schemas that is newer than the point comes back empty, so that its ids are not given again.
   const chosen = isPast
-    ? [...present.filter(hasSchemas), ...topicsAt(backup, (id) => byId.get(id)?.topic)]
+    ? [...present.filter(hasSchemas), ...topicsAt(backup, (id) => byId.get(id)?.topic)].map(withPausedMirror)
     : present
   const byName = new Map(chosen.map((topic) => [topic.name, topic]))
   for (const name of new Set(without))
@@ -97,6 +99,7 @@ export function planCluster(backup: OpenedBackup, own: Secrets = new Map()): Clu
     ],
     remarks: [
       ...momentRemarks(moment, topics),
+      ...mirrorRemarks(topics),
       ...chosen
         .filter((topic) => hasSchemas(topic) && without.includes(topic.name))
         .slice(0, 1)
@@ -258,7 +261,7 @@ export function quorumEntries(
   // As in rebuild.ts, the time is above all ids that an unknown cluster has handed out.
   const handedOut = snapshot === undefined ? nowMs : known.lastProducerId
   const last =
-    partitions.reduce((most, { maxProducerId }) => Math.max(most, maxProducerId), handedOut) +
+    partitions.reduce((most, { maxProducerId }) => largerOwnId(most, maxProducerId), handedOut) +
     PRODUCER_ID_MARGIN
   const entries: KeyValue[] = [
     [keys.CONTROLLER_EPOCH_KEY, JSON.stringify(known.controllerEpoch + EPOCH_MARGIN)],

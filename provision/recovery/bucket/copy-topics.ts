@@ -10,6 +10,7 @@ import { keptLines, risksFrom } from '../../plan/weakening.ts'
 import { behindOf } from './catch-up.ts'
 import { plannedFrom } from './deleted-topics.ts'
 import { checkName, placedIn, settingsIn } from './live-cluster.ts'
+import { endedMirrorRemarks, withoutMirror } from './mirrored-topics.ts'
 import {
   chooseMoment,
   isoOf,
@@ -73,7 +74,7 @@ export async function copyTopics(site: Site, wish: CopyWish, consent: Consent): 
     : foreignSchemas(stored, sources)
   const around = { ...consent, brokers: settingsIn(site, cluster), nowMs: clock.now() }
   const safe = originals.map((original, index) => {
-    const configs = Object.entries(withIdMargin(original)).filter(
+    const configs = Object.entries(withIdMargin(withoutMirror(original))).filter(
       ([key]) => isOwn || !OF_THE_ORIGINAL.test(key),
     )
     return safeTopic(
@@ -85,7 +86,12 @@ export async function copyTopics(site: Site, wish: CopyWish, consent: Consent): 
   const found = {
     topics: originals.map(summaryOf),
     losses: originals.flatMap(lossesOfCopy),
-    remarks: [...waiting, ...momentRemarks(moment, originals), ...safe.flatMap(({ remarks }) => remarks)],
+    remarks: [
+      ...waiting,
+      ...momentRemarks(moment, originals),
+      ...originals.flatMap((original, index) => endedMirrorRemarks(original, names[index]!)),
+      ...safe.flatMap(({ remarks }) => remarks),
+    ],
     keptSettings: keptLines(safe.flatMap(({ kept }) => kept)),
     risks: risksFrom(safe.flatMap(({ left }) => left)),
     ...momentFindings(moment, originals),

@@ -35,6 +35,7 @@ import { safeTopic } from './safe-topics.ts'
 import type { Moment } from '../../../broker/bucket/restore/moment.ts'
 import { copyTopics, idAt, refuseAbsent } from './copy-topics.ts'
 import { checkName, placedIn, settingsIn } from './live-cluster.ts'
+import { endedMirrorRemarks, mirrorRemarks, withoutMirror } from './mirrored-topics.ts'
 import {
   chooseMoment,
   isoOf,
@@ -98,13 +99,17 @@ export async function restoreTopic(site: Site, wish: TopicWish, consent: Consent
     depth: 'listing',
     moment,
   })
-  const topic = placedIn(site, cluster, { ...plannedFrom(then), name })
+  const former = plannedFrom(then)
+  // A mirror knows a topic by its name, and it would undo the way back to an earlier moment.
+  const keepsMirror = !isPast && name === former.name
+  const topic = placedIn(site, cluster, { ...(keepsMirror ? former : withoutMirror(former)), name })
   const safe = safeTopic(topic, { ...consent, brokers: settingsIn(site, cluster), nowMs: site.clock.now() })
   const found = {
     topics: [summaryOf(topic)],
     losses: lossesOf(topic),
     remarks: [
       ...safe.remarks,
+      ...(keepsMirror ? mirrorRemarks([topic]) : endedMirrorRemarks(former, name)),
       ...(isPast && !wish.withLater ? [] : remarksOn(topic, others, cluster)),
       ...(isPast ? [remark!, ...momentRemarks(moment, [topic])] : []),
     ],

@@ -5,6 +5,7 @@ import { formatBytes } from '../../../broker/storage/disk-space.ts'
 import type { Repairs } from '../../on-host/restore/bucket-jobs.ts'
 import type { Order, Replica } from '../../on-host/restore/disk-jobs.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
+import { isMirrored } from './mirrored-topics.ts'
 import { lossesOf, nothingStored, type PlacedTopic, sumOf, withoutManifest } from './planned-topic.ts'
 import { type Corrections, refuseLosses } from './report.ts'
 import { onAllNodes, type Site, tellBytes } from './site.ts'
@@ -109,10 +110,12 @@ export function download(
 
 function replicasOn({ nodes }: Site, node: number, topics: readonly PlacedTopic[]): Replica[] {
   const ids = nodes.map(({ id }) => id)
-  return topics.flatMap(({ name, id: topicId, assignment, stored }) =>
+  return topics.flatMap(({ name, id: topicId, assignment, stored, configs }) =>
     stored.partitions.flatMap(({ partition, sequence, downloadBytes: sizeBytes }) =>
       assignment[partition]!.flatMap((broker) =>
-        nodeOfBroker(broker, ids) === node ? { name, topicId, partition, broker, sequence, sizeBytes } : [],
+        nodeOfBroker(broker, ids) === node
+          ? { name, topicId, partition, broker, sequence, sizeBytes, isMirrored: isMirrored({ configs }) }
+          : [],
       ),
     ),
   )

@@ -264,6 +264,20 @@ describe('with a snapshot that is older than the logs', () => {
     expect(imageOf(entries).topics.get('t')!.configs.get('retention.ms')).toBe('-1')
   })
 
+  test('a mirrored topic is named, and its producers do not raise the next producer id', () => {
+    const config = keys.encodeConfigs(
+      new Map([
+        ['mirror.source', 'a/b'],
+        ['mirror.state', 'copying'],
+      ]),
+    )
+    const snapshot = snapshotOf(topicEntry('t', [[1]]), ['/config/topics/t', config])
+    const nodes = [node(1, [log('t-0', 0, 9, { maxProducerId: 10 ** 14 })])]
+    const { entries, remarks } = rebuild(evidence(nodes, snapshot))
+    expect(remarks).toEqual([expect.stringContaining('mirror fail-over --topics t')])
+    expect(keys.decodeProducerIdBlock(new Map(entries).get(keys.PRODUCER_ID_BLOCK_KEY)!).last).toBe(999_999)
+  })
+
   test('the topic created last wins if two unknown topics share a name', () => {
     const nodes = [node(1, [log('t-0', 9, 9)]), node(2, [log('t-0', 0, 3, { topicId: OTHER_ID, madeMs: 2 })])]
     const { topics, remarks } = rebuild(evidence(nodes))
