@@ -9,6 +9,7 @@ import { describeWith } from '../support/requires.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { WireClient } from '../support/wire-client.ts'
+import { countsByWord, countsOf, line, WORDS_OF_LINE } from './clients/kafka-streams/words.ts'
 
 const TIMEOUT_MS = 600_000
 const STEP_TIMEOUT_MS = 240_000
@@ -16,8 +17,6 @@ const STEP_TIMEOUT_MS = 240_000
 const READER_SESSION_MS = 120_000
 const PARTITIONS = 2
 const LINES = 150
-const WORDS_OF_LINE = 3
-const WORDS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven']
 /** Hides the warnings of Kafka Streams about changes in future versions. */
 const ERRORS_ONLY = '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'
 /** The number of committed counts at which the application is killed. */
@@ -77,30 +76,3 @@ await describeWith(wordCount, 'a word count by Kafka Streams', (program) => {
     )
   })
 })
-
-function line(index: number): string {
-  return Array.from(
-    { length: WORDS_OF_LINE },
-    (_unused, word) => WORDS[(index + word * word) % WORDS.length],
-  ).join(' ')
-}
-
-/** The counts of each word, in the order in which they arrived. */
-function countsByWord(values: readonly string[]): Record<string, number[]> {
-  const counts: Record<string, number[]> = {}
-  for (const value of values) {
-    const [word, count] = value.split(' ') as [string, string]
-    ;(counts[word] ??= []).push(Number(count))
-  }
-  return counts
-}
-
-/** The expected counts of each word: 1, 2, 3, …, up to its number of occurrences. */
-function countsOf(lines: readonly string[]): Record<string, number[]> {
-  const counts: Record<string, number[]> = {}
-  for (const word of lines.flatMap((text) => text.split(' '))) {
-    const before = (counts[word] ??= [])
-    before.push(before.length + 1)
-  }
-  return counts
-}

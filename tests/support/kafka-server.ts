@@ -1,6 +1,6 @@
 /**
  * Apache Kafka's own server, to compare ours with. It is one node with broker and controller in one process
- * (KRaft), in a folder of its own and on free ports. It runs alone, or as one of several voters.
+ * (KRaft), in a folder of its own and on free ports. It runs alone, as one of several voters, or beside ZooKeeper.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -41,6 +41,8 @@ export interface KafkaServerOptions {
   readonly member?: { readonly nodeId: number; readonly voters: string }
   /** Default: the loopback. */
   readonly place?: Place
+  /** Runs an earlier release with this ZooKeeper. */
+  readonly zooKeeper?: { readonly address: string; readonly classPath: string } | undefined
 }
 
 /** The processes to kill if the test run ends without stopping them. */
@@ -116,22 +118,23 @@ export async function startKafkaServer(
   const file = path.join(folder, 'server.properties')
   const properties = serverProperties(folder, place.host, port, options)
   writeFileSync(file, formatProperties(Object.entries(properties)))
-  await runKafkaTool(tools, 'kafka-storage', [
-    'format',
-    '--ignore-formatted',
-    ...(options.member === undefined ? ['--standalone'] : []),
-    '--cluster-id',
-    KAFKA_CLUSTER_ID,
-    '--config',
-    file,
-    ...Object.entries(options.features ?? {}).flatMap(([name, level]) => ['--feature', `${name}=${level}`]),
-  ])
+  if (options.zooKeeper === undefined)
+    await runKafkaTool(tools, 'kafka-storage', [
+      'format',
+      '--ignore-formatted',
+      ...(options.member === undefined ? ['--standalone'] : []),
+      '--cluster-id',
+      KAFKA_CLUSTER_ID,
+      '--config',
+      file,
+      ...Object.entries(options.features ?? {}).flatMap(([name, level]) => ['--feature', `${name}=${level}`]),
+    ])
   const jvm = options.jvm ?? ['-Xmx1G', '-Xms1G', '-XX:+UseG1GC']
   const [program, args] = place.command(tools.java, [
     ...jvm,
     ...LOG_LEVEL,
     '-cp',
-    tools.classPath,
+    options.zooKeeper?.classPath ?? tools.classPath,
     'kafka.Kafka',
     file,
   ])
@@ -158,19 +161,28 @@ function serverProperties(
   folder: string,
   host: string,
   port: number,
-  { member, overrides }: KafkaServerOptions,
+  { member, overrides, zooKeeper }: KafkaServerOptions,
 ): Record<string, string> {
   const quorum =
     member === undefined
       ? { 'controller.quorum.bootstrap.servers': `${host}:${port + 1}` }
       : { 'controller.quorum.voters': member.voters }
-  return {
+  const withKRaft = {
     'node.id': String(member?.nodeId ?? 1),
     'process.roles': 'broker,controller',
     'controller.listener.names': 'CONTROLLER',
     ...quorum,
     listeners: `PLAINTEXT://${host}:${port},CONTROLLER://${host}:${port + 1}`,
     'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
+  }
+  const withZooKeeper = zooKeeper && {
+    'broker.id': '1',
+    'zookeeper.connect': zooKeeper.address,
+    'zookeeper.connection.timeout.ms': String(START_TIMEOUT_MS),
+    listeners: `PLAINTEXT://${host}:${port}`,
+  }
+  return {
+    ...(withZooKeeper ?? withKRaft),
     'log.dirs': path.join(folder, 'logs'),
     'offsets.topic.replication.factor': '1',
     'offsets.topic.num.partitions': '5',

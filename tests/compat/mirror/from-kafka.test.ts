@@ -1,0 +1,21 @@
+/** Applications move in from Apache Kafka with KRaft. */
+/* oxlint-disable jest/expect-expect -- The imported functions have the assertions. */
+import { jest } from '@jest/globals'
+
+import { kafkaTools } from '../../setup/kafka-tools.ts'
+import { wordCount } from '../../setup/word-count.ts'
+import { MOVE_TIMEOUT_MS } from '../../support/moving-in.ts'
+import { both, describeWith } from '../../support/requires.ts'
+import { expectSecureMove } from './least-rights.ts'
+import { expectEachRecordOnce } from './under-fire.ts'
+import { expectRightCounts } from './word-count.ts'
+
+jest.setTimeout(MOVE_TIMEOUT_MS)
+
+await describeWith(both(kafkaTools, wordCount), 'a move from Apache Kafka', ([tools, program]) => {
+  const release = { tools }
+  test('loses and repeats nothing, although mirrors and leaders are killed', () =>
+    expectEachRecordOnce(release))
+  test("keeps the counts of Java's word count", () => expectRightCounts(release, program))
+  test('works with TLS, SCRAM and the least rights', () => expectSecureMove(release))
+})
