@@ -12,6 +12,7 @@ import { LOOP } from './loop.ts'
 import { FAILOVER } from './failover/part.ts'
 import type { Goal } from './goals.ts'
 import { GROUPS } from './groups/part.ts'
+import { MIRROR } from './mirror/part.ts'
 import type { PageTable } from './pages.ts'
 import { CAPACITY } from './provisioned/capacity.ts'
 import { PROVISIONED } from './provisioned/part.ts'
@@ -76,4 +77,5 @@ export const CLUSTER_PARTS: readonly ClusterPart[] = [
   SCHEMAS_PART,
   CONSOLE,
   BUCKET,
+  MIRROR,
 ]
