@@ -8,6 +8,8 @@ import { shellWord } from '../diagnosis/words.ts'
 type Place = Pick<MirrorProblem, 'topic' | 'partition'>
 
 const LISTED = 10
+const CARE_WITH_ACLS =
+  'If the source has allow.everyone.if.no.acl.found=true, an ACL for * locks its other clients out.'
 export const OR_EXCLUDE = 'To leave the topic behind, add it to excludeTopics of the mirror.'
 
 /** Carries a problem to the code that reports it. */
@@ -80,8 +82,7 @@ export function sourceStop(error: unknown, place: Place = {}): Stop {
   if (error instanceof Stop) return error
   const [name, text] = [error instanceof KafkaError ? error.error : '', sentenceOf(error)]
   if (name.endsWith('AUTHORIZATION_FAILED')) {
-    const remedy =
-      "Give the mirror's user these rights at the source: Read and DescribeConfigs on the topics, Describe on the groups and on the cluster."
+    const remedy = `Give the mirror's user these rights at the source: Read and DescribeConfigs on the topics, Describe on the groups and on the cluster. ${CARE_WITH_ACLS}`
     return new Stop(
       problem('forbidden', place, `The source refuses to show ${nameOf(place, 'its data')}: ${text}`, remedy),
     )

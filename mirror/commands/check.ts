@@ -17,7 +17,15 @@ import { takeBatches } from '../copy/batches.ts'
 import { isInternal, matcherOf, type Mirror } from '../mirror.ts'
 import { atSource, distinct, listed, problem, sourceStop } from '../problems.ts'
 import { fetchOne, offsetAt, withLeader } from '../requests.ts'
-import { aclsOf, aclText, copiesOf, OUR_PRINCIPALS, sourceAcls, withoutAuthorizer } from '../sync/acls.ts'
+import {
+  aclsOf,
+  aclText,
+  copiesOf,
+  covers,
+  OUR_PRINCIPALS,
+  sourceAcls,
+  withoutAuthorizer,
+} from '../sync/acls.ts'
 import { mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
 import { select } from '../sync/groups.ts'
 import { syncTopics, type TopicPlan } from '../sync/topics.ts'
@@ -314,6 +322,8 @@ async function checkRights({ mirror, scene }: Job, topics: readonly string[], re
     usersOf(target),
     describeQuotas(source, {}, BRIEFLY).catch(() => undefined),
   ])
+  const { login } = source.settings
+  const own = typeof login === 'object' && 'user' in login ? login.user : undefined
   const copies = copiesOf(acls, topics, scene.own, mirror.takesGroup)
   const taken = copies.filter(({ made }) => made.length > 0)
   if (quotas?.length !== 0)
@@ -324,6 +334,15 @@ async function checkRights({ mirror, scene }: Job, topics: readonly string[], re
   if (here === undefined && taken.length > 0) staysBehind.push(withoutAuthorizer(taken.length))
   if (here !== undefined) {
     report.acls = taken.length
+    const allowing = taken.filter(
+      ({ acl }) =>
+        acl.resourceType === 'Topic' && acl.permission === 'allow' && acl.principal !== `User:${own}`,
+    )
+    say(
+      remarks,
+      topics.filter((name) => !allowing.some(({ acl }) => covers(acl, name))),
+      (list) => `No ACL comes along for ${list}. Give their clients rights with add-user.`,
+    )
     say(
       staysBehind,
       copies.filter(({ made }) => made.length === 0).map(({ acl }) => aclText(acl)),
@@ -338,8 +357,6 @@ async function checkRights({ mirror, scene }: Job, topics: readonly string[], re
       'Passwords, super users and rights that are no ACLs stay behind. Each client needs a user with rights here.',
     )
   }
-  const { login } = source.settings
-  const own = typeof login === 'object' && 'user' in login ? login.user : undefined
   const entitled = new Set(
     taken.flatMap(({ acl }) => /^User:(?!\*$|ANONYMOUS$)(.+)/s.exec(acl.principal)?.[1] ?? []),
   )

@@ -22,6 +22,7 @@ import {
   lookAtBoth,
   lostCopy,
   offsetsOf,
+  type Pair,
   partitionsOf,
 } from '../topics.ts'
 import { type Activity, activityOf, usersBetween } from './activity.ts'
@@ -319,5 +320,14 @@ async function lastLook({ mirror, chooses }: Job): Promise<MirrorProblem[]> {
     pairs.flatMap(({ theirs }) => theirs ?? []),
     LATEST,
   )
-  return pairs.flatMap((pair) => pair.problem ?? lateWrites(mirror, pair, ends))
+  const newcomer = ({ name: topic }: Pair): MirrorProblem =>
+    problem(
+      'late-writes',
+      { topic },
+      `The source has got the topic ${topic} during the cut-over, and it is still mirrored.`,
+      `Stop its clients, and run: ${commandText('cut-over', topic)}`,
+    )
+  return pairs.flatMap(
+    (pair) => pair.problem ?? (hasEnded(pair) ? lateWrites(mirror, pair, ends) : newcomer(pair)),
+  )
 }

@@ -100,6 +100,13 @@ export function withMirror(
   }, text)
 }
 
+/** Returns the empty text if the mirror was the only key, and undefined if a program cannot remove it. */
+export function withoutMirror(text: string): string | undefined {
+  const keys = Object.keys(meaningOf(text) ?? {})
+  if (!keys.includes('mirror')) return text
+  return keys.length === 1 ? '' : withEntry(text, [], 'mirror', undefined)
+}
+
 function withTopValue(text: string, key: string, value: string, file: string, environment?: string): string {
   const place = environment === undefined ? [] : placeOfOverride(environment, [])
   const after = withEntry(text, place, key, scalarText(value))

@@ -1,6 +1,6 @@
 /** Stops the brokers of the local cluster and keeps the data, or deletes the cluster with its data. */
 import { existsSync, realpathSync } from 'node:fs'
-import { readdir, rm, rmdir } from 'node:fs/promises'
+import { readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 
 import { isLeftOf } from '../../common/runtime/replace-file.ts'
@@ -13,6 +13,8 @@ import { withFolderLock } from './folder-lock.ts'
 import { presentCluster, readLocalCluster } from './local-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import { COMPANIONS } from '../cluster-file/companions/list.ts'
+import { decodeText } from '../../common/runtime/text-file.ts'
+import { withoutMirror } from '../cluster-file/edit.ts'
 import { stopCompanions } from './companions-local.ts'
 
 /** A broker ends within 10 s after SIGTERM. */
@@ -84,6 +86,7 @@ export async function destroyLocal(
     const stopped = await stopAll(cluster, options.progress)
     await options.afterStop?.()
     const left = await options.progress.step('delete', async (result) => {
+      await forgetMirror(cluster, options.progress)
       const keepsKeys = hasRecordsElsewhere(cluster)
       const foreign = await deleteOwn(cluster, keepsKeys)
       if (keepsKeys && foreign.includes(MASTER_KEYS_FOLDER))
@@ -103,6 +106,18 @@ export async function destroyLocal(
       ...(cluster.bucket && { bucket: cluster.bucket.url }),
     }
   })
+}
+
+/** The next cluster in this folder must not copy the source unasked. It may have no logins. */
+async function forgetMirror({ servicesFile }: LocalCluster, progress: Progress): Promise<void> {
+  if (!existsSync(servicesFile)) return
+  const text = decodeText(await readFile(servicesFile))
+  const rest = withoutMirror(text)
+  if (rest === text) return
+  if (rest === undefined)
+    return progress.line(`  remove mirror from ${servicesFile}, or the next cluster copies that source`)
+  await (rest === '' ? rm(servicesFile) : writeFile(servicesFile, rest))
+  progress.line(`  removed the mirror from ${servicesFile}`)
 }
 
 /**

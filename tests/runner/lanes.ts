@@ -58,6 +58,7 @@ export const HEAVY = [
   'console/{main,alerts/{alerter,three-nodes},changes/{access,empty-topic,start,tiered},history/store,picture/start}',
   'console/{messages/{forward,reader-jobs,records,schemas,search,start},visitors/{kafka-login,sessions},watch/real-{cluster,groups},week/week}',
   'fuzz/*',
+  'mirror/{acls,commands,service}',
   'mirror/bucket',
   'promises/{offer,stored-applications,stored-local-cluster}',
   'provision/apply/{recorded-run,rotation,secure}',

@@ -104,3 +104,9 @@ test('fail-over needs no source, and the copied ACLs outlast the mirror', async 
   await shop.write('orders', 0, ['four'])
   expect(await admin.readAll('orders', 0)).toEqual(['one', 'two', 'three', 'four'])
 })
+
+test('destroy leaves no mirror for the next cluster', async () => {
+  writeFileSync(services, 'schemas: true\nmirror:\n  from: old.properties\n')
+  await run('destroy --yes')
+  expect(readFileSync(services, 'utf8')).toBe('schemas: true\n')
+})
