@@ -43,6 +43,8 @@ const HEAP_BYTES = Math.max(OWN_BYTES, getHeapStatistics().heap_size_limit - OWN
 const FULL_SHARE = 0.82
 /** A measurement visits all logs or groups. */
 const FRESH_MS = 1_000
+/** Fast clients add over 10 MB in a second. So a kind that grows towards its limit is measured more often. */
+const NEAR_LIMIT = { ratio: 0.5, freshMs: 200 }
 /** Clients that most likely have not filled a share are refused only at this ratio. */
 export const LAST_RATIO = 1.2
 /**
@@ -94,7 +96,9 @@ export class StateLimits {
 
   /** Throws an error that is not retriable. A `limit` above 1 also lets a client into a full heap. */
   mustHaveRoom(kind: StateKind, limit = 1): void {
-    const { entries = 0, ratio = 0 } = this.#measured(kind) ?? {}
+    const lastRatio = this.ratio(kind)
+    const isNear = lastRatio >= NEAR_LIMIT.ratio && lastRatio < limit
+    const { entries = 0, ratio = 0 } = this.#measured(kind, isNear ? NEAR_LIMIT.freshMs : FRESH_MS) ?? {}
     if (ratio < limit && (limit > 1 || !this.isHeapFull(FRESH_MS))) return
     const { title, advice } = STATE_KINDS[kind]
     throw new KafkaError(

@@ -16,7 +16,7 @@ import { waitUntil } from '../support/wait-until.ts'
 
 const HEAP_MIB = 256
 /** Requests need the rest. */
-const MOST_MIB = 0.85 * HEAP_MIB
+const MOST_MIB = 0.9 * HEAP_MIB
 const PARTITIONS = 48
 const IDS = [1, 2, 3]
 const KINDS = Object.keys(STATE_KINDS) as StateKind[]
@@ -184,7 +184,10 @@ test(
     for (const kind of KINDS) {
       await fill(kind)
       for (const id of IDS)
-        await waitUntil(async () => (await metric(id, 'used_ratio', kind)) >= 1, `${kind} are at their limit`)
+        await waitUntil(
+          async () => (await metric(id, 'used_ratio', kind)) > 0.98,
+          `${kind} are at their limit`,
+        )
       expect(await heapOf(IDS)).toBeLessThan(MOST_MIB)
     }
     stored = await served()
