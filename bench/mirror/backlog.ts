@@ -21,8 +21,8 @@ export type Figures = Record<'rate' | 'cpu' | 'allCpu' | 'mebibytes', number>
 
 export const PARTITIONS = 12
 export const BACKLOGS: readonly Backlog[] = [
-  { name: 'records of 1000 B', topic: 'large', records: 1_500_000, recordBytes: 1000, compression: 'none' },
-  { name: 'records of 200 B, lz4', topic: 'small', records: 5_000_000, recordBytes: 200, compression: 'lz4' },
+  { name: 'records of 1000 B', topic: 'large', records: 1_200_000, recordBytes: 1000, compression: 'none' },
+  { name: 'records of 200 B, lz4', topic: 'small', records: 4_000_000, recordBytes: 200, compression: 'lz4' },
 ]
 const DISTINCT_VALUES = 10_007
 const LOOK_EVERY_MS = 20
