@@ -6,6 +6,7 @@ import type { TopicPartition } from '../../client/cluster.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
 import { ByteRate } from '../../common/runtime/byte-rate.ts'
+import { countGarbage } from '../../common/runtime/minor-gc.ts'
 import type { Mirror } from '../mirror.ts'
 import { atSource, stopOf } from '../problems.ts'
 import { appendAll, fetchAll } from '../requests.ts'
@@ -107,10 +108,9 @@ export class Copier {
       if (append) appends.push({ ...append, copy, isBehind: append.newEnd < fetched.highWatermark })
     }
     if (appends.length === 0) return false
-    await this.#rate.take(
-      appends.reduce((sum, { records }) => sum + records!.length, 0),
-      signal,
-    )
+    const bytes = appends.reduce((sum, { records }) => sum + records!.length, 0)
+    countGarbage(bytes)
+    await this.#rate.take(bytes, signal)
     const errors = await appendAll(appends, 'copying')
     for (const [index, { copy, newEnd }] of appends.entries()) {
       if (errors[index] === undefined) copy.advanceTo(newEnd)
