@@ -15,6 +15,11 @@ export const MIRROR_PORT = 9410
 /** Both clusters count their producers from 0. So a copied batch gets its producer id plus this number. */
 export const COPIED_PRODUCERS = 10 ** 14
 
+/** A restored cluster counts its producers from above the largest id in its logs. It must stay below the ids of copied batches. */
+export function largerOwnId(most: number, producerId: number): number {
+  return producerId < COPIED_PRODUCERS ? Math.max(most, producerId) : most
+}
+
 export type MirrorProblemKind =
   /** The source, or one of its brokers, does not answer or refuses the login. */
   | 'unreachable'

@@ -3119,7 +3119,9 @@ var ApiVersions = defineApi({
     }).versions("3+").tagged(2),
     zkMigrationReady: t.boolean.versions("3+").default(false).tagged(3),
     /** Our own, and only to our client: the broker checks `expectedOffset` in Produce. */
-    checksLogEnd: t.boolean.versions("3+").default(false).tagged(1e3)
+    checksLogEnd: t.boolean.versions("3+").default(false).tagged(1e3),
+    /** Our own, and only to our client: the broker knows `mirrorState` in Produce and in OffsetCommit. */
+    takesCopies: t.boolean.versions("3+").default(false).tagged(1001)
   }
 });
 
@@ -5806,7 +5808,14 @@ var Produce = defineApi({
          */
         expectedOffset: t.int64.versions("9+").default(-1).tagged(1e3),
         /** With `expectedOffset`: append only in this leader epoch. Another leader may have other records before that offset. */
-        expectedLeaderEpoch: t.int32.versions("9+").default(-1).tagged(1001)
+        expectedLeaderEpoch: t.int32.versions("9+").default(-1).tagged(1001),
+        /**
+         * From the mirror: `records` are any number of batches that keep their offsets. They need `expectedOffset`. The topic's
+         * `mirror.state` must have this value. Otherwise the error is FENCED_STATE_EPOCH.
+         */
+        mirrorState: t.string.versions("9+").default("").tagged(1002),
+        /** With `mirrorState`: raise the log start offset to this offset afterwards, at most to the high watermark. */
+        logStartOffset: t.int64.versions("9+").default(-1).tagged(1003)
       })
     })
   },
@@ -7217,7 +7226,12 @@ var OffsetCommit = defineApi({
         committedLeaderEpoch: t.int32.versions("6+").default(-1),
         committedMetadata: t.text.nullable()
       })
-    })
+    }),
+    /**
+     * Our own, from the mirror. The `mirror.state` of each topic must have this value, or the error is FENCED_STATE_EPOCH. An
+     * offset that a client has committed here stays, and the error is POLICY_VIOLATION.
+     */
+    mirrorState: t.string.versions("8+").default("").tagged(1e3)
   },
   response: {
     throttleTimeMs: t.int32.versions("3+"),

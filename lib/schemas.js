@@ -66,6 +66,9 @@ var init_node_20 = __esm({
 });
 
 // schemas/formats/format.ts
+function withVersions(misreading, writer, reader) {
+  return misreading.replace("for the writer", `in version ${writer}`).replace("for the reader", reader === void 0 ? "in the new one" : `in version ${reader}`);
+}
 var MAX_SCHEMA_BYTES, SchemaError, DataError;
 var init_format = __esm({
   "schemas/formats/format.ts"() {
@@ -5162,7 +5165,7 @@ var init_defaults = __esm({
       #forArrays;
       #values = /* @__PURE__ */ new Map();
       #tupleLength;
-      /** By the name of a listed property, or by the index of an item. */
+      /** The key is the name of a listed property, or the index of an item. */
       #inner = /* @__PURE__ */ new Map();
       /** The places of a recursive schema share one object. */
       #shared;
@@ -8090,7 +8093,7 @@ async function misreadingsOf(registry, subject, source, signal) {
     const fresh = await parseWithReferences(registry, source, signal);
     const found = fresh.misreadings?.(await parseWithReferences(registry, latest, signal)) ?? [];
     return found.map(
-      (text) => `The subject ${subject} has a new version. ${text.replace("for the writer", `in version ${latest.version}`).replace("for the reader", "in the new one")} Go back to the former type, unless each consumer reads a record with its writer's schema.`
+      (text) => `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Go back to the former type, unless each consumer reads a record with its writer's schema.`
     );
   } catch (error) {
     if (error instanceof RegistryError || error instanceof SchemaError) return [];

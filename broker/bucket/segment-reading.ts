@@ -12,7 +12,7 @@ import { whenInMemory } from '../storage/cold-reads.ts'
 import type { Segment } from '../storage/segment/segment.ts'
 import { encodeAborted } from '../storage/segment/transaction-index.ts'
 import type { LargeContent } from './object-store.ts'
-import { largerOwnId } from './own-producers.ts'
+import { largerOwnId } from '../../common/mirror.ts'
 import type { BatchMark } from './manifest.ts'
 
 /** What one turn of the event loop reads and hashes. That takes about a millisecond. */

@@ -9,8 +9,7 @@
 import { isBrokerOf, nodeOfBroker } from '../../broker/config/node-brokers.ts'
 import * as keys from '../../broker/metadata/keys.ts'
 import { EPOCH_MARGIN, PRODUCER_ID_MARGIN } from '../../broker/metadata/margins.ts'
-import { SOURCE_KEY } from '../../common/mirror.ts'
-import { largerOwnId } from '../../broker/bucket/own-producers.ts'
+import { largerOwnId, SOURCE_KEY } from '../../common/mirror.ts'
 import type { KeyValue } from '../../broker/metadata/snapshot.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { bestLogs, type BestLogs } from './best-logs.ts'
@@ -154,7 +153,7 @@ function rebuildTopic(
     told.remarks.push(`${name}: its settings are not known. It keeps all records until you set them`)
   if (value !== undefined && known.topicConfigs.get(name)?.includes(`"${SOURCE_KEY}"`))
     told.remarks.push(
-      `${name} is mirrored in the snapshot, so clients cannot write to it. If it was cut over since: npm run provision -- mirror fail-over --topics ${name}`,
+      `${name} is mirrored in the snapshot, so clients cannot write to it. If it was cut over since: npm run provision -- mirror fail-over --topics ${name.replaceAll('.', String.raw`\\.`)}`,
     )
   const others = [...new Set(own.map(({ node }) => node))]
   const everybody = others.length > 0 ? others : nodes.map(({ node }) => node)

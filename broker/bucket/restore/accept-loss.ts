@@ -16,7 +16,7 @@ import {
   replaceManifest,
 } from '../manifest.ts'
 import type { ObjectStore } from '../object-store.ts'
-import { largerOwnId } from '../own-producers.ts'
+import { largerOwnId } from '../../../common/mirror.ts'
 import { emptyBatches } from './empty-batches.ts'
 import { LostSegmentError, ObjectReader } from '../object-reader.ts'
 import { type LostSegment, unlessDamaged } from './survey.ts'

@@ -2,7 +2,7 @@
  * Reads where a partition's log begins and ends, without changing its files. The result is what recovery
  * (recovery.ts) would find. With it the logs of several nodes can be compared while no broker runs.
  */
-import { COPIED_PRODUCERS } from '../../../common/mirror.ts'
+import { largerOwnId } from '../../../common/mirror.ts'
 import type { BatchView } from '../../../common/protocol/record-batch.ts'
 import { BatchScanner } from '../segment/batch-scanner.ts'
 import { CorruptCheckpointError } from '../checkpoint-file.ts'
@@ -156,7 +156,7 @@ function take(batch: BatchView, walk: Walk): void {
   walk.lastOffset = batch.lastOffset
   walk.lastEpoch = batch.leaderEpoch
   walk.epochs.take(batch)
-  if (batch.producerId < COPIED_PRODUCERS) walk.maxProducerId = Math.max(walk.maxProducerId, batch.producerId)
+  walk.maxProducerId = largerOwnId(walk.maxProducerId, batch.producerId)
 }
 
 function checkpointedEpochs({ files, directory }: LogEndOptions): LeaderEpochs {
@@ -174,8 +174,7 @@ function newestProducerId({ files, directory }: LogEndOptions, names: readonly s
     const content = files.readFile(`${directory}/${offsetFileName(offset, '.snapshot')}`)
     if (content === undefined) continue
     try {
-      for (const [id] of decodeSnapshot(content).entries())
-        if (id < COPIED_PRODUCERS) largest = Math.max(largest, id)
+      for (const [id] of decodeSnapshot(content).entries()) largest = largerOwnId(largest, id)
     } catch (error) {
       if (!(error instanceof CorruptSnapshotError)) throw error
     }

@@ -1,6 +1,6 @@
 /** Decides which topics a restored cluster has, and what its quorum gets. All is pure. */
 import { METADATA_KEY, SECRETS_KEY } from '../../../broker/bucket/layout.ts'
-import { largerOwnId } from '../../../broker/bucket/own-producers.ts'
+import { largerOwnId } from '../../../common/mirror.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
 import { isKeyFile } from '../../../broker/encryption/key-file.ts'
 import type { PlaceableBroker } from '../../../broker/metadata/assignment.ts'

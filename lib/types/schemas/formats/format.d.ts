@@ -80,3 +80,5 @@ export interface Codec {
      */
     fromJson(text: string, room: number, style?: 'standard' | 'plain'): Buffer;
 }
+/** Names the two versions in a sentence of `Schema.misreadings`. The reader's version may have no number yet. */
+export declare function withVersions(misreading: string, writer: number, reader?: number): string;

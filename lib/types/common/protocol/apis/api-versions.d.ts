@@ -35,4 +35,6 @@ export declare const ApiVersions: import("../schema.js").Api<{
     readonly zkMigrationReady: import("../schema.js").Field<boolean, boolean, true>;
     /** Our own, and only to our client: the broker checks `expectedOffset` in Produce. */
     readonly checksLogEnd: import("../schema.js").Field<boolean, boolean, true>;
+    /** Our own, and only to our client: the broker knows `mirrorState` in Produce and in OffsetCommit. */
+    readonly takesCopies: import("../schema.js").Field<boolean, boolean, true>;
 }>;
