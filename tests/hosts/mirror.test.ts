@@ -72,6 +72,7 @@ await describeWith(hostsWithEtcd, 'the verb mirror', (needed) => {
     await operator.run('mirror start --from old.properties')
     await expectCopy('three')
     await succeeds('mirror status')
+    expect((await operator.attempt('status')).stdout).toMatch(/mirror lag +\d+ topics?, \d+ offsets? behind/)
     await operator.run('mirror verify')
     await succeeds('access shop write orders')
     shop = await operator.json<Login>('add-user shop')

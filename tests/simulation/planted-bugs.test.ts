@@ -1,4 +1,5 @@
 /** Shows that the simulation finds bugs. A plant (plants.ts) puts each of these bugs into the brokers. */
+import { slowTest } from '../support/slow-test.ts'
 import { isSoak } from '../support/soak.ts'
 import { simulate, TIMEOUT_MS } from './simulate.ts'
 
@@ -56,6 +57,23 @@ test.each(
   async (plant, violation) => {
     const planted = simulate('records', '--mistakes', '--seed', '1', '--runs', '100', '--plant', plant)
     await expect(planted).rejects.toThrow(new RegExp(`^ {2}at .*(${violation})`, 'm'))
+  },
+  TIMEOUT_MS,
+)
+
+slowTest(
+  'the fail-overs find a group that is ahead of its output and not named',
+  async () => {
+    const options = [
+      '--mirror',
+      '--seed',
+      '46',
+      '--runs',
+      '300',
+      '--plant',
+      'the mirror forgets early offsets',
+    ]
+    await expect(simulate('records', ...options)).rejects.toThrow(/^ {2}at .*is ahead of its output/m)
   },
   TIMEOUT_MS,
 )
