@@ -43,6 +43,8 @@ export interface TopicNote {
   readonly sinceMs: number
   /** The source's `delete.retention.ms`, if it compacts the topic. */
   readonly tombstonesMs: number | null
+  /** With a former `tombstonesMs`, the source may have removed the tombstones from before this time. */
+  readonly tombstonesFromMs?: number
   /** One of the clusters has compacted the topic at some time. */
   readonly wasCompacted: boolean
   /** The retention here, if the topic has one. */
@@ -113,6 +115,8 @@ interface Kinds {
   accepted: readonly number[]
   /** For each `ID/PARTITION`. The source may lose the evidence for these stops. */
   stop: { readonly end: number; readonly kind: 'diverged' | 'missed-tombstones' }
+  /** For each `ID/PARTITION` of a compacted topic: the last leader epoch of the source in which it was copied. */
+  epoch: { readonly epoch: number }
 }
 
 /** The value null removes the note. */

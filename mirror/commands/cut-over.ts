@@ -5,14 +5,14 @@ import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
 import { counted } from '../../diagnosis/words.ts'
-import { matchAt, tailOf } from '../copy/log-ends.ts'
+import { continuation, tailOf } from '../copy/log-ends.ts'
 import type { EndedNote, Entry } from '../notes.ts'
 import { atSource, command as commandText, distinct, diverged, listed, problem } from '../problems.ts'
 import { withLeader } from '../requests.ts'
 import { lateWrites, NOT_RUNNING, runningNodes } from '../status.ts'
 import { syncAcls } from '../sync/acls.ts'
 import { commitCopies, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
-import { indexed, select } from '../sync/groups.ts'
+import { indexed, noteEarly, select } from '../sync/groups.ts'
 import { syncTopics } from '../sync/topics.ts'
 import {
   hasEnded,
@@ -104,6 +104,11 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
   if (command.dryRun) return { groups, remarks }
 
   progress(`copying the last offsets of ${counted(groups.length, 'group')}`)
+  await noteEarly(
+    mirror,
+    groups,
+    namesOf(job.scene.pairs.filter((pair) => !hasEnded(pair) && !names.has(pair.name))),
+  )
   const { closed, problems } = await close(
     job,
     pairs.map(({ ours }) => ours),
@@ -200,13 +205,12 @@ async function compareTails(
   const places = pairs.flatMap((pair) => partitionsOf(pair.ours).map((place) => ({ place, pair })))
   const found = await forEachKey(places, async ({ place, pair }) => {
     const tail = await withLeader(target, place, tailOf, pair.ours.id)
-    const isCompacted = notes.get('topic', pair.name)?.wasCompacted ?? true
-    const { match } = await atSource(
-      withLeader(source, place, (theirs) => matchAt(theirs, tail, isCompacted), pair.theirs.id),
+    const key = `${pair.ours.id}/${place.partition}`
+    const { continues } = await atSource(
+      withLeader(source, place, (theirs) => continuation(notes, key, theirs, tail), pair.theirs.id),
       place,
     )
-    const wasStopped = notes.get('stop', `${pair.ours.id}/${place.partition}`)?.kind === 'diverged'
-    return match === 'different' || (wasStopped && match !== 'equal') ? [diverged(place, tail.end - 1)] : []
+    return continues ? [] : [diverged(place, tail.end - 1)]
   })
   refuseFor(found.flat())
 }

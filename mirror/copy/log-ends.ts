@@ -4,8 +4,10 @@ import type { ProducerState } from '../../client/admin/transactions.ts'
 import { checked } from '../../client/errors.ts'
 import { COPIED_PRODUCERS } from '../../common/mirror.ts'
 import { DescribeProducers } from '../../common/protocol/apis/describe-producers.ts'
+import { OffsetForLeaderEpoch } from '../../common/protocol/apis/offset-for-leader-epoch.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
+import type { Notes } from '../notes.ts'
 import { isError } from '../problems.ts'
 import { fetchOne, type Leadership, offsetAt } from '../requests.ts'
 import { areEqual, haveOneOrigin, takeBatches } from './batches.ts'
@@ -17,7 +19,7 @@ export interface Tail {
 }
 
 /** `possible`: retention or compaction has left too little to compare. */
-export type Match = 'equal' | 'possible' | 'different'
+type Match = 'equal' | 'possible' | 'different'
 
 export async function tailOf(ours: Leadership): Promise<Tail> {
   const [start, end] = await Promise.all([offsetAt(ours, EARLIEST), offsetAt(ours, LATEST)])
@@ -25,8 +27,38 @@ export async function tailOf(ours: Leadership): Promise<Tail> {
   return { end, batch: batch?.lastOffset === end - 1 ? batch : undefined }
 }
 
-/** Compares our last batch with the source's batch at that offset. Also returns the source's log start offset. */
-export async function matchAt(
+/** Whether the source's log continues ours. Also returns its log start offset. `key` names the partition in the notes. */
+export async function continuation(
+  notes: Notes,
+  key: string,
+  theirs: Leadership,
+  tail: Tail,
+): Promise<{ continues: boolean; start: number }> {
+  const { match, start } = await matchAt(theirs, tail, notes.get('topic', theirs.topic)?.wasCompacted ?? true)
+  if (match !== 'possible') return { continues: match === 'equal', start }
+  const stop = notes.get('stop', key)
+  if (stop?.kind === 'diverged' && stop.end === tail.end) return { continues: false, start }
+  const isCut = async (): Promise<boolean> =>
+    (await endOfEpoch(theirs, notes.get('epoch', key)?.epoch)) < tail.end
+  // Another node may just have copied in a later epoch.
+  return { continues: !((await isCut()) && (await notes.refresh().then(isCut))), start }
+}
+
+/** Where the source's next leader began. Infinity if that is not known. */
+async function endOfEpoch(
+  { connection, topic, partition, epoch }: Leadership,
+  leaderEpoch = epoch,
+): Promise<number> {
+  if (leaderEpoch >= epoch) return Infinity
+  const topics = [{ topic, partitions: [{ partition, currentLeaderEpoch: epoch, leaderEpoch }] }]
+  const { endOffset } = checked(
+    (await connection.request(OffsetForLeaderEpoch, { replicaId: -1, topics })).topics[0]!.partitions[0]!,
+  )
+  return endOffset < 0 ? Infinity : endOffset
+}
+
+/** Compares our last batch with the source's batch at that offset. */
+async function matchAt(
   theirs: Leadership,
   { end, batch }: Tail,
   isCompacted: boolean,

@@ -12,7 +12,7 @@ import { atSource, command, diverged, problem, sourceStop, Stop } from '../probl
 import { type Append, appendOne, type Fetched, fetchOne, type Leadership, leadershipOf } from '../requests.ts'
 import { isRepartition, type Linked } from '../topics.ts'
 import { abortMarkers, emptyBatchBefore, hasGaps, takeBatches } from './batches.ts'
-import { matchAt, openTransactionsAt, type Tail, tailOf } from './log-ends.ts'
+import { continuation, openTransactionsAt, type Tail, tailOf } from './log-ends.ts'
 
 const FIRST_BACKOFF_MS = 50
 
@@ -57,17 +57,20 @@ export class PartitionCopy {
     const ours = leadershipOf(target, place, lane, this.#pair.ours.id)
     await ours.connection.versions()
     const tail = await tailOf(ours)
-    const isCompacted = notes.get('topic', place.topic)?.wasCompacted ?? true
-    const { match, start } = await atSource(matchAt(theirs, tail, isCompacted), place)
+    const { continues, start } = await atSource(continuation(notes, this.#key, theirs, tail), place)
     const { end } = tail
+    if (!continues) return this.#stopAt(ours, end, 'diverged')
     const stop = notes.get('stop', this.#key)
     const stoppedBy = stop?.end === end ? stop.kind : undefined
-    if (match === 'different' || (stoppedBy === 'diverged' && match !== 'equal'))
-      return this.#stopAt(ours, end, 'diverged')
     const takesGaps =
       this.#acceptsLossAt(end) && (start > end || (await openTransactionsAt(ours)).length === 0)
     if (stoppedBy === 'missed-tombstones' && !takesGaps) return this.#stopAt(ours, end, stoppedBy)
     if (stop !== undefined) await notes.write(['stop', this.#key, null])
+    if (
+      notes.get('topic', place.topic)?.wasCompacted &&
+      theirs.epoch > (notes.get('epoch', this.#key)?.epoch ?? -1)
+    )
+      await notes.write(['epoch', this.#key, { epoch: theirs.epoch }])
     const position = { theirs, ours, end, next: end, logStartOffset: -1, takesGaps }
     this.position = start > end ? await this.#skipTo(start, position, tail) : position
   }
@@ -157,12 +160,10 @@ export class PartitionCopy {
     const { notes, clock } = this.#mirror
     const { end, logStartOffset, takesGaps } = this.position!
     const note = notes.get('topic', this.place.topic)
-    if (note === undefined || note.tombstonesMs === null || end === 0 || logStartOffset > 0) return false
+    if (note === undefined || end === 0 || logStartOffset > 0) return false
     if (!hasGaps(batches, end) || (takesGaps && this.#acceptsLossAt(end))) return false
-    return (
-      clock.now() - Math.max(this.#completeAtMs, this.#surveyed?.completeAtMs ?? note.sinceMs) >
-      note.tombstonesMs
-    )
+    const completeAtMs = Math.max(this.#completeAtMs, this.#surveyed?.completeAtMs ?? note.sinceMs)
+    return completeAtMs < Math.max(note.tombstonesFromMs ?? 0, clock.now() - (note.tombstonesMs ?? Infinity))
   }
 
   async #stopAt(to: Leadership, end: number, kind: 'diverged' | 'missed-tombstones'): Promise<never> {

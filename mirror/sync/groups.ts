@@ -47,7 +47,7 @@ export class GroupSync {
   async round(stopped: () => readonly MirrorProblem[]): Promise<void> {
     const mirror = this.#mirror
     const { source, target, notes, clock } = mirror
-    const [readAtMs, { earlyCommits }] = [clock.now(), notes.get('groups') ?? NO_GROUPS]
+    const [readAtMs, { early, earlyCommits }] = [clock.now(), notes.get('groups') ?? NO_GROUPS]
     const theirs = await atSource(readGroups(mirror, source, { known: this.#known }))
     const pairs = (await lookAtBoth(mirror)).pairs.filter((pair) => !hasEnded(pair))
     const goals = await atSource(
@@ -61,9 +61,9 @@ export class GroupSync {
     this.#known = [...groups.keys(), ...theirs.failures.keys()]
     const present = indexed((await readGroups(mirror, target)).offsets)
     const missing = [...select(groups, (one, group) => !present(group, one)).keys()]
-    await this.#note(() => ({ count: groups.size, missing }))
+    await changeNote(mirror, () => ({ count: groups.size, missing }))
 
-    const lacking = groups.size === 0 ? [] : await this.#waitFor(pairs, goals, stopped)
+    const lacking = groups.size + early.length === 0 ? [] : await this.#waitFor(pairs, goals, stopped)
     const isWhole = lacking.length === 0
     // The last whole offsets are the best for a fail-over. So this throws if the source has died meanwhile.
     const now = isWhole ? pairs : (await lookAtBoth(mirror)).pairs
@@ -87,12 +87,7 @@ export class GroupSync {
     const differs = (one: GroupOffset, group: string): boolean =>
       present(group, one)?.offset !== one.offset || present(group, one)?.metadata !== one.metadata
     const changed = select(wanted, differs)
-    if (!isWhole && changed.size > 0)
-      await this.#note((note) => ({
-        early: [...new Set([...note.early, ...changed.keys()])],
-        lacking: listed(lacking),
-        earlyCommits: note.earlyCommits + 1,
-      }))
+    await noteEarly(mirror, [...changed.keys()], lacking)
     const renews = clock.monotonicMs() >= this.#renewAtMs
     const refusals = (await commitCopies(mirror, renews ? wanted : changed, 'copying')).filter(({ group }) =>
       changed.has(group),
@@ -111,11 +106,11 @@ export class GroupSync {
         why: `is at offset ${one!.offset} of ${partitionName(one!)} at the source, and that offset is not copied yet.`,
       })),
     ]
-    await this.#note((note) => ({
+    await changeNote(mirror, (note) => ({
       copiedAtMs: readAtMs,
       late,
       missing: [],
-      ...(isWhole && groups.size > 0 && note.earlyCommits === earlyCommits && { early: [] }),
+      ...(isWhole && note.earlyCommits === earlyCommits && { early: [] }),
     }))
     if (theirs.unlisted !== undefined) throw sourceStop(theirs.unlisted)
   }
@@ -148,14 +143,27 @@ export class GroupSync {
       await mirror.rest(0.2)
     }
   }
+}
 
-  #note(change: (note: GroupsNote) => Partial<GroupsNote>): Promise<void> {
-    const { notes } = this.#mirror
-    return notes.change(() => {
-      const note = notes.get('groups') ?? NO_GROUPS
-      return [['groups', '', { ...note, ...change(note) }]]
-    })
-  }
+/** Call this before the groups get their offsets. `lacking` names the topics or partitions that may lack their output. */
+export async function noteEarly(
+  mirror: Mirror,
+  groups: readonly string[],
+  lacking: readonly string[],
+): Promise<void> {
+  if (groups.length === 0 || lacking.length === 0) return
+  await changeNote(mirror, ({ early, earlyCommits }) => ({
+    early: [...new Set([...early, ...groups])],
+    lacking: listed(lacking),
+    earlyCommits: earlyCommits + 1,
+  }))
+}
+
+function changeNote({ notes }: Mirror, change: (note: GroupsNote) => Partial<GroupsNote>): Promise<void> {
+  return notes.change(() => {
+    const note = notes.get('groups') ?? NO_GROUPS
+    return [['groups', '', { ...note, ...change(note) }]]
+  })
 }
 
 type ByGroup = ReadonlyMap<string, readonly GroupOffset[]>

@@ -131,7 +131,14 @@ async function plansOf(
       if ((wanted[key] ?? value) !== value)
         remarks.push(`${topic} keeps ${key}=${value}, which was set here. The source has ${wanted[key]}.`)
     const all = isNew ? { ...present, ...changes, [STATE_KEY]: 'copying' } : changes
-    return [{ pair, note: { ...note, ...planned }, changes: all, leftOut: leftOutSettings(there.entries) }]
+    return [
+      {
+        pair,
+        note: { ...note, ...planned, ...(!isNew && lostTombstones(former, planned.tombstonesMs, nowMs)) },
+        changes: all,
+        leftOut: leftOutSettings(there.entries),
+      },
+    ]
   })
 }
 
@@ -173,6 +180,15 @@ async function carryOut(
       : [],
   )
   return [...problems, ...problemsOf(await createPartitions(target, grown))]
+}
+
+function lostTombstones(
+  former: TopicNote | undefined,
+  next: number | null,
+  nowMs: number,
+): Pick<TopicNote, 'tombstonesFromMs'> {
+  if (former === undefined || former.tombstonesMs === null || former.tombstonesMs === next) return {}
+  return { tombstonesFromMs: Math.max(former.tombstonesFromMs ?? 0, nowMs - former.tombstonesMs) }
 }
 
 /** Without its note, the mirror claims the settings that equal the source's. */

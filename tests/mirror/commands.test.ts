@@ -99,7 +99,7 @@ test('cut-over refuses a topic that is behind', async () => {
   await two.source.write('orders', 'b')
   expect((await two.run('status')).topics).toMatchObject([{ state: 'paused', lag: 1, isFirstCopy: false }])
   const { problems } = await two.run('cut-over')
-  expect(problems).toMatchObject([{ kind: 'behind', remedy: expect.stringContaining('mirror resume') }])
+  expect(problems.at(-1)).toMatchObject({ kind: 'behind', remedy: expect.stringContaining('mirror resume') })
 })
 
 test('fail-over aborts open transactions, and names the lag and a group that is ahead of its output', async () => {
@@ -110,7 +110,8 @@ test('fail-over aborts open transactions, and names the lag and a group that is 
   for (const group of ['idle', 'copier']) await source.commit(group, 'input', 1)
   two.start()
   await two.until(
-    ({ groups }) => groups.copiedAtMs !== null && groups.count === 2 && groups.late.length === 0,
+    ({ groups, remarks }) =>
+      groups.copiedAtMs !== null && groups.count === 2 && groups.late.length + remarks.length === 0,
   )
   await two.run('pause', { topics: ['output'] })
   await source.write('output', 'B')
@@ -198,4 +199,16 @@ test('a group is in doubt if the source no longer shows a topic that may be its 
     group: 'copier',
     why: expect.stringContaining('output-0'),
   })
+})
+
+test('a group is in doubt if its input was cut over before its output had arrived', async () => {
+  const two = await twoClusters()
+  for (const topic of ['input', 'output']) await two.source.write(topic, 'a')
+  two.start()
+  for (const topic of ['input', 'output']) await two.copied(topic)
+  await two.stop()
+  await two.source.write('output', 'b')
+  await two.source.commit('copier', 'input', 1)
+  expect(await two.run('cut-over', { topics: ['input'] })).toMatchObject({ isDone: true })
+  expect((await two.run('fail-over')).doubtfulGroups).toMatchObject([{ group: 'copier' }])
 })

@@ -3,10 +3,33 @@ import { cpSync, rmSync } from 'node:fs'
 import { deleteGroup, listGroupOffsets } from '../../client/admin/groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
 import { waitUntil } from '../support/wait-until.ts'
-import { DAY_MS, useTwoClusters } from './two-clusters.ts'
+import { DAY_MS, type Side, type TwoClusters, useTwoClusters } from './two-clusters.ts'
 
 const twoClusters = useTwoClusters()
 const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
+
+/** The mirror copies offset 1 and stops. Then the source comes back without that offset. */
+async function loseCopiedRecord(two: TwoClusters, topic: string): Promise<void> {
+  const { source } = two
+  const [logs, kept] = [source.brokers.logDir(1), `${source.brokers.logDir(1)}.kept`]
+  await source.write(topic, 'a')
+  cpSync(`${logs}/${topic}-0`, kept, { recursive: true })
+  await source.write(topic, 'lost')
+  two.start()
+  await two.copied(topic)
+  await two.stop()
+  await source.brokers.stop()
+  rmSync(`${logs}/${topic}-0`, { recursive: true })
+  cpSync(kept, `${logs}/${topic}-0`, { recursive: true })
+  await source.brokers.start(1)
+}
+
+function compactAway(source: Side, value: string): Promise<void> {
+  return waitUntil(async () => {
+    await source.write('users', 'ben=1')
+    return !(await source.read('users')).join().includes(value)
+  }, `compaction has removed ${value}`)
+}
 
 test('records keep their offsets and transactions, and each log begins where it does at the source', async () => {
   const two = await twoClusters()
@@ -153,17 +176,7 @@ test('a topic with records here, or a topic that was made again, stops only itse
 test('a source that has lost copied records stops the partition, also if its log is as long as before', async () => {
   const two = await twoClusters()
   const { source, target } = two
-  const [logs, kept] = [source.brokers.logDir(1), `${source.brokers.logDir(1)}.kept`]
-  await source.write('orders', 'a')
-  cpSync(`${logs}/orders-0`, kept, { recursive: true })
-  await source.write('orders', 'lost')
-  two.start()
-  await two.copied('orders')
-  await two.stop()
-  await source.brokers.stop()
-  rmSync(`${logs}/orders-0`, { recursive: true })
-  cpSync(kept, `${logs}/orders-0`, { recursive: true })
-  await source.brokers.start(1)
+  await loseCopiedRecord(two, 'orders')
   await source.write('orders', 'other')
   expect(await two.run('cut-over')).toMatchObject({ isDone: false, problems: [{ kind: 'diverged' }] })
   expect((await two.run('verify')).problems).toMatchObject([{ kind: 'diverged', partition: 0 }])
@@ -215,10 +228,7 @@ test('a pause that outlasts a tombstone stops a compacted topic, and verify find
   await two.copied('users')
   await two.stop()
   await source.write('users', 'anna=')
-  await waitUntil(async () => {
-    await source.write('users', 'ben=1')
-    return (await source.read('users')).every((line) => line.includes('ben'))
-  }, 'the tombstone is gone')
+  await compactAway(source, 'null')
   two.start()
   await two.problem('missed-tombstones')
   await two.run('resume', { acceptLoss: true })
@@ -299,12 +309,39 @@ test('no accepted loss lets a transaction miss its marker', async () => {
   await two.stop()
   await producer.abort()
   await source.write('users', 'ben=0')
-  await waitUntil(async () => {
-    await source.write('users', 'ben=1')
-    return !(await source.read('users')).join().includes('ben=0')
-  }, 'the source has compacted')
+  await compactAway(source, 'ben=0')
   await two.run('resume', { acceptLoss: true })
   two.start()
   expect((await two.problem('missed-tombstones')).remedy).toContain('may also miss its marker')
   expect((await target.bounds('users'))[1]).toBeLessThan(3)
+})
+
+test('a loss at the source is found although compaction has removed the batch that differs', async () => {
+  const two = await twoClusters()
+  const { source } = two
+  await source.create('users', COMPACTED)
+  await loseCopiedRecord(two, 'users')
+  await source.write('users', 'ben=0')
+  await compactAway(source, 'ben=0')
+  two.start()
+  expect(await two.problem('diverged')).toMatchObject({ topic: 'users' })
+})
+
+test('a delete.retention.ms that is raised too late hides no missed tombstone', async () => {
+  const two = await twoClusters()
+  const { source, target } = two
+  await source.create('users', { ...COMPACTED, 'delete.retention.ms': '1' })
+  await source.write('users', 'anna=1')
+  two.start()
+  await two.copied('users')
+  await two.run('pause')
+  await source.write('users', 'anna=')
+  await compactAway(source, 'null')
+  await source.set('users', { 'delete.retention.ms': String(DAY_MS) })
+  await waitUntil(
+    async () => (await target.settings('users'))['delete.retention.ms'] !== '1',
+    'the setting arrives',
+  )
+  await two.run('resume')
+  expect(await two.problem('missed-tombstones')).toMatchObject({ topic: 'users' })
 })

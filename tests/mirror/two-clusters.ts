@@ -133,7 +133,6 @@ export class TwoClusters {
     const clock = { ...systemClock, now: () => Date.now() + this.laterMs }
     const [from, to] = [source, target].map(({ brokers }) => ({
       bootstrap: [brokers.address(1)],
-      callTimeoutMs: 3000,
     }))
     this.options = { source: from!, target: to!, intervalMs: 50, clock }
   }
