@@ -45,8 +45,8 @@ const MIN_QUIET_MS = 10_000
 const MAX_STREAKS = 1_000
 const MAX_REPORTED = 50
 /** The nodes' own services have findings of their own. */
-const OWN_USER = /^brokerkit-(console|connect)$/
-const OWN_CLIENT = new RegExp(String.raw`^(broker-\d+(-watch)?|brokerkit-(console|probe)|${CANARY_CLIENT})$`)
+const OWN_SERVICE = /^brokerkit-(console|connect|schemas|mirror)$/
+const OWN_CLIENT = new RegExp(String.raw`^(broker-\d+(-watch)?|brokerkit-probe|${CANARY_CLIENT})$`)
 
 interface Streak {
   refused: Refused
@@ -75,7 +75,7 @@ export class Refusals {
   /** No key has the client id, because an application that crashes comes back with another one, and often with another address. */
   readonly add = (refused: Refused): void => {
     const { error, api, address, topic, group, transactionalId, clientId = '', user = '' } = refused
-    if (OWN_CLIENT.test(clientId) || OWN_USER.test(user)) return
+    if (OWN_CLIENT.test(clientId) || OWN_SERVICE.test(clientId) || OWN_SERVICE.test(user)) return
     const nowMs = this.#clock.monotonicMs()
     this.#sweep(nowMs)
     const hasRoom = (key: string): boolean => this.#streaks.size < MAX_STREAKS || this.#streaks.has(key)

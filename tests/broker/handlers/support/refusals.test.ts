@@ -1,4 +1,5 @@
 import { Refusals } from '../../../../broker/handlers/support/refusals.ts'
+import { COMPANION_NAMES } from '../../../../provision/cluster-file/companions/list.ts'
 import { ManualClock } from '../../../support/manual-clock.ts'
 
 const REFUSED = { error: 'POLICY_VIOLATION', api: 'Produce', topic: 'orders', address: '10.0.0.7' }
@@ -31,11 +32,16 @@ test.each([
   ['a client that never finds the leader', 1, every(1, 61), { error: 'NOT_LEADER_OR_FOLLOWER' }],
   ['services that stop in a handshake', 0, every(20, 30), { error: 'TLS_ABANDONED' }],
   ['a moment without replicas at each restart', 0, every(20, 30), { error: 'NOT_ENOUGH_REPLICAS' }],
-  ['a worker that waits for its new password', 0, every(1, 61), { user: 'brokerkit-connect' }],
   ['a follower', 0, every(1, 61), { clientId: 'broker-2' }],
 ])('%s: %d reported', (_, count, pauses, more) => {
   refuseAfter(pauses, more)
   expect(refusals.lasting()).toHaveLength(count)
+})
+
+test.each(COMPANION_NAMES)('the service %s may wait for its password or its topic', (name) => {
+  refuseAfter(every(1, 61), { user: `brokerkit-${name}` })
+  refuseAfter(every(1, 61), { clientId: `brokerkit-${name}` })
+  expect(refusals.lasting()).toEqual([])
 })
 
 test('only a change that bears on a refusal makes it doubtful, and then two missed attempts end it', () => {
