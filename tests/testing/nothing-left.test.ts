@@ -29,7 +29,8 @@ async function startUser() {
   await waitUntil(() => withDescendants(user.pid!).length === 3, 'the keeper has started a broker')
   const pids = withDescendants(user.pid!)
   const left = (): unknown[] => [...pids.filter(runs), ...readdirSync(TMPDIR)]
-  expect(left()).toHaveLength(4)
+  // A process also has no command line while the kernel loads its program.
+  await waitUntil(() => left().length === 4, 'three processes run, and their folder exists')
   return { user, frozen, keeper: pids[1]!, left }
 }
 
