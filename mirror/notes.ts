@@ -113,10 +113,17 @@ interface Kinds {
   ended: EndedNote
   /** For each topic's id: the operator accepts losses below these offsets. */
   accepted: readonly number[]
-  /** For each `ID/PARTITION`. The source may lose the evidence for these stops. */
+  /** The next three are for each `partitionKey`. A stop is noted because the source may lose its evidence. */
   stop: { readonly end: number; readonly kind: 'diverged' | 'missed-tombstones' }
-  /** For each `ID/PARTITION` of a compacted topic: the last leader epoch of the source in which it was copied. */
+  /** The last leader epoch of the source in which a compacted partition was copied. */
   epoch: { readonly epoch: number }
+  /** The copy has crossed gaps below this offset, and `verify` has not yet shown that they hid no tombstone. */
+  gaps: { readonly end: number }
+}
+
+/** `topicId` is the topic's id here, so a new copy of the topic begins without notes. */
+export function partitionKey(topicId: string | undefined, partition: number): string {
+  return `${topicId}/${partition}`
 }
 
 /** The value null removes the note. */

@@ -3,13 +3,13 @@ import { LATEST } from '../client/admin/offsets.ts'
 import type { MirroredTopic, MirrorProblem, MirrorStatus } from '../common/mirror.ts'
 import { counted } from '../diagnosis/words.ts'
 import type { Report } from './commands/reports.ts'
+import { unverifiedGaps } from './copy/tombstones.ts'
 import { isInternal, type Mirror } from './mirror.ts'
 import type { Survey, SurveyedPartition, SurveyedTopic } from './notes.ts'
 import { command, distinct, listed, problem } from './problems.ts'
 import { aclText } from './sync/acls.ts'
 import { NO_GROUPS } from './sync/groups.ts'
 import { startDelayMs } from './sync/log-starts.ts'
-
 import {
   hasEnded,
   isMirrored,
@@ -189,6 +189,7 @@ export function statusOf(mirror: Mirror, found: Survey, nodes = runningNodes(mir
     remarks: [
       ...new Set([
         ...found.remarks,
+        ...unverifiedGaps(notes, found.topics),
         ...(early.length > 0 && !isOver ? [doubt] : []),
         ...reports.flatMap(({ remarks }) => remarks),
       ]),

@@ -6,7 +6,8 @@ import type { TopicPartition } from '../../client/cluster.ts'
 import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
 import { counted } from '../../diagnosis/words.ts'
 import { continuation, tailOf } from '../copy/log-ends.ts'
-import type { EndedNote, Entry } from '../notes.ts'
+import { unverifiedGaps } from '../copy/tombstones.ts'
+import { type EndedNote, type Entry, partitionKey } from '../notes.ts'
 import { atSource, command as commandText, distinct, diverged, listed, problem } from '../problems.ts'
 import { withLeader } from '../requests.ts'
 import { lateWrites, NOT_RUNNING, runningNodes } from '../status.ts'
@@ -101,7 +102,17 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
   await compareTails(job, pairs)
   remarks.push(...(await shorterLogs(job, pairs, quiet)))
   const groups = [...quiet.groups.keys()].sort()
-  if (command.dryRun) return { groups, remarks }
+  if (command.dryRun)
+    return {
+      groups,
+      remarks: [
+        ...remarks,
+        ...unverifiedGaps(
+          mirror.notes,
+          pairs.map(({ ours }) => ours),
+        ),
+      ],
+    }
 
   progress(`copying the last offsets of ${counted(groups.length, 'group')}`)
   await noteEarly(
@@ -205,7 +216,7 @@ async function compareTails(
   const places = pairs.flatMap((pair) => partitionsOf(pair.ours).map((place) => ({ place, pair })))
   const found = await forEachKey(places, async ({ place, pair }) => {
     const tail = await withLeader(target, place, tailOf, pair.ours.id)
-    const key = `${pair.ours.id}/${place.partition}`
+    const key = partitionKey(pair.ours.id, place.partition)
     const { continues } = await atSource(
       withLeader(source, place, (theirs) => continuation(notes, key, theirs, tail), pair.theirs.id),
       place,

@@ -5,6 +5,7 @@ import type { TopicPartition } from '../../client/cluster.ts'
 import { COPIED_PRODUCERS, type LateGroup, type MirrorProblem } from '../../common/mirror.ts'
 import { abortMarkers } from '../copy/batches.ts'
 import { openTransactionsAt } from '../copy/log-ends.ts'
+import { unverifiedGaps } from '../copy/tombstones.ts'
 import type { Mirror } from '../mirror.ts'
 import type { EndedNote, Entry } from '../notes.ts'
 import { listed, stopOf } from '../problems.ts'
@@ -123,6 +124,10 @@ export function reportOf(
           `${what} ${topic === undefined ? 'The clients that move now keep it here.' : 'That stays so until you change it here, with kafka-configs or kafka-delete-records.'}`,
       ),
       ...(lossy.length > 0 ? [`${ACCEPTED_LOSS}: ${listed(lossy)}.`] : []),
+      ...unverifiedGaps(
+        mirror.notes,
+        chosen.flatMap(({ ours }) => ours ?? []),
+      ),
       ...(denials.length > 0
         ? [
             `These ACLs came along: ${listed(denials.map(({ acl }) => aclText(acl)))}. If one only had to stop clients at the source, remove it here with kafka-acls.`,

@@ -7,7 +7,7 @@ import { splitBatches } from '../../common/protocol/record-batch.ts'
 import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import { MAX_SCHEMA_ID, RESERVED_KEY, RESTORED_ID_MARGIN, SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import type { Mirror } from '../mirror.ts'
-import type { EndedNote, Survey } from '../notes.ts'
+import { type EndedNote, partitionKey, type Survey } from '../notes.ts'
 import { command as commandText, listed, problem, Stop } from '../problems.ts'
 import { fetchOne, offsetAt, withLeader } from '../requests.ts'
 import { survey } from '../status.ts'
@@ -99,7 +99,7 @@ async function doubtsAbout(
   const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
   // The ends of such a topic say nothing about the output that has arrived.
   const unsure = found.topics.filter(({ id, partitions }) =>
-    partitions.some((_, index) => notes.get('stop', `${id}/${index}`)?.kind === 'diverged'),
+    partitions.some((_, index) => notes.get('stop', partitionKey(id, index))?.kind === 'diverged'),
   )
   const ahead = new Set([
     ...early,

@@ -14,6 +14,7 @@ import { ByteRate } from '../../common/runtime/byte-rate.ts'
 import { counted } from '../../diagnosis/words.ts'
 import { areEqual, haveOneOrigin, takeBatches } from '../copy/batches.ts'
 import type { Mirror } from '../mirror.ts'
+import { partitionKey } from '../notes.ts'
 import {
   atSource,
   command,
@@ -160,6 +161,9 @@ async function compare(
     const what = `Only one cluster has the record at offset ${lone.first} of ${partitionName(place)}, and no later record has its key.`
     throw new Stop(problem('diverged', place, what, keepOrRecopy(place.topic)))
   }
+  const key = partitionKey(pair.ours!.id, place.partition)
+  const coversGaps = (): boolean => (notes.get('gaps', key)?.end ?? Infinity) <= end
+  if (coversGaps() && !lone?.isCrowded) await notes.change(() => (coversGaps() ? [['gaps', key, null]] : []))
   return { end, isShorter: ours.start > theirs.start, isCrowded: lone?.isCrowded }
 }
 

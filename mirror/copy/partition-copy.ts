@@ -7,12 +7,13 @@ import type { TopicPartition } from '../../client/cluster.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
 import type { BatchView } from '../../common/protocol/record-batch.ts'
 import type { Mirror } from '../mirror.ts'
-import type { SurveyedPartition } from '../notes.ts'
+import { partitionKey, type SurveyedPartition } from '../notes.ts'
 import { atSource, command, diverged, problem, sourceStop, Stop } from '../problems.ts'
 import { type Append, appendOne, type Fetched, fetchOne, type Leadership, leadershipOf } from '../requests.ts'
 import { isRepartition, type Linked } from '../topics.ts'
 import { abortMarkers, emptyBatchBefore, hasGaps, takeBatches } from './batches.ts'
 import { continuation, openTransactionsAt, type Tail, tailOf } from './log-ends.ts'
+import { Tombstones } from './tombstones.ts'
 
 const FIRST_BACKOFF_MS = 50
 
@@ -35,14 +36,14 @@ export class PartitionCopy {
   retryAtMs = 0
   readonly #mirror: Mirror
   readonly #pair: Linked
+  readonly #tombstones: Tombstones
   #failingSinceMs: number | undefined
-  /** Fresher than the survey's. */
-  #completeAtMs = -Infinity
 
   constructor(mirror: Mirror, pair: Linked, partition: number) {
     this.#mirror = mirror
     this.#pair = pair
     this.place = { topic: pair.name, partition }
+    this.#tombstones = new Tombstones(mirror, this.place, pair.ours.id)
   }
 
   /** Sets `position`, or throws. */
@@ -82,11 +83,12 @@ export class PartitionCopy {
   ): Promise<(Append & { readonly newEnd: number }) | undefined> {
     const { ours, end, next, logStartOffset } = this.position!
     if (fetched.error !== undefined) throw sourceStop(fetched.error, this.place)
-    if (end === 0 || fetched.highWatermark === end) this.#completeAtMs = askedAtMs
+    if (end === 0 || fetched.highWatermark === end) this.#tombstones.completeAtMs = askedAtMs
     const batches = takeBatches(this.place, fetched.records, end)
     const last = batches.at(-1)
     if (last !== undefined) {
-      if (this.#mayMissTombstones(batches)) await this.#stopAt(ours, end, 'missed-tombstones')
+      if (await this.#mayMissTombstones(batches, fetched.highWatermark))
+        await this.#stopAt(ours, end, 'missed-tombstones')
       const records = fetched.records.subarray(0, last.position + last.sizeBytes)
       return { to: ours, records, end, logStartOffset, newEnd: last.lastOffset + 1 }
     }
@@ -155,15 +157,10 @@ export class PartitionCopy {
     return Math.min(start, takeBatches(this.place, records)[0]?.baseOffset ?? start)
   }
 
-  /** Compaction removes a tombstone no sooner than `delete.retention.ms` after the record that it deletes. */
-  #mayMissTombstones(batches: readonly BatchView[]): boolean {
-    const { notes, clock } = this.#mirror
+  async #mayMissTombstones(batches: readonly BatchView[], sourceEnd: number): Promise<boolean> {
     const { end, logStartOffset, takesGaps } = this.position!
-    const note = notes.get('topic', this.place.topic)
-    if (note === undefined || end === 0 || logStartOffset > 0) return false
-    if (!hasGaps(batches, end) || (takesGaps && this.#acceptsLossAt(end))) return false
-    const completeAtMs = Math.max(this.#completeAtMs, this.#surveyed?.completeAtMs ?? note.sinceMs)
-    return completeAtMs < Math.max(note.tombstonesFromMs ?? 0, clock.now() - (note.tombstonesMs ?? Infinity))
+    if (end === 0 || logStartOffset > 0 || (takesGaps && this.#acceptsLossAt(end))) return false
+    return hasGaps(batches, end) && !(await this.#tombstones.allowGap(end, sourceEnd, this.#surveyed))
   }
 
   async #stopAt(to: Leadership, end: number, kind: 'diverged' | 'missed-tombstones'): Promise<never> {
@@ -186,7 +183,7 @@ export class PartitionCopy {
   }
 
   get #key(): string {
-    return `${this.#pair.ours.id}/${this.place.partition}`
+    return partitionKey(this.#pair.ours.id, this.place.partition)
   }
 
   get #surveyed(): SurveyedPartition | undefined {

@@ -6,7 +6,7 @@ import { partitionName } from '../../client/admin/leaders.ts'
 import { LATEST } from '../../client/admin/offsets.ts'
 import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
 import type { Mirror } from '../mirror.ts'
-import type { GroupsNote } from '../notes.ts'
+import { type GroupsNote, partitionKey } from '../notes.ts'
 import { atSource, listed, sourceStop } from '../problems.ts'
 import {
   BRIEFLY,
@@ -75,7 +75,7 @@ export class GroupSync {
     )
     const ends = await offsetsOf(target, [...copying.values()], LATEST)
     const endOf = ({ topic, partition }: GroupOffset): number | undefined =>
-      notes.get('stop', `${copying.get(topic)?.id}/${partition}`)?.kind === 'diverged'
+      notes.get('stop', partitionKey(copying.get(topic)?.id, partition))?.kind === 'diverged'
         ? undefined
         : ends.get(topic)?.[partition]
     const wanted = new Map(

@@ -3,7 +3,7 @@ import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
 import type { Mirror } from '../mirror.ts'
-import type { Entry, TopicNote } from '../notes.ts'
+import { type Entry, partitionKey, type TopicNote } from '../notes.ts'
 import { atSource } from '../problems.ts'
 import { appendOne, withLeader } from '../requests.ts'
 import { BRIEFLY, isRepartition, type Linked, offsetsOf, partitionsOf } from '../topics.ts'
@@ -105,7 +105,7 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
       const offset = Math.max(0, ...due.map(({ offsets }) => offsets[partition] ?? 0))
       // A stopped partition keeps its records until the operator decides.
       const isStopped =
-        offset > (ends.get(name)![partition] ?? 0) || notes.get('stop', `${ours.id}/${partition}`)
+        offset > (ends.get(name)![partition] ?? 0) || notes.get('stop', partitionKey(ours.id, partition))
       return !isStopped && offset > (starts.get(name)![partition] ?? Infinity)
         ? { place, offset, id: ours.id }
         : []

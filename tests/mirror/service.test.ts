@@ -3,7 +3,7 @@ import { cpSync, rmSync } from 'node:fs'
 import { deleteGroup, listGroupOffsets } from '../../client/admin/groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
 import { waitUntil } from '../support/wait-until.ts'
-import { DAY_MS, type Side, type TwoClusters, useTwoClusters } from './two-clusters.ts'
+import { DAY_MS, type Settings, type Side, type TwoClusters, useTwoClusters } from './two-clusters.ts'
 
 const twoClusters = useTwoClusters()
 const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
@@ -344,4 +344,45 @@ test('a delete.retention.ms that is raised too late hides no missed tombstone', 
   )
   await two.run('resume')
   expect(await two.problem('missed-tombstones')).toMatchObject({ topic: 'users' })
+})
+
+/** While no mirror runs, the source compacts a tombstone away. It has the settings `before` and `after` around that time. */
+async function missTombstone(before: Settings, after: Settings): Promise<TwoClusters> {
+  const two = await twoClusters()
+  const { source } = two
+  await source.create('users', { ...COMPACTED, ...before })
+  await source.write('users', 'anna=1')
+  await source.write('users', 'cleo=1')
+  two.start()
+  await two.until(({ topics }) => topics[0]?.isFirstCopy === false)
+  await two.stop()
+  await source.set('users', { ...COMPACTED, 'delete.retention.ms': '1' })
+  await source.write('users', 'anna=')
+  await compactAway(source, 'null')
+  await source.set('users', after)
+  two.laterMs = 60_000
+  // With this interval, the copier comes before the job that copies settings.
+  two.start({ intervalMs: 1000 })
+  return two
+}
+
+test.each([
+  ['lowers delete.retention.ms', {}, {}],
+  ['begins to compact', { 'cleanup.policy': 'delete' }, {}],
+  ['compacts for a while', { 'cleanup.policy': 'delete' }, { 'cleanup.policy': 'delete' }],
+])('a source that %s while no mirror runs hides no missed tombstone', async (_, before, after) => {
+  const two = await missTombstone(before, after)
+  expect(await two.problem('missed-tombstones')).toMatchObject({ topic: 'users' })
+})
+
+test('status and cut-over ask for verify if compaction was ahead of the copy, until verify finds no key that stayed', async () => {
+  const two = await missTombstone({}, { 'delete.retention.ms': null })
+  const asks = async (name: 'status' | 'cut-over'): Promise<boolean> =>
+    (await two.run(name)).remarks.some((remark) => /users.*mirror verify/.test(remark))
+  await two.copied('users')
+  expect((await two.run('verify')).problems[0]!.what).toContain('the record at offset 0 of users-0')
+  expect([await asks('status'), await asks('cut-over')]).toEqual([true, true])
+  await two.target.write('users', 'anna=')
+  expect((await two.run('verify')).problems).toEqual([])
+  expect(await asks('status')).toBe(false)
 })

@@ -22,7 +22,7 @@ import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
 export const DAY_MS = 86_400_000
-type Settings = Readonly<Record<string, string>>
+export type Settings = Readonly<Record<string, string>>
 
 const ONE_BROKER = {
   'offsets.topic.num.partitions': '1',
