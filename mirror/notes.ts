@@ -117,7 +117,7 @@ interface Kinds {
   stop: { readonly end: number; readonly kind: 'diverged' | 'missed-tombstones' }
   /** The last leader epoch of the source in which a compacted partition was copied. */
   epoch: { readonly epoch: number }
-  /** The copy has crossed gaps below this offset, and `verify` has not yet shown that they hid no tombstone. */
+  /** The copy has crossed gaps below this offset, and `verify` has not yet shown that they hide no difference. */
   gaps: { readonly end: number }
 }
 

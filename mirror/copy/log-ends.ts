@@ -18,8 +18,8 @@ export interface Tail {
   readonly batch: BatchView | undefined
 }
 
-/** `possible`: retention or compaction has left too little to compare. */
-type Match = 'equal' | 'possible' | 'different'
+/** `possible`: retention or compaction has left too little to compare. `removed`: the source's log has a gap there. */
+type Match = 'equal' | 'possible' | 'removed' | 'different'
 
 export async function tailOf(ours: Leadership): Promise<Tail> {
   const [start, end] = await Promise.all([offsetAt(ours, EARLIEST), offsetAt(ours, LATEST)])
@@ -33,15 +33,16 @@ export async function continuation(
   key: string,
   theirs: Leadership,
   tail: Tail,
-): Promise<{ continues: boolean; start: number }> {
-  const { match, start } = await matchAt(theirs, tail, notes.get('topic', theirs.topic)?.wasCompacted ?? true)
-  if (match !== 'possible') return { continues: match === 'equal', start }
+): Promise<{ continues: boolean; start: number; match: Match }> {
+  const found = await matchAt(theirs, tail, notes.get('topic', theirs.topic)?.wasCompacted ?? true)
+  if (found.match === 'equal' || found.match === 'different')
+    return { ...found, continues: found.match === 'equal' }
   const stop = notes.get('stop', key)
-  if (stop?.kind === 'diverged' && stop.end === tail.end) return { continues: false, start }
+  if (stop?.kind === 'diverged' && stop.end === tail.end) return { ...found, continues: false }
   const isCut = async (): Promise<boolean> =>
     (await endOfEpoch(theirs, notes.get('epoch', key)?.epoch)) < tail.end
   // Another node may just have copied in a later epoch.
-  return { continues: !((await isCut()) && (await notes.refresh().then(isCut))), start }
+  return { ...found, continues: !((await isCut()) && (await notes.refresh().then(isCut))) }
 }
 
 /** Where the source's next leader began. Infinity if that is not known. */
@@ -77,9 +78,8 @@ async function matchAt(
   const [found] = takeBatches(theirs, (await fetchOne(theirs, end - 1)).records)
   if (found === undefined) throw notYet()
   if (areEqual(found, batch)) return { match: 'equal', start }
-  const isPossible =
-    found.baseOffset >= end ||
-    ((isCompacted || found.recordCount < batch.recordCount) && haveOneOrigin(found, batch))
+  if (found.baseOffset >= end) return { match: 'removed', start }
+  const isPossible = (isCompacted || found.recordCount < batch.recordCount) && haveOneOrigin(found, batch)
   return { match: isPossible ? 'possible' : 'different', start }
 }
 

@@ -12,8 +12,8 @@ import { atSource, command, diverged, problem, sourceStop, Stop } from '../probl
 import { type Append, appendOne, type Fetched, fetchOne, type Leadership, leadershipOf } from '../requests.ts'
 import { isRepartition, type Linked } from '../topics.ts'
 import { abortMarkers, emptyBatchBefore, hasGaps, takeBatches } from './batches.ts'
+import { Gaps } from './gaps.ts'
 import { continuation, openTransactionsAt, type Tail, tailOf } from './log-ends.ts'
-import { Tombstones } from './tombstones.ts'
 
 const FIRST_BACKOFF_MS = 50
 
@@ -36,14 +36,14 @@ export class PartitionCopy {
   retryAtMs = 0
   readonly #mirror: Mirror
   readonly #pair: Linked
-  readonly #tombstones: Tombstones
+  readonly #gaps: Gaps
   #failingSinceMs: number | undefined
 
   constructor(mirror: Mirror, pair: Linked, partition: number) {
     this.#mirror = mirror
     this.#pair = pair
     this.place = { topic: pair.name, partition }
-    this.#tombstones = new Tombstones(mirror, this.place, pair.ours.id)
+    this.#gaps = new Gaps(mirror, this.place, pair.ours.id)
   }
 
   /** Sets `position`, or throws. */
@@ -58,9 +58,11 @@ export class PartitionCopy {
     const ours = leadershipOf(target, place, lane, this.#pair.ours.id)
     await ours.connection.versions()
     const tail = await tailOf(ours)
-    const { continues, start } = await atSource(continuation(notes, this.#key, theirs, tail), place)
+    const { continues, start, match } = await atSource(continuation(notes, this.#key, theirs, tail), place)
     const { end } = tail
     if (!continues) return this.#stopAt(ours, end, 'diverged')
+    // With ZooKeeper, a broker can lose records in a restart and keep its leader epoch.
+    if (match === 'removed') await this.#gaps.askForVerify(end - 1, end)
     const stop = notes.get('stop', this.#key)
     const stoppedBy = stop?.end === end ? stop.kind : undefined
     const takesGaps =
@@ -83,7 +85,7 @@ export class PartitionCopy {
   ): Promise<(Append & { readonly newEnd: number }) | undefined> {
     const { ours, end, next, logStartOffset } = this.position!
     if (fetched.error !== undefined) throw sourceStop(fetched.error, this.place)
-    if (end === 0 || fetched.highWatermark === end) this.#tombstones.completeAtMs = askedAtMs
+    if (end === 0 || fetched.highWatermark === end) this.#gaps.completeAtMs = askedAtMs
     const batches = takeBatches(this.place, fetched.records, end)
     const last = batches.at(-1)
     if (last !== undefined) {
@@ -160,7 +162,7 @@ export class PartitionCopy {
   async #mayMissTombstones(batches: readonly BatchView[], sourceEnd: number): Promise<boolean> {
     const { end, logStartOffset, takesGaps } = this.position!
     if (end === 0 || logStartOffset > 0 || (takesGaps && this.#acceptsLossAt(end))) return false
-    return hasGaps(batches, end) && !(await this.#tombstones.allowGap(end, sourceEnd, this.#surveyed))
+    return hasGaps(batches, end) && !(await this.#gaps.mayCross(end, sourceEnd, this.#surveyed))
   }
 
   async #stopAt(to: Leadership, end: number, kind: 'diverged' | 'missed-tombstones'): Promise<never> {

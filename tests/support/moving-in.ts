@@ -116,8 +116,9 @@ export class Move {
   }
 
   /** This ends all connections. With KRaft, it also raises the leader epochs. */
-  async restartSource(): Promise<void> {
+  async restartSource(meanwhile?: () => void): Promise<void> {
     await this.kafka.stop()
+    meanwhile?.()
     await this.#startSource()
   }
 

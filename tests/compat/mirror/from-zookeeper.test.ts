@@ -8,6 +8,7 @@ import { wordCount } from '../../setup/word-count.ts'
 import { MOVE_TIMEOUT_MS } from '../../support/moving-in.ts'
 import { both, describeWith } from '../../support/requires.ts'
 import { expectSecureMove } from './least-rights.ts'
+import { expectLossFound } from './lost-records.ts'
 import { expectSameLog } from './same-log.ts'
 import { expectEachRecordOnce } from './under-fire.ts'
 import { expectRightCounts } from './word-count.ts'
@@ -21,5 +22,6 @@ await describeWith(needed, 'a move from Kafka with ZooKeeper', ([[tools, program
   test('loses and repeats nothing, although mirrors and leaders are killed', () =>
     expectEachRecordOnce(release))
   test("keeps the counts of Java's word count", () => expectRightCounts(release, program))
+  test('finds a loss at the source that compaction has covered', () => expectLossFound(release))
   test('works with TLS, SCRAM and the least rights', () => expectSecureMove(release))
 })

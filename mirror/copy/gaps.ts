@@ -10,7 +10,7 @@ import { atSource, command, listed } from '../problems.ts'
 import { wantedSettings } from '../sync/settings.ts'
 import { settingsOf } from '../sync/topics.ts'
 
-export class Tombstones {
+export class Gaps {
   /** The copy had all records of the source at this time. The survey learns it later. */
   completeAtMs = -Infinity
   readonly #mirror: Mirror
@@ -25,16 +25,21 @@ export class Tombstones {
   }
 
   /** Whether the copy may cross a gap after its `end`. If the answer rests on settings of the past, a note asks for `verify`. */
-  async allowGap(end: number, sourceEnd: number, surveyed: SurveyedPartition | undefined): Promise<boolean> {
+  async mayCross(end: number, sourceEnd: number, surveyed: SurveyedPartition | undefined): Promise<boolean> {
     const { notes, clock, patienceMs } = this.#mirror
     const note = notes.get('topic', this.#place.topic)
     const completeAtMs = Math.max(this.completeAtMs, surveyed?.completeAtMs ?? note?.sinceMs ?? 0)
     const keptMs = Math.min(note?.tombstonesMs ?? Infinity, await this.#keptMs(surveyed?.isFirstCopy ?? true))
     const behindMs = clock.now() - completeAtMs
     if (behindMs > keptMs || completeAtMs < (note?.tombstonesFromMs ?? 0)) return false
-    if (behindMs > patienceMs && (notes.get('gaps', this.#key)?.end ?? 0) <= end)
-      await notes.write(['gaps', this.#key, { end: sourceEnd }])
+    if (behindMs > patienceMs) await this.askForVerify(end, sourceEnd)
     return true
+  }
+
+  /** Notes the offsets up to `end`, unless the note already covers `offset`. */
+  async askForVerify(offset: number, end: number): Promise<void> {
+    const { notes } = this.#mirror
+    if ((notes.get('gaps', this.#key)?.end ?? 0) <= offset) await notes.write(['gaps', this.#key, { end }])
   }
 
   /** Asks the source, because the topic's note may be from before an outage of the mirror. */
@@ -57,6 +62,6 @@ export function unverifiedGaps(notes: Notes, topics: readonly { name: string; id
   const names = topics.flatMap(({ name, id }) => (id && keys.some((key) => key.startsWith(id)) ? name : []))
   if (names.length === 0) return []
   return [
-    `The source has compacted records of ${listed(names)} before they were copied. If its delete.retention.ms was lower for a while, deleted keys have stayed here. To find out: ${command('verify')}`,
+    `Compaction at the source was ahead of the copy of ${listed(names)}. That does no harm, unless the source has lost records or had a lower delete.retention.ms for a while. To find out: ${command('verify')}`,
   ]
 }
