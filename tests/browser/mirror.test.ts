@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { execa } from 'execa'
 
 import { LoadConnection } from '../../bench/load-connection.ts'
-import { Cluster, createTopics } from '../../client/api.ts'
+import { Cluster, createTopics, Producer } from '../../client/api.ts'
 import { MIRROR_TOPIC } from '../../common/mirror.ts'
 import { IncrementalAlterConfigs } from '../../common/protocol/apis/incremental-alter-configs.ts'
 import { mirrorStatusIn } from '../../diagnosis/mirror-problems.ts'
@@ -26,18 +26,20 @@ await describeInBrowser('a mirror on this machine', (open) => {
   let source: BrokerProcess
   afterAll(() => source?.stop())
 
-  test('page, metrics, status and alerts follow the copy, a held change and the loss of the source', async () => {
+  test('page, metrics, status and alerts follow the copy, a held change, lag, late writes and the loss of the source', async () => {
     source = await startBroker({ overrides: { 'offsets.topic.replication.factor': '1' } })
     const admin = new Cluster({ bootstrap: source.address })
     await createTopics(admin, [{ name: PILED_TOPIC }, { name: 'payments' }])
-    admin.close()
     const connection = await LoadConnection.open(source.address)
     for (let n = 0; n < 20; n += 1) await pile(producerId, connection, n)
     await pile(offsets(1), connection, 0)
     const port = await freePorts(1)
     mkdirSync(folder)
     writeFileSync(`${folder}/../old.properties`, `bootstrap.servers=${source.address}\n`)
-    writeFileSync(`${folder}/services.yaml`, `mirror: { from: ../old.properties, port: ${port} }\n`)
+    writeFileSync(
+      `${folder}/services.yaml`,
+      `mirror: { from: ../old.properties, port: ${port}, maxRate: 10KiB/s }\n`,
+    )
     await run('apply')
 
     const url = (await status()).console!
@@ -60,14 +62,30 @@ await describeInBrowser('a mirror on this machine', (open) => {
     connection.close()
     await page.getByText('Held changes').waitFor(PATIENCE)
 
+    const alerts = async () =>
+      (await metrics()).match(/(?<=^brokerkit_alerts_open.*rule=")[^"]+(?=.* [1-9]$)/gm) ?? []
+    const untilOpen = (rules: string) =>
+      waitUntil(
+        async () => (await alerts()).join() === rules,
+        `the open alerts are ${rules}`,
+        2 * PATIENCE.timeout,
+      )
+    const findings = async () => (await status()).findings.filter(({ severity }) => severity !== 'notice')
+    const producer = new Producer(admin, { compression: 'none' })
+    await run('mirror cut-over --topics payments')
+    await producer.send({ topic: 'payments', value: 'late' })
+    await untilOpen('mirror-late-writes')
+
+    for (let n = 0; n < 200; n += 1) await producer.send({ topic: PILED_TOPIC, value: Buffer.alloc(50_000) })
+    await producer.close()
+    admin.close()
+    await untilOpen('mirror,mirror-late-writes')
+    expect((await findings()).map(({ kind }) => kind).sort()).toEqual(['mirror-behind', 'mirror-late-writes'])
+
     await source.end('SIGKILL')
     await page.getByRole('heading', { name: /the mirror cannot copy/i }).waitFor(PATIENCE)
     expect(await accessibilityFaults(page)).toEqual([])
-    const alerts = async () => (await metrics()).match(/^brokerkit_alerts_open.* [1-9]$/gm)
-    await waitUntil(async () => (await alerts()) !== null, 'an alert is open', PATIENCE.timeout)
-    expect(await alerts()).toEqual([expect.stringContaining('rule="mirror"')])
-    expect((await status()).findings.filter(({ severity }) => severity !== 'notice')).toMatchObject([
-      { kind: 'mirror-stopped', about: 'unreachable' },
-    ])
+    expect(await findings()).toMatchObject([{ kind: 'mirror-stopped', about: 'unreachable' }])
+    await untilOpen('mirror')
   }, 900_000)
 })
