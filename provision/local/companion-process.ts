@@ -8,6 +8,7 @@ import { replaceFile } from '../../common/runtime/replace-file.ts'
 import type { Companion } from '../cluster-file/companions/companion.ts'
 import { boundOutput, lastWords, runningBroker, startProcess, stopBroker } from './broker-process.ts'
 import type { LocalCluster, ProcessFiles } from './local-cluster.ts'
+import { describePortOwner, listenError } from './port-owner.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const START_TIMEOUT_MS = 30_000
@@ -18,6 +19,8 @@ export interface WantedProcess {
   /** The text of each file that it reads, by its path. */
   readonly texts: Readonly<Record<string, string>>
   readonly arguments: readonly string[]
+  /** The port on which `isReady` asks. Another cluster's companion would answer there too. */
+  readonly port?: number | undefined
   readonly isReady: () => Promise<boolean>
 }
 
@@ -32,6 +35,11 @@ export async function ensureProcess(
   const areSame = await Promise.all(texts.map(async ([file, text]) => (await textOf(file)) === text))
   if (areSame.every(Boolean) && (await wanted.isReady())) return false
   await stopProcess(files)
+  const { port } = wanted
+  if (port !== undefined && (await listenError(port)) === 'EADDRINUSE')
+    throw new Error(
+      `port ${port} of its ${name} is taken by ${describePortOwner(port) ?? 'another process'}. Stop that process, or give ${name} another port in services.yaml`,
+    )
   for (const [file, text] of texts) {
     await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
     await replaceFile(file, text, { mode: 0o600 })

@@ -161,6 +161,7 @@ async function settle(
       ...Object.fromEntries(own.map((file) => [pathOf(file), file.text])),
     },
     arguments: [pathOf({ name: companion.settingsFile })],
+    port: companion.healthPort?.(wishes),
     isReady: () => isReady(cluster, companion, wishes),
   })
 }

@@ -12,8 +12,7 @@ import { partsOf } from '../operator/host-and-port.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { brokerNames } from './local-cluster.ts'
 import type { LocalBroker, LocalCluster, OthersPlace } from './local-cluster.ts'
-import { describePortOwner } from './port-owner.ts'
-import { listenError } from './preflight.ts'
+import { describePortOwner, listenError } from './port-owner.ts'
 
 /** The name by which Docker's containers reach the machine that they run on. On Linux, containers need it in `extra_hosts`. */
 export const DOCKER_HOST = 'host.docker.internal'

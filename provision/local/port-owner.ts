@@ -1,12 +1,19 @@
-/**
- * Finds the process that listens on a TCP port of this machine, for an error message. Reads Linux's /proc, and may find
- * nothing.
- */
+/** Finds out whether a TCP port of this machine is taken, and by which process. The latter needs Linux's /proc. */
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs'
+import { createServer } from 'node:net'
 
 const LISTEN = '0A'
 
 const MAX_COMMAND_CHARS = 100
+
+/** Returns the system's error code if a process cannot listen there. */
+export function listenError(port: number, host = '127.0.0.1'): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const server = createServer()
+    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
+    server.listen({ port, host }, () => server.close(() => resolve(undefined)))
+  })
+}
 
 /** Returns `process 4711 (java -jar kafka.jar)`. Undefined if this is not Linux, or if the process belongs to another user. */
 export function describePortOwner(port: number): string | undefined {

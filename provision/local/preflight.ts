@@ -4,7 +4,6 @@
  * printed at once.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import path from 'node:path'
 
 import { CLUSTER_NOTE } from '../../broker/storage/directories/staged-logs.ts'
@@ -12,8 +11,10 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { brokersOfNodes } from './broker-settings.ts'
 import { restoreCommand } from './bucket-local.ts'
 import { FOR_OTHERS, type LocalBroker, type LocalCluster, type LocalListener } from './local-cluster.ts'
-import { describePortOwner } from './port-owner.ts'
+import { describePortOwner, listenError } from './port-owner.ts'
 import { lackOfRoom, spaceAt } from './room-for-records.ts'
+
+export { listenError }
 
 /** What three brokers write before any client does: internal topics, metadata and their output. */
 const START_BYTES = 32 * 1024 ** 2
@@ -64,15 +65,6 @@ async function checkPort({ address, port }: LocalListener): Promise<string | und
   if (code === 'EACCES') return `this user may not use port ${port}: choose other ports with --port`
   const owner = describePortOwner(port) ?? 'another process'
   return `port ${port} is taken by ${owner}: stop it, or choose other ports with --port`
-}
-
-/** Returns the system's error code if a process cannot listen there. */
-export function listenError(port: number, host = '127.0.0.1'): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const server = createServer()
-    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
-    server.listen({ port, host }, () => server.close(() => resolve(undefined)))
-  })
 }
 
 /** Requires enough space for the first records, too. */

@@ -1,5 +1,6 @@
 /** A service that only its description knows runs with a secure cluster on this machine. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import path from 'node:path'
 import process from 'node:process'
 
@@ -34,6 +35,12 @@ test('it starts with its login, is reported when it dies, and ends with the clus
     stdout: expect.stringContaining('toy is not ready'),
   })
   expect(JSON.parse((await attempt('plan --json')).stdout)).toMatchObject({ changes: ['start the toy'] })
+  const other = createServer((_, response) => response.end()).listen(port, '127.0.0.1')
+  const beside = await attempt('apply').finally(() => other.close())
+  expect(beside).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining(`port ${port} of its toy is taken`),
+  })
   await run('apply')
   expect(readFileSync(path.join(own, 'state/starts'), 'utf8')).toBe('xx')
 
