@@ -30,7 +30,7 @@ const DAY_MS = 86_400_000
 const PAUSE_MS = 250
 const FOREIGN_CLUSTER_ID = 'AAAAAAAAQACAAAAAAAAAAQ'
 const OLD_RECORDS = Array.from({ length: 100 }, (_, index) => `old ${index}`)
-/** The mirror needs a second cluster, and its topics forbid the rollback. mirror.test.ts has its journey. */
+/** The mirror needs a second cluster, and its topics forbid the rollback. mirror.test.ts and standby.test.ts have its journey. */
 const SERVICES = COMPANION_NAMES.filter((name) => name !== 'mirror')
 const newPath = tempFolder()
 jest.setTimeout(900_000)

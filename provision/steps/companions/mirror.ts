@@ -13,15 +13,18 @@ import { clusterFolder } from '../../cluster-file/inventory.ts'
 import { settingsOf } from '../../hosts/fleet.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import type { Grant } from '../../plan/connect-rights.ts'
+import type { Pending } from '../../plan/difference.ts'
 import { readSource, sourceFileOf, sourceSecretName } from '../../secrets/mirror-source.ts'
-import { secretsInFolder } from '../../secrets/service-secrets.ts'
-import { wishedTrust } from '../companion.ts'
+import { keepInFolder, parseSecrets, secretsInFolder } from '../../secrets/service-secrets.ts'
+import { on, wishedTrust } from '../companion.ts'
 import { refuseMirrorRemoval } from '../kept-mirror.ts'
 import type { CompanionFile, Installer, Place, Wanted } from './installer.ts'
 
 interface WantedMirror extends Wanted<MirrorWishes> {
   /** What the file `from` gives on this machine. Undefined if the file is not here. */
   readonly inFile?: string | Error | undefined
+  /** The cluster's folder on this machine. */
+  readonly folder?: string
 }
 
 const OF_TOPICS = ['read', 'write', 'create', 'delete', 'alter', 'describeConfigs', 'alterConfigs'] as const
@@ -39,6 +42,7 @@ export const mirrorInstaller: Installer<WantedMirror> = {
       ...target.inventory,
       wishes: { ...wishes, ...(await wishedTrust(file, isSecure)) },
       inFile,
+      folder: clusterFolder(file),
       secrets:
         typeof inFile === 'string'
           ? new Map([[name, { text: inFile, setMs: 0 }]])
@@ -61,8 +65,9 @@ export const mirrorInstaller: Installer<WantedMirror> = {
   refuseRemoval: refuseMirrorRemoval,
   async besides({ wanted, able, secrets }) {
     if (wanted === null || able.length === 0) return {}
-    const { inFile, wishes } = wanted
-    const used = secrets.get(sourceSecretName(wishes.from))?.text
+    const { inFile, wishes, folder } = wanted
+    const name = sourceSecretName(wishes.from)
+    const used = secrets.get(name)?.text
     if (used === undefined) {
       const why =
         inFile instanceof Error
@@ -72,6 +77,8 @@ export const mirrorInstaller: Installer<WantedMirror> = {
         `mirror.from: ${why}\nThe mirror needs that file once, with the settings of a Java client for the source. Nothing was changed.`,
       )
     }
+    const isNew = !able.some(({ found }) => parseSecrets(found.secrets?.text ?? '').has(name))
+    if (isNew && folder !== undefined) return { first: on(able[0]!, await keeping(folder, name, used)) }
     if (inFile === undefined || inFile === used) return {}
     const why =
       inFile instanceof Error
@@ -79,6 +86,22 @@ export const mirrorInstaller: Installer<WantedMirror> = {
         : `${wishes.from} has other ones. To use them: npm run provision -- mirror start`
     return { remarks: [`the mirror keeps its settings for the source. ${why}`] }
   },
+}
+
+/** A restore has neither the hosts nor the file `from`. It has the secrets file, which gets each secret of the cluster's folder. */
+async function keeping(folder: string, name: string, text: string): Promise<Pending[]> {
+  if ((await secretsInFolder(folder, [name])).has(name)) return []
+  const done = "kept the source's settings among the cluster's secrets"
+  return [
+    {
+      kind: 'file',
+      name,
+      before: null,
+      after: 'a copy on this machine',
+      done,
+      carryOut: () => keepInFolder(folder, name, text),
+    },
+  ]
 }
 
 /** The keys of mirror.properties that are the same for the service and for the commands. */
