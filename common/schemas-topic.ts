@@ -4,6 +4,15 @@ export const SCHEMAS_TOPIC = '_schemas'
 export const SCHEMAS_PORT = 8081
 /** The topic's setting that makes the brokers guard it. */
 export const GUARD_KEY = 'schemas.guard'
+/** The settings that come with the guard. */
+export const GUARDED = {
+  [GUARD_KEY]: 'true',
+  'cleanup.policy': 'compact',
+  'flush.messages': '1',
+  'unclean.leader.election.enable': 'false',
+  'backup.enable': 'true',
+  'max.message.bytes': String(8 * 1024 * 1024),
+}
 /** The topic's setting with an id that no id in use exceeds. It outlives a loss of the log's end, and the topic itself. */
 export const RESERVED_KEY = 'schemas.reserved.id'
 /** Allows for the ids that were given after the last backup. */

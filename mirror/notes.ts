@@ -19,6 +19,8 @@ export interface SurveyedPartition {
   readonly end: number
   /** This cluster has all that the source had at this time. During the first copy, it is the time of the beginning. */
   readonly completeAtMs: number
+  /** That time says nothing about a log that has gone back below this offset. */
+  readonly completeEnd: number
   readonly isFirstCopy: boolean
   /** The next `completeAtMs`, and the offset that the copy must reach for it. */
   readonly goal: readonly [atMs: number, end: number]
@@ -40,7 +42,13 @@ export interface Survey {
 export interface TopicNote {
   /** The topic's `mirror.source`. */
   readonly source: string
+  /** The topic's id here. The note is written before the topic exists. */
+  readonly id?: string | undefined
   readonly sinceMs: number
+  /** The number of partitions at that time. */
+  readonly partitions: number
+  /** An earlier copy of the topic was deleted. */
+  readonly isSecondCopy: boolean
   /** The source's `delete.retention.ms`, if it compacts the topic. */
   readonly tombstonesMs: number | null
   /** With a former `tombstonesMs`, the source may have removed the tombstones from before this time. */
@@ -113,12 +121,28 @@ interface Kinds {
   ended: EndedNote
   /** For each topic's id: the operator accepts losses below these offsets. */
   accepted: readonly number[]
-  /** The next three are for each `partitionKey`. A stop is noted because the source may lose its evidence. */
-  stop: { readonly end: number; readonly kind: 'diverged' | 'missed-tombstones' }
-  /** The last leader epoch of the source in which a compacted partition was copied. */
+  /** The next three are for each `partitionKey`. A stop is noted because the source may lose its evidence. `aborted`: the log ends with our markers. */
+  stop: { readonly end: number; readonly kind: 'diverged' | 'missed-tombstones' | 'aborted' }
+  /** The last leader epoch of the source in which the partition was copied. */
   epoch: { readonly epoch: number }
   /** The copy has crossed gaps below this offset, and `verify` has not yet shown that they hide no difference. */
   gaps: { readonly end: number }
+}
+
+/** A restore may bring back an earlier copy than the one that the note describes. */
+export function describes(note: TopicNote | undefined, topicId: string): boolean {
+  return note !== undefined && (note.id ?? topicId) === topicId
+}
+
+/** The delays of a topic begin again after a pause, so that its end deletes nothing at once. */
+export function postponed(note: TopicNote, nowMs: number): TopicNote {
+  return {
+    ...note,
+    held: Object.fromEntries(
+      Object.entries(note.held).map(([key, one]) => [key, { ...one, sinceMs: nowMs }]),
+    ),
+    starts: note.starts.map((one) => ({ ...one, sinceMs: one.sinceMs && nowMs })),
+  }
 }
 
 /** `topicId` is the topic's id here, so a new copy of the topic begins without notes. */
@@ -133,6 +157,7 @@ const PLACE = { topic: MIRROR_TOPIC, partition: 0 }
 const FETCH_BYTES = 256 * 1024
 const SETTINGS = {
   'cleanup.policy': 'compact',
+  'retention.ms': '-1',
   'segment.ms': '600000',
   'segment.bytes': String(8 * 2 ** 20),
   'max.message.bytes': String(8 * 2 ** 20),

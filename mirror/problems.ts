@@ -72,7 +72,7 @@ export function diverged(place: TopicPartition, offset: number): MirrorProblem {
   return problem(
     'diverged',
     place,
-    `${partitionName(place)} differs from the source at offset ${offset}. One of the clusters has lost records, for example in an unclean election or a restore.`,
+    `${partitionName(place)} differs from the source at offset ${offset}. One of the clusters has lost records in an unclean election or a restore, or a fail-over was interrupted.`,
     keepOrRecopy(place.topic),
   )
 }

@@ -68,9 +68,9 @@ class Service implements RunningMirror {
       this.#repeat('acls', EVERY.settings, copies, async () => ({
         remarks: await syncAcls(mirror, await lookAtBoth(mirror)),
       })),
-      this.#repeat('log starts', EVERY.settings, copies, async () =>
-        followLogStarts(mirror, (await lookAtBoth(mirror)).pairs.filter(isLinked)),
-      ),
+      this.#repeat('log starts', EVERY.settings, copies, async () => ({
+        remarks: await followLogStarts(mirror, (await lookAtBoth(mirror)).pairs.filter(isLinked)),
+      })),
     ]
   }
 

@@ -14,6 +14,7 @@ import {
   hasEnded,
   isMirrored,
   isRepartition,
+  lateWrites,
   lostCopy,
   type Offsets,
   offsetsOf,
@@ -48,6 +49,7 @@ export async function survey(mirror: Mirror, { pairs, leftOut, sourceFailure }: 
         sourceEnd: 0,
         end: 0,
         completeAtMs: sinceMs,
+        completeEnd: 0,
         isFirstCopy: true,
         goal: [sinceMs, 0],
       } as const
@@ -114,34 +116,17 @@ function advanced(
   if (sourceEnd === undefined || found === undefined)
     return { ...before, sourceEnd: sourceEnd ?? before.sourceEnd, end }
   const next = { ...before, sourceEnd, end, goal: [nowMs, sourceEnd] } as const
-  if (end >= sourceEnd) return { ...next, completeAtMs: nowMs, isFirstCopy: false }
-  if (end === 0 && before.isFirstCopy) return { ...next, completeAtMs: nowMs }
+  if (end >= sourceEnd) return { ...next, completeAtMs: nowMs, completeEnd: sourceEnd, isFirstCopy: false }
+  if (end === 0 && before.isFirstCopy) return { ...next, completeAtMs: nowMs, completeEnd: 0 }
   const [goalAtMs, goalEnd] = before.goal
   if (end < goalEnd) return { ...next, goal: before.goal }
   const hasCaughtUp = goalEnd > 0 && nowMs - goalAtMs < CAUGHT_UP_MS
-  return { ...next, completeAtMs: goalAtMs, isFirstCopy: before.isFirstCopy && !hasCaughtUp }
-}
-
-export function lateWrites({ notes }: Mirror, pair: Pair, sourceEnds: Offsets): MirrorProblem[] {
-  const { name: topic, theirs } = pair
-  const note = notes.get('ended', topic)
-  if (note === undefined || !hasEnded(pair)) return []
-  // After a fail-over, a topic that was made again at the source is another topic.
-  if (theirs?.source !== note.source && note.how === 'failed-over') return []
-  const copied = theirs?.source === note.source ? note.ends : []
-  const ranges = (sourceEnds.get(topic) ?? []).flatMap((end = 0, index) =>
-    end > (copied[index] ?? 0) ? `offsets ${copied[index] ?? 0} to ${end - 1} of partition ${index}` : [],
-  )
-  if (ranges.length === 0) return []
-  const what = `The source has records of ${topic} that did not arrive before the ${note.how === 'cut-over' ? 'cut-over' : 'fail-over'}: ${listed(ranges)}.`
-  return [
-    problem(
-      'late-writes',
-      { topic },
-      what,
-      'Move their writer here. Read them at the source with kafka-console-consumer --partition --offset, and send them again. Then add the topic to excludeTopics of the mirror.',
-    ),
-  ]
+  return {
+    ...next,
+    completeAtMs: goalAtMs,
+    completeEnd: goalEnd,
+    isFirstCopy: before.isFirstCopy && !hasCaughtUp,
+  }
 }
 
 /** The notes of the nodes whose mirrors run, by node number. */

@@ -14,6 +14,7 @@ import {
 } from '../common/mirror.ts'
 import { DescribeConfigs } from '../common/protocol/apis/describe-configs.ts'
 import { ZERO_UUID } from '../common/protocol/schema.ts'
+import { SCHEMAS_TOPIC } from '../common/schemas-topic.ts'
 import type { Mirror } from './mirror.ts'
 import type { Entry } from './notes.ts'
 import {
@@ -22,6 +23,7 @@ import {
   command,
   isError,
   keepOrRecopy,
+  listed,
   OR_EXCLUDE,
   problem,
   sourceStop,
@@ -102,6 +104,8 @@ export async function look(mirror: Mirror, patience: RetryOptions = {}): Promise
     ...[...theirs.keys(), ...ended.keys()].filter(mirror.takesTopic),
     ...[...ours.values()].filter(({ state }) => state !== undefined).map(({ name }) => name),
   ])
+  const states = new Set([...ours.values()].flatMap(({ state }) => state ?? []))
+  const isAllPaused = states.size === 1 && states.has('paused')
   const pairs = [...names].sort().map((name): Pair => {
     const state = ours.get(name)?.state ?? ended.get(name)?.how ?? 'waiting'
     const pair = { name, state, ours: ours.get(name), theirs: theirs.get(name) } as const
@@ -110,7 +114,7 @@ export async function look(mirror: Mirror, patience: RetryOptions = {}): Promise
       problem:
         source instanceof Stop || hasEnded(pair)
           ? undefined
-          : (mismatchOf(pair, source.clusterId) ?? standstillOf(mirror, pair, source.clusterId)),
+          : (mismatchOf(pair, source.clusterId) ?? standstillOf(mirror, pair, source.clusterId, isAllPaused)),
     }
   })
   return {
@@ -249,10 +253,16 @@ function standstillOf(
   { notes, settings }: Mirror,
   { name: topic, state }: Omit<Pair, 'problem'>,
   clusterId: string,
+  isAllPaused: boolean,
 ): MirrorProblem | undefined {
+  if (state !== 'waiting') return undefined
+  // A restore to an earlier moment pauses the topics without a note.
+  if (isAllPaused && notes.get('topic', topic) === undefined) {
+    const what = `The source has the topic ${topic}, but the mirror takes no new topics while all its topics are paused.`
+    return problem('behind', { topic }, what, `To go on: ${command('resume')}. ${OR_EXCLUDE}`)
+  }
   const note = notes.get('standstill')
-  if (state !== 'waiting' || note?.clusterId !== clusterId || note.patterns !== settings.topics.join('\n'))
-    return undefined
+  if (note?.clusterId !== clusterId || note.patterns !== settings.topics.join('\n')) return undefined
   const what = `The source has the topic ${topic}, but the mirror takes no new topics since its ${note.why}.`
   return problem(
     note.why === 'end' ? 'late-writes' : 'behind',
@@ -273,6 +283,27 @@ export function lostCopy({ notes }: Mirror, pair: Pair): MirrorProblem | undefin
     what,
     `To copy it again: ${command('resume --recopy', topic)}. ${OR_EXCLUDE}`,
   )
+}
+
+export function lateWrites({ notes }: Mirror, pair: Pair, sourceEnds: Offsets): MirrorProblem[] {
+  const { name: topic, theirs } = pair
+  const note = notes.get('ended', topic)
+  if (note === undefined || !hasEnded(pair)) return []
+  // After a fail-over, a topic that was made again at the source is another topic.
+  if (theirs?.source !== note.source && note.how === 'failed-over') return []
+  const copied = theirs?.source === note.source ? note.ends : []
+  const ranges = (sourceEnds.get(topic) ?? []).flatMap((end = 0, index) =>
+    end > (copied[index] ?? 0) ? `offsets ${copied[index] ?? 0} to ${end - 1} of partition ${index}` : [],
+  )
+  if (ranges.length === 0) return []
+  const what = `The source has records of ${topic} that did not arrive before the ${note.how === 'cut-over' ? 'cut-over' : 'fail-over'}: ${listed(ranges)}.`
+  const remedy =
+    topic === SCHEMAS_TOPIC
+      ? "Move the registry's clients here, and bring the new schemas with: npm run provision -- schemas import"
+      : 'Move their writer here. Read them at the source with kafka-console-consumer --partition --offset, and send them again'
+  return [
+    problem('late-writes', { topic }, what, `${remedy}. Then add the topic to excludeTopics of the mirror.`),
+  ]
 }
 
 function clusterOf(source: string): string {

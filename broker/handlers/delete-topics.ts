@@ -12,6 +12,7 @@ import { type RequestOf, type ResponseOf, ZERO_UUID } from '../../common/protoco
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answerEach, groupEach } from './support/long-lists.ts'
+import { mustNotBeNotes } from './support/mirror-guard.ts'
 import { Deadline, quorumErrors } from './support/quorum-errors.ts'
 import { demand, hasOnCluster, refusal } from './support/rights.ts'
 import { mustBeUnguarded } from './support/schemas-guard.ts'
@@ -95,6 +96,7 @@ async function deleteTopic(
     if (!deletesAll && !context.access.allows('delete', 'Topic', topic.name))
       return forbidden(target, topic, context)
     mustBeUnguarded(context.config, topic.name, topic.configs, 'to delete it')
+    mustNotBeNotes(topic.name, topic.configs)
     const strict = context.apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR
     context.quotas.mutate(context, topic.partitions.length, strict)
     await quorumErrors(() => context.metadata.deleteTopic(topic.name, topic.id), deadline)

@@ -4,6 +4,7 @@ import type { SchemaObject } from 'ajv'
 
 import type { Cluster, TopicMetadata } from '../../client/cluster.ts'
 import { checked, errorOf } from '../../client/errors.ts'
+import { MIRROR_TOPIC } from '../../common/mirror.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { Refusal } from '../http/handler.ts'
 
@@ -36,7 +37,7 @@ export async function readTopic(cluster: Cluster, name: string): Promise<TopicMe
   const topic = (await cluster.metadata([name], SOON)).topics[0]!
   if (errorOf(topic)?.error === 'UNKNOWN_TOPIC_OR_PARTITION')
     throw new Refusal('missing', `The cluster has no topic ${name}.`)
-  return checked(topic)
+  return { ...checked(topic), isInternal: topic.isInternal || name === MIRROR_TOPIC }
 }
 
 export function isKafkaError(error: unknown, ...names: KafkaError['error'][]): error is KafkaError {

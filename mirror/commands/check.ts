@@ -275,12 +275,13 @@ async function trialRate(
 }
 
 async function checkGroups(mirror: Mirror, topics: ReadonlySet<string>, report: Draft): Promise<void> {
-  const [all, { offsets, failures }] = await atSource(
+  const [all, { offsets, failures, unlisted }] = await atSource(
     Promise.all([listGroups(mirror.source), readGroups(mirror, mirror.source)]),
   )
   const groups = select(offsets, ({ topic }) => topics.has(topic))
   const idsOf = (fits: (group: (typeof all)[number]) => boolean): string[] =>
     all.filter(fits).map(({ groupId }) => groupId)
+  if (unlisted !== undefined) report.problems.push(sourceStop(unlisted).problem)
   report.groups = groups.size
   say(
     report.staysBehind,

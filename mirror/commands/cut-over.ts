@@ -8,16 +8,17 @@ import { counted } from '../../diagnosis/words.ts'
 import { continuation, tailOf } from '../copy/log-ends.ts'
 import { unverifiedGaps } from '../copy/gaps.ts'
 import { type EndedNote, type Entry, partitionKey } from '../notes.ts'
-import { atSource, command as commandText, distinct, diverged, listed, problem } from '../problems.ts'
+import { atSource, command as commandText, diverged, listed, problem } from '../problems.ts'
 import { withLeader } from '../requests.ts'
-import { lateWrites, NOT_RUNNING, runningNodes } from '../status.ts'
+import { NOT_RUNNING, runningNodes } from '../status.ts'
 import { syncAcls } from '../sync/acls.ts'
-import { commitCopies, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
-import { indexed, noteEarly, select } from '../sync/groups.ts'
+import { mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
+import { noteEarly, select } from '../sync/groups.ts'
 import { syncTopics } from '../sync/topics.ts'
 import {
   hasEnded,
   isLinked,
+  lateWrites,
   type Linked,
   look,
   lookAtBoth,
@@ -28,25 +29,12 @@ import {
 } from '../topics.ts'
 import { type Activity, activityOf, usersBetween } from './activity.ts'
 import { close, NOT_DONE, release, reportOf, unfinished } from './ending.ts'
-import { type Job, namesOf, setState } from './job.ts'
+import { type Job, namesOf, Refused, refuseFor, setState } from './job.ts'
+import { commitLast, dropDeleted } from './last-offsets.ts'
 import type { EndReport } from './reports.ts'
 
 /** The source must be quiet for so many intervals. */
 const QUIET_INTERVALS = 2
-
-/** Ends the command with these problems. */
-class Refused extends Error {
-  readonly problems: readonly MirrorProblem[]
-
-  constructor(problems: readonly MirrorProblem[]) {
-    super(problems[0]?.what)
-    this.problems = problems
-  }
-}
-
-function refuseFor(problems: readonly MirrorProblem[]): void {
-  if (problems.length > 0) throw new Refused(distinct(problems))
-}
 
 export async function cutOver(job: Job): Promise<EndReport> {
   const { mirror, scene, chosen, command } = job
@@ -247,75 +235,6 @@ async function shorterLogs(
         `Retention or a client has removed old records of ${listed(shorter)} here, which the source still has.${unread}`,
       ]
     : []
-}
-
-/** Returns the groups that do not get the source's offsets. */
-async function commitLast(
-  { mirror }: Job,
-  { groups }: Activity,
-  ends: ReadonlyMap<string, readonly number[]>,
-): Promise<LateGroup[]> {
-  const wanted = new Map(
-    [...select(groups, ({ topic, partition }) => partition < ends.get(topic)!.length)].map(
-      ([group, offsets]) => [
-        group,
-        offsets.map((one) => ({
-          ...one,
-          offset: Math.min(one.offset, ends.get(one.topic)![one.partition]!),
-        })),
-      ],
-    ),
-  )
-  const refusals = await commitOrRefuse(mirror, wanted)
-  const here = indexed(
-    (await readGroups(mirror, mirror.target, { known: refusals.map(({ group }) => group) })).offsets,
-  )
-  const refused = new Set(refusals.map(({ group }) => group))
-  return [
-    ...select(
-      groups,
-      (one, group) =>
-        (refused.has(group) || one.offset > ends.get(one.topic)![one.partition]!) &&
-        here(group, one)?.offset !== one.offset,
-    ),
-  ].map(([group, offsets]) => ({
-    group,
-    why: `${refused.has(group) ? 'has run here, and keeps its offsets' : "was beyond the source's end"}: ${listed(offsets.map((one) => `${partitionName(one)} is at ${here(group, one)?.offset ?? 'no offset'} here and at ${one.offset} there`))}.`,
-  }))
-}
-
-/** People delete a group to read its topics again. The offset -1 stands for none, and replaces only copied offsets. */
-async function dropDeleted(
-  { mirror }: Job,
-  { groups }: Activity,
-  asked: ReadonlySet<string>,
-  topics: ReadonlySet<string>,
-): Promise<string[]> {
-  const theirs = indexed(groups)
-  const stale = select(
-    (await readGroups(mirror, mirror.target)).offsets,
-    (one, group) => asked.has(group) && topics.has(one.topic) && !theirs(group, one),
-  )
-  const refusals = await commitOrRefuse(
-    mirror,
-    new Map([...stale].map(([group, offsets]) => [group, offsets.map((one) => ({ ...one, offset: -1 }))])),
-  )
-  const dropped = [...stale.keys()].filter((name) => !refusals.some(({ group }) => group === name))
-  return dropped.length > 0
-    ? [`The source no longer has offsets of these groups, so their copies are gone too: ${listed(dropped)}.`]
-    : []
-}
-
-/** Returns the groups that have run here. */
-async function commitOrRefuse(mirror: Job['mirror'], groups: Activity['groups']): Promise<LateGroup[]> {
-  const refusals = await commitCopies(mirror, groups, 'closing')
-  const remedy = 'Repeat the cut-over. To leave the group behind, add it to excludeGroups of the mirror.'
-  refuseFor(
-    refusals
-      .filter(({ isOurs }) => !isOurs)
-      .map(({ group, why }) => problem('refused', {}, `The group ${group} ${why}`, remedy)),
-  )
-  return refusals
 }
 
 /** Nothing was written to the topics yet, so their copy can go on. */

@@ -3,11 +3,12 @@ import { forEachKey } from '../../client/admin/coordinators.ts'
 import { LATEST } from '../../client/admin/offsets.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import { COPIED_PRODUCERS, type LateGroup, type MirrorProblem } from '../../common/mirror.ts'
+import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import { abortMarkers } from '../copy/batches.ts'
 import { openTransactionsAt } from '../copy/log-ends.ts'
 import { unverifiedGaps } from '../copy/gaps.ts'
 import type { Mirror } from '../mirror.ts'
-import type { EndedNote, Entry } from '../notes.ts'
+import { type EndedNote, type Entry, partitionKey } from '../notes.ts'
 import { listed, stopOf } from '../problems.ts'
 import { appendOne, offsetAt, withLeader } from '../requests.ts'
 import { heldChanges } from '../status.ts'
@@ -15,6 +16,7 @@ import { aclText, covers } from '../sync/acls.ts'
 import { type OurTopic, type Pair, partitionsOf, standstillAfter } from '../topics.ts'
 import { type Job, namesOf, setState } from './job.ts'
 import type { EndReport } from './reports.ts'
+import { protectSchemas } from './schemas-topic.ts'
 
 export const NOT_DONE: EndReport = {
   isDone: false,
@@ -86,6 +88,7 @@ export async function release(
   noteOf: (topic: ClosedTopic) => EndedNote,
 ): Promise<MirrorProblem[]> {
   try {
+    for (const { name, ends } of topics) if (name === SCHEMAS_TOPIC) await protectSchemas(mirror, ends[0]!)
     await mirror.notes.write(
       ...topics.map((topic): Entry => ['ended', topic.name, noteOf(topic)]),
       ...standstillAfter(mirror, scene, namesOf(topics), 'end'),
@@ -144,16 +147,20 @@ export function withAcceptedLoss({ notes }: Mirror, pairs: readonly Pair[]): str
   return namesOf(pairs.filter(({ ours }) => ours && notes.get('accepted', ours.id)))
 }
 
-function abortAt({ target, clock }: Mirror, place: TopicPartition, topicId: string): Promise<void> {
+function abortAt({ target, clock, notes }: Mirror, place: TopicPartition, topicId: string): Promise<void> {
   return withLeader(
     target,
     place,
     async (to) => {
       const end = await offsetAt(to, LATEST)
-      await appendOne(
-        { to, end, records: abortMarkers(await openTransactionsAt(to), end, clock.now()) },
-        'closing',
-      )
+      const open = await openTransactionsAt(to)
+      // If the command dies now, no copy may go on after these markers.
+      await notes.write([
+        'stop',
+        partitionKey(topicId, place.partition),
+        { end: end + open.length, kind: 'aborted' },
+      ])
+      await appendOne({ to, end, records: abortMarkers(open, end, clock.now()) }, 'closing')
     },
     topicId,
   )

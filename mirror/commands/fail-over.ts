@@ -1,26 +1,17 @@
 /** Ends the mirror of topics without the source, and says what that may cost. */
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST } from '../../client/admin/offsets.ts'
-import { allChecked } from '../../client/errors.ts'
 import type { LateGroup } from '../../common/mirror.ts'
-import { splitBatches } from '../../common/protocol/record-batch.ts'
-import { decodeRecords } from '../../common/protocol/record-codec.ts'
-import { MAX_SCHEMA_ID, RESERVED_KEY, RESTORED_ID_MARGIN, SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import type { Mirror } from '../mirror.ts'
 import { type EndedNote, partitionKey, type Survey } from '../notes.ts'
-import { command as commandText, listed, problem, Stop } from '../problems.ts'
-import { fetchOne, offsetAt, withLeader } from '../requests.ts'
+import { command as commandText, listed, problem } from '../problems.ts'
 import { survey } from '../status.ts'
 import { type Groups, readGroups } from '../sync/group-offsets.ts'
 import { NO_GROUPS, select } from '../sync/groups.ts'
-import { overridesOf } from '../sync/settings.ts'
-import { settingsOf } from '../sync/topics.ts'
-import { changeSettings, hasEnded, isMirrored, offsetsOf } from '../topics.ts'
-import { close, type ClosedTopic, NOT_DONE, release, reportOf, unfinished } from './ending.ts'
+import { hasEnded, isMirrored, offsetsOf } from '../topics.ts'
+import { close, type ClosedTopic, NOT_DONE, release, reportOf } from './ending.ts'
 import { type Job, namesOf } from './job.ts'
 import type { EndReport } from './reports.ts'
-
-const SCHEMAS_FETCH_BYTES = 2 ** 20
 
 export async function failOver(job: Job): Promise<EndReport> {
   const { mirror, scene, chosen, command, progress } = job
@@ -69,12 +60,7 @@ export async function failOver(job: Job): Promise<EndReport> {
   }
   if (!command.dryRun) {
     progress('aborting the open transactions, and opening the topics for writers')
-    try {
-      for (const topic of closed) if (topic.name === SCHEMAS_TOPIC) await reserveSchemaIds(mirror, topic)
-      problems.push(...(await release(job, closed, ({ name }) => ended.get(name)!)))
-    } catch (error) {
-      problems.push(unfinished(error, SCHEMAS_TOPIC))
-    }
+    problems.push(...(await release(job, closed, ({ name }) => ended.get(name)!)))
   }
   const report = reportOf(job, ended)
   return {
@@ -154,6 +140,7 @@ function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): stri
           `These topics were stopped or behind while the source still answered, so they may lack more than their known lag: ${listed(stale)}.`,
         ]
       : []),
+    ...chosen.filter(isMirrored).flatMap((pair) => pair.problem?.what ?? []),
     ...(absent.length > 0 ? [`These topics were never copied: ${listed(absent)}.`] : []),
     ...(ofConnect.length > 0
       ? [
@@ -162,26 +149,4 @@ function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): stri
       : []),
     ...found.remarks,
   ]
-}
-
-/** Records may have arrived without their schema. The registry must not give its id to another schema. */
-async function reserveSchemaIds({ target }: Mirror, topic: ClosedTopic): Promise<void> {
-  const { entries } = allChecked(await settingsOf(target, [topic]))[0]!
-  let highest = Number(overridesOf(entries)[RESERVED_KEY] ?? 0)
-  const place = { topic: topic.name, partition: 0 }
-  for (
-    let offset = await withLeader(target, place, (from) => offsetAt(from, EARLIEST));
-    offset < topic.ends[0]!;
-  ) {
-    const batches = splitBatches(
-      (await withLeader(target, place, (from) => fetchOne(from, offset, SCHEMAS_FETCH_BYTES))).records,
-    )
-    for (const { value } of batches.flatMap(decodeRecords))
-      highest = Math.max(highest, Number(/"id"\s*:\s*(\d+)/.exec(String(value))?.[1] ?? 0))
-    offset = (batches.at(-1)?.lastOffset ?? Infinity) + 1
-  }
-  const [refusal] = await changeSettings(target, [
-    [topic.name, { [RESERVED_KEY]: String(Math.min(MAX_SCHEMA_ID, highest + RESTORED_ID_MARGIN)) }],
-  ])
-  if (refusal !== undefined) throw new Stop(refusal)
 }

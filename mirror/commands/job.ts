@@ -3,7 +3,7 @@ import { askAllBrokers } from '../../client/admin/coordinators.ts'
 import { type MirrorProblem, type MirrorState, SOURCE_KEY, STATE_KEY } from '../../common/mirror.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Mirror } from '../mirror.ts'
-import { stopOf } from '../problems.ts'
+import { distinct, stopOf } from '../problems.ts'
 import { changeSettings, mirrorKeysOf, type Pair, type Scene } from '../topics.ts'
 import type { Command, Progress } from './reports.ts'
 
@@ -14,6 +14,20 @@ export interface Job {
   readonly chosen: readonly Pair[]
   readonly chooses: (topic: string) => boolean
   readonly progress: Progress
+}
+
+/** Ends the command with these problems. */
+export class Refused extends Error {
+  readonly problems: readonly MirrorProblem[]
+
+  constructor(problems: readonly MirrorProblem[]) {
+    super(problems[0]?.what)
+    this.problems = problems
+  }
+}
+
+export function refuseFor(problems: readonly MirrorProblem[]): void {
+  if (problems.length > 0) throw new Refused(distinct(problems))
 }
 
 export function namesOf(topics: readonly { readonly name: string }[]): string[] {

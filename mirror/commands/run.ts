@@ -32,7 +32,8 @@ export async function runCommand<Name extends keyof Reports>(
 ): Promise<Reports[Name]> {
   const patterns = command.topics?.length ? command.topics : undefined
   const chooses = matcherOf(patterns ?? ['.*'])
-  const mirror = new Mirror(options)
+  // `--keep` must not carry out a change that is already due.
+  const mirror = new Mirror(command.keep ? { ...options, delayMs: Infinity } : options)
   try {
     const scene = await look(mirror, NEEDS_SOURCE.has(command.name) ? {} : BRIEFLY)
     const names = scene.pairs.map(({ name }) => name)

@@ -27,8 +27,7 @@ import {
   Stop,
 } from '../problems.ts'
 import { fetchOne, type Leadership, offsetAt, withLeader } from '../requests.ts'
-import { lateWrites } from '../status.ts'
-import { hasEnded, lostCopy, offsetsOf, type Pair, partitionsOf } from '../topics.ts'
+import { hasEnded, lateWrites, lostCopy, offsetsOf, type Pair, partitionsOf } from '../topics.ts'
 import { ACCEPTED_LOSS, unfinished, withAcceptedLoss } from './ending.ts'
 import type { Job } from './job.ts'
 import type { VerifyReport } from './reports.ts'

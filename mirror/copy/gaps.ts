@@ -5,30 +5,35 @@
 import type { TopicPartition } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
 import type { Mirror } from '../mirror.ts'
-import { type Notes, partitionKey, type SurveyedPartition } from '../notes.ts'
+import { describes, type Notes, partitionKey, type SurveyedPartition } from '../notes.ts'
 import { atSource, command, listed } from '../problems.ts'
 import { wantedSettings } from '../sync/settings.ts'
 import { settingsOf } from '../sync/topics.ts'
 
 export class Gaps {
-  /** The copy had all records of the source at this time. The survey learns it later. */
-  completeAtMs = -Infinity
+  /** The copy had all records of the source at this time and with this end. The survey learns it later. */
+  complete = { completeAtMs: 0, completeEnd: 0 }
   readonly #mirror: Mirror
   readonly #place: TopicPartition
-  readonly #key: string
+  readonly #topicId: string
   #read = { atMs: -Infinity, settings: {} as Record<string, string> }
 
   constructor(mirror: Mirror, place: TopicPartition, topicId: string) {
     this.#mirror = mirror
     this.#place = place
-    this.#key = partitionKey(topicId, place.partition)
+    this.#topicId = topicId
   }
 
   /** Whether the copy may cross a gap after its `end`. If the answer rests on settings of the past, a note asks for `verify`. */
   async mayCross(end: number, sourceEnd: number, surveyed: SurveyedPartition | undefined): Promise<boolean> {
     const { notes, clock, patienceMs } = this.#mirror
     const note = notes.get('topic', this.#place.topic)
-    const completeAtMs = Math.max(this.completeAtMs, surveyed?.completeAtMs ?? note?.sinceMs ?? 0)
+    const noted = describes(note, this.#topicId)
+      ? [surveyed ?? { completeAtMs: note!.sinceMs, completeEnd: 0 }]
+      : []
+    const completeAtMs = Math.max(
+      ...[this.complete, ...noted].map((one) => (one.completeEnd <= end ? one.completeAtMs : 0)),
+    )
     const keptMs = Math.min(note?.tombstonesMs ?? Infinity, await this.#keptMs(surveyed?.isFirstCopy ?? true))
     const behindMs = clock.now() - completeAtMs
     if (behindMs > keptMs || completeAtMs < (note?.tombstonesFromMs ?? 0)) return false
@@ -39,7 +44,8 @@ export class Gaps {
   /** Notes the offsets up to `end`, unless the note already covers `offset`. */
   async askForVerify(offset: number, end: number): Promise<void> {
     const { notes } = this.#mirror
-    if ((notes.get('gaps', this.#key)?.end ?? 0) <= offset) await notes.write(['gaps', this.#key, { end }])
+    const key = partitionKey(this.#topicId, this.#place.partition)
+    if ((notes.get('gaps', key)?.end ?? 0) <= offset) await notes.write(['gaps', key, { end }])
   }
 
   /** Asks the source, because the topic's note may be from before an outage of the mirror. */
@@ -62,6 +68,6 @@ export function unverifiedGaps(notes: Notes, topics: readonly { name: string; id
   const names = topics.flatMap(({ name, id }) => (id && keys.some((key) => key.startsWith(id)) ? name : []))
   if (names.length === 0) return []
   return [
-    `Compaction at the source was ahead of the copy of ${listed(names)}. That does no harm, unless the source has lost records or had a lower delete.retention.ms for a while. To find out: ${command('verify')}`,
+    `Compaction at the source was ahead of the copy of ${listed(names)}. If the source has lost records, or had a lower delete.retention.ms for a while, some keys differ here. To find out: ${command('verify')}`,
   ]
 }

@@ -38,7 +38,7 @@ export async function continuation(
   if (found.match === 'equal' || found.match === 'different')
     return { ...found, continues: found.match === 'equal' }
   const stop = notes.get('stop', key)
-  if (stop?.kind === 'diverged' && stop.end === tail.end) return { ...found, continues: false }
+  if (stop?.end === tail.end && stop.kind !== 'missed-tombstones') return { ...found, continues: false }
   const isCut = async (): Promise<boolean> =>
     (await endOfEpoch(theirs, notes.get('epoch', key)?.epoch)) < tail.end
   // Another node may just have copied in a later epoch.

@@ -69,10 +69,7 @@ export class PartitionCopy {
       this.#acceptsLossAt(end) && (start > end || (await openTransactionsAt(ours)).length === 0)
     if (stoppedBy === 'missed-tombstones' && !takesGaps) return this.#stopAt(ours, end, stoppedBy)
     if (stop !== undefined) await notes.write(['stop', this.#key, null])
-    if (
-      notes.get('topic', place.topic)?.wasCompacted &&
-      theirs.epoch > (notes.get('epoch', this.#key)?.epoch ?? -1)
-    )
+    if (theirs.epoch > (notes.get('epoch', this.#key)?.epoch ?? -1))
       await notes.write(['epoch', this.#key, { epoch: theirs.epoch }])
     const position = { theirs, ours, end, next: end, logStartOffset: -1, takesGaps }
     this.position = start > end ? await this.#skipTo(start, position, tail) : position
@@ -85,7 +82,8 @@ export class PartitionCopy {
   ): Promise<(Append & { readonly newEnd: number }) | undefined> {
     const { ours, end, next, logStartOffset } = this.position!
     if (fetched.error !== undefined) throw sourceStop(fetched.error, this.place)
-    if (end === 0 || fetched.highWatermark === end) this.#gaps.completeAtMs = askedAtMs
+    if (end === 0 || fetched.highWatermark === end)
+      this.#gaps.complete = { completeAtMs: askedAtMs, completeEnd: end }
     const batches = takeBatches(this.place, fetched.records, end)
     const last = batches.at(-1)
     if (last !== undefined) {
@@ -121,13 +119,14 @@ export class PartitionCopy {
   async #skipTo(start: number, position: Position, { batch }: Tail): Promise<Position> {
     const { clock, logger, notes } = this.#mirror
     const [{ ours, end }, { place }] = [position, this]
+    const note = notes.get('topic', place.topic)
     const isExpired =
       batch === undefined ||
-      (batch.maxTimestamp >= 0 &&
-        clock.now() - batch.maxTimestamp > (notes.get('topic', place.topic)?.retentionMs ?? Infinity))
+      (batch.maxTimestamp >= 0 && clock.now() - batch.maxTimestamp > (note?.retentionMs ?? Infinity))
     // A first copy begins with the oldest records, so the source's retention often takes them away.
-    const beginsThere =
-      isRepartition(place.topic) || (isExpired && (this.#surveyed?.isFirstCopy ?? end === 0))
+    const isFirstCopy =
+      (this.#surveyed?.isFirstCopy ?? end === 0) && place.partition < (note?.partitions ?? Infinity)
+    const beginsThere = isRepartition(place.topic) || (isExpired && isFirstCopy)
     if (!beginsThere && !this.#acceptsLossAt(end)) {
       const what = `The source has removed the offsets ${end} to ${start - 1} of ${partitionName(place)} before they were copied.`
       throw new Stop(
@@ -171,7 +170,7 @@ export class PartitionCopy {
     await appendOne({ to, end }, 'copying')
     await this.#mirror.notes.write(['stop', this.#key, { end, kind }])
     if (kind === 'diverged') throw new Stop(diverged(place, end - 1))
-    const what = `The copy of ${partitionName(place)} was behind for longer than the source's delete.retention.ms. It may miss tombstones after offset ${end}, so deleted keys would stay here.`
+    const what = `The copy of ${partitionName(place)} was behind for longer than the source's delete.retention.ms, or has gone back. It may miss tombstones after offset ${end}, so deleted keys would stay here.`
     const otherwise =
       (await openTransactionsAt(to)).length > 0
         ? 'Nothing else helps, because an open transaction may also miss its marker.'

@@ -32,6 +32,17 @@ export function covers({ resourceName, patternType }: Acl, name: string): boolea
     : resourceName === '*' || resourceName === name
 }
 
+/** Whether the first ACL is a denial that may take away a part of what the second allows. */
+function limits(denial: Acl, right: Acl): boolean {
+  return (
+    denial.permission === 'deny' &&
+    right.permission === 'allow' &&
+    denial.resourceType === right.resourceType &&
+    (denial.principal === right.principal || [denial.principal, right.principal].includes('User:*')) &&
+    (covers(denial, right.resourceName) || covers(right, denial.resourceName))
+  )
+}
+
 /** Returns the copies of each ACL. They never give more than the source does, and they touch no topic in `own`. */
 export function copiesOf(
   acls: readonly Acl[],
@@ -137,12 +148,16 @@ export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<s
       const all = new Map(
         [...added.map((acl): CopiedAcl => ({ acl })), ...former].map((one) => [aclText(one.acl), one]),
       )
+      const staying = former.filter(({ acl, isKept }) => !isWanted(acl) && (isKept || hasMoved(acl)))
       const next = [...all].map(([text, { goneSinceMs = nowMs, ...one }]) => ({
         ...one,
         ...(present.has(text) && { wasCreated: true }),
         ...(!one.isKept &&
           !isWanted(one.acl) &&
-          !hasMoved(one.acl) && { goneSinceMs: isPaused(one.acl) ? nowMs : goneSinceMs }),
+          !hasMoved(one.acl) &&
+          !staying.some(({ acl }) => limits(one.acl, acl)) && {
+            goneSinceMs: isPaused(one.acl) ? nowMs : goneSinceMs,
+          }),
       }))
       return [['acls', '', next]]
     })
@@ -150,10 +165,14 @@ export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<s
   const created = new Set(
     notes.get('acls')?.flatMap(({ acl, wasCreated }) => (wasCreated ? aclText(acl) : [])),
   )
-  const { missing = [], spared = [] } = Object.groupBy(
-    [...wanted.values()].filter((acl) => !present.has(aclText(acl))),
-    (acl) =>
-      created.has(aclText(acl)) || (acl.permission === 'deny' && hasMoved(acl)) ? 'spared' : 'missing',
+  const absent = [...wanted.values()].filter((acl) => !present.has(aclText(acl)))
+  const lateDenials = absent.filter(
+    (acl) => acl.permission === 'deny' && !created.has(aclText(acl)) && hasMoved(acl),
+  )
+  const { missing = [], spared = [] } = Object.groupBy(absent, (acl) =>
+    created.has(aclText(acl)) || lateDenials.some((denial) => denial === acl || limits(denial, acl))
+      ? 'spared'
+      : 'missing',
   )
   await note(missing)
   // Denials come first, so that no right is too wide in between.
@@ -161,11 +180,11 @@ export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<s
   for (let from = 0; from < missing.length; from += AT_ONCE)
     await createAcls(target, missing.slice(from, from + AT_ONCE))
   for (const acl of missing) present.add(aclText(acl))
-  const due = notes
-    .get('acls')!
-    .flatMap(({ acl, goneSinceMs = Infinity }) =>
-      goneSinceMs + settings.delayMs <= nowMs && !isPaused(acl) ? acl : [],
-    )
+  // A denial goes a round after the revoked rights that it limits.
+  const revoked = notes.get('acls')!.filter(({ goneSinceMs }) => goneSinceMs !== undefined)
+  const due = revoked
+    .flatMap(({ acl, goneSinceMs }) => (goneSinceMs! + settings.delayMs <= nowMs ? acl : []))
+    .filter((acl) => !isPaused(acl) && !revoked.some((right) => limits(acl, right.acl)))
   for (let from = 0; from < due.length; from += AT_ONCE)
     await deleteAcls(target, due.slice(from, from + AT_ONCE).map(filterOf))
   for (const acl of due) present.delete(aclText(acl))

@@ -1,23 +1,29 @@
 /** Reads the offsets of all groups of a cluster, and commits copies of them here. */
 import { askCoordinator, forEachKey } from '../../client/admin/coordinators.ts'
-import { listGroupOffsets } from '../../client/admin/groups.ts'
+import { type alterGroupOffsets, listGroupOffsets } from '../../client/admin/groups.ts'
 import { byTopic } from '../../client/admin/leaders.ts'
 import { type FetchedOffsets, fetchOffsetsOfGroups } from '../../client/admin/many-groups.ts'
-import type { Cluster, TopicPartition } from '../../client/cluster.ts'
+import type { Cluster, RetryOptions, TopicPartition } from '../../client/cluster.ts'
 import { checked, errorOf } from '../../client/errors.ts'
 import type { LateGroup, MirrorState } from '../../common/mirror.ts'
 import { ListGroups } from '../../common/protocol/apis/list-groups.ts'
 import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
-import type { KafkaError } from '../../common/protocol/errors.ts'
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { shellWord } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
-import { isError, problem, Stop, toolHere } from '../problems.ts'
+import { atSource, isError, problem, Stop, toolHere } from '../problems.ts'
 import { mustTakeCopies } from '../requests.ts'
 import { aclsOf } from './acls.ts'
 
 const GROUPS_AT_ONCE = 200
 /** Workers, registries and share groups commit no offsets. */
 const WITHOUT_OFFSETS = new Set(['connect', 'sr', 'share'])
+const OFFSETS_TOPIC = '__consumer_offsets'
+/** Their hashes follow each other, so they reach each coordinator of up to 94 partitions. Kafka's default is 50. */
+const PROBES = Array.from(
+  { length: 94 },
+  (_, index) => `brokerkit-any-group${String.fromCodePoint(33 + index)}`,
+)
 const COMMIT_WITH_NAMES = { minVersion: 9, maxVersion: 9 }
 
 export interface GroupOffset extends TopicPartition {
@@ -31,7 +37,7 @@ export interface Groups {
   readonly failures: ReadonlyMap<string, KafkaError>
   /** The groups that may have members. */
   readonly active: readonly string[]
-  /** A broker has not listed its groups, so some may be missing. */
+  /** A coordinator has not listed its groups, so some may be missing. */
   readonly unlisted: KafkaError | undefined
 }
 
@@ -46,7 +52,16 @@ export async function readGroups(
 ): Promise<Groups> {
   const [offsets, failures] = [new Map<string, GroupOffset[]>(), new Map<string, KafkaError>()]
   const [ids, active] = [new Set(known), new Set<string>()]
-  let unlisted: KafkaError | undefined
+  const [store] = (await cluster.metadata([OFFSETS_TOPIC])).topics
+  // An answer about named topics may also list brokers that have just left.
+  const { brokers } = await cluster.metadata([])
+  const offline = store!.partitions.find(({ leaderId }) => !brokers.some(({ nodeId }) => nodeId === leaderId))
+  let unlisted =
+    offline &&
+    new KafkaError(
+      'COORDINATOR_NOT_AVAILABLE',
+      `${OFFSETS_TOPIC}-${offline.partitionIndex} has no leader, so no broker lists its groups.`,
+    )
   const take = (id: string, answer: FetchedOffsets): void => {
     const topics = isError(errorOf(answer), 'GROUP_ID_NOT_FOUND') ? [] : checked(answer).topics
     const all = topics.flatMap(({ name, partitions }) =>
@@ -62,7 +77,7 @@ export async function readGroups(
       all.filter(({ offset }) => offset !== -1),
     )
   }
-  const asked = (await cluster.metadata([])).brokers.map(async (broker) => {
+  const asked = brokers.map(async (broker) => {
     const connection = cluster.connection(broker, 'groups')
     const { groups } = checked(await connection.request(ListGroups, { statesFilter: [], typesFilter: [] }))
     const own = groups.filter(
@@ -93,6 +108,7 @@ export async function readGroups(
 
 /** Without Describe on the cluster, the source lists only the groups that the user may describe, and gives no error. */
 export async function mustSeeAllGroups({ source, settings }: Mirror): Promise<void> {
+  await atSource(mustReachCoordinators(source))
   const isRefused = (call: Promise<unknown>): Promise<boolean> =>
     call.then(
       () => false,
@@ -112,6 +128,17 @@ export async function mustSeeAllGroups({ source, settings }: Mirror): Promise<vo
   )
 }
 
+/** `readGroups` misses a dead coordinator if the user may not describe the topic of the offsets. */
+async function mustReachCoordinators(source: Cluster): Promise<void> {
+  const { topics } = await source.metadata([OFFSETS_TOPIC])
+  if (!isError(errorOf(topics[0]!), 'TOPIC_AUTHORIZATION_FAILED')) return
+  await forEachKey(PROBES, (group) =>
+    listGroupOffsets(source, group).catch((error: unknown) => {
+      if (!isError(error, 'GROUP_AUTHORIZATION_FAILED', 'GROUP_ID_NOT_FOUND')) throw error
+    }),
+  )
+}
+
 /** With `requireStable`, this stands for an offset that waits for the end of a transaction. */
 export const UNSTABLE = -2
 
@@ -126,46 +153,47 @@ export interface Refusal extends LateGroup {
   readonly isOurs: boolean
 }
 
-/** The copies have no leader epoch, because a consumer would wait for the source's epoch here. */
 export async function commitCopies(
   mirror: Mirror,
   groups: ReadonlyMap<string, readonly GroupOffset[]>,
   mirrorState: MirrorState,
 ): Promise<Refusal[]> {
   const timeLeft = deadline(mirror)
-  const refusals = await forEachKey([...groups], ([groupId, offsets]) => {
-    const topics = byTopic(offsets, ({ partition, offset, metadata }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedMetadata: metadata,
-    }))
-    return askCoordinator(
-      mirror.target,
-      'OffsetCommit',
-      ['group', groupId],
-      timeLeft(),
-      async (coordinator) => {
-        await mustTakeCopies(coordinator)
-        const response = await coordinator.request(
-          OffsetCommit,
-          { groupId, memberId: '', topics, mirrorState },
-          COMMIT_WITH_NAMES,
-        )
-        const errors = response.topics.flatMap(({ partitions }) =>
-          partitions.flatMap((one) => errorOf(one) ?? []),
-        )
-        const error =
-          errors.find(({ retriable }) => retriable) ??
-          errors.find((one) => !isError(one, 'POLICY_VIOLATION')) ??
-          errors[0]
-        if (error !== undefined) throw error
-      },
-    ).then(
-      () => [],
-      (error: KafkaError) => [refusalOf(groupId, error)],
+  const refusals = await forEachKey([...groups], async ([group, offsets]) => {
+    const refused = await commitCopy(mirror.target, group, offsets, mirrorState, timeLeft()).catch(
+      (error: KafkaError) => [{ error }],
     )
+    const worst = refused.find(({ error }) => !isError(error, 'POLICY_VIOLATION')) ?? refused[0]
+    return worst === undefined ? [] : [refusalOf(group, worst.error)]
   })
   return refusals.flat()
+}
+
+/** Returns the partitions that the group refuses. The copies have no leader epoch, because a consumer would wait for the source's epoch here. */
+export function commitCopy(
+  cluster: Cluster,
+  groupId: string,
+  offsets: Parameters<typeof alterGroupOffsets>[2],
+  mirrorState: string,
+  options: RetryOptions = {},
+): Promise<{ partition: number; error: KafkaError }[]> {
+  const topics = byTopic(offsets, ({ partition, offset, metadata }) => ({
+    partitionIndex: partition,
+    committedOffset: offset,
+    committedMetadata: metadata ?? '',
+  }))
+  return askCoordinator(cluster, 'OffsetCommit', ['group', groupId], options, async (coordinator) => {
+    await mustTakeCopies(coordinator)
+    const request = { groupId, memberId: '', topics, mirrorState }
+    const response = await coordinator.request(OffsetCommit, request, COMMIT_WITH_NAMES)
+    return response.topics
+      .flatMap(({ partitions }) => partitions)
+      .flatMap((answer) => {
+        const error = errorOf(answer)
+        if (error?.retriable) throw error
+        return error ? { partition: answer.partitionIndex, error } : []
+      })
+  })
 }
 
 function refusalOf(group: string, error: KafkaError): Refusal {

@@ -12,6 +12,7 @@ import {
   BRIEFLY,
   hasEnded,
   isLinked,
+  lateWrites,
   lookAtBoth,
   type Offsets,
   offsetsOf,
@@ -49,21 +50,24 @@ export class GroupSync {
     const { source, target, notes, clock } = mirror
     const [readAtMs, { early, earlyCommits }] = [clock.now(), notes.get('groups') ?? NO_GROUPS]
     const theirs = await atSource(readGroups(mirror, source, { known: this.#known }))
-    const pairs = (await lookAtBoth(mirror)).pairs.filter((pair) => !hasEnded(pair))
+    const all = (await lookAtBoth(mirror)).pairs
+    const pairs = all.filter((pair) => !hasEnded(pair))
     const goals = await atSource(
       offsetsOf(
         source,
-        pairs.flatMap((pair) => pair.theirs ?? []),
+        all.flatMap((pair) => pair.theirs ?? []),
         LATEST,
       ),
     )
-    const groups = select(theirs.offsets, ({ topic }) => goals.has(topic))
+    const names = new Set(pairs.flatMap((pair) => pair.theirs?.name ?? []))
+    const groups = select(theirs.offsets, ({ topic }) => names.has(topic))
     this.#known = [...groups.keys(), ...theirs.failures.keys()]
     const present = indexed((await readGroups(mirror, target)).offsets)
     const missing = [...select(groups, (one, group) => !present(group, one)).keys()]
     await changeNote(mirror, () => ({ count: groups.size, missing }))
 
     const lacking = groups.size + early.length === 0 ? [] : await this.#waitFor(pairs, goals, stopped)
+    lacking.push(...all.filter((pair) => lateWrites(mirror, pair, goals).length > 0).map(({ name }) => name))
     const isWhole = lacking.length === 0
     // The last whole offsets are the best for a fail-over. So this throws if the source has died meanwhile.
     const now = isWhole ? pairs : (await lookAtBoth(mirror)).pairs

@@ -3,8 +3,8 @@ import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
 import type { Mirror } from '../mirror.ts'
-import { type Entry, partitionKey, type TopicNote } from '../notes.ts'
-import { atSource } from '../problems.ts'
+import { describes, type Entry, partitionKey, type TopicNote } from '../notes.ts'
+import { atSource, listed } from '../problems.ts'
 import { appendOne, withLeader } from '../requests.ts'
 import { BRIEFLY, isRepartition, type Linked, offsetsOf, partitionsOf } from '../topics.ts'
 
@@ -34,10 +34,11 @@ export function startDelayMs({ settings }: Mirror, topic: string): number {
   return isRepartition(topic) ? Math.min(settings.delayMs, REPARTITION_DELAY_MS) : settings.delayMs
 }
 
-export async function followLogStarts(mirror: Mirror, linked: readonly Linked[]): Promise<void> {
+/** Returns remarks. */
+export async function followLogStarts(mirror: Mirror, linked: readonly Linked[]): Promise<string[]> {
   const { source, target, notes, clock } = mirror
   const pairs = linked.filter(
-    ({ name, state }) => state === 'copying' && notes.get('topic', name) !== undefined,
+    ({ name, state, ours }) => state === 'copying' && describes(notes.get('topic', name), ours.id),
   )
   const topics = pairs.map(({ ours }) => ours)
   const [theirs, starts, ends] = await Promise.all([
@@ -64,7 +65,15 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
   const young = (await listOffsets(target, queries, BRIEFLY)).filter(
     (one) => !one.error && one.offset >= 0 && one.offset < theirs.get(one.topic)![one.partition]!,
   )
-  const deleted = new Set(young.map(partitionName))
+  // A log has only one start, so a later deletion would take the kept records along.
+  const { kept = [], gone = [] } = Object.groupBy(young, ({ topic, partition, ...one }) =>
+    !isRepartition(topic) &&
+    !one.error &&
+    one.offset < (notes.get('topic', topic)!.refusedStarts?.[partition] ?? 0)
+      ? 'kept'
+      : 'gone',
+  )
+  const deleted = new Set(gone.map(partitionName))
 
   const startsOf = ({ name, ours }: Linked, note: TopicNote): Pick<TopicNote, 'starts' | 'refusedStarts'> => {
     // A held retention has removed these records. Ours removes them too, unless the source takes the change back.
@@ -114,4 +123,8 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
   await atOnce(AT_ONCE, raises, ({ place, offset, id }) =>
     withLeader(target, place, (to) => appendOne({ to, logStartOffset: offset }, 'copying'), id),
   )
+  if (kept.length === 0) return []
+  return [
+    `The source has deleted more records of ${listed(kept.map(partitionName))}. The mirror does not follow while it keeps older records that the source has deleted. To remove them here, use kafka-delete-records.`,
+  ]
 }

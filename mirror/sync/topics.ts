@@ -7,13 +7,14 @@ import type { Cluster } from '../../client/cluster.ts'
 import { type MirrorProblem, SOURCE_KEY, STATE_KEY } from '../../common/mirror.ts'
 import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import type { Mirror } from '../mirror.ts'
-import type { Entry, TopicNote } from '../notes.ts'
+import { describes, type Entry, postponed, type TopicNote } from '../notes.ts'
 import { deletionOf, atSource, isError, OR_EXCLUDE, problem, sourceStop, stopOf } from '../problems.ts'
 import { mustTakeCopies } from '../requests.ts'
 import { changeSettings, hasEnded, offsetsOf, type Pair, type TheirTopic } from '../topics.ts'
 import { leftOutSettings, overridesOf, planSettings, wantedSettings } from './settings.ts'
 
 const TOPICS_AT_ONCE = 100
+const SECOND_COPY_SHOWN_MS = 86_400_000
 const KEY_SETTING = 'encryption.key'
 
 type Offered = Pair & { readonly theirs: TheirTopic }
@@ -78,6 +79,9 @@ async function plansOf(
 ): Promise<TopicPlan[]> {
   const { source, target, notes, settings, clock } = mirror
   const waiting = pairs.filter(({ state }) => state === 'waiting')
+  const unnoted = pairs.filter(
+    ({ name, state, ours }) => state === 'waiting' || !describes(notes.get('topic', name), ours!.id),
+  )
   const [theirs, ours, ends, starts] = await Promise.all([
     atSource(settingsOf(source, pairs)),
     settingsOf(target, pairs),
@@ -89,7 +93,7 @@ async function plansOf(
     atSource(
       offsetsOf(
         source,
-        waiting.map((pair) => pair.theirs),
+        unnoted.map((pair) => pair.theirs),
         EARLIEST,
       ),
     ),
@@ -114,17 +118,15 @@ async function plansOf(
       problems.push(needsKey(topic))
       if (isNew) return []
     }
-    // The copier raises the log start offset of a new copy. This entry does it if the copier dies in between.
-    const first = { sinceMs: 0, offsets: (starts.get(topic) ?? []).map((offset) => offset ?? 0) }
-    const fresh = {
-      source: pair.ours?.source ?? pair.theirs.source,
-      sinceMs: nowMs,
-      wasCompacted: false,
-      written: {},
-      held: {},
-      starts: first.offsets.some(Boolean) ? [first] : [],
-    }
-    const note = isNew ? fresh : (former ?? { ...fresh, written: asWritten(wanted) })
+    const known = unnoted.includes(pair)
+      ? firstNote(pair, former, wanted, starts.get(topic) ?? [], nowMs)
+      : former
+    if (known === undefined) return []
+    const note = { ...(state === 'copying' ? known : postponed(known, nowMs)), id: pair.ours?.id }
+    if (note.isSecondCopy && nowMs - note.sinceMs < SECOND_COPY_SHOWN_MS)
+      remarks.push(
+        `${topic} was deleted here, and the mirror has made it again. All its groups get the source's offsets.`,
+      )
     const dueIfSinceMs = state === 'copying' ? nowMs - settings.delayMs : -Infinity
     const { changes, ...planned } = planSettings(wanted, present, note, { nowMs, dueIfSinceMs })
     for (const [key, value] of Object.entries(planned.own))
@@ -134,12 +136,52 @@ async function plansOf(
     return [
       {
         pair,
-        note: { ...note, ...planned, ...(!isNew && lostTombstones(former, planned.tombstonesMs, nowMs)) },
+        note: { ...note, ...planned, ...lostTombstones(note, planned.tombstonesMs, nowMs) },
         changes: all,
         leftOut: leftOutSettings(there.entries),
       },
     ]
   })
+}
+
+/** The note of a new copy, or of a copy that a restore has brought back. Undefined until the source tells all log `starts` of the latter. */
+function firstNote(
+  { state, ours, theirs }: Offered,
+  former: TopicNote | undefined,
+  wanted: Readonly<Record<string, string>>,
+  starts: readonly (number | undefined)[],
+  nowMs: number,
+): TopicNote | undefined {
+  const offsets = starts.map((offset) => offset ?? 0)
+  const note: TopicNote = {
+    source: ours?.source ?? theirs.source,
+    sinceMs: nowMs,
+    partitions: theirs.partitions,
+    isSecondCopy: false,
+    tombstonesMs: null,
+    retentionMs: null,
+    wasCompacted: false,
+    written: {},
+    own: {},
+    held: {},
+    starts: [],
+  }
+  if (state === 'waiting')
+    return {
+      ...note,
+      isSecondCopy: former !== undefined && (former.isSecondCopy || former.id !== ours?.id),
+      // The copier raises the log start offset of a new copy. This entry does it if the copier dies in between.
+      starts: offsets.some(Boolean) ? [{ sinceMs: 0, offsets }] : [],
+    }
+  if (starts.includes(undefined)) return undefined
+  // The age of this copy is not known, and the operator wants the records that the source has deleted.
+  return {
+    ...note,
+    wasCompacted: former?.wasCompacted ?? false,
+    written: asWritten(wanted),
+    tombstonesFromMs: nowMs + 1,
+    refusedStarts: offsets,
+  }
 }
 
 async function carryOut(
@@ -183,11 +225,11 @@ async function carryOut(
 }
 
 function lostTombstones(
-  former: TopicNote | undefined,
+  former: TopicNote,
   next: number | null,
   nowMs: number,
 ): Pick<TopicNote, 'tombstonesFromMs'> {
-  if (former === undefined || former.tombstonesMs === null || former.tombstonesMs === next) return {}
+  if (former.tombstonesMs === null || former.tombstonesMs === next) return {}
   return { tombstonesFromMs: Math.max(former.tombstonesFromMs ?? 0, nowMs - former.tombstonesMs) }
 }
 

@@ -109,7 +109,13 @@ export async function lookBack(nodes: readonly Node[], circumstances: Circumstan
   await refuseStrandedReplicas(holder, release, places, view?.image)
   await refuseUnknownTopicKeys(holder, release, view?.image)
   await refuseUnknownTiering(holder, release, view?.image, await tieredOn(nodes))
-  if (!(await releaseCan(holder.host, release, 'mirror'))) refuseMirroredTopics(release, view?.image)
+  if (!(await releaseCan(holder.host, release, 'mirror'))) {
+    refuseMirroredTopics(release, view?.image)
+    if (file?.mirror !== undefined && view?.image === undefined)
+      remarks.push(
+        `release ${release} has no mirror, and the quorum does not say which topics are mirrored. Their copy stops, and clients can write to them. Keep writers away until the next upgrade`,
+      )
+  }
   const look = await differences(hosts, used, release, view, sending)
   const weakened = weakeningsOf(hosts, look)
   refuseLessSafe(release, weakened)

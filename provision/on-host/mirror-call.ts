@@ -8,7 +8,7 @@ import { optionsOf } from '../../mirror/settings.ts'
 import type { Route } from './broker-route.ts'
 
 export interface MirrorCall<Name extends keyof Reports = keyof Reports> {
-  /** Of mirror.properties, without `target.*`. Empty if the source is unknown. */
+  /** The keys of mirror.properties, without `target.*`. The list is empty if the source is unknown. */
   readonly keys: readonly (readonly [string, string])[]
   readonly command: Command<Name>
 }

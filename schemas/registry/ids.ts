@@ -20,7 +20,7 @@ export interface IdFacts {
 
 /** The highest id that a client may have got. */
 export function highestUsedId({ known, reserved, lastEpoch, epoch, endsForeign }: IdFacts): number {
-  // A log loses its end only between two leaders, or in a mirror's fail-over, which reserves many ids.
+  // A log loses its end only between two leaders, or at the end of a mirror, which reserves many ids.
   if (lastEpoch === epoch && !endsForeign && reserved - known <= RESERVED_AT_ONCE) return known
   const used = Math.max(known, reserved)
   const restores = Math.floor(epoch / EPOCHS_OF_A_RESTORE)

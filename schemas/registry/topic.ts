@@ -12,7 +12,7 @@ import { Produce } from '../../common/protocol/apis/produce.ts'
 import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
 import { encodeBatch } from '../../common/protocol/record-codec.ts'
-import { GUARD_KEY, RESERVED_KEY } from '../../common/schemas-topic.ts'
+import { GUARD_KEY, GUARDED, RESERVED_KEY } from '../../common/schemas-topic.ts'
 import type { RawRecord } from './records.ts'
 import { Refusal } from './refusal.ts'
 
@@ -25,14 +25,6 @@ const FIRST_PRODUCE_WITH_TOPIC_ID = 13
 const TOPIC_RESOURCE = 2
 const TOPIC_SOURCE = 1
 const LATEST = -1
-const GUARDED = {
-  [GUARD_KEY]: 'true',
-  'cleanup.policy': 'compact',
-  'flush.messages': '1',
-  'unclean.leader.election.enable': 'false',
-  'backup.enable': 'true',
-  'max.message.bytes': String(8 * 1024 * 1024),
-}
 
 /** The end of what a reader has read, and the leader epoch of its last batch. */
 export interface Position {

@@ -106,3 +106,27 @@ test('check and cut-over refuse a source that hides its groups', async () => {
       { what: expect.stringContaining('may hide groups') },
     ])
 })
+
+test('a right that stays keeps its denial, and none comes without its denial', async () => {
+  const two = await twoClusters(secured, secured)
+  const { source, target } = two
+  const here = async (): Promise<string[]> => (await aclsOf(target.client))!.map(aclText).sort()
+  for (const name of ['app.open', 'app.secret']) await source.create(name)
+  const staying = [acl('User:u', 'Topic', 'app.'), acl('User:u', 'Topic', 'app.secret', 'deny')]
+  const going = [acl('User:v', 'Group', '*'), acl('User:v', 'Group', 'pay', 'deny')]
+  await createAcls(source.client, [...staying, ...going])
+  two.start()
+  await waitUntil(async () => (await here()).length === 4, 'the ACLs arrive')
+  expect(await two.run('cut-over', { topics: ['app.open'] })).toMatchObject({ isDone: true })
+  await two.stop()
+  await deleteAcls(source.client, [...staying, ...going].map(filterOf))
+  await createAcls(
+    source.client,
+    going.map((one) => ({ ...one, principal: 'User:u' })),
+  )
+  two.start()
+  await two.until(({ held }) => held.length > 0)
+  two.laterMs = DAY_MS
+  await two.until(({ held }) => held.length === 0)
+  expect(await here()).toEqual(staying.map(aclText))
+})

@@ -7,13 +7,23 @@ import { jest } from '@jest/globals'
 
 import { SECRETS_KEY } from '../../broker/bucket/layout.ts'
 import { offsetFileName } from '../../broker/storage/file-names.ts'
-import { alterGroupOffsets, Consumer, describeConfigs, listGroupOffsets } from '../../client/api.ts'
+import {
+  alterGroupOffsets,
+  Consumer,
+  deleteRecords,
+  describeConfigs,
+  listGroupOffsets,
+} from '../../client/api.ts'
 import { COPIED_PRODUCERS, STATE_KEY } from '../../common/mirror.ts'
 import { newPrivateKey, publicKeyOf } from '../../common/security/age.ts'
 import type { Command, Reports } from '../../mirror/commands/reports.ts'
 import { runCommand } from '../../mirror/commands/run.ts'
+import { Mirror } from '../../mirror/mirror.ts'
 import { startMirror } from '../../mirror/service.ts'
 import type { MirrorOptions } from '../../mirror/settings.ts'
+import { followLogStarts } from '../../mirror/sync/log-starts.ts'
+import { syncTopics } from '../../mirror/sync/topics.ts'
+import { isLinked, look } from '../../mirror/topics.ts'
 import { catchUp } from '../../provision/recovery/bucket/catch-up.ts'
 import { checkBackup } from '../../provision/recovery/bucket/check-backup.ts'
 import { restoreCluster } from '../../provision/recovery/bucket/restore-cluster.ts'
@@ -266,6 +276,30 @@ test('a deleted topic comes back mirrored under its name, and not under another'
   expect((await restoreTopic(here.site, { ...T, as: 'other' }, YES)).text).toContain('other IS NOT MIRRORED')
   await here.client.write('other', 0, ['own'])
   expect(await here.readUpTo('own', 'other')).toEqual(['open', 'own'])
+})
+
+test('a restored copy keeps the records that a later copy has lacked', async () => {
+  const followAtOnce = async (): Promise<void> => {
+    const own = new Mirror({ ...options(), delayMs: 0 })
+    const pairs = (await look(own)).pairs.filter(isLinked)
+    await syncTopics(own, pairs)
+    await followLogStarts(own, pairs)
+    own.close()
+  }
+  for (const value of 'abc') await there.t.write([value])
+  await copied()
+  await here.point()
+  await stopMirror()
+  const id = (await here.admin.metadata(['t'])).topics[0]!.topicId
+  await deleteRecords(there.admin, [{ ...T, partition: 0, offset: FAR + 1 }])
+  await here.client.deleteTopic('t')
+  await copied()
+  await stopMirror()
+  await followAtOnce()
+  await here.client.deleteTopic('t')
+  await restoreTopic(here.site, { ...T, id }, YES)
+  await followAtOnce()
+  expect(await here.t.read(FAR)).toEqual(['a', 'b', 'c'])
 })
 
 describe('after the cut-over', () => {

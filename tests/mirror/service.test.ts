@@ -1,34 +1,20 @@
-import { cpSync, rmSync } from 'node:fs'
-
 import { deleteGroup, listGroupOffsets } from '../../client/admin/groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
 import { waitUntil } from '../support/wait-until.ts'
-import { DAY_MS, type Settings, type Side, type TwoClusters, useTwoClusters } from './two-clusters.ts'
+import { COMPACTED, DAY_MS, type Settings, type TwoClusters, useTwoClusters } from './two-clusters.ts'
 
 const twoClusters = useTwoClusters()
-const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
 
 /** The mirror copies offset 1 and stops. Then the source comes back without that offset. */
 async function loseCopiedRecord(two: TwoClusters, topic: string): Promise<void> {
   const { source } = two
-  const [logs, kept] = [source.brokers.logDir(1), `${source.brokers.logDir(1)}.kept`]
   await source.write(topic, 'a')
-  cpSync(`${logs}/${topic}-0`, kept, { recursive: true })
+  const goBack = source.remember(topic)
   await source.write(topic, 'lost')
   two.start()
   await two.copied(topic)
   await two.stop()
-  await source.brokers.stop()
-  rmSync(`${logs}/${topic}-0`, { recursive: true })
-  cpSync(kept, `${logs}/${topic}-0`, { recursive: true })
-  await source.brokers.start(1)
-}
-
-function compactAway(source: Side, value: string): Promise<void> {
-  return waitUntil(async () => {
-    await source.write('users', 'ben=1')
-    return !(await source.read('users')).join().includes(value)
-  }, `compaction has removed ${value}`)
+  await goBack()
 }
 
 test('records keep their offsets and transactions, and each log begins where it does at the source', async () => {
@@ -228,7 +214,7 @@ test('a pause that outlasts a tombstone stops a compacted topic, and verify find
   await two.copied('users')
   await two.stop()
   await source.write('users', 'anna=')
-  await compactAway(source, 'null')
+  await source.compactAway('null')
   two.start()
   await two.problem('missed-tombstones')
   await two.run('resume', { acceptLoss: true })
@@ -309,7 +295,7 @@ test('no accepted loss lets a transaction miss its marker', async () => {
   await two.stop()
   await producer.abort()
   await source.write('users', 'ben=0')
-  await compactAway(source, 'ben=0')
+  await source.compactAway('ben=0')
   await two.run('resume', { acceptLoss: true })
   two.start()
   expect((await two.problem('missed-tombstones')).remedy).toContain('may also miss its marker')
@@ -322,7 +308,7 @@ test('a loss at the source is found although compaction has removed the batch th
   await source.create('users', COMPACTED)
   await loseCopiedRecord(two, 'users')
   await source.write('users', 'ben=0')
-  await compactAway(source, 'ben=0')
+  await source.compactAway('ben=0')
   two.start()
   expect(await two.problem('diverged')).toMatchObject({ topic: 'users' })
 })
@@ -336,7 +322,7 @@ test('a delete.retention.ms that is raised too late hides no missed tombstone', 
   await two.copied('users')
   await two.run('pause')
   await source.write('users', 'anna=')
-  await compactAway(source, 'null')
+  await source.compactAway('null')
   await source.set('users', { 'delete.retention.ms': String(DAY_MS) })
   await waitUntil(
     async () => (await target.settings('users'))['delete.retention.ms'] !== '1',
@@ -347,7 +333,7 @@ test('a delete.retention.ms that is raised too late hides no missed tombstone', 
 })
 
 /** While no mirror runs, the source compacts a tombstone away. It has the settings `before` and `after` around that time. */
-async function missTombstone(before: Settings, after: Settings): Promise<TwoClusters> {
+async function missTombstone(before: Settings, after: Record<string, string | null>): Promise<TwoClusters> {
   const two = await twoClusters()
   const { source } = two
   await source.create('users', { ...COMPACTED, ...before })
@@ -358,7 +344,7 @@ async function missTombstone(before: Settings, after: Settings): Promise<TwoClus
   await two.stop()
   await source.set('users', { ...COMPACTED, 'delete.retention.ms': '1' })
   await source.write('users', 'anna=')
-  await compactAway(source, 'null')
+  await source.compactAway('null')
   await source.set('users', after)
   two.laterMs = 60_000
   // With this interval, the copier comes before the job that copies settings.

@@ -1,4 +1,6 @@
 /** Two clusters of one broker and a mirror between them, all in the process of the test. */
+import { cpSync, rmSync } from 'node:fs'
+
 import { alterGroupOffsets, listGroupOffsets } from '../../client/admin/groups.ts'
 import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
 import { deleteRecords } from '../../client/admin/records.ts'
@@ -22,6 +24,7 @@ import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
 export const DAY_MS = 86_400_000
+export const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0' }
 export type Settings = Readonly<Record<string, string>>
 
 const ONE_BROKER = {
@@ -95,6 +98,26 @@ export class Side {
 
   async deleteBefore(topic: string, offset: number): Promise<void> {
     allChecked(await deleteRecords(this.client, [{ topic, partition: 0, offset }]))
+  }
+
+  /** Writes to the topic users until compaction has removed the value. */
+  compactAway(value: string): Promise<void> {
+    return waitUntil(async () => {
+      await this.write('users', 'ben=1')
+      return !(await this.read('users')).join().includes(value)
+    }, `compaction has removed ${value}`)
+  }
+
+  /** Returns a function that restarts the broker with partition 0 as it is now. No cleaner may work on it at this moment. */
+  remember(topic: string): () => Promise<void> {
+    const [log, kept] = [`${this.brokers.logDir(1)}/${topic}-0`, `${this.brokers.logDir(1)}.kept`]
+    cpSync(log, kept, { recursive: true })
+    return async () => {
+      await this.brokers.stop()
+      rmSync(log, { recursive: true })
+      cpSync(kept, log, { recursive: true })
+      await this.brokers.start(1)
+    }
   }
 
   async settings(name: string): Promise<Settings> {

@@ -1,5 +1,11 @@
 /** Guards a mirrored topic. One record from another writer would take an offset that belongs to the source. */
-import { COPIED_PRODUCERS, MIRROR_CLIENT, SOURCE_KEY, STATE_KEY } from '../../../common/mirror.ts'
+import {
+  COPIED_PRODUCERS,
+  MIRROR_CLIENT,
+  MIRROR_TOPIC,
+  SOURCE_KEY,
+  STATE_KEY,
+} from '../../../common/mirror.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
 import { notLeader } from '../../replication/not-leader.ts'
 import type { Partition } from '../../replication/partition.ts'
@@ -26,6 +32,16 @@ export function takesMarker(partition: Partition, producerId: number): boolean {
 /** Frameworks add partitions at their start. This prevents that accident, so the client id is enough. */
 export function mustTakePartitions(topic: string, settings: Settings, clientId: string | null): void {
   if (settings.get(STATE_KEY) && clientId !== MIRROR_CLIENT) throw refusal(topic, 'more partitions')
+}
+
+/** After a move, the notes look like a leftover. */
+export function mustNotBeNotes(topic: string, settings: Settings): void {
+  if (topic !== MIRROR_TOPIC || settings.get('cleanup.policy') !== 'compact') return
+  throw new KafkaError(
+    'POLICY_VIOLATION',
+    `${topic} says which topics have moved and which ACLs the mirror has copied. Without it, the next apply revokes these ACLs. ` +
+      `If you mean it, first type: kafka-configs --alter --topic ${topic} --add-config cleanup.policy=delete`,
+  )
 }
 
 /** The mirror repeats `mirror.source` in each change of settings. So a change that comes after the cut-over fails. */

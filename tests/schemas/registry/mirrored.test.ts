@@ -101,7 +101,7 @@ test.each([
     expect(await runCommand(options, { name })).toMatchObject({ problems: [], isDone: true })
     expect(await serves(registry, last, 3)).toBe(false)
     const fresh = await registry.register('new', fixed(9))
-    expect(fresh).toBeGreaterThan(name === 'fail-over' ? 100_000 : last)
+    expect(fresh).toBeGreaterThan(100_000)
     const later = kept(await startTestRegistry(target.bootstrap))
     expect([await serves(later, first, 1), await later.register('next', fixed(10))]).toEqual([
       true,

@@ -20,7 +20,7 @@ interface Log {
 }
 
 export interface Books {
-  /** By `TOPIC-PARTITION`. */
+  /** The key of a log is `TOPIC-PARTITION`. */
   readonly logs: ReadonlyMap<string, Log>
   /** The committed offset of each teller. */
   readonly offsets: readonly number[]
