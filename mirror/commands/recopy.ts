@@ -35,9 +35,12 @@ export async function recopy({ mirror, chosen }: Job): Promise<SteerReport> {
   })
   if (refusals.length > 0) return { topics: [], problems: refusals, remarks: [] }
   const mirrored = chosen.filter(isMirrored)
-  const kept = allChecked(await settingsOf(target, mirrored)).flatMap(({ name, entries }): Entry[] => {
+  const kept = allChecked(await settingsOf(target, mirrored)).flatMap(({ name, entries }, index): Entry[] => {
     const note = notes.get('topic', name)
-    return note ? [['topic', name, { ...note, own: ownSettings(overridesOf(entries), note.written) }]] : []
+    const { id } = mirrored[index]!.ours
+    return note
+      ? [['topic', name, { ...note, id, own: ownSettings(overridesOf(entries), note.written) }]]
+      : []
   })
   const [here, there] = await Promise.all([readGroups(mirror, target), readGroups(mirror, mirror.source)])
   const [names, theirs] = [new Set(namesOf(mirrored)), indexed(there.offsets)]
