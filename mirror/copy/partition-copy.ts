@@ -68,7 +68,10 @@ export class PartitionCopy {
     const takesGaps =
       this.#acceptsLossAt(end) && (start > end || (await openTransactionsAt(ours)).length === 0)
     if (stoppedBy === 'missed-tombstones' && !takesGaps) return this.#stopAt(ours, end, stoppedBy)
-    if (stop !== undefined) await notes.write(['stop', this.#key, null])
+    if (stop !== undefined) {
+      await mustBeCopying(ours, end)
+      await notes.write(['stop', this.#key, null])
+    }
     if (theirs.epoch > (notes.get('epoch', this.#key)?.epoch ?? -1))
       await notes.write(['epoch', this.#key, { epoch: theirs.epoch }])
     const position = { theirs, ours, end, next: end, logStartOffset: -1, takesGaps }
@@ -128,6 +131,7 @@ export class PartitionCopy {
       (this.#surveyed?.isFirstCopy ?? end === 0) && place.partition < (note?.partitions ?? Infinity)
     const beginsThere = isRepartition(place.topic) || (isExpired && isFirstCopy)
     if (!beginsThere && !this.#acceptsLossAt(end)) {
+      await mustBeCopying(ours, end)
       const what = `The source has removed the offsets ${end} to ${start - 1} of ${partitionName(place)} before they were copied.`
       throw new Stop(
         problem(
@@ -166,8 +170,7 @@ export class PartitionCopy {
 
   async #stopAt(to: Leadership, end: number, kind: 'diverged' | 'missed-tombstones'): Promise<never> {
     const { place } = this
-    // This fails after a cut-over. The log then differs because clients have written to it.
-    await appendOne({ to, end }, 'copying')
+    await mustBeCopying(to, end)
     await this.#mirror.notes.write(['stop', this.#key, { end, kind }])
     if (kind === 'diverged') throw new Stop(diverged(place, end - 1))
     const what = `The copy of ${partitionName(place)} was behind for longer than the source's delete.retention.ms, or has gone back. It may miss tombstones after offset ${end}, so deleted keys would stay here.`
@@ -192,4 +195,9 @@ export class PartitionCopy {
       this.place.partition
     ]
   }
+}
+
+/** A copier learns late of a cut-over or a fail-over. It must not judge the log then, because others have written to it. */
+function mustBeCopying(to: Leadership, end: number): Promise<void> {
+  return appendOne({ to, end }, 'copying')
 }
