@@ -296,8 +296,9 @@ export class BrokerServer {
     this.#closers.push('tiered storage', this.#tier!.start(parts.replicas, backup))
   }
 
-  #startCoordinators({ groups, transactions, channels }: BrokerParts): void {
+  #startCoordinators({ groups, transactions, channels, quickChannels }: BrokerParts): void {
     this.#closers.push('channels to brokers', () => channels.close())
+    this.#closers.push('quick channels to brokers', () => quickChannels.close())
     groups.start()
     this.#closers.push('groups', () => groups.close())
     transactions.start()
@@ -469,6 +470,7 @@ export class BrokerServer {
         createTopic,
       }),
       channels,
+      quickChannels: new BrokerChannels({ metadata, connect: (broker) => this.#peer(broker) }),
       verification: this.#createVerification(metadata),
       topics,
       producerIds,

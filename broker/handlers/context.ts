@@ -44,6 +44,8 @@ export interface BrokerParts {
   readonly transactions: TransactionCoordinator
   /** Connections to other brokers, for the coordinators. */
   readonly channels: BrokerChannels
+  /** Further connections, for requests that wait for nothing and have a short timeout. */
+  readonly quickChannels: BrokerChannels
   readonly verification: TransactionVerification
   readonly fetchSessions: FetchSessions
   readonly traffic: Traffic

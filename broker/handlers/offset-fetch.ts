@@ -8,15 +8,17 @@
  * - v8 can ask for several groups (KIP-709).
  * - v9 adds members of the consumer protocol, v10 topic ids (KIP-848).
  */
+import { OFFSETS_TOPIC } from '../coordinator/group-coordinator.ts'
 import type { OffsetReader } from '../coordinator/groups/consumer/commit-rules.ts'
 import type { CommittedOffset, CommittedOffsets } from '../coordinator/groups/offsets.ts'
+import { hasSuccessor } from '../coordinator/successors.ts'
 import type { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
 import { type ErrorName, errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import { lazyMap } from '../../common/protocol/lazy-list.ts'
 import { type RequestOf, type ResponseOf, ZERO_UUID } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
-import { answerEach } from './support/long-lists.ts'
+import { answerEach, visitEach } from './support/long-lists.ts'
 import { TooCostlyError } from './support/request-budget.ts'
 import { demand } from './support/rights.ts'
 
@@ -50,20 +52,39 @@ interface AskedGroup {
 export const offsetFetch: Handler<typeof OffsetFetch> = async (request, context) => {
   const { apiVersion } = context
   const { requireStable } = request
+  const lost = requireStable ? await lostPartitions(request, context) : []
+  const answerOf = (asked: AskedGroup): ReturnType<typeof answerGroup> =>
+    lost.length > 0 && lost.includes(context.groups.partitionOf(asked.groupId))
+      ? { groupId: asked.groupId, topics: [], errorCode: errorCode('NOT_COORDINATOR') }
+      : answerGroup(asked, context)
   if (apiVersion >= FIRST_VERSION_WITH_GROUPS) {
     return {
       groups: await answerEach(context, request.groups, ({ groupId, topics, memberId, memberEpoch }) => {
         const reader = { memberId, memberEpoch }
-        return answerGroup({ groupId, topics: askedTopics(topics, context), requireStable, reader }, context)
+        return answerOf({ groupId, topics: askedTopics(topics, context), requireStable, reader })
       }),
     }
   }
   const asked = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
   const group = { groupId: request.groupId, topics: asked, requireStable }
   // Even one group is weighed: the request may repeat a partition whose commit has long metadata.
-  const [answer] = await answerEach(context, [group], (only) => answerGroup(only, context))
+  const [answer] = await answerEach(context, [group], answerOf)
   const { topics, errorCode: groupError } = answer!
   return { topics, errorCode: groupError ?? 0 }
+}
+
+/** The partitions of the request's groups that another broker leads by now. With an old offset, a transactional job would write its output twice. */
+async function lostPartitions(
+  request: RequestOf<typeof OffsetFetch>,
+  context: RequestContext,
+): Promise<number[]> {
+  const indexes = new Set<number>()
+  await visitEach<{ readonly groupId: string }>(
+    context.apiVersion >= FIRST_VERSION_WITH_GROUPS ? request.groups : [request],
+    ({ groupId }) => void indexes.add(context.groups.partitionOf(groupId)),
+  )
+  const areLost = await Promise.all([...indexes].map((index) => hasSuccessor(context, OFFSETS_TOPIC, index)))
+  return [...indexes].filter((_, at) => areLost[at])
 }
 
 function askedTopics(

@@ -21,6 +21,9 @@ export const offsetForLeaderEpoch: Handler<typeof OffsetForLeaderEpoch> = async 
       answerPartition<PartitionResponse>(
         () => {
           if (!seesAll) demand(context, 'describe', 'Topic', topic)
+          // A follower also tells another broker that its epoch is over (coordinator/successors.ts).
+          if (request.replicaId >= 0)
+            context.replicas.partition(topic, partition)?.checkEpoch(currentLeaderEpoch)
           const { log } = context.replicas.leader(topic, partition, currentLeaderEpoch)
           const end = log.endOffsetForEpoch(leaderEpoch)
           return { partition, errorCode: 0, leaderEpoch: end.epoch, endOffset: end.endOffset }

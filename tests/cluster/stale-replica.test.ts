@@ -3,11 +3,13 @@
  * must not hear from it that its offset does not exist, nor get an old committed offset: the consumer would read
  * records again. Machines, network and time are those of the simulation.
  */
+import { OFFSETS_TOPIC } from '../../broker/coordinator/group-coordinator.ts'
 import { CreateTopics } from '../../common/protocol/apis/create-topics.ts'
 import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
 import { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
 import { Produce } from '../../common/protocol/apis/produce.ts'
 import { errorName } from '../../common/protocol/errors.ts'
+import { partitionOfKey } from '../../common/protocol/java-hash.ts'
 import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { Cluster } from '../simulation/cluster.ts'
 import { Coordinator } from '../simulation/coordinators.ts'
@@ -64,9 +66,10 @@ async function commit(committedOffset: number): Promise<void> {
 }
 
 /** The committed offset that the broker gives, or its error. */
-async function committedAt(brokerId: number): Promise<number | string | undefined> {
+async function committedAt(brokerId: number, requireStable = false): Promise<number | string | undefined> {
   const groups = [{ groupId: NAME, topics: [{ name: NAME, partitionIndexes: [0] }] }]
-  const group = (await cluster.client.send('offsets', brokerId, OffsetFetch, 8, { groups }))?.groups[0]
+  const group = (await cluster.client.send('offsets', brokerId, OffsetFetch, 8, { groups, requireStable }))
+    ?.groups[0]
   if (group === undefined) return undefined
   return group.errorCode === 0 ? group.topics[0]?.partitions[0]?.committedOffset : errorName(group.errorCode)
 }
@@ -136,4 +139,47 @@ test('a coordinator that was cut off does not give the offsets that it had befor
   expect(answers).not.toContain(1)
   expect(answers).toContain('COORDINATOR_LOAD_IN_PROGRESS')
   expect(later).toBe(2)
+})
+
+/** The brokers with these ids lose only the quorum. */
+function cutFromQuorum(...ids: number[]): void {
+  for (const { host } of cluster.brokers.filter(({ id }) => ids.includes(id))) {
+    cluster.network.cut(host, QUORUM_HOST)
+    cluster.network.cut(QUORUM_HOST, host)
+  }
+}
+
+test('a coordinator that has not heard of its successor gives no old offset as stable', async () => {
+  const play = async () => {
+    await create()
+    await commit(1)
+    const id = (await coordinator().find())!
+    cutFromQuorum(id)
+    await cluster.poll(() => !state().isr.includes(id))
+    await commit(2)
+    const first = await committedAt(id, true)
+    // Now only the third broker can tell it.
+    const { partitions } = cluster.quorum.image.topics.get(OFFSETS_TOPIC)!
+    const { leader } = partitions[partitionOfKey(NAME, partitions.length)]!
+    cluster.network.cut(cluster.brokers[id - 1]!.host, cluster.brokers[leader - 1]!.host)
+    return [first, await committedAt(id, true)]
+  }
+  expect(await cluster.world.until(play(), LIMIT_MS, 'it has answered')).toEqual([
+    'NOT_COORDINATOR',
+    'NOT_COORDINATOR',
+  ])
+})
+
+test('a coordinator gives stable offsets without the quorum, also after the other brokers have died', async () => {
+  const play = async () => {
+    await create()
+    await commit(1)
+    const id = (await coordinator().find())!
+    cutFromQuorum(1, 2, 3)
+    await cluster.world.sleep(30_000)
+    const first = await committedAt(id, true)
+    for (const broker of cluster.brokers) if (broker.id !== id) broker.kill()
+    return [first, await committedAt(id, true)]
+  }
+  expect(await cluster.world.until(play(), LIMIT_MS, 'it has answered')).toEqual([1, 1])
 })

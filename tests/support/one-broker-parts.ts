@@ -174,6 +174,7 @@ export async function openParts(options: PartsOptions = {}): Promise<OneBrokerPa
         groups: {} as GroupCoordinator,
         transactions: {} as TransactionCoordinator,
         channels: {} as BrokerChannels,
+        quickChannels: {} as BrokerChannels,
         verification: {} as TransactionVerification,
         producerIds: {} as ProducerIds,
         apiVersion,
