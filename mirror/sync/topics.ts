@@ -166,13 +166,13 @@ function firstNote(
     held: {},
     starts: [],
   }
-  if (state === 'waiting')
-    return {
-      ...note,
-      isSecondCopy: former !== undefined && (former.isSecondCopy || former.id !== ours?.id),
-      // The copier raises the log start offset of a new copy. This entry does it if the copier dies in between.
-      starts: offsets.some(Boolean) ? [{ sinceMs: 0, offsets }] : [],
-    }
+  if (state === 'waiting') {
+    const isSecondCopy = former !== undefined && (former.isSecondCopy || former.id !== ours?.id)
+    // The copier raises the log start offset of a new copy. This entry does it if the copier dies in between. For a second copy it
+    // waits, because a restore may bring the first copy back before the note has an id.
+    const first = { sinceMs: isSecondCopy ? nowMs : 0, offsets }
+    return { ...note, isSecondCopy, starts: offsets.some(Boolean) ? [first] : [] }
+  }
   if (starts.includes(undefined)) return undefined
   // The age of this copy is not known, and the operator wants the records that the source has deleted.
   return {

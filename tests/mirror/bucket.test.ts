@@ -278,27 +278,31 @@ test('a deleted topic comes back mirrored under its name, and not under another'
   expect(await here.readUpTo('own', 'other')).toEqual(['open', 'own'])
 })
 
-test('a restored copy keeps the records that a later copy has lacked', async () => {
-  const followAtOnce = async (): Promise<void> => {
-    const own = new Mirror({ ...options(), delayMs: 0 })
-    const pairs = (await look(own)).pairs.filter(isLinked)
+test.each([
+  ['for good', 2, 0],
+  ['for the delay, if the mirror has died after creating that copy', 1, 86_400_000],
+])('a restored copy keeps the records that a later copy has lacked, %s', async (_, rounds, delayMs) => {
+  const follow = async (): Promise<void> => {
+    const own = new Mirror({ ...options(), delayMs })
+    const { pairs } = await look(own)
     await syncTopics(own, pairs)
-    await followLogStarts(own, pairs)
+    await followLogStarts(own, pairs.filter(isLinked))
     own.close()
+    await here.client.waitUntilServed('t')
   }
   for (const value of 'abc') await there.t.write([value])
   await copied()
   await here.point()
   await stopMirror()
+  await follow()
   const id = (await here.admin.metadata(['t'])).topics[0]!.topicId
   await deleteRecords(there.admin, [{ ...T, partition: 0, offset: FAR + 1 }])
   await here.client.deleteTopic('t')
-  await copied()
-  await stopMirror()
-  await followAtOnce()
+  await waitUntil(async () => (await run('status')).topics[0]?.state === 'waiting', 't is gone')
+  for (let round = 0; round < rounds; round++) await follow()
   await here.client.deleteTopic('t')
   await restoreTopic(here.site, { ...T, id }, YES)
-  await followAtOnce()
+  await follow()
   expect(await here.t.read(FAR)).toEqual(['a', 'b', 'c'])
 })
 
