@@ -78,7 +78,8 @@ export const mirrorInstaller: Installer<WantedMirror> = {
       )
     }
     const isNew = !able.some(({ found }) => parseSecrets(found.secrets?.text ?? '').has(name))
-    if (isNew && folder !== undefined) return { first: on(able[0]!, await keeping(folder, name, used)) }
+    if (isNew && inFile === used && folder !== undefined)
+      return { first: on(able[0]!, await keeping(folder, name, used)) }
     if (inFile === undefined || inFile === used) return {}
     const why =
       inFile instanceof Error
@@ -90,7 +91,7 @@ export const mirrorInstaller: Installer<WantedMirror> = {
 
 /** A restore has neither the hosts nor the file `from`. It has the secrets file, which gets each secret of the cluster's folder. */
 async function keeping(folder: string, name: string, text: string): Promise<Pending[]> {
-  if ((await secretsInFolder(folder, [name])).has(name)) return []
+  if ((await secretsInFolder(folder, [name])).get(name)?.text === text) return []
   const done = "kept the source's settings among the cluster's secrets"
   return [
     {
