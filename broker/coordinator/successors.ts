@@ -16,23 +16,26 @@ export interface SuccessorParts {
   readonly quickChannels: Pick<BrokerChannels, 'request'>
 }
 
-/** Whether this broker counts itself as the leader, and another replica knows a later leader epoch. A silent replica does not count. */
-export async function hasSuccessor(
+/** The partitions that this broker believes it leads, although another replica knows a later leader epoch. A silent replica does not count. */
+export async function takenOver(
   { brokerId, metadata, quickChannels }: SuccessorParts,
   topic: string,
-  partition: number,
-): Promise<boolean> {
-  const state = metadata.image.topics.get(topic)?.partitions[partition]
-  if (state?.leader !== brokerId) return false
-  const { leaderEpoch, replicas } = state
-  const partitions = [{ partition, currentLeaderEpoch: leaderEpoch, leaderEpoch }]
-  const request = { replicaId: brokerId, topics: [{ topic, partitions }] }
-  const asked = replicas
-    .filter((id) => id !== brokerId)
-    .map((id) =>
-      quickChannels.request(id, OffsetForLeaderEpoch, VERSION, request, TIMEOUT_MS).catch(() => undefined),
-    )
-  return (await Promise.all(asked)).some(
-    (answer) => answer?.topics[0]?.partitions[0]?.errorCode === errorCode('FENCED_LEADER_EPOCH'),
-  )
+  indexes: ReadonlySet<number>,
+): Promise<number[]> {
+  const states = metadata.image.topics.get(topic)?.partitions ?? []
+  const led = states.filter(({ index, leader }) => leader === brokerId && indexes.has(index))
+  const others = new Set(led.flatMap(({ replicas }) => replicas).filter((id) => id !== brokerId))
+  const asked = [...others].map((id) => {
+    const partitions = led
+      .filter(({ replicas }) => replicas.includes(id))
+      .map(({ index, leaderEpoch }) => ({ partition: index, currentLeaderEpoch: leaderEpoch, leaderEpoch }))
+    const request = { replicaId: brokerId, topics: [{ topic, partitions }] }
+    return quickChannels
+      .request(id, OffsetForLeaderEpoch, VERSION, request, TIMEOUT_MS)
+      .catch(() => undefined)
+  })
+  return (await Promise.all(asked))
+    .flatMap((answer) => answer?.topics[0]?.partitions ?? [])
+    .filter((answer) => answer.errorCode === errorCode('FENCED_LEADER_EPOCH'))
+    .map(({ partition }) => partition)
 }

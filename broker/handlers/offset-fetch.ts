@@ -11,7 +11,7 @@
 import { OFFSETS_TOPIC } from '../coordinator/group-coordinator.ts'
 import type { OffsetReader } from '../coordinator/groups/consumer/commit-rules.ts'
 import type { CommittedOffset, CommittedOffsets } from '../coordinator/groups/offsets.ts'
-import { hasSuccessor } from '../coordinator/successors.ts'
+import { takenOver } from '../coordinator/successors.ts'
 import type { OffsetFetch } from '../../common/protocol/apis/offset-fetch.ts'
 import { type ErrorName, errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import { lazyMap } from '../../common/protocol/lazy-list.ts'
@@ -52,23 +52,23 @@ interface AskedGroup {
 export const offsetFetch: Handler<typeof OffsetFetch> = async (request, context) => {
   const { apiVersion } = context
   const { requireStable } = request
-  const lost = requireStable ? await lostPartitions(request, context) : []
-  const answerOf = (asked: AskedGroup): ReturnType<typeof answerGroup> =>
-    lost.length > 0 && lost.includes(context.groups.partitionOf(asked.groupId))
-      ? { groupId: asked.groupId, topics: [], errorCode: errorCode('NOT_COORDINATOR') }
-      : answerGroup(asked, context)
+  const lost = await lostPartitions(request, context)
   if (apiVersion >= FIRST_VERSION_WITH_GROUPS) {
     return {
       groups: await answerEach(context, request.groups, ({ groupId, topics, memberId, memberEpoch }) => {
         const reader = { memberId, memberEpoch }
-        return answerOf({ groupId, topics: askedTopics(topics, context), requireStable, reader })
+        return answerGroup(
+          { groupId, topics: askedTopics(topics, context), requireStable, reader },
+          lost,
+          context,
+        )
       }),
     }
   }
   const asked = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
   const group = { groupId: request.groupId, topics: asked, requireStable }
   // Even one group is weighed: the request may repeat a partition whose commit has long metadata.
-  const [answer] = await answerEach(context, [group], answerOf)
+  const [answer] = await answerEach(context, [group], (only) => answerGroup(only, lost, context))
   const { topics, errorCode: groupError } = answer!
   return { topics, errorCode: groupError ?? 0 }
 }
@@ -83,8 +83,7 @@ async function lostPartitions(
     context.apiVersion >= FIRST_VERSION_WITH_GROUPS ? request.groups : [request],
     ({ groupId }) => void indexes.add(context.groups.partitionOf(groupId)),
   )
-  const areLost = await Promise.all([...indexes].map((index) => hasSuccessor(context, OFFSETS_TOPIC, index)))
-  return [...indexes].filter((_, at) => areLost[at])
+  return await takenOver(context, OFFSETS_TOPIC, indexes)
 }
 
 function askedTopics(
@@ -97,6 +96,7 @@ function askedTopics(
 
 function answerGroup(
   { groupId, topics: asked, requireStable, reader }: AskedGroup,
+  lost: readonly number[],
   context: RequestContext,
 ): GroupAnswer & { topics: TopicAnswer[] } {
   const elements = asked?.reduce((sum, { partitionIndexes }) => sum + 1 + partitionIndexes.length, 0) ?? 0
@@ -114,6 +114,8 @@ function answerGroup(
         'this broker was cut off, and another may have newer offsets',
       )
     }
+    if (lost.includes(context.groups.partitionOf(groupId)))
+      throw new KafkaError('NOT_COORDINATOR', 'another broker has taken over the group')
     const topics = (asked ?? everything(offsets, context)).map((topic) =>
       answerTopic(topic, offsets, requireStable, context),
     )

@@ -149,26 +149,29 @@ function cutFromQuorum(...ids: number[]): void {
   }
 }
 
-test('a coordinator that has not heard of its successor gives no old offset as stable', async () => {
-  const play = async () => {
-    await create()
-    await commit(1)
-    const id = (await coordinator().find())!
-    cutFromQuorum(id)
-    await cluster.poll(() => !state().isr.includes(id))
-    await commit(2)
-    const first = await committedAt(id, true)
-    // Now only the third broker can tell it.
-    const { partitions } = cluster.quorum.image.topics.get(OFFSETS_TOPIC)!
-    const { leader } = partitions[partitionOfKey(NAME, partitions.length)]!
-    cluster.network.cut(cluster.brokers[id - 1]!.host, cluster.brokers[leader - 1]!.host)
-    return [first, await committedAt(id, true)]
-  }
-  expect(await cluster.world.until(play(), LIMIT_MS, 'it has answered')).toEqual([
-    'NOT_COORDINATOR',
-    'NOT_COORDINATOR',
-  ])
-})
+test.each([true, false])(
+  'a coordinator that has not heard of its successor gives no old offset (requireStable: %s)',
+  async (isStable) => {
+    const play = async () => {
+      await create()
+      await commit(1)
+      const id = (await coordinator().find())!
+      cutFromQuorum(id)
+      await cluster.poll(() => !state().isr.includes(id))
+      await commit(2)
+      const first = await committedAt(id, isStable)
+      // Now only the third broker can tell it.
+      const { partitions } = cluster.quorum.image.topics.get(OFFSETS_TOPIC)!
+      const { leader } = partitions[partitionOfKey(NAME, partitions.length)]!
+      cluster.network.cut(cluster.brokers[id - 1]!.host, cluster.brokers[leader - 1]!.host)
+      return [first, await committedAt(id, isStable)]
+    }
+    expect(await cluster.world.until(play(), LIMIT_MS, 'it has answered')).toEqual([
+      'NOT_COORDINATOR',
+      'NOT_COORDINATOR',
+    ])
+  },
+)
 
 test('a coordinator gives stable offsets without the quorum, also after the other brokers have died', async () => {
   const play = async () => {
