@@ -23,13 +23,13 @@ export interface Downloads {
 }
 
 /** The etcd for clusters whose cluster.yaml names none. */
-export const DEFAULT_ETCD: EtcdSource = {
+export const DEFAULT_ETCD = {
   version: '3.6.14',
   sha256: {
     x64: 'ffe840ff9295808e88cce2794a18a5ac87f12a5203c8314d0bf6aa119b41bac5',
     arm64: 'fa1b80565ee6fc2df1ae6f57a508b221f3ecc7d591c317c581cd8281b0842b3e',
   },
-}
+} satisfies EtcdSource
 
 const DOWNLOAD_TIMEOUT_MS = 300_000
 const VERSION_TIMEOUT_MS = 10_000

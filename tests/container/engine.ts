@@ -65,12 +65,12 @@ tmp_dir = "${folder}/tmp"
     const context = `${this.#folder}/node`
     const [architecture, itsName] =
       process.arch === 'arm64' ? (['arm64', 'arm64'] as const) : (['x64', 'amd64'] as const)
-    const { version, sha256 } = DEFAULT_ETCD as Extract<typeof DEFAULT_ETCD, { version: string }>
+    const { version, sha256 } = DEFAULT_ETCD
     const files = {
       'usr/local/bin/node': process.execPath,
       'opt/npm': path.join(realpathSync((await execa`which npm`).stdout), '../..'),
       'opt/authorities.pem': process.env['NODE_EXTRA_CA_CERTS'] ?? '/etc/ssl/certs/ca-certificates.crt',
-      [`tmp/etcd/etcd-v${version}-linux-${itsName}-${sha256[architecture]!.slice(0, 12)}`]: etcd,
+      [`tmp/etcd/etcd-v${version}-linux-${itsName}-${sha256[architecture].slice(0, 12)}`]: etcd,
     }
     for (const [to, from] of Object.entries(files))
       cpSync(from, `${context}/root/${to}`, { recursive: true, dereference: true })

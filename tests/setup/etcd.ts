@@ -1,21 +1,22 @@
 /**
- * etcd 3.6, built from its Go module where Go is installed. Otherwise the package of Debian or Ubuntu, which
- * is older.
+ * The etcd that clusters get by default, built from its Go module where Go is installed. Otherwise the package of
+ * Debian or Ubuntu, which is older.
  */
 import { existsSync } from 'node:fs'
 import { rename } from 'node:fs/promises'
 import path from 'node:path'
 import { execa } from 'execa'
+import { DEFAULT_ETCD } from '../../provision/release/sources.ts'
 import { TOOLS_FOLDER, type Availability, type Prerequisite } from './prerequisite.ts'
 
-const VERSION = 'v3.6.16'
-/** The go.mod there names the version. */
+const VERSION = `v${DEFAULT_ETCD.version}`
+/** The go.mod there must name the same version. */
 const SOURCE = path.join(import.meta.dirname, 'etcd')
 const BUILT = path.join(TOOLS_FOLDER, `etcd-${VERSION}`, 'etcd')
 const BUILD_TIMEOUT_MS = 900_000
 export interface EtcdProgram {
   readonly path: string
-  /** The version that etcd reports: "3.6.16". */
+  /** The version that etcd reports, such as "3.6.14". */
   readonly version: string
 }
 
