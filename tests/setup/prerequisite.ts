@@ -3,13 +3,16 @@
  * one file of this folder. `npm run test:setup` ensures all of them, and a test file merely
  * finds them.
  */
+import { existsSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 
+const IN_CHECKOUT = path.resolve(import.meta.dirname, '../../.test-tools')
+
 /**
- * Where prerequisites keep what they built or downloaded. The folder survives between runs and is never
- * committed.
+ * Where prerequisites keep what they built or downloaded, each under a name with its version. Checkouts can share the folder through
+ * a symbolic link. It is resolved here, because Python and conda write absolute paths into their environments.
  */
-export const TOOLS_FOLDER = path.resolve(import.meta.dirname, '../../.test-tools')
+export const TOOLS_FOLDER = existsSync(IN_CHECKOUT) ? realpathSync(IN_CHECKOUT) : IN_CHECKOUT
 
 /** Either the values (paths, versions) that tests need of a prerequisite, or what is missing and why. */
 export type Availability<T> =
