@@ -16,7 +16,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..')
  */
 export function unpackFormerRelease(
   folder: string,
-  commit: '5d4c42a' | '1ca2807' | '632c876d' = '5d4c42a',
+  commit: '5d4c42a' | '1ca2807' | '632c876d' | 'f7c6d63b' = '5d4c42a',
 ): void {
   const archive = readFileSync(path.join(ROOT, `tests/fixtures/checkout-${commit}.tar.br`))
   mkdirSync(folder)
