@@ -1,24 +1,31 @@
 /**
  * Earlier releases, to run beside the present one and to provision hosts. A clone may not have their commits. The
  * repository therefore has the output of `git archive COMMIT` for the folders that the programs need, compressed with
- * Brotli.
+ * Brotli. `npm run release` adds an archive for each new version.
  */
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
+const FIXTURES = path.join(ROOT, 'tests/fixtures')
+
+/** The oldest first. The fixtures of 0.1 to 0.4 have the names of their commits, and later ones have their versions. */
+export const RELEASES: readonly string[] = ['5d4c42a', '1ca2807', '632c876d', 'f7c6d63b'].concat(
+  readdirSync(FIXTURES)
+    .flatMap((name) => /^checkout-(\d+\.\d+\.\d+)\.tar\.br$/.exec(name)?.[1] ?? [])
+    .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true })),
+)
+
+export const LAST_RELEASE = RELEASES.at(-1)!
 
 /**
  * Creates `folder` and unpacks the release into it. The release runs with the packages of this checkout, and
  * builds releases from them.
  */
-export function unpackFormerRelease(
-  folder: string,
-  commit: '5d4c42a' | '1ca2807' | '632c876d' | 'f7c6d63b' = '5d4c42a',
-): void {
-  const archive = readFileSync(path.join(ROOT, `tests/fixtures/checkout-${commit}.tar.br`))
+export function unpackFormerRelease(folder: string, release = RELEASES[0]!): void {
+  const archive = readFileSync(path.join(FIXTURES, `checkout-${release}.tar.br`))
   mkdirSync(folder)
   execFileSync('tar', ['-x', '-C', folder], { input: brotliDecompressSync(archive) })
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(folder, 'node_modules'))
