@@ -45,9 +45,21 @@ const PARTS: readonly Part[] = [
     words: (minutes) => ['sim', '--processes', '2', '--minutes', String(minutes)],
   },
   {
+    name: 'mistakes',
+    doc: "the same with an operator's mistakes, and point-in-time restores",
+    share: 0.05,
+    words: (minutes) => ['sim', '--mistakes', '--minutes', String(minutes)],
+  },
+  {
+    name: 'mirror',
+    doc: 'the same with a cut-over or a fail-over to a second cluster',
+    share: 0.05,
+    words: (minutes) => ['sim', '--mirror', '--minutes', String(minutes)],
+  },
+  {
     name: 'chaos',
     doc: 'real brokers and a real quorum, broken under real clients',
-    share: 0.3,
+    share: 0.2,
     words: (minutes) => ['chaos', '--minutes', String(minutes)],
   },
   {
