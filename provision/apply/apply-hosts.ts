@@ -2,6 +2,7 @@
  * The commands for hosts. Each connects to the hosts, and locks them if it changes something. An error names the host
  * on which it happened, and ends the command.
  */
+import { remarksOnRootDisks } from '../steps/device.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { carryOut, lookAtAll } from './apply.ts'
 import { addedBrokers, leavingWithReplicas } from './changed-processes.ts'
@@ -149,7 +150,7 @@ export async function provisionHosts(
         risks,
         ...sorted(deeds),
         ...users,
-        remarks: [...users.remarks, ...(look.companionRemarks ?? [])],
+        remarks: [...users.remarks, ...(look.companionRemarks ?? []), ...unencrypted(hosts, target)],
         ...(serviceFailures.length > 0 && { serviceFailures }),
         ...(connectFailures.length > 0 && { connectFailures }),
       }
@@ -196,7 +197,7 @@ export async function planHosts(
       risks: risksOf(hosts, look, file, releases.back),
       undone: [...undone, ...releases.undone],
       lastRun: run.record.runs.at(-1) ?? null,
-      remarks: [...look.remarks, ...roomForMore(hosts[0]!)],
+      remarks: [...look.remarks, ...unencrypted(hosts, target), ...roomForMore(hosts[0]!)],
     }
   })
 }
@@ -295,4 +296,9 @@ function sorted(deeds: readonly ServiceStart[]): Pick<ProvisionHostsResult, 'sta
   const those = (wanted: ServiceStart['what']): UnitOnNode[] =>
     deeds.filter(({ what }) => what === wanted).map(({ node, unit }) => ({ node, unit }))
   return { started: those('started'), restarted: those('restarted') }
+}
+
+/** The operator of a secure cluster may expect encryption at rest, too. */
+function unencrypted(hosts: readonly ReleasedHost[], target: HostsTarget): string[] {
+  return plannedMode(hosts[0]!.plan) === 'none' ? [] : remarksOnRootDisks(hosts, settingsOf(target))
 }

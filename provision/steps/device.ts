@@ -10,7 +10,7 @@ import { mappedDeviceOf } from '../commands/encryption.ts'
 import { reloadUnits } from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
 import { HostError } from '../ssh/host.ts'
-import { LOG_ACCESS } from '../commands/host-layout.ts'
+import { LOG_ACCESS, LOG_FOLDER } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import {
   ENCRYPTION_PAGE,
@@ -44,6 +44,21 @@ export async function lookAtDevice(node: Node, file: File): Promise<DeviceLook> 
     pending: looks.flatMap(({ pending }) => pending),
     remarks: looks.flatMap(({ remarks }) => remarks),
   }
+}
+
+/** Only a data device gets encrypted. On AWS, EBS encrypts every volume. */
+export function remarksOnRootDisks(
+  nodes: readonly Pick<Node, 'inventory'>[],
+  file: Pick<File, 'aws'>,
+): string[] {
+  const ids = nodes
+    .filter(({ inventory }) => disksOf(inventory).length === 0 && inventory.encrypt !== false)
+    .map(({ inventory }) => inventory.id)
+  if (file.aws !== undefined || ids.length === 0) return []
+  return [
+    `node${ids.length === 1 ? '' : 's'} ${ids.join(', ')}: brokerkit does not encrypt ${LOG_FOLDER}, because there is no dataDevice. ` +
+      `To encrypt records at rest, see ${ENCRYPTION_PAGE}. To keep it so, write "encrypt: false" for each of these nodes`,
+  ]
 }
 
 async function see(node: Node, disk: DataDisk): Promise<SeenDevice> {

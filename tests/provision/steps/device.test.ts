@@ -1,4 +1,4 @@
-import { lookAtDevice } from '../../../provision/steps/device.ts'
+import { lookAtDevice, remarksOnRootDisks } from '../../../provision/steps/device.ts'
 import type { Look, Node } from '../../../provision/hosts/node.ts'
 import { ScriptedHost } from '../../support/scripted-host.ts'
 
@@ -119,4 +119,17 @@ test('a node without a data device is not looked at', async () => {
   const { dataDevice: _unused, ...inventory } = nodeThatSees('').inventory
   expect(await ensure({ host, inventory })).toEqual([])
   expect(host.ran).toEqual([])
+})
+
+test('names the nodes whose records lie unencrypted on the root disk, unless cluster.yaml accepts that', () => {
+  const { dataDevice: _device, encrypt: _encrypt, ...bare } = nodeThatSees('').inventory
+  const nodes = [{ dataDevice: DEVICE }, {}, { encrypt: false }, {}].map((keys, index) => ({
+    inventory: { ...bare, ...keys, id: index + 1 },
+  }))
+  expect(remarksOnRootDisks(nodes, {})).toEqual([
+    expect.stringMatching(
+      /^nodes 2, 4: brokerkit does not encrypt \/home\/kafka\/logs, because there is no dataDevice/,
+    ),
+  ])
+  expect(remarksOnRootDisks([nodes[0]!, nodes[2]!], {})).toEqual([])
 })
