@@ -4,9 +4,9 @@
 FROM node:24-trixie-slim AS build
 WORKDIR /opt/kafka
 COPY package.json package-lock.json .npmrc ./
-RUN npm ci --omit=dev
+RUN npm ci --omit=dev && rm -r node_modules/node-linux-*/include
 COPY . .
-RUN node container/fetch-etcd.ts /usr/local/bin/etcd
+RUN node container/fetch-etcd.ts /usr/local/bin/etcd && node container/write-notices.ts
 
 FROM debian:13-slim
 # The second line of packages is for the health checks and start commands of compose files.

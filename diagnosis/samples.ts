@@ -6,3 +6,8 @@ export function samplesOf(text: string, name: string): { readonly label: string;
     value: Number(value),
   }))
 }
+
+/** The version of brokerkit in a broker's metrics. Brokers before 0.5 do not report it. */
+export function versionIn(text: string): string | undefined {
+  return samplesOf(text, 'kafka_runtime_version_info')[0]?.label
+}

@@ -4,11 +4,13 @@ import path from 'node:path'
 
 import { build } from 'esbuild'
 
+import { BUILT_IN_NOTICES, noticesOf, npmComponent } from '../provision/release/notices.ts'
+
 const ROOT = path.resolve(import.meta.dirname, '..')
 
 /** The text of each file, by its path. */
 export async function page(): Promise<Record<string, string>> {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: ROOT,
     entryPoints: { page: 'console/page/main.tsx' },
     outdir: 'lib/console',
@@ -18,11 +20,20 @@ export async function page(): Promise<Record<string, string>> {
     lineLimit: 200,
     format: 'esm',
     target: 'es2022',
+    metafile: true,
     banner: {
-      js: '// npm run generate writes this file from console/page/. It includes Preact and uPlot (both MIT licence).',
+      js: '// npm run generate writes this file from console/page/. Third-party licences are at its end.',
     },
   })
-  return Object.fromEntries(outputFiles.map((file) => [path.relative(ROOT, file.path), file.text]))
+  const bundled = Object.keys(metafile.inputs).flatMap(
+    (file) => /.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
+  )
+  const notices = noticesOf(
+    [...new Set(bundled)].toSorted().map((place) => npmComponent(path.join(ROOT, place))),
+  )
+  const files = Object.fromEntries(outputFiles.map((file) => [path.relative(ROOT, file.path), file.text]))
+  files['lib/console/page.js'] += `/*!\n${notices}*/\n`
+  return { ...files, [BUILT_IN_NOTICES.webUi]: notices }
 }
 
 // By itself this file builds only the page, which takes a fraction of the time of `npm run generate`.

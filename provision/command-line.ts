@@ -7,6 +7,7 @@ import process from 'node:process'
 import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander'
 
 import { asTyped } from '../common/runtime/as-typed.ts'
+import { ownVersion } from '../common/runtime/version.ts'
 import { DEFAULT_FOLDER, DEFAULT_PORT } from './local/provision-local.ts'
 import { takenByNpm, unknownWords } from './lost-words.ts'
 import { EXIT_CODES, isInterruption } from './operator/outcome.ts'
@@ -59,6 +60,7 @@ const program = new Command('npm run provision --')
       `Otherwise it runs three brokers on this machine, with their data in ${DEFAULT_FOLDER}.`,
   )
   .option('--json', 'print the outcome as one JSON object, without progress')
+  .version(versionText(), '--version', 'show the version of this brokerkit; status shows that of the cluster')
   .helpOption('--help', 'show this help')
   .helpCommand(false)
   .optionsGroup('Options for hosts:')
@@ -119,6 +121,11 @@ program.configureHelp({
       .call(helper, command, helper)
       .replace('Options:', () => `${verbsText()}\n\nOptions:`),
 })
+
+function versionText(): string {
+  const version = ownVersion()
+  return process.argv.includes('--json') ? JSON.stringify({ ok: true, version }) : `brokerkit ${version}`
+}
 
 function verbsText(): string {
   const width = Math.max(...VERBS.map(({ name }) => name.length)) + 4

@@ -8,7 +8,7 @@ import { nearestKey } from '../common/properties/nearest-key.ts'
 
 const PROGRAM = 'npm run provision --'
 /** npm's own options. They may come from an .npmrc, so they are ignored here. */
-const NPMS_OWN: ReadonlySet<string> = new Set(['help', 'json', 'yes'])
+const NPMS_OWN: ReadonlySet<string> = new Set(['help', 'json', 'version', 'yes'])
 
 /** Returns an error message if npm has taken options from the command line. `words` is what npm has left of it. */
 export function takenByNpm(

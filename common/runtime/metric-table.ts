@@ -350,6 +350,11 @@ export const METRICS = {
     help: 'Always 1. The label is the id of the release on a provisioned host, and otherwise the version of the package.',
     labels: ['release'],
   },
+  kafka_runtime_version_info: {
+    type: 'gauge',
+    help: 'Always 1. The label is the version of brokerkit that the broker runs, such as 0.5.0.',
+    labels: ['version'],
+  },
   kafka_runtime_state_entries: {
     type: 'gauge',
     help: 'Number of transactional ids, groups, producer ids and segments in the heap.',

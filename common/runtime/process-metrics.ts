@@ -1,10 +1,9 @@
 /** Registers the metrics of the process: memory, processor time, and how long its event loop kept others waiting. */
-import { existsSync, readFileSync } from 'node:fs'
-import path from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { RecentMax, watchTurns } from './loop-turns.ts'
 import type { Metrics } from './metrics.ts'
 import { heapUse } from './heap.ts'
+import { ownReleaseId, ownVersion } from './version.ts'
 
 const MICROSECONDS = 1e6
 const MILLISECONDS = 1e3
@@ -32,19 +31,11 @@ export function watchProcess(metrics: Metrics): () => void {
     ]
   })
   metrics.watch('kafka_runtime_uptime_seconds', () => process.uptime())
-  const release = ownRelease()
+  const version = ownVersion()
+  const release = ownReleaseId() ?? version
+  metrics.watch('kafka_runtime_version_info', () => [[version, 1]])
   metrics.watch('kafka_runtime_build_info', () => [[release, 1]])
   return watchEventLoop(metrics)
-}
-
-function ownRelease(): string {
-  const file = ['RELEASE', 'package.json']
-    .map((name) => path.resolve(import.meta.dirname, '../..', name))
-    .find(existsSync)
-  const { id, version } = JSON.parse(file === undefined ? '{}' : readFileSync(file, 'utf8')) as Partial<
-    Record<string, string>
-  >
-  return id ?? version ?? 'unknown'
 }
 
 function watchEventLoop(metrics: Metrics): () => void {

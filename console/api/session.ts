@@ -5,6 +5,8 @@ import type { Right, Role } from './rights.ts'
 export interface Session {
   readonly cluster: string
   readonly place: 'hosts' | 'local' | 'other'
+  /** The console's version of brokerkit. Only visitors who have logged in get it. */
+  readonly version?: string
   /** Set if the nodes run workers of Connect. */
   readonly hasConnect?: true
   readonly hasMirror?: true

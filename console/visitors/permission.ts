@@ -1,5 +1,6 @@
 /** Decides what a visitor may do. The server's refusals and the page's buttons both come from here. */
 import { asTyped } from '../../common/runtime/as-typed.ts'
+import { ownVersion } from '../../common/runtime/version.ts'
 import { hasRight, type Right, RIGHTS } from '../api/rights.ts'
 import type { Session } from '../api/session.ts'
 import { Refusal } from '../http/handler.ts'
@@ -17,12 +18,15 @@ export function refusalOf(rules: Rules, visitor: Visitor, right: Right): Refusal
   return new Refusal('locked', 'This session is read-only. Choose "Allow changes" first.')
 }
 
+const VERSION = ownVersion()
+
 export function sessionOf(rules: Rules, visitor: Visitor | undefined): Session {
   const { name, place, visitorsLogIn, web } = rules.settings
   const rights = Object.keys(RIGHTS) as Right[]
   return {
     cluster: name,
     place,
+    ...(visitor && { version: VERSION }),
     ...(rules.settings.connect && { hasConnect: true }),
     ...(rules.settings.mirror && { hasMirror: true }),
     ...(hasRegistry(rules) && { hasSchemas: true }),

@@ -4,7 +4,7 @@ import type { BackupAge } from '../../diagnosis/backup-problems.ts'
 import { bucketSignsIn, type BucketSigns } from '../../diagnosis/bucket-problems.ts'
 import type { CertificateDate } from '../../diagnosis/certificate-problems.ts'
 import type { ServiceSigns } from '../../diagnosis/node-problems.ts'
-import { samplesOf } from '../../diagnosis/samples.ts'
+import { samplesOf, versionIn } from '../../diagnosis/samples.ts'
 import { unreadableIn } from '../../diagnosis/schema-problems.ts'
 import type { OwnNode } from '../settings.ts'
 import type { HostSources } from './host-sources.ts'
@@ -39,6 +39,7 @@ export interface UnitReport extends ServiceSigns {
 }
 
 export interface BrokersReport {
+  readonly version?: string | undefined
   /** The shortest uptime among the node's brokers. */
   readonly uptimeMs: number
   /** The time since any broker of the node heard from the quorum. */
@@ -165,6 +166,7 @@ export class OwnNodeWatch {
     }
     const values = (name: string): number[] => texts.map((text) => samplesOf(text, name)[0]?.value ?? 0)
     const brokers = {
+      version: versionIn(texts[0]!),
       uptimeMs: Math.min(...values('kafka_runtime_uptime_seconds')) * 1_000,
       quorumSilentMs: Math.min(...values('kafka_metadata_quorum_silent_seconds')) * 1_000,
       isQuorumFull: values('kafka_metadata_quorum_full').some((value) => value > 0),

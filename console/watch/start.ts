@@ -9,6 +9,8 @@ import { errorLine } from '../../diagnosis/failed-check.ts'
 import type { Finding } from '../../diagnosis/finding.ts'
 import { findingsOf } from '../../diagnosis/findings.ts'
 import type { Place } from '../../diagnosis/places.ts'
+import { getVersions } from '../api/cluster.ts'
+import { fields, handler } from '../http/handler.ts'
 import type { Changing, Context, Failure, Neighbours, Watch } from '../parts.ts'
 import type { Picture } from '../picture/picture.ts'
 import { canSee, isGone, isMasked } from './blind-spots.ts'
@@ -117,6 +119,11 @@ export function startWatch(
     diagnose()
   }
 
+  const versions = handler(getVersions, fields(), async (_, visit) => {
+    const nodes = (await visit.sight()).cluster ? reports.nodesOf(picture.current) : []
+    return Object.fromEntries(nodes.map(({ id, report }) => [id, report?.brokers?.version]))
+  })
+
   const unsubscribe = picture.subscribe(update)
   const cancel = repeat(clock, () => TICK_MS, update)
   update()
@@ -129,7 +136,7 @@ export function startWatch(
       return () => void listeners.delete(listener)
     },
     bucket: () => bucket.current,
-    handlers: [connect, mirror].flatMap((one) => one?.handler ?? []),
+    handlers: [...[connect, mirror].flatMap((one) => one?.handler ?? []), versions],
     metrics: () => checks.metrics(),
     failures: () => [...checks.failures(), ...(broken ? [broken] : [])],
     canSee: (finding) =>

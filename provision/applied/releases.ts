@@ -1,7 +1,6 @@
 /** Finds out whether a run would take the hosts back to an older release. A release's id is a digest, so it tells no age. */
-import { readFile } from 'node:fs/promises'
-import path from 'node:path'
-
+import { compareVersions } from '../../common/runtime/version.ts'
+import { versionOfKit } from '../release/release.ts'
 import type { UsedReleases } from '../commands/release.ts'
 import type { Checkout } from './checkout.ts'
 import { Repository } from '../cluster-file/git.ts'
@@ -24,7 +23,7 @@ export class OwnKit {
   }
 
   static async in(root: string): Promise<OwnKit> {
-    const { version } = JSON.parse(await readFile(path.join(root, 'package.json'), 'utf8')) as Kit
+    const version = await versionOfKit(root)
     const repository = await Repository.around(root)
     const origin = repository && { commit: repository.head, isEdited: await repository.isEdited() }
     return new OwnKit({ version, ...origin }, repository)
@@ -80,6 +79,6 @@ export async function undoneRelease(
 
 function isOlder(kit: Kit | undefined, than: Kit | undefined): boolean {
   if (kit === undefined || than === undefined) return false
-  const order = kit.version.localeCompare(than.version, 'en', { numeric: true })
+  const order = compareVersions(kit.version, than.version)
   return order === 0 ? (kit.commit?.time ?? Infinity) < (than.commit?.time ?? 0) : order < 0
 }

@@ -16,7 +16,7 @@ import { propertiesByRelease } from '../steps/named-release.ts'
 import { isInterruption } from '../operator/outcome.ts'
 import { refreshCompanions } from './companions.ts'
 import { CONFIG_FILES } from '../commands/host-layout.ts'
-import { settingsWithoutTrust } from './planned-hosts.ts'
+import { settingsWithoutTrust, type HostsOptions } from './planned-hosts.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { propertiesOf } from '../plan/plan.ts'
 import { below, whileRecorded } from './recorded-run.ts'
@@ -26,6 +26,7 @@ import { differingKeys } from '../plan/settings-in-effect.ts'
 import type { ServiceStart, ReleasedHost } from '../steps/services.ts'
 import { textsOn } from '../steps/settings.ts'
 import type { Node } from '../hosts/node.ts'
+import { readUpgradeNotes, upgradeNotesLines, type UpgradeNotes } from './upgrade-notes.ts'
 import { withHosts, type ChangingOptions } from './with-hosts.ts'
 import { companionNamed } from '../cluster-file/companions/list.ts'
 
@@ -39,9 +40,14 @@ export interface UpgradeResult {
 }
 
 /** Throws ProvisionError. If some nodes already use the new release, the error names them and says how to go back. */
-export function upgradeHosts(target: HostsTarget, options: ChangingOptions): Promise<UpgradeResult> {
+export function upgradeHosts(
+  target: HostsTarget,
+  options: ChangingOptions,
+): Promise<UpgradeResult & UpgradeNotes> {
   return withHosts(target, options, (nodes) =>
     whileRecorded(nodes, target, options, 'upgrade', async (run, roll) => {
+      const notes = await readUpgradeNotes(nodes, options.root)
+      for (const line of upgradeNotesLines(notes)) options.progress.line(line)
       const hosts = await run.plannedHosts(nodes, target)
       const look = await lookAtAll(hosts, settingsOf(target), roll)
       if (look.view !== undefined && look.changes.some(isOfRelease))
@@ -50,9 +56,14 @@ export function upgradeHosts(target: HostsTarget, options: ChangingOptions): Pro
       const edits = look.changes.some(isSetting) ? await editsOf(nodes, target) : []
       const upgraded = await upgradeTo(hosts, look, roll, { file: settingsOf(target), edits })
       const ofCompanions = await refreshCompanions(nodes, target, roll, { installs: true })
-      return { ...upgraded, changes: [...upgraded.changes, ...ofCompanions] }
+      return { ...notes, ...upgraded, changes: [...upgraded.changes, ...ofCompanions] }
     }),
   )
+}
+
+/** Changes nothing and takes no lock. */
+export function previewUpgrade(target: HostsTarget, options: HostsOptions): Promise<UpgradeNotes> {
+  return withHosts(target, options, (nodes) => readUpgradeNotes(nodes, options.root))
 }
 
 /** Tells edits of cluster.yaml from settings that the new release writes differently. Without it, all differences are edits. */

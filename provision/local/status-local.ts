@@ -22,7 +22,9 @@ import { lackOfRoom, spaceAt } from './room-for-records.ts'
 import { securityHere } from './security-local.ts'
 import { localServices, type LocalService } from './companions-local.ts'
 import { withoutCanary } from '../../common/canary.ts'
-import { readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
+import { ownVersion } from '../../common/runtime/version.ts'
+import { versionIn } from '../../diagnosis/samples.ts'
+import { readAllMetrics, readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
 import type { SymptomFacts } from '../watch/symptoms.ts'
 import type { MirrorStatus } from '../../common/mirror.ts'
 import { MIRROR, type MirrorWishes } from '../cluster-file/companions/mirror.ts'
@@ -68,6 +70,8 @@ export interface LocalStatus {
   readonly security: SecurityMode
   readonly missingKeys: readonly KeyLack[]
   readonly clusterId: string | null
+  /** The versions of brokerkit that the running nodes report. Brokers before 0.5 report none. */
+  readonly versions: readonly string[]
   readonly bootstrap: readonly string[]
   /** The bootstrap servers for containers and other machines. Empty if no broker listens for them. */
   readonly bootstrapForOthers: readonly string[]
@@ -165,6 +169,7 @@ export async function localStatus(folder: string): Promise<LocalStatus | undefin
     security: mode,
     missingKeys,
     clusterId: state?.clusterId ?? null,
+    versions: await versionsOf(cluster),
     bootstrap: cluster.bootstrap,
     bootstrapForOthers: cluster.bootstrapForOthers,
     console: (await pageOf(cluster).catch(() => undefined)) ?? null,
@@ -211,6 +216,11 @@ async function symptomFacts(cluster: LocalCluster, image: MetadataImage | undefi
     users: file?.users,
     bootstrap: cluster.bootstrap[0]!,
   }
+}
+
+async function versionsOf(cluster: LocalCluster): Promise<string[]> {
+  const urls = await Promise.all(cluster.brokers.map((node) => metricsUrls(cluster, node)))
+  return [...new Set((await readAllMetrics(urls.flat())).flatMap((text) => versionIn(text) ?? []))]
 }
 
 async function mirrorStatusOf(
@@ -268,6 +278,7 @@ export function formatLocalStatus(status: LocalStatus): string {
     '',
     formatTable(rows),
   ]
+  if (all.some(isServing)) lines.push('', versionLine(status.versions))
   if (status.bootstrapForOthers.length > 0) {
     lines.push('', `containers and other machines connect to ${status.bootstrapForOthers.join(',')}`)
   }
@@ -278,6 +289,15 @@ export function formatLocalStatus(status: LocalStatus): string {
   if (status.mirror !== undefined) lines.push(`the mirror: ${mirrorText(status.mirror)}`)
   if (status.secure) lines.push('', 'clients need TLS and a login: npm run provision -- connect')
   return [...lines, ...status.findings.flatMap(findingLines)].join('\n')
+}
+
+function versionLine(versions: readonly string[]): string {
+  const [running, own] = [versions.join(' and '), ownVersion()]
+  if (running === own) return `the brokers run version ${own}`
+  return (
+    `the brokers ${running === '' ? 'report no version (those before 0.5 never do)' : `run version ${running}`}. ` +
+    `To run version ${own}: npm run provision -- stop, then npm run provision`
+  )
 }
 
 /** `doctor` also says why each problem matters. */

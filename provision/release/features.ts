@@ -1,4 +1,4 @@
-/** What a release can do. A release lists its features in a file, so that a kit need not know where its sources lie. */
+/** Which version a release is, and what it can do. A release lists its features in a file, so that a kit need not know where its sources lie. */
 import { COMPANION_NAMES } from '../cluster-file/companions/list.ts'
 
 export const FEATURES_FILE = 'features.json'
@@ -17,6 +17,14 @@ export const SIGNS = {
   console: 'console/main.ts',
   connect: 'provision/on-host/ask-worker.ts',
 } as const
+
+/** The releases before 0.5 do not state their version. Each of them was the first with one of these files. */
+const FIRST_FILES = {
+  '0.4.0': FEATURES_FILE,
+  '0.3.0': SIGNS.console,
+  '0.2.0': SIGNS['topic-keys'],
+  '0.1.0': 'broker/main.ts',
+}
 
 /** The features of the release that this kit makes. The feature of a service is its name. */
 export const FEATURES: readonly string[] = [...new Set([...Object.keys(SIGNS), ...COMPANION_NAMES])]
@@ -44,6 +52,22 @@ export async function lackedBy(files: ReleaseFiles, wanted: readonly string[]): 
   const signs = new Map<string, string>(Object.entries(SIGNS))
   const found = await Promise.all(wanted.map(async (one) => signs.has(one) && files.has(signs.get(one)!)))
   return wanted.filter((_, index) => !found[index])
+}
+
+/** Undefined if the release is not there, or if its package.json is damaged. */
+export async function versionOf(files: ReleaseFiles): Promise<string | undefined> {
+  const manifest = await files
+    .read('package.json')
+    .then((text) => ({ ...(JSON.parse(text) as { version?: string }) }))
+    .catch(() => undefined)
+  if (manifest === undefined || manifest.version !== undefined) return manifest?.version
+  for (const [version, file] of Object.entries(FIRST_FILES)) if (await files.has(file)) return version
+  return undefined
+}
+
+/** For example "3f2a91c8d0e1aa07 (version 0.5.0)". */
+export function releaseText(id: string, version: string | null | undefined): string {
+  return version ? `${id} (version ${version})` : id
 }
 
 /** Undefined for a damaged file. The check of the release's sums reports that file, and `apply` replaces it. */

@@ -11,6 +11,8 @@ export interface LockedPackage {
   readonly version?: string
   readonly integrity?: string
   readonly resolved?: string
+  readonly license?: string
+  readonly dev?: true
   readonly dependencies?: Readonly<Record<string, string>>
   readonly optionalDependencies?: Readonly<Record<string, string>>
   readonly peerDependencies?: Readonly<Record<string, string>>

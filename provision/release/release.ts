@@ -4,8 +4,9 @@
  *   RELEASE          its id and architecture (JSON)
  *   SHA256SUMS       of every other file, for `sha256sum --check`; RELEASE is not in it
  *   features.json    what it can do (features.ts)
+ *   LICENSE, THIRD-PARTY-NOTICES.txt          our licence, and those of Node, etcd and the packages (notices.ts)
  *   bin/             node, etcd, and the scripts of Kafka's tools with and without .sh; packaging/ has what they start
- *   broker/ cli/ client/ common/ provision/   our sources, and package.json, which makes them ES modules
+ *   broker/ cli/ client/ common/ provision/   our sources, and package.json, which has the version and makes them ES modules
  *   console/ diagnosis/ lib/console/          the console, and its page as browsers get it
  *   schemas/         the schema registry, and the formats
  *   connect/         the worker and its connectors
@@ -23,6 +24,7 @@ import path from 'node:path'
 import { writeArchive, type ArchiveEntry } from './archive.ts'
 import { FEATURES_FILE, featuresText } from './features.ts'
 import { FileDigests, type Digest } from './file-digests.ts'
+import { NOTICES_FILE, thirdPartyNotices } from './notices.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { importedModules, importedPackages, neededPackages } from './packages.ts'
 import type { Architecture } from '../commands/facts.ts'
@@ -196,13 +198,12 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
   const sources = await sourcesOf(root)
   const lock = await readLock(path.join(root, isInstalled(root) ? RELEASE_LOCK : 'package-lock.json'))
   const packages = neededPackages(lock, await packagesOf(root, sources), architecture)
+  const node = await nodeFolder(options, lock, downloads)
+  const manifest = { name: 'brokerkit', version: await versionOfKit(root), private: true, type: 'module' }
   const entries: ArchiveEntry[] = [
-    text(
-      'package.json',
-      `${JSON.stringify({ name: 'brokerkit', private: true, type: 'module' }, undefined, 2)}\n`,
-    ),
+    text('package.json', `${JSON.stringify(manifest, undefined, 2)}\n`),
     text(FEATURES_FILE, featuresText()),
-    { path: 'bin/node', mode: 0o755, content: { file: await nodeBinary(options, lock, downloads) } },
+    { path: 'bin/node', mode: 0o755, content: { file: path.join(node, 'bin/node') } },
     {
       path: 'bin/etcd',
       mode: 0o755,
@@ -210,13 +211,19 @@ async function contentsOf(options: ReleaseOptions): Promise<ArchiveEntry[]> {
     },
     ...(await toolScripts(root)),
     ...IN_TOOLS.map((name) => text(`tools/${name}`, `import "../provision/on-host/${name}"\n`)),
-    ...[...UNITS, ...LAUNCHERS, ...PAGE.built, ...sources].map((file): ArchiveEntry => ({
+    ...['LICENSE', ...UNITS, ...LAUNCHERS, ...PAGE.built, ...sources].map((file): ArchiveEntry => ({
       path: file,
       mode: 0o644,
       content: { file: path.join(root, file) },
     })),
   ]
-  for (const wanted of packages) entries.push(...(await packageEntries(root, wanted, downloads)))
+  const shipped = [node]
+  for (const wanted of packages) {
+    const folder = await packageFolder(root, wanted, downloads)
+    shipped.push(folder)
+    entries.push(...(await packageEntries(folder, wanted)))
+  }
+  entries.push(text(NOTICES_FILE, thirdPartyNotices(root, shipped)))
   return entries.toSorted((a, b) => (a.path < b.path ? -1 : 1))
 }
 
@@ -241,6 +248,11 @@ export async function releaseLock(root: string): Promise<Lock> {
   const needed = ARCHITECTURES.flatMap((one) => neededPackages(lock, [...names, nodePackage(one)], one))
   const places = new Set(needed.map(({ place }) => place).toSorted())
   return { packages: Object.fromEntries([...places].map((place) => [place, lock.packages[place]!])) }
+}
+
+/** The version of the checkout or installed package in `root`. */
+export async function versionOfKit(root: string): Promise<string> {
+  return (JSON.parse(await readFile(path.join(root, 'package.json'), 'utf8')) as { version: string }).version
 }
 
 /** True if npm installed this package. Its dependencies are then beside it. */
@@ -281,27 +293,22 @@ export async function sourcesOf(root: string): Promise<string[]> {
 }
 
 /** The Node that package-lock.json names for the hosts. The tests run on the same version. */
-async function nodeBinary(
+async function nodeFolder(
   { root, architecture }: ReleaseOptions,
   lock: Lock,
   downloads: Downloads,
 ): Promise<string> {
   const wanted = neededPackages(lock, [nodePackage(architecture)], architecture)[0]!
-  const binary = path.join(await packageFolder(root, wanted, downloads), 'bin/node')
-  await checkMachine(binary, architecture)
-  return binary
+  const folder = await packageFolder(root, wanted, downloads)
+  await checkMachine(path.join(folder, 'bin/node'), architecture)
+  return folder
 }
 
 function nodePackage(architecture: Architecture): string {
   return `node-linux-${architecture}`
 }
 
-async function packageEntries(
-  root: string,
-  wanted: NeededPackage,
-  downloads: Downloads,
-): Promise<ArchiveEntry[]> {
-  const folder = await packageFolder(root, wanted, downloads)
+async function packageEntries(folder: string, wanted: NeededPackage): Promise<ArchiveEntry[]> {
   const files = (await filesBelow(folder)).filter((file) => !SUPERFLUOUS.test(`${wanted.name}/${file}`))
   return files.map((file) => ({
     path: `${wanted.place}/${file}`,

@@ -9,7 +9,7 @@ import type { Pending } from '../plan/difference.ts'
 import { HostError, type Host } from '../ssh/host.ts'
 import { maskedDiff, maskText } from '../operator/secrets.ts'
 import type { Look } from '../hosts/node.ts'
-import { lackedBy, type ReleaseFiles } from '../release/features.ts'
+import { lackedBy, versionOf, type ReleaseFiles } from '../release/features.ts'
 
 export interface WantedFile extends Access {
   readonly path: string
@@ -146,6 +146,11 @@ export function releaseHas(host: Host, release: string, file: string): Promise<b
 /** Whether a release on the host has a feature (release/features.ts). `release` is an id, or `current` for the one in use. */
 export async function releaseCan(host: Host, release: string, feature: string): Promise<boolean> {
   return (await lackedBy(filesOfRelease(host, release), [feature])).length === 0
+}
+
+/** The version of brokerkit that made a release on the host. */
+export function releaseVersion(host: Host, release: string): Promise<string | undefined> {
+  return versionOf(filesOfRelease(host, release))
 }
 
 export function filesOfRelease(host: Host, release: string): ReleaseFiles {

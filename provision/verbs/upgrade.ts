@@ -1,4 +1,6 @@
 /** `upgrade` installs the release of this checkout, one node at a time. */
+import { Option } from 'commander'
+
 import { EXIT_CODES } from '../operator/outcome.ts'
 import {
   acceptUnavailableOption,
@@ -10,16 +12,33 @@ import {
   type Undo,
 } from './verb.ts'
 
-export const upgrade = verb<AcceptUnavailable & Undo>({
+export const upgrade = verb<AcceptUnavailable & Undo & { readonly preview?: true }>({
   name: 'upgrade',
   summary: 'install the release of this checkout, node by node',
   description:
     'Installs the release of this checkout on the hosts, one node at a time, controller last. Changes nothing else. ' +
     'If a node fails, the upgrade stops there and the other nodes go on serving.\n\n' +
+    'It first shows both versions, and the upgrade notes of the changelog between them. ' +
     'If cluster.yaml has the key release, that key gets the new release.',
-  options: [acceptUnavailableOption(), withoutOption(), clusterNameOption(), undoOption()],
-  async hosts({ target, ...options }, { acceptUnavailable = false, undo }) {
-    const { upgradeHosts } = await import('../apply/upgrade.ts')
+  options: [
+    new Option('--preview', 'show the versions and the upgrade notes, and change nothing'),
+    acceptUnavailableOption(),
+    withoutOption(),
+    clusterNameOption(),
+    undoOption(),
+  ],
+  async hosts({ target, ...options }, { acceptUnavailable = false, undo, preview }) {
+    const { previewUpgrade, upgradeHosts } = await import('../apply/upgrade.ts')
+    if (preview) {
+      const { upgradeNotesLines } = await import('../apply/upgrade-notes.ts')
+      const notes = await previewUpgrade(target, options)
+      const next = 'Nothing was changed. To see the changes on each host: npm run provision -- plan'
+      return {
+        exitCode: EXIT_CODES.done,
+        text: [...upgradeNotesLines(notes), next].join('\n'),
+        json: { ok: true, ...notes, changed: 0 },
+      }
+    }
     const result = await upgradeHosts(target, { ...options, acceptUnavailable, undo })
     const isKept = target.clusterFile?.release !== undefined
     const changed = result.changes.length + result.deeds.length
@@ -27,7 +46,7 @@ export const upgrade = verb<AcceptUnavailable & Undo>({
     return {
       exitCode: EXIT_CODES.done,
       text: [
-        `${changed === 0 ? '0 changed: all nodes use' : 'All nodes use'} ${result.releases.join(', ')}${isKept ? '. cluster.yaml names it, so apply keeps it.' : ''}`,
+        `${changed === 0 ? '0 changed: all nodes use' : 'All nodes use'} ${result.releases.join(', ')} (version ${result.version})${isKept ? '. cluster.yaml names it, so apply keeps it.' : ''}`,
         ...(left.length === 0
           ? []
           : ['upgrade did not change these differences. To apply them: npm run provision -- apply', ...left]),

@@ -3,6 +3,7 @@
  * diagnosis/ has the checks that the console shares, and the explanation of each kind of problem. A problem that only follows from another one is left out, so
  * that the first finding is the one to fix first. Equal problems of a node are one finding.
  */
+import { releaseText } from '../release/features.ts'
 import { bucketProblems } from '../../diagnosis/bucket-problems.ts'
 import { connectProblems } from '../../diagnosis/connect-problems.ts'
 import { runText } from '../applied/record.ts'
@@ -199,7 +200,8 @@ function releaseProblems({ nodes }: ClusterFacts): Problem[] {
   releases.delete(undefined)
   if (releases.size < 2) return []
   const list = [...releases].map(
-    ([release, those]) => `${release} on node ${those.map(({ id }) => id).join(', ')}`,
+    ([release, those]) =>
+      `${releaseText(release!, those[0]!.host.version)} on node ${those.map(({ id }) => id).join(', ')}`,
   )
   return [{ kind: 'releases-mixed', text: `the nodes use different releases: ${list.join('; ')}` }]
 }

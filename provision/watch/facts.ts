@@ -77,6 +77,8 @@ export interface HostFacts {
   /** The addresses that do not acknowledge the packets of this host. */
   readonly stuckPeers?: readonly string[]
   readonly vitals: Vitals
+  /** The version of the release in use. */
+  readonly version?: string | undefined
   /** Only if the node has several data disks. `vitals.logs` and `reserveBytes` are then those of the fullest. */
   readonly disks?: readonly DiskFacts[] | undefined
   readonly clock: ClockOffset

@@ -18,6 +18,7 @@ import { readFile as readText } from '../commands/files.ts'
 import { releaseProgram, runProgram } from '../commands/on-host.ts'
 import { programText } from '../hosts/program-text.ts'
 import { certificatesOf, readHostCertificates } from '../certificates/host-certificates.ts'
+import { releaseVersion } from '../steps/files.ts'
 import { lookAtRelease, parseRelease } from '../commands/release.ts'
 import { sudoersFile } from '../commands/users.ts'
 import { askAccess, askVitals, parseAccess, parseVitals, type DiskSpace } from '../commands/vitals.ts'
@@ -163,6 +164,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
   const stuck = stuckPeers(node).catch(() => [])
   const companions = lookAtCompanions(node)
   const worker = lookAtWorker(node).catch(() => undefined)
+  const version = releaseVersion(host, 'current').catch(() => undefined)
   const console = lookAtConsole(node).catch(() => undefined)
   const [units, certificates, vitals, clock, loss, meta, file, use, security, upkeep, ...lastWords] =
     await Promise.all([
@@ -193,6 +195,7 @@ async function lookAtHost(node: Node, nodes: readonly PlannedNode[]): Promise<Ho
     blockedPorts: await blockedExtraPorts(node, others, { mode: security.mode, processes, mustListen: true }),
     stuckPeers: await stuck,
     vitals,
+    version: await version,
     disks: await lookAtDisks(node, started ?? parseProperties(file.stdout)),
     clock,
     memberLoss: loss,

@@ -1,4 +1,5 @@
 /** Formats a status for a screen of 80 columns. */
+import { releaseText } from '../release/features.ts'
 import { formatBytes } from '../../common/units.ts'
 import { bucketText } from '../../diagnosis/bucket-problems.ts'
 import { nodesText, runningText, worstOf } from '../../diagnosis/connect-problems.ts'
@@ -141,7 +142,11 @@ function summary(status: HostsStatus): string[][] {
   const healthy = quorum.members.filter((member) => member.healthy).length
   const sizes = quorum.members.flatMap(({ dbBytes }) => dbBytes ?? [])
   const size = sizes.length === 0 ? '' : `, database ${formatBytes(Math.max(...sizes))}`
-  const releases = [...new Set(nodes.flatMap(({ release }) => release ?? []))]
+  const releases = [
+    ...new Set(
+      nodes.flatMap(({ release, version }) => (release === null ? [] : releaseText(release, version))),
+    ),
+  ]
   return [
     [
       'quorum',

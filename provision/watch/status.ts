@@ -107,6 +107,8 @@ export interface NodeStatus {
   readonly replicas: number | null
   /** This field and all below it are null if the host cannot be reached. */
   readonly release: string | null
+  /** The version of that release, such as 0.5.0. */
+  readonly version: string | null
   readonly disk: DiskStatus | null
   /** Only if the node has several data disks. `disk` is then the fullest one, with the growth of all together. */
   readonly disks?: readonly DataDiskStatus[]
@@ -243,7 +245,14 @@ function nodeStatus(node: NodeFacts, facts: ClusterFacts): NodeStatus {
   const registered = view?.image?.brokers.has(id) === true
   const place = { id, name, address, registered, brokers, leads: sum('leads'), replicas: sum('replicas') }
   if (host === undefined) {
-    const unknown = { restarts: null, release: null, disk: null, clockOffsetMs: null, certificateDays: null }
+    const unknown = {
+      restarts: null,
+      release: null,
+      version: null,
+      disk: null,
+      clockOffsetMs: null,
+      certificateDays: null,
+    }
     return { ...place, quorum: 'unreachable', broker: 'unreachable', ...unknown }
   }
   const [quorum, broker] = [host.units[QUORUM_UNIT], host.units[BROKER_UNIT]]
@@ -254,6 +263,7 @@ function nodeStatus(node: NodeFacts, facts: ClusterFacts): NodeStatus {
     broker: broker.active,
     restarts: { quorum: quorum.restarts, broker: broker.restarts },
     release: host.vitals.release ?? null,
+    version: host.version ?? null,
     disk: diskStatus(host),
     ...(host.disks !== undefined && {
       disks: host.disks.map((disk) => ({

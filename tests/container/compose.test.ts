@@ -37,6 +37,14 @@ await describeWith(both(podman, etcd), 'the image', ([parts, { path: etcdProgram
       () => sleep(1000, false),
     )
 
+  test('the image has the licences of brokerkit, Node, etcd and the packages', async () => {
+    const cat = ['run', '--rm', '--network=none', 'brokerkit', 'cat']
+    expect(await engine.podman(...cat, 'LICENSE')).toContain('Apache License')
+    const notices = await engine.podman(...cat, 'THIRD-PARTY-NOTICES.txt')
+    const parts = ['Copyright Node.js contributors', 'pkg:golang/go.etcd.io/etcd/server', 'pkg:npm/pino@']
+    expect(parts.filter((part) => !notices.includes(part))).toEqual([])
+  })
+
   for (const [file, brokers] of [
     ['compose.yaml', ['kafka']],
     ['compose-cluster.yaml', ['kafka-1', 'kafka-2', 'kafka-3']],

@@ -11,14 +11,21 @@ import { brotliDecompressSync } from 'node:zlib'
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const FIXTURES = path.join(ROOT, 'tests/fixtures')
 
-/** The oldest first. The fixtures of 0.1 to 0.4 have the names of their commits, and later ones have their versions. */
-export const RELEASES: readonly string[] = ['5d4c42a', '1ca2807', '632c876d', 'f7c6d63b'].concat(
+/** The fixtures of 0.1 to 0.4 have the names of their commits, and later ones have their versions. */
+const COMMITS = ['5d4c42a', '1ca2807', '632c876d', 'f7c6d63b']
+
+/** The oldest first. */
+export const RELEASES: readonly string[] = COMMITS.concat(
   readdirSync(FIXTURES)
     .flatMap((name) => /^checkout-(\d+\.\d+\.\d+)\.tar\.br$/.exec(name)?.[1] ?? [])
     .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true })),
 )
 
 export const LAST_RELEASE = RELEASES.at(-1)!
+
+export function versionOfRelease(release: string): string {
+  return COMMITS.includes(release) ? `0.${COMMITS.indexOf(release) + 1}.0` : release
+}
 
 /**
  * Creates `folder` and unpacks the release into it. The release runs with the packages of this checkout, and

@@ -4,7 +4,7 @@
  * unchanged sources.
  */
 import { createHash } from 'node:crypto'
-import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 
 import type { EtcdProgram } from '../setup/etcd.ts'
@@ -67,7 +67,7 @@ async function digestOf(image: HostsImage, etcd: EtcdProgram): Promise<string> {
     .update(await readFile(etcd.path))
   for (const name of CHECKOUT) {
     const place = path.join(ROOT, name)
-    const files = name.includes('.') ? [place] : await filesBelow(place)
+    const files = (await stat(place)).isFile() ? [place] : await filesBelow(place)
     for (const file of files) hash.update(file).update(await readFile(file))
   }
   return hash.digest('hex').slice(0, 12)

@@ -55,6 +55,8 @@ export const CHECKOUT = [
   'provision',
   'streams',
   'systemd',
+  'CHANGELOG.md',
+  'LICENSE',
   'package.json',
   'package-lock.json',
 ]

@@ -52,6 +52,7 @@ function Frame() {
         {offeredSections().map((section) => (
           <SectionLink key={section.path} section={section} />
         ))}
+        <span class="side-heading version">brokerkit {session.value?.version}</span>
       </nav>
       <Bar isMenuOpen={isMenuOpen} onMenu={() => setMenuOpen(!isMenuOpen)} />
       <main ref={main}>

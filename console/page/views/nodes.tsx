@@ -1,4 +1,4 @@
-import type { BrokerRow, NodeRow } from '../../api/cluster.ts'
+import { type BrokerRow, getVersions, type NodeRow } from '../../api/cluster.ts'
 import {
   bytes,
   Card,
@@ -9,9 +9,11 @@ import {
   Meter,
   overview,
   Page,
+  session,
   Status,
   Table,
   Text,
+  useLoad,
 } from '../kit/index.ts'
 import {
   DiskUse,
@@ -25,6 +27,8 @@ import {
   whenRead,
   WithOverview,
 } from './common.tsx'
+
+const VERSIONS_MS = 5000
 
 export function NodesView() {
   return (
@@ -100,6 +104,14 @@ type PlacedBroker = BrokerRow & { readonly node: NodeRow }
 /** Each bar is measured against the largest in the cluster, so an uneven spread shows at once. */
 export function BrokersTable({ nodes }: { nodes: readonly NodeRow[] }) {
   const rows = nodes.flatMap((node) => node.brokers.map((broker) => ({ ...broker, node })))
+  const isOnHosts = session.value?.place === 'hosts'
+  const versions = useLoad(getVersions, isOnHosts ? {} : null, VERSIONS_MS).data
+  const version: Column<PlacedBroker> = {
+    title: 'Version',
+    width: 96,
+    optional: true,
+    cell: ({ node }) => versions?.[node.id] ?? '–',
+  }
   const all = overview.value?.nodes.flatMap(({ brokers }) => brokers) ?? []
   const bars = (
     title: string,
@@ -142,6 +154,7 @@ export function BrokersTable({ nodes }: { nodes: readonly NodeRow[] }) {
           cell: ({ node }) => node.id,
         },
         { title: 'Port', width: 72, optional: true, cell: ({ port }) => port },
+        ...(isOnHosts ? [version] : []),
         {
           title: 'State',
           width: 120,

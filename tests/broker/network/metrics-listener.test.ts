@@ -2,6 +2,7 @@ import { METRICS } from '../../../common/runtime/metric-table.ts'
 import { MetricsListener } from '../../../broker/network/metrics-listener.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'
 import { Metrics } from '../../../common/runtime/metrics.ts'
+import manifest from '../../../package.json' with { type: 'json' }
 import { parsePrometheusText, type MetricFamily } from '../../support/prometheus-text.ts'
 import { type BrokerProcess, startBroker } from '../../support/start-broker.ts'
 import { WireClient } from '../../support/wire-client.ts'
@@ -98,6 +99,7 @@ describe('the metrics of a broker', () => {
       [...samples].find(([name]) => name.startsWith(`kafka_storage_disk_${what}_bytes{`))![1]
     expect(disk('free')).toBeGreaterThan(0)
     expect(disk('size')).toBeGreaterThan(disk('free'))
-    expect(samples.get('kafka_runtime_build_info{release="0.1.0"}')).toBe(1)
+    expect(samples.get(`kafka_runtime_build_info{release="${manifest.version}"}`)).toBe(1)
+    expect(samples.get(`kafka_runtime_version_info{version="${manifest.version}"}`)).toBe(1)
   })
 })

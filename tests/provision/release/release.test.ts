@@ -35,8 +35,10 @@ function contents({ file }: BuiltRelease): string[] {
 
 test('a release has only the broker, the tools, the host programs, their imports, Node.js and etcd', async () => {
   expect(contents(await build())).toEqual([
+    'LICENSE',
     'RELEASE',
     'SHA256SUMS',
+    'THIRD-PARTY-NOTICES.txt',
     'bin/etcd',
     'bin/kafka-topics',
     'bin/kafka-topics.sh',
@@ -82,6 +84,17 @@ test('a release has only the broker, the tools, the host programs, their imports
     'tools/broker-admin.ts',
     'tools/probe.ts',
   ])
+})
+
+test('a release states its version, and has the licences of all that it ships', async () => {
+  const { file } = await build()
+  const read = (name: string): string => execFileSync('tar', ['-xzOf', file, name], { encoding: 'utf8' })
+  expect(JSON.parse(read('package.json'))).toMatchObject({ version: '1.2.3' })
+  expect(read('LICENSE')).toBe('the licence of brokerkit\n')
+  const notices = read('THIRD-PARTY-NOTICES.txt')
+  for (const part of ['Node', 'etcd', 'Preact']) expect(notices).toContain(`the licence of ${part}`)
+  expect(notices).toMatch(/^pkg:npm\/fast@1.0.0\n=+\n\nfree$/m)
+  expect(notices).not.toContain('cdktf')
 })
 
 test('the checksums of a release match its files, and its programs are executable', async () => {
