@@ -1,6 +1,6 @@
 /**
  * The unit that gives brokers the credentials of their role, on three hosts. Each host has stand-ins for the metadata service
- * and for KMS on its own loopback. journey.test.ts runs whole commands with the role. The tests build on each other, in this order.
+ * and for KMS on its own loopback. The journey runs whole commands with the role. The tests build on each other, in this order.
  */
 import type { ClusterFile } from '../../provision/cluster-file/cluster-file.ts'
 import { parseClusterFile } from '../../provision/cluster-file/cluster-file.ts'

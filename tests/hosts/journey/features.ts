@@ -3,8 +3,9 @@ import path from 'node:path'
 
 import { EARLIEST_LOCAL } from '../../../client/admin/offsets.ts'
 import { ListOffsets } from '../../../common/protocol/apis/list-offsets.ts'
+import { getVersions } from '../../../console/api/cluster.ts'
 import { logIn } from '../../../console/api/session.ts'
-import { LOG_FOLDER } from '../../../provision/commands/host-layout.ts'
+import { HOME, LOG_FOLDER } from '../../../provision/commands/host-layout.ts'
 import { COUNTER, countsOf, pluginFolder } from '../../support/hosts-connect.ts'
 import { PageVisitor } from '../../support/hosts-console.ts'
 import { STAND_IN } from '../../support/hosts-instance-services.ts'
@@ -29,8 +30,8 @@ export interface Clients {
 
 export interface Feature {
   readonly keys: Keys
-  /** The former release lacks it. So it comes with the upgrade, and is not checked while that release runs. */
-  readonly isNew?: true
+  /** The first version that has it, if that is later than 0.3. It is turned on after the upgrade from an earlier one. */
+  readonly since?: string
   /** Its unit must be active on each node. */
   readonly unit?: string
   /** Runs before the feature is applied. */
@@ -106,9 +107,25 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
     },
   },
 
+  versions: {
+    keys: {},
+    since: '0.5.0-dev',
+    async check({ trial }, { login: { user, password } }) {
+      const manifest = await trial.onHost(1, `cat ${HOME}/current/package.json`)
+      const { version } = JSON.parse(manifest) as { version: string }
+      const visitor = new PageVisitor(`https://${trial.host(1).address}:8443/`)
+      expect(await visitor.call(logIn, { user, password })).toMatchObject({ version })
+      const showsAll = async (): Promise<boolean> => {
+        const shown = await visitor.call(getVersions, {})
+        return trial.nodes.every((id) => shown[id] === version)
+      }
+      await waitUntil(showsAll, 'the web UI has the version of each node', PATIENCE_MS)
+    },
+  },
+
   canary: {
     keys: {},
-    isNew: true,
+    since: '0.4.0',
     async check({ trial }, { admin }) {
       const hasRecords = async (_id: number, index: number): Promise<boolean> =>
         (await admin.readAll(CANARY_TOPIC, index)).length > 0
@@ -135,7 +152,7 @@ export const FEATURES: Readonly<Record<string, Feature>> = {
 
   schemas: {
     keys: { schemas: true },
-    isNew: true,
+    since: '0.4.0',
     unit: 'schemas',
     async check({ operator, trial }, { login }) {
       const { schemaRegistry } = await operator.json<ClientSettings>('connect admin')

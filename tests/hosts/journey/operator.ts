@@ -70,9 +70,10 @@ export class Operator {
   }
 }
 
-/** Unpacks 632c876d. That kit has no variable for the metadata service, so its source gets the address of the stand-in. */
-export function formerKit(folder: string): string {
-  unpackFormerRelease(folder, '632c876d')
+export function formerKit(folder: string, release = '632c876d'): string {
+  unpackFormerRelease(folder, release)
+  if (release !== '632c876d') return folder
+  // This kit has no variable for the metadata service, so its source gets the address of the stand-in.
   const file = path.join(folder, 'provision/steps/key-services.ts')
   const text = readFileSync(file, 'utf8').replace(/(?<=const METADATA_SERVICE = ')[^']+/, STAND_IN)
   expect(text).toContain(STAND_IN)
