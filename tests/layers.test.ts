@@ -163,6 +163,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   ),
   provision: ['broker/config', 'provision/**'],
   packaging: ['cli', 'client', 'provision/**', 'streams/**'],
+  release: ['provision/release'],
   stacks: ['broker/config', 'provision/**'],
 }
 
@@ -189,6 +190,7 @@ const FOLDERS = [
   'mirror',
   'packaging',
   'provision',
+  'release',
   'schemas',
   'stacks',
   'streams',

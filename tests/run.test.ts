@@ -2,7 +2,9 @@
 import { globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { execa } from 'execa'
+import { parse } from 'yaml'
 
+import { allSuites, chooseSuites } from './runner/choose.ts'
 import { concernedBy } from './runner/concerned.ts'
 import { HEAVY, laneOf, SLOW } from './runner/lanes.ts'
 import { prerequisitesOf } from './runner/needs.ts'
@@ -95,20 +97,36 @@ test.each(['--minutes=5', '--all', '--changed'])('reads a pattern after %s', (op
   })
 })
 
-test('a change concerns the suites that import the file or start it as a program', () => {
-  const suite = (name: string): string => path.join(import.meta.dirname, name)
-  const suites = [
-    'common/protocol/integers.test.ts',
-    'broker/main.test.ts',
-    'hosts/units.test.ts',
-    'layers.test.ts',
-  ].map(suite)
-  const near = concernedBy(['common/protocol/reader.ts'], suites)
-  expect(near.get(suites[0]!)).toBe(1)
-  expect(near.get(suites[1]!)).toBeGreaterThan(1)
-  expect(near.has(suites[3]!)).toBe(false)
-  expect([...concernedBy(['systemd/broker.service'], suites).keys()]).toEqual([suites[2]])
-  expect([...concernedBy(['docs/testing.md'], suites).keys()]).toEqual([])
+describe('a change', () => {
+  const [pure, program, hosts, pages] = [
+    'common/protocol/integers',
+    'broker/main',
+    'hosts/units',
+    'docs',
+  ].map((name) => path.join(import.meta.dirname, `${name}.test.ts`)) as [string, string, string, string]
+  const suites = [pure, program, hosts]
+
+  test('is nearest to the suites that import the file', () => {
+    const near = concernedBy(['common/protocol/reader.ts'], suites)
+    expect(near.get(pure)).toBe(1)
+    expect(near.get(program)).toBeGreaterThan(1)
+  })
+
+  test.each([
+    ['mirror/service.ts', [program, hosts]],
+    ['tests/broker/main.test.ts', [program]],
+    ['tests/support/systemd-hosts.ts', [hosts]],
+    ['package-lock.json', suites],
+    ['container/Dockerfile', suites],
+    ['systemd/broker.service', suites],
+    ['tests/fixtures/checkout-5d4c42a.tar.br', suites],
+  ])('of %s affects each suite that can use it', (changed, affected) => {
+    expect([...concernedBy([changed], suites).keys()]).toEqual(affected)
+  })
+
+  test('of a page affects the suites that read pages', () => {
+    expect([...concernedBy(['docs/testing.md'], [...suites, pages]).keys()]).toEqual([pages])
+  })
 })
 
 test('installs only prerequisites that the chosen tests import', async () => {
@@ -119,9 +137,21 @@ test('installs only prerequisites that the chosen tests import', async () => {
   expect(await names('layers.test.ts')).toEqual([])
 })
 
-const SUITES = globSync('**/*.test.ts', { cwd: import.meta.dirname }).map((name) =>
-  path.join(import.meta.dirname, name),
-)
+const SUITES = allSuites()
+
+test("the shards of GitHub's workflow together have each suite once", async () => {
+  const { jobs } = parse(readFileSync(path.join(ROOT, '.github/workflows/test.yml'), 'utf8')) as {
+    jobs: { suites: { strategy: { matrix: { shard: string[] } } } }
+  }
+  const some = SUITES.filter((suite) => /tests\/(hosts|install|common)\//.test(suite))
+  const shards = await Promise.all(
+    jobs.suites.strategy.matrix.shard.map((shard) =>
+      chooseSuites(some, readWords(['--all', `--shard=${shard}`])),
+    ),
+  )
+  expect(shards.flat().toSorted()).toEqual(some.toSorted())
+  expect(() => readWords(['--shard=9/8'])).toThrow('--shard=9/8: must be a part and the number of parts')
+})
 
 test.each([
   ['main-job', 'quick'],

@@ -10,9 +10,10 @@ import process from 'node:process'
 
 import { execa } from 'execa'
 
-import { changedFiles, concernedBy } from './runner/concerned.ts'
-import { laneOf, LANES } from './runner/lanes.ts'
-import { readResults, type TestResults } from './runner/results.ts'
+import { chooseSuites } from './runner/choose.ts'
+import { cleanCommit } from './runner/history.ts'
+import { LANES } from './runner/lanes.ts'
+import { readResults, shortName, type TestResults } from './runner/results.ts'
 import { MINUTES_VARIABLE } from './runner/side-by-side.ts'
 import { readWords, type Words } from './runner/words.ts'
 import { IN_LANE_VARIABLE } from './support/slow-test.ts'
@@ -40,6 +41,8 @@ const USAGE = `Usage: npm test [-- OPTIONS]. Without options, it runs the lane q
   --lane=A,B          these lanes: ${LANES.join(', ')}
   --all               every test
   --changed[=COMMIT]  the suites that your changes may affect
+  --resume            every test, without the suites that passed in such a run and that no later commit affects
+  --shard=I/N         part I of N of the chosen suites
   --minutes=N         the time limit
 
 Other options go to jest, such as -t NAME.`
@@ -51,7 +54,11 @@ async function main(): Promise<number> {
   }
   if (process.platform !== 'linux') throw new Error(`The tests need Linux, and this is ${process.platform}.`)
   const words = readWords(process.argv.slice(2))
-  const files = await chooseTests(words)
+  if (words.resumes && cleanCommit() === undefined)
+    throw new Error('--resume records on which commit a suite passed. Commit or stash your changes first.')
+  const named = await suitesNamed(words)
+  const files = await chooseSuites(named, words)
+  if (words.resumes && named.length > 0) return resume(named, files, words)
   if (files.length === 0) {
     console.log(`no test matches ${process.argv.slice(2).join(' ')}`)
     return 1
@@ -59,30 +66,24 @@ async function main(): Promise<number> {
   return reportResults(await runJest(files, words), words)
 }
 
-/** Returns the test files in the order in which they will run. */
-async function chooseTests({ patterns, changedSince, lanes, options }: Words): Promise<string[]> {
+/** Succeeds only if the history then has a pass for each suite. */
+async function resume(named: readonly string[], files: readonly string[], words: Words): Promise<number> {
+  console.log(`${files.length} of ${named.length} suites are left to run.`)
+  if (files.length > 0 && reportResults(await runJest(files, words), words) !== 0) return 1
+  const left = await chooseSuites(named, words)
+  if (left.length === 0) return 0
+  throw new Error(
+    `These suites have skipped tests, or the checkout has changed meanwhile: ${left.map(shortName).join(', ')}`,
+  )
+}
+
+async function suitesNamed({ patterns, options }: Words): Promise<string[]> {
   const listed = await execa(process.execPath, [...JEST, '--listTests', ...patterns, ...options], {
     cwd: ROOT,
     reject: false,
   })
   if (listed.failed && listed.stdout === '') console.error(listed.stderr)
-  const files = listed.stdout
-    .split('\n')
-    .filter((line) => line.endsWith('.test.ts'))
-    .toSorted()
-  // Without git, no suites are preferred. But a commit that was given as an option must exist.
-  const changed = await (changedSince === undefined
-    ? changedFiles('HEAD').catch(() => [])
-    : changedFiles(changedSince))
-  const concerned = concernedBy(changed, files)
-  const chosen = files
-    .filter((file) => changedSince === undefined || concerned.has(file))
-    .map((file) => ({ file, lane: laneOf(file), distance: concerned.get(file) ?? Infinity }))
-    .filter(({ lane }) => lanes?.includes(lane) ?? true)
-  // The lanes with long suites come first, so that no long suite runs alone at the end.
-  return chosen
-    .toSorted((a, b) => a.distance - b.distance || LANES.indexOf(b.lane) - LANES.indexOf(a.lane))
-    .map(({ file }) => file)
+  return listed.stdout.split('\n').filter((line) => line.endsWith('.test.ts'))
 }
 
 /** Keeps what the tests and their programs write in `folder`, or in the checkout. */
@@ -97,7 +98,10 @@ function placesIn(folder: string): NodeJS.ProcessEnv {
   }
 }
 
-async function runJest(files: readonly string[], { options, minutes, lanes }: Words): Promise<TestResults> {
+async function runJest(
+  files: readonly string[],
+  { options, minutes, lanes, resumes }: Words,
+): Promise<TestResults> {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'brokerkit-'))
   // As root, some tests run programs as another user.
   chmodSync(folder, 0o711)
@@ -110,6 +114,7 @@ async function runJest(files: readonly string[], { options, minutes, lanes }: Wo
       `--runner=${path.join(runner, 'side-by-side.ts')}`,
       `--testSequencer=${path.join(runner, 'given-order.ts')}`,
       `--reporters=${path.join(runner, 'progress.ts')}`,
+      ...(resumes ? [`--reporters=${path.join(runner, 'history.ts')}`] : []),
       ...(options.some((option) => /^(-i|-w|--runInBand|--maxWorkers)\b/.test(option))
         ? []
         : [`--maxWorkers=${WORKERS}`, `--workerIdleMemoryLimit=${WORKER_HEAP}`]),

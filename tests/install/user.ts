@@ -80,6 +80,7 @@ export function copyCheckout(folder: string): void {
     'stacks',
     'tests',
     'bench',
+    'release',
     'cdktf.json',
     'jest.config.js',
     'package.json',

@@ -1,16 +1,23 @@
 /**
- * Finds the suites that a change concerns: they import a changed file or start it as a program, directly or through
- * other files.
+ * Finds the suites that a change may affect. A release relies on this to skip suites, so in doubt a suite is affected.
+ *
+ *   changed file            affected suites
+ *   a test or its helper    those that import it or name its path, directly or through other files
+ *   a source                the same, and each suite that starts programs or reads the checkout
+ *   a Markdown page         those that read pages
+ *   any other file          all
  */
 import path from 'node:path'
 import { execa } from 'execa'
 
-import { needsHosts } from './needs.ts'
-import { reachable, sourcesOf } from './sources.ts'
+import { reachable, sourcesOf, textOf } from './sources.ts'
 
 const ROOT = path.resolve(import.meta.dirname, '../..')
-/** Folders that provisioning copies to hosts. All suites that run hosts test all of these folders. */
-const ON_HOSTS = /^(broker|client|common|provision|systemd)\//
+const TESTS = path.join(ROOT, 'tests/')
+/** With these, a file can use sources that it does not name. */
+const USES_CHECKOUT = /import\.meta\.(dirname|url)|'(node:child_process|execa|zx)'|import\(`/
+/** The changelog in a list of files to copy does not count. Otherwise each new entry would repeat all suites with hosts. */
+const READS_PAGES = /(?<!^ {2}'CHANGELOG)\.md['`]/m
 
 /** Returns the files that differ from the commit, and new files, relative to the folder of the project. */
 export async function changedFiles(since: string): Promise<string[]> {
@@ -21,28 +28,42 @@ export async function changedFiles(since: string): Promise<string[]> {
     return stdout.split('\n').filter((line) => line !== '')
   }
   const [tracked, untracked] = await Promise.all([
-    git('diff', '--name-only', '--relative', since, '--'),
+    git('diff', '--name-only', '--no-renames', '--relative', since, '--'),
     git('ls-files', '--others', '--exclude-standard'),
   ])
   return [...tracked, ...untracked]
 }
 
-/** Returns each suite that a change of these files may concern, with the number of imports between them. */
+/** Returns each suite that a change of these files may affect, with the number of imports between them, or Infinity. */
 export function concernedBy(
   changed: readonly string[],
   suites: readonly string[],
 ): ReadonlyMap<string, number> {
-  const users = new Map<string, string[]>()
-  for (const file of reachable(suites, sourcesOf))
-    for (const source of sourcesOf(file)) users.set(source, [...(users.get(source) ?? []), file])
-  const distances = new Map(changed.map((file) => [path.join(ROOT, file), 0]))
+  const known = [...reachable(suites, sourcesOf)]
+  const users = new Map(known.map((file) => [file, [] as string[]]))
+  for (const file of known) for (const source of sourcesOf(file)) users.get(source)!.push(file)
+  const usersOf = (file: string): readonly string[] => users.get(file) ?? []
+
+  const files = changed.map((file) => path.join(ROOT, file))
+  const distances = new Map(files.map((file) => [file, 0]))
   for (const [file, distance] of distances)
-    for (const user of users.get(file) ?? []) if (!distances.has(user)) distances.set(user, distance + 1)
-  const isOnHosts = changed.some((file) => ON_HOSTS.test(file))
+    for (const user of usersOf(file)) if (!distances.has(user)) distances.set(user, distance + 1)
+
+  const kinds = new Set(files.map((file) => kindOf(file, users.has(file))))
+  const mayUseChange = (file: string): boolean =>
+    kinds.has('unknown') ||
+    (kinds.has('source') && USES_CHECKOUT.test(textOf(file))) ||
+    (kinds.has('page') && file.startsWith(TESTS) && READS_PAGES.test(textOf(file)))
+  const unnamed = reachable(known.filter(mayUseChange), usersOf)
   return new Map(
-    suites.flatMap((suite) => {
-      const distance = distances.get(suite) ?? (isOnHosts && needsHosts(suite) ? Infinity : undefined)
-      return distance === undefined ? [] : [[suite, distance]]
-    }),
+    suites
+      .filter((suite) => distances.has(suite) || unnamed.has(suite))
+      .map((suite) => [suite, distances.get(suite) ?? Infinity]),
   )
+}
+
+function kindOf(file: string, isNamed: boolean): 'test' | 'source' | 'page' | 'unknown' {
+  if (file.endsWith('.md')) return 'page'
+  if (!file.startsWith(TESTS)) return file.endsWith('.ts') ? 'source' : 'unknown'
+  return isNamed || file.endsWith('.test.ts') ? 'test' : 'unknown'
 }

@@ -8,7 +8,7 @@ export type Lane = (typeof LANES)[number]
 
 const TESTS = path.resolve(import.meta.dirname, '..')
 
-/** Paths below tests/, without `.test.ts`. CI has no time for these suites. */
+/** Paths below tests/, without `.test.ts`. `.ci/run` has no time for these suites. A release requires them. */
 export const SLOW = [
   'broker/worst-clients',
   'browser/mirror',
@@ -31,6 +31,7 @@ export const SLOW = [
   'provision/{lost-words,local/restore-word-count}',
   'simulation/backup/requests',
   'hosts/{mirror,schemas,standby,toy-service}',
+  'hosts/journey/{new-machines,restarts}',
   'container/compose',
   'provision/local/registry-local',
   'schemas/registry/mirrored',
@@ -69,6 +70,7 @@ export const HEAVY = [
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/{doctor,users},watch/client-problems}',
   'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,verbs/secrets}',
   'simulation/{damaged-coordinator,planted-bugs,simulation,stalled-disk,transactions/crash-matrix}',
+  'release/make-release',
   'schemas/registry/under-fire',
   'stacks/{main,operations}',
   'streams/runtime/{bad-input,defaults,earlier-moment,one-process,order,schemas,several-processes,under-fire}',

@@ -18,12 +18,17 @@ function finder(pattern: RegExp): (file: string) => readonly string[] {
   return (file) => {
     const known = found.get(file)
     if (known !== undefined) return known
-    const text = existsSync(file) ? readFileSync(file, 'utf8').replaceAll(TYPE_IMPORT, '') : ''
+    const text = textOf(file).replaceAll(TYPE_IMPORT, '')
     const targets = [...text.matchAll(pattern)].map(([, name]) => path.resolve(path.dirname(file), name!))
     const sources = [...new Set(targets)].filter((target) => existsSync(target))
     found.set(file, sources)
     return sources
   }
+}
+
+/** Empty if there is no such file. */
+export function textOf(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : ''
 }
 
 /** Returns the files, and all files that `next` finds from them. */

@@ -20,7 +20,6 @@ async function find(): Promise<Availability<string>> {
 
 export const kafkaWithZooKeeper: Prerequisite<string> = {
   name: `Apache Kafka ${VERSION}`,
-  isForSoak: true,
   find,
   async ensure(report) {
     const tools = await kafkaTools.ensure(report)

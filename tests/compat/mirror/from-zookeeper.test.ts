@@ -1,4 +1,4 @@
-/** Applications move in from Apache Kafka 2.8. To install it: BROKERKIT_SOAK=true npm run test:setup -- from-zookeeper */
+/** Applications move in from Apache Kafka 2.8. */
 /* oxlint-disable jest/expect-expect -- The imported functions have the assertions. */
 import { jest } from '@jest/globals'
 

@@ -1,0 +1,137 @@
+/**
+ * `npm run release` with real git, npm and jest, in a project of three tiny suites. Its scripts for checks, samples and tarballs are
+ * small stand-ins: tests/promises and tests/install test the real ones. The tests build on each other.
+ */
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+
+import { jest } from '@jest/globals'
+import { execa } from 'execa'
+
+import { BUILT_IN_NOTICES } from '../../provision/release/notices.ts'
+import { importsOf, reachable } from '../runner/sources.ts'
+import { tempFolder } from '../support/temp-folder.ts'
+
+const ROOT = path.resolve(import.meta.dirname, '../..')
+const newPath = tempFolder()
+let project: string
+jest.setTimeout(240_000)
+
+const read = (file: string): string => readFileSync(path.join(project, file), 'utf8')
+const git = async (...args: string[]): Promise<string> => (await execa('git', args, { cwd: project })).stdout
+const suite = (body: string): string => `test('it', async () => { ${body} })\n`
+
+async function commit(files: Readonly<Record<string, string>>): Promise<void> {
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(project, file)), { recursive: true })
+    writeFileSync(path.join(project, file), text)
+  }
+  await git('add', '--all')
+  await git('commit', '--message', 'Change')
+}
+
+/** `ran` has the suites before the version was set. */
+async function release(version = '0.5.0'): Promise<{ ok: boolean; error?: string; ran: string[] }> {
+  const words = ['release/main.ts', version, '--json']
+  const { stdout, stderr, exitCode } = await execa(process.execPath, words, { cwd: project, reject: false })
+  const outcome = JSON.parse(stdout) as { ok: boolean }
+  expect(exitCode).toBe(outcome.ok ? 0 : 1)
+  const ran =
+    stderr.split('--- set the version')[0]!.match(/(?<=\d (ok|FAILED) tests\/)\S+(?=\.test\.ts)/g) ?? []
+  return { ...outcome, ran: ran.toSorted() }
+}
+
+beforeAll(async () => {
+  project = newPath('project')
+  const programs = reachable([`${ROOT}/release/main.ts`, `${ROOT}/tests/run.ts`], importsOf)
+  const others = ['tests/runner', 'jest.config.js', '.gitignore', ...Object.values(BUILT_IN_NOTICES)]
+  for (const name of [...[...programs].map((file) => path.relative(ROOT, file)), ...others])
+    cpSync(path.join(ROOT, name), path.join(project, name), { recursive: true })
+  symlinkSync(path.join(ROOT, 'node_modules'), path.join(project, 'node_modules'))
+  await git('init')
+  await git('config', 'user.name', 'test')
+  await git('config', 'user.email', 'test@example.com')
+  const scripts = {
+    check: 'true',
+    'test:setup': 'true',
+    test: `"${process.execPath}" tests/run.ts`,
+    package: `sh -c '[ "$1" = --libraries ] || npm pack "$@"' sh`,
+  }
+  const own = { name: 'brokerkit', version: '0.5.0-dev' }
+  await commit({
+    'package.json': JSON.stringify({ ...own, type: 'module', files: ['broker'], scripts }),
+    'package-lock.json': JSON.stringify({ ...own, packages: { '': own } }),
+    'CHANGELOG.md': '# Changelog\n\n## Unreleased\n\n- A fix.\n\n## 0.4.0 (2026-12-31)\n',
+    'broker/sum.ts': 'export const sum = 1\n',
+    'tests/chaos/chaos.test.ts': suite("expect((await import('../../broker/sum.ts')).sum).toBe(2)"),
+    'tests/sum.test.ts': suite("expect((await import('../broker/sum.ts')).sum).toBeGreaterThan(0)"),
+    'tests/docs.test.ts': suite(''),
+    'tests/promises/record.ts': `import fs from 'node:fs'
+      if (fs.existsSync(${JSON.stringify(`${project}.broken`)})) process.exit(1)
+      fs.mkdirSync('tests/fixtures'); fs.copyFileSync('package.json', 'tests/fixtures/' + process.argv[3])`,
+  })
+})
+
+test.each([
+  ['v0.5', '"v0.5" is no version'],
+  ['0.4.0', 'package.json has the version 0.5.0-dev, and 0.4.0 is not later'],
+])('refuses the version %s before any test', async (version, why) => {
+  expect(await release(version)).toEqual({ ok: false, error: expect.stringContaining(why), ran: [] })
+})
+
+test('refuses uncommitted changes', async () => {
+  writeFileSync(path.join(project, 'new.ts'), '')
+  expect((await release()).error).toMatch(/Commit or stash.*\n.*new\.ts/)
+  rmSync(path.join(project, 'new.ts'))
+})
+
+test('a failed suite of the slow lane stops the release', async () => {
+  expect(await release()).toMatchObject({ ok: false, ran: ['chaos/chaos', 'docs', 'sum'] })
+})
+
+test('repeats only that suite, and does not take a skipped test for a passed one', async () => {
+  const failing = read('tests/chaos/chaos.test.ts')
+  await commit({ 'tests/chaos/chaos.test.ts': failing.replace('(', '.skip(') })
+  expect(await release()).toMatchObject({ ok: false, ran: ['chaos/chaos'] })
+  await commit({ 'tests/chaos/chaos.test.ts': failing })
+})
+
+test('a fix also repeats the suites that it affects, and a failure after the tests changes nothing', async () => {
+  await commit({ 'broker/sum.ts': 'export const sum = 2\n' })
+  writeFileSync(`${project}.broken`, '')
+  const before = await git('show-ref')
+  const error = expect.stringContaining('Could not record the samples')
+  expect(await release()).toEqual({ ok: false, error, ran: ['chaos/chaos', 'sum'] })
+  expect([await git('show-ref'), await git('status', '--porcelain')]).toEqual([before, ''])
+  rmSync(`${project}.broken`)
+})
+
+test('then releases without another run of the suites', async () => {
+  const files = [
+    'RELEASE-NOTES.md',
+    'SHA256SUMS',
+    'THIRD-PARTY-NOTICES.txt',
+    'brokerkit-0.5.0.cdx.json',
+    'brokerkit-0.5.0.tgz',
+  ]
+  expect(await release()).toMatchObject({ ok: true, files, ran: [] })
+  expect(await git('describe', '--dirty')).toBe('v0.5.0')
+  expect(read('CHANGELOG.md')).toMatch(/^# Changelog\n\n## 0\.5\.0 \(\d{4}-\d\d-\d\d\)\n\n- A fix/)
+  expect(JSON.parse(read('tests/fixtures/0.5.0'))).toMatchObject({ version: '0.5.0' })
+  expect(read('package-lock.json')).not.toContain('-dev')
+  expect(existsSync(path.join(project, 'tests/fixtures/checkout-0.5.0.tar.br'))).toBe(true)
+  const checked = await execa({ cwd: path.join(project, '.release/0.5.0') })`sha256sum --check SHA256SUMS`
+  expect(checked.stdout.match(/: OK/g)).toHaveLength(files.length - 1)
+})
+
+test('completes a run that ended between the tag and the move of the branch', async () => {
+  await git('reset', '--hard', 'HEAD^')
+  expect(await release()).toMatchObject({ ok: true, ran: [] })
+  expect(await git('describe')).toBe('v0.5.0')
+})
+
+test('refuses the same version for later commits, and a next one without a changelog entry', async () => {
+  await commit({ 'broker/sum.ts': 'export const sum = 3\n' })
+  expect((await release()).error).toContain('The tag v0.5.0 exists already')
+  expect((await release('0.5.1')).error).toContain('has nothing under "## Unreleased"')
+})
