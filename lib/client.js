@@ -5512,9 +5512,9 @@ var Accumulator = class {
   #events;
   #topics = /* @__PURE__ */ new Map();
   #maxContentBytes;
-  constructor(settings, events) {
+  constructor(settings, events2) {
     this.#settings = settings;
-    this.#events = events;
+    this.#events = events2;
     this.pool = new BufferPool(settings.bufferBytes);
     this.#maxContentBytes = Math.min(settings.maxRequestBytes, settings.bufferBytes) - MAX_RECORD_OVERHEAD_BYTES;
   }
@@ -7009,7 +7009,7 @@ var Producer = class {
 // client/consumer/consumer.ts
 init_node_20();
 var import_promises9 = __toESM(require_promises(), 1);
-var import_node_util4 = __toESM(require_node_util(), 1);
+var import_node_util5 = __toESM(require_node_util(), 1);
 init_errors();
 
 // common/runtime/aborted.ts
@@ -7663,6 +7663,147 @@ var ABOUT_THE_MEMBER = [
   "FENCED_INSTANCE_ID"
 ];
 
+// client/consumer/progress.ts
+init_node_20();
+var import_node_util4 = __toESM(require_node_util(), 1);
+
+// client/consumer/signal-watch.ts
+init_node_20();
+var SIGNALS2 = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGUSR2"];
+var WATCH = /* @__PURE__ */ Symbol.for("brokerkit.signalWatch");
+var events = process;
+function receivedSignal() {
+  return events[WATCH]?.received;
+}
+function watchSignals() {
+  if (events[WATCH] !== void 0) return;
+  events[WATCH] = {};
+  for (const name of SIGNALS2) listenFirst(name);
+  events.on("newListener", (name, listener) => {
+    if (SIGNALS2.includes(name) && listener !== note) queueMicrotask(() => listenFirst(name));
+  });
+  events.on("removeListener", (name) => {
+    if (SIGNALS2.includes(name) && !isHandled(name)) events.off(name, note);
+  });
+}
+function note(name = "a signal") {
+  events[WATCH].received ??= name;
+}
+function listenFirst(name) {
+  if (isHandled(name)) events.off(name, note).prependOnceListener(name, note);
+}
+function isHandled(name) {
+  return events.listeners(name).some((listener) => listener !== note);
+}
+
+// client/consumer/progress.ts
+var CONTENT = ["offset", "timestamp", "key", "value", "headers"];
+var Progress = class {
+  /** Counts unread records, and loops and callbacks that have not ended well. */
+  unfinished = 0;
+  hasRead = false;
+  #signal;
+  constructor(signal) {
+    this.#signal = signal;
+  }
+  /** Set if the program was told to stop. */
+  get interruption() {
+    const name = receivedSignal();
+    if (name !== void 0) return `the process has received ${name}`;
+    return this.#signal?.aborted ? "the signal of their poll is aborted" : void 0;
+  }
+};
+var progressOf = /* @__PURE__ */ new WeakMap();
+var OBSERVED = Object.create(Array.prototype);
+function observe(records, progress) {
+  for (let index = 0; index < records.length; index++) {
+    const record = records[index];
+    if (!isSamePartition(record, records[index - 1]) || !isSamePartition(record, records[index + 2]))
+      observeRecord(record, progress);
+  }
+  observeArray(records, progress);
+}
+function isSamePartition(one, other) {
+  return one.partition === other?.partition && one.topic === other.topic;
+}
+function observeRecord(record, progress) {
+  let isRead = false;
+  progress.unfinished += 1;
+  for (const name of CONTENT) {
+    let content = record[name];
+    Object.defineProperty(record, name, {
+      get() {
+        if (!isRead) progress.unfinished -= 1;
+        isRead = progress.hasRead = true;
+        return content;
+      },
+      set(value) {
+        content = value;
+      }
+    });
+  }
+  Object.defineProperty(record, import_node_util4.inspect.custom, { value: () => ({ ...record }) });
+}
+function observeArray(records, progress) {
+  progressOf.set(records, progress);
+  return Object.setPrototypeOf(records, OBSERVED);
+}
+function override(names, around) {
+  for (const name of names) {
+    let value2 = function(...args) {
+      const [progress, original] = [progressOf.get(this), Array.prototype[name].bind(this)];
+      return progress === void 0 ? original(...args) : around(progress, original, args);
+    };
+    var value = value2;
+    Object.defineProperty(OBSERVED, name, { value: value2, writable: true, configurable: true });
+  }
+}
+var Loop = class {
+  #inner;
+  #progress;
+  constructor(inner, progress) {
+    this.#inner = inner;
+    this.#progress = progress;
+    progress.unfinished += 1;
+  }
+  next() {
+    const result = this.#inner.next();
+    if (result.done) this.#finish();
+    return result;
+  }
+  return(value) {
+    if (!this.#progress?.hasRead) this.#finish();
+    return { value, done: true };
+  }
+  #finish() {
+    if (this.#progress !== void 0) this.#progress.unfinished -= 1;
+    this.#progress = void 0;
+  }
+};
+Object.setPrototypeOf(Loop.prototype, Object.getPrototypeOf(Object.getPrototypeOf([].values())));
+override(
+  [Symbol.iterator, "values", "entries"],
+  (progress, original) => new Loop(original(), progress)
+);
+override(["forEach", "map"], (progress, original, [callback, self]) => {
+  const end = (result) => {
+    progress.unfinished -= 1;
+    return result;
+  };
+  return original((record, index, all) => {
+    progress.unfinished += 1;
+    const result = callback.call(self, record, index, all);
+    return isPlainPromise(result) ? result.then(end) : end(result);
+  });
+});
+override(
+  ["filter", "slice", "toSorted", "toReversed"],
+  (progress, original, args) => observeArray(original(...args), progress)
+);
+function isPlainPromise(value) {
+  return value instanceof Promise && value.constructor === Promise && Object.keys(value).length === 0;
+}
+
 // client/consumer/last-records.ts
 init_node_20();
 var import_node_crypto5 = __toESM(require_node_crypto(), 1);
@@ -8109,8 +8250,8 @@ var stuck = /* @__PURE__ */ new Set();
 function noteOf(tries) {
   return `in hand ${tries} ${(0, import_node_crypto5.randomUUID)()}`;
 }
-function triesIn(note) {
-  return Number(/^in hand (\d+) /.exec(note)?.[1] ?? 0);
+function triesIn(note2) {
+  return Number(/^in hand (\d+) /.exec(note2)?.[1] ?? 0);
 }
 function commitAtExit(records) {
   process.off("beforeExit", onEnd).once("beforeExit", onEnd);
@@ -8124,19 +8265,23 @@ function forget(records) {
   waiting.delete(records);
   stuck.delete(records);
 }
-function isOwn(note) {
-  return [...waiting].some(({ positions }) => positions.some((one) => one.note === note));
+function isOwn(note2) {
+  return [...waiting].some(({ positions }) => positions.some((one) => one.note === note2));
 }
 function failIfStuck(exitCode) {
   if (exitCode !== 0) return;
   for (const records of stuck) {
+    if (records.progress?.interruption !== void 0) continue;
     process.stderr.write(`Error: ${records.stuck}
 `);
     process.exitCode = 1;
   }
 }
 function onEnd(exitCode) {
-  if (exitCode === 0) for (const records of waiting) void commit(records);
+  for (const records of waiting) {
+    const { unfinished, interruption } = records.progress ?? {};
+    if (exitCode === 0 && !unfinished && interruption === void 0) void commit(records);
+  }
   waiting.clear();
 }
 async function commit(records) {
@@ -8163,6 +8308,7 @@ async function commit(records) {
 // client/consumer/commits.ts
 var MAX_NAMED_PARTITIONS = 5;
 var MAX_TRIES = 3;
+var ADVICE2 = "If the records are handled, call commit() before close() or unsubscribe(). If they may not be, call close({ commit: 'handled' }).";
 var Commits = class {
   isAutomatic;
   /** When the next auto commit is due. */
@@ -8171,6 +8317,8 @@ var Commits = class {
   failure;
   /** Set if the group makes no progress. */
   stuck;
+  /** How far the application is with the records in hand. */
+  progress = new Progress();
   #isStrict = false;
   #last;
   #background;
@@ -8185,6 +8333,9 @@ var Commits = class {
     this.#isLost = isLost;
     this.isAutomatic = background.settings.autoCommit;
     this.#schedule(background.settings.autoCommitIntervalMs);
+  }
+  get mayCommitAtExit() {
+    return this.isAutomatic && !this.#isStrict;
   }
   async commit(offsets) {
     const commits = offsets.map((offset) => {
@@ -8228,7 +8379,7 @@ var Commits = class {
   /** Runs before the consumer gives up partitions. */
   async finish() {
     const inHand = this.#positioned().filter((reader) => this.#readers.hasInHand(reader));
-    const leaves = this.isAutomatic && !this.#isStrict;
+    const leaves = this.mayCommitAtExit;
     const counts = (leaves ? this.#positioned() : []).flatMap((reader) => {
       const tries = triesIn(this.#noteAt(reader));
       return tries > 0 ? [[reader, noteOf(tries)]] : [];
@@ -8262,17 +8413,24 @@ var Commits = class {
   #leaveToExit(inHand) {
     const { cluster, settings, warn } = this.#background;
     const handled = inHand.map((reader) => this.#handledOf(reader));
+    const { progress } = this;
+    const tell = (fate) => warn(
+      `The last records that the application got are not committed yet: ${listed(handled)}. ${fate} ${ADVICE2}`
+    );
+    if (progress.interruption !== void 0) {
+      tell(`The group will read them again, because ${progress.interruption}.`);
+      return /* @__PURE__ */ new Map();
+    }
     const found = inHand.map((reader) => this.#noteAt(reader));
-    const tries = found.map((note) => triesIn(note) + 1);
-    const advice = "If the records are handled, call commit() before close() or unsubscribe(). If they may not be, call close({ commit: 'handled' }).";
+    const tries = found.map((note2) => triesIn(note2) + 1);
     const count = Math.min(...tries);
-    const stuck2 = count < MAX_TRIES ? void 0 : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${advice}`;
+    const stuck2 = count < MAX_TRIES ? void 0 : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE2}`;
     if (stuck2 !== void 0 && found.some(isOwn)) {
       this.stuck = new Error(stuck2);
       return new Map(inHand.map((reader) => [reader, ""]));
     }
-    warn(
-      `The last records that the application got are not committed yet: ${listed(handled)}. They are committed if the program ends by itself with exit code 0, even after an error that it has caught. ${advice}`
+    tell(
+      progress.unfinished > 0 ? "The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again." : "The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members."
     );
     const notes = tries.map(noteOf);
     const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({
@@ -8288,6 +8446,7 @@ var Commits = class {
         settings: cluster.settings,
         groupId: settings.groupId,
         warn: onWarning,
+        progress,
         stuck: stuck2,
         positions
       }
@@ -10213,7 +10372,7 @@ var Consumer = class {
   /** Joins the group at the next poll. Another call replaces the topics and the listeners. */
   subscribe(topics, listeners = {}) {
     this.#needGroup("subscribe");
-    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util4.types.isRegExp(topics)))
+    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util5.types.isRegExp(topics)))
       throw new RangeError(`subscribe needs a topic, an array of topics or a RegExp, not ${kindOf(topics)}.`);
     const wanted = typeof topics === "string" ? [topics] : "map" in topics ? [...new Set(topics)] : topics;
     if (Array.isArray(wanted) && (wanted.length === 0 || wanted.some((name) => !name || typeof name !== "string")))
@@ -10378,14 +10537,21 @@ var Consumer = class {
    */
   async poll(options = {}) {
     const given2 = typeof options === "number" ? { timeoutMs: options } : options;
-    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = given2;
+    return this.#poll(given2, (records) => {
+      if (this.#commits.mayCommitAtExit)
+        observe(records, this.#commits.progress = new Progress(given2.signal));
+    });
+  }
+  async #poll(options, onRecords) {
+    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = options;
     this.#needOpen();
     if (this.#isBusy()) throw new RangeError(ONE_READER);
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`);
     const { pollBell } = this.#background;
     const deadlineMs = performance.now() + timeoutMs;
     this.#isPolling = true;
-    this.#readers.release();
+    if (this.#commits.mayCommitAtExit) watchSignals();
+    if (!signal?.aborted || this.#commits.progress.unfinished === 0) this.#readers.release();
     try {
       if (performance.now() >= this.#turnEndsMs) {
         await (0, import_promises9.setImmediate)();
@@ -10395,6 +10561,7 @@ var Consumer = class {
         while (this.#closing === void 0 && this.#ownership.hasChanges) await this.#ownership.runChanges();
         if (this.#closing !== void 0 || signal?.aborted) return [];
         const records = this.#take(maxRecords);
+        if (records?.length) onRecords?.(records);
         if (records !== void 0) return records;
         const nowMs2 = performance.now();
         if (!(nowMs2 < deadlineMs)) return [];
@@ -10412,19 +10579,29 @@ var Consumer = class {
    * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
    */
   records({ signal } = {}) {
+    const progress = new Progress(signal);
     const isOver = () => this.#closing !== void 0 || signal?.aborted === true;
     const wait = async () => {
       while (!isOver()) {
-        const [value] = await this.poll({ signal, maxRecords: 1 });
+        const [value] = await this.#poll({ signal, maxRecords: 1 });
         if (value !== void 0) return { value, done: false };
       }
       return { value: void 0, done: true };
     };
     return {
       next: () => {
-        if (!this.#isBusy()) this.#readers.release();
+        if (!this.#isBusy()) {
+          this.#readers.release();
+          progress.unfinished = 0;
+          this.#commits.progress = progress;
+        }
         const value = this.#needsPoll() || isOver() ? void 0 : this.#readers.next();
         return value === void 0 ? wait() : Promise.resolve({ value, done: false });
+      },
+      // A `break` and an error look the same from here.
+      return: (value) => {
+        progress.unfinished = 1;
+        return Promise.resolve({ value, done: true });
       },
       [Symbol.asyncIterator]() {
         return this;
@@ -10558,7 +10735,7 @@ function checkPlace(partition, place) {
 function checkOffset(partition, offset) {
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new RangeError(
-      `${(0, import_node_util4.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
+      `${(0, import_node_util5.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
     );
 }
 

@@ -8,6 +8,7 @@ import { partitionName } from '../admin/leaders.ts'
 import type { Background } from './background.ts'
 import { CommitFailedError, type GroupOffsets, type PartitionOffset } from './group/offsets.ts'
 import type { PartitionReader } from './partition-reader.ts'
+import { Progress } from './progress.ts'
 import type { Readers } from './readers.ts'
 import { commitAtExit, forget, isOwn, type LastRecords, noteOf, triesIn } from './last-records.ts'
 import { warnByDefault } from '../option-check.ts'
@@ -15,6 +16,8 @@ import { warnByDefault } from '../option-check.ts'
 const MAX_NAMED_PARTITIONS = 5
 /** So many consumers in a row may end with the same records in hand. The last one fails, unless its program commits them. */
 const MAX_TRIES = 3
+const ADVICE =
+  "If the records are handled, call commit() before close() or unsubscribe(). If they may not be, call close({ commit: 'handled' })."
 
 export class Commits {
   isAutomatic: boolean
@@ -24,6 +27,8 @@ export class Commits {
   failure: KafkaError | undefined
   /** Set if the group makes no progress. */
   stuck: Error | undefined
+  /** How far the application is with the records in hand. */
+  progress = new Progress()
   #isStrict = false
   #last: LastRecords | undefined
   readonly #background: Background
@@ -39,6 +44,10 @@ export class Commits {
     this.#isLost = isLost
     this.isAutomatic = background.settings.autoCommit
     this.#schedule(background.settings.autoCommitIntervalMs)
+  }
+
+  get mayCommitAtExit(): boolean {
+    return this.isAutomatic && !this.#isStrict
   }
 
   async commit(offsets: readonly PartitionOffset[]): Promise<void> {
@@ -88,7 +97,7 @@ export class Commits {
   /** Runs before the consumer gives up partitions. */
   async finish(): Promise<void> {
     const inHand = this.#positioned().filter((reader) => this.#readers.hasInHand(reader))
-    const leaves = this.isAutomatic && !this.#isStrict
+    const leaves = this.mayCommitAtExit
     // A partition that has not advanced keeps its count, also if this consumer got no records from it.
     const counts = (leaves ? this.#positioned() : []).flatMap((reader) => {
       const tries = triesIn(this.#noteAt(reader))
@@ -126,22 +135,31 @@ export class Commits {
   #leaveToExit(inHand: readonly PartitionReader[]): Map<PartitionReader, string> {
     const { cluster, settings, warn } = this.#background
     const handled = inHand.map((reader) => this.#handledOf(reader))
+    const { progress } = this
+    const tell = (fate: string): void =>
+      warn(
+        `The last records that the application got are not committed yet: ${listed(handled)}. ${fate} ${ADVICE}`,
+      )
+    if (progress.interruption !== undefined) {
+      tell(`The group will read them again, because ${progress.interruption}.`)
+      return new Map()
+    }
     const found = inHand.map((reader) => this.#noteAt(reader))
     const tries = found.map((note) => triesIn(note) + 1)
-    const advice =
-      "If the records are handled, call commit() before close() or unsubscribe(). If they may not be, call close({ commit: 'handled' })."
     const count = Math.min(...tries)
     const stuck =
       count < MAX_TRIES
         ? undefined
-        : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${advice}`
+        : `Group ${settings.groupId} makes no progress. ${count} consumers in a row have left the same records uncommitted: ${listed(handled)}. ${ADVICE}`
     // Earlier programs may have failed, so this one gets its chance. But a program that repeats the job may never end.
     if (stuck !== undefined && found.some(isOwn)) {
       this.stuck = new Error(stuck)
       return new Map(inHand.map((reader) => [reader, '']))
     }
-    warn(
-      `The last records that the application got are not committed yet: ${listed(handled)}. They are committed if the program ends by itself with exit code 0, even after an error that it has caught. ${advice}`,
+    tell(
+      progress.unfinished > 0
+        ? 'The program has not finished them: it has left a loop early, a callback has not succeeded, or a record is unread. If it ends like this, the group will read them again.'
+        : 'The program has read them, so they are committed if it ends by itself with exit code 0, even after an error that it has caught. They come again after a signal, an abort or process.exit(), or if the group has other members.',
     )
     const notes = tries.map(noteOf)
     const positions = inHand.map(({ topic, partition, position, epoch }, index) => ({
@@ -158,6 +176,7 @@ export class Commits {
         settings: cluster.settings,
         groupId: settings.groupId!,
         warn: onWarning,
+        progress,
         stuck,
         positions,
       }),

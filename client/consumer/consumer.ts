@@ -31,7 +31,9 @@ import { Ownership, type RebalanceListeners, without } from './group/ownership.t
 import { HandlerLoop, type RecordHandler } from './handler-loop.ts'
 import { type ConsumerOptions, type ConsumerSettings, settingsOf } from './options.ts'
 import { type ConsumedRecord, type Place, placeOf } from './partition-reader.ts'
+import { observe, Progress } from './progress.ts'
 import { Readers } from './readers.ts'
+import { watchSignals } from './signal-watch.ts'
 import { StartOffsets } from './start-offsets.ts'
 import { type TopicPattern, TopicWatch } from './topic-watch.ts'
 
@@ -61,7 +63,8 @@ export interface CloseOptions {
   readonly timeoutMs?: number | undefined
   /**
    * true: the records of the last poll are handled, so the auto commit covers them too. 'handled': the group reads them again. false:
-   * commit nothing more. By default, they are committed when the program ends by itself with exit code 0.
+   * commit nothing more. By default, they are committed at exit if the program has gone through all of them, and ends by itself with
+   * exit code 0, without a signal or an abort.
    */
   readonly commit?: boolean | 'handled' | undefined
 }
@@ -300,14 +303,26 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   async poll(options: PollOptions = {}): Promise<ConsumedRecord[]> {
     // People who know Java's consumer pass the timeout alone.
     const given: PollOptions = typeof options === 'number' ? { timeoutMs: options } : options
-    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = given
+    return this.#poll(given, (records) => {
+      if (this.#commits.mayCommitAtExit)
+        observe(records, (this.#commits.progress = new Progress(given.signal)))
+    })
+  }
+
+  async #poll(
+    options: PollOptions,
+    onRecords?: (records: ConsumedRecord[]) => void,
+  ): Promise<ConsumedRecord[]> {
+    const { timeoutMs = Infinity, signal, maxRecords = this.settings.maxPollRecords } = options
     this.#needOpen()
     if (this.#isBusy()) throw new RangeError(ONE_READER)
     if (!(maxRecords >= 1)) throw new RangeError(`maxRecords is ${maxRecords}. It must be at least 1.`)
     const { pollBell } = this.#background
     const deadlineMs = performance.now() + timeoutMs
     this.#isPolling = true
-    this.#readers.release()
+    if (this.#commits.mayCommitAtExit) watchSignals()
+    // A loop that an abort has cut short may come here once more. It does not ask for more records.
+    if (!signal?.aborted || this.#commits.progress.unfinished === 0) this.#readers.release()
     try {
       if (performance.now() >= this.#turnEndsMs) {
         await nextTurn()
@@ -317,6 +332,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
         while (this.#closing === undefined && this.#ownership.hasChanges) await this.#ownership.runChanges()
         if (this.#closing !== undefined || signal?.aborted) return []
         const records = this.#take(maxRecords)
+        if (records?.length) onRecords?.(records)
         if (records !== undefined) return records
         const nowMs = performance.now()
         if (!(nowMs < deadlineMs)) return []
@@ -335,19 +351,29 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
    * `commit`, `seek` and `pause` inside the loop are exact. A record counts as handled when the loop asks for the next one.
    */
   records({ signal }: Pick<PollOptions, 'signal'> = {}): AsyncIterableIterator<ConsumedRecord> {
+    const progress = new Progress(signal)
     const isOver = (): boolean => this.#closing !== undefined || signal?.aborted === true
     const wait = async (): Promise<IteratorResult<ConsumedRecord>> => {
       while (!isOver()) {
-        const [value] = await this.poll({ signal, maxRecords: 1 })
+        const [value] = await this.#poll({ signal, maxRecords: 1 })
         if (value !== undefined) return { value, done: false }
       }
       return { value: undefined, done: true }
     }
     return {
       next: () => {
-        if (!this.#isBusy()) this.#readers.release()
+        if (!this.#isBusy()) {
+          this.#readers.release()
+          progress.unfinished = 0
+          this.#commits.progress = progress
+        }
         const value = this.#needsPoll() || isOver() ? undefined : this.#readers.next()
         return value === undefined ? wait() : Promise.resolve({ value, done: false })
+      },
+      // A `break` and an error look the same from here.
+      return: (value?: unknown) => {
+        progress.unfinished = 1
+        return Promise.resolve({ value, done: true })
       },
       [Symbol.asyncIterator]() {
         return this

@@ -1,7 +1,8 @@
 /**
  * A plain `close()` cannot know whether the records in hand are handled: `finally` runs after an error too. So these records are
- * committed only when the program ends without an error. Until then the group's offset has a note as its metadata. If the note is
- * still there, nobody has committed since. The note also counts the consumers that have ended at this offset.
+ * committed only when the program has gone through all of them (progress.ts), and ends by itself without an error.
+ * Until then the group's offset has a note as its metadata. If the note is still there, nobody has committed since.
+ * The note also counts the consumers that have ended at this offset.
  */
 import { randomUUID } from 'node:crypto'
 
@@ -9,11 +10,14 @@ import { alterGroupOffsets, listGroupOffsets } from '../admin/groups.ts'
 import { partitionName } from '../admin/leaders.ts'
 import { Cluster } from '../cluster.ts'
 import type { PartitionOffset } from './group/offsets.ts'
+import type { Progress } from './progress.ts'
 
 export interface LastRecords {
   readonly settings: Cluster['settings']
   readonly groupId: string
   readonly warn: (message: string) => void
+  /** A program may handle its records after `close()`, so the state at its end counts. */
+  readonly progress?: Progress
   /** Set if earlier consumers have left the same records. The program fails with this message if it does not commit them either. */
   readonly stuck: string | undefined
   /** The positions behind the records, each with the note of its partition. */
@@ -57,13 +61,17 @@ export function isOwn(note: string): boolean {
 function failIfStuck(exitCode: number): void {
   if (exitCode !== 0) return
   for (const records of stuck) {
+    if (records.progress?.interruption !== undefined) continue
     process.stderr.write(`Error: ${records.stuck}\n`)
     process.exitCode = 1
   }
 }
 
 function onEnd(exitCode: number): void {
-  if (exitCode === 0) for (const records of waiting) void commit(records)
+  for (const records of waiting) {
+    const { unfinished, interruption } = records.progress ?? {}
+    if (exitCode === 0 && !unfinished && interruption === undefined) void commit(records)
+  }
   waiting.clear()
 }
 

@@ -8,7 +8,8 @@ const scene = new Scene()
 
 /** Each start is OFFSETS/EXIT CODE. */
 test.each([
-  ['poll break unsubscribe poll', '0,1/0 2,3/0 4,5/0 6,7/0', 'not committed yet'],
+  ['poll break unsubscribe poll', '0,1/0 2,3/0 3,4/0 5,6/0', 'not committed yet'],
+  ['break break break', '0,1/0 1/0 1/1', 'makes no progress'],
   ['throw exitCode strict poll', '0,1/1 0,1/3 0,1/0 0,1/0', 'not committed yet'],
   ['exit exit exit idle exit', '0,1/0 0,1/0 0,1/1 /0 0,1/1', 'makes no progress'],
   ['throw throw poll poll', '0,1/1 0,1/1 0,1/0 2,3/0', 'not committed yet'],

@@ -23,7 +23,8 @@ export interface CloseOptions {
     readonly timeoutMs?: number | undefined;
     /**
      * true: the records of the last poll are handled, so the auto commit covers them too. 'handled': the group reads them again. false:
-     * commit nothing more. By default, they are committed when the program ends by itself with exit code 0.
+     * commit nothing more. By default, they are committed at exit if the program has gone through all of them, and ends by itself with
+     * exit code 0, without a signal or an abort.
      */
     readonly commit?: boolean | 'handled' | undefined;
 }
