@@ -7,27 +7,43 @@ import process from 'node:process'
 
 import { sourcesIn } from './offer/imports.ts'
 import { offerOfThis } from './offer/offer.ts'
-import { ROOT } from './offer/package.ts'
-import { recordConnect, recordConsole, recordStreams } from './recording/applications.ts'
+import { MAPPED_PATHS, ROOT } from './offer/package.ts'
+import {
+  recordCapture,
+  recordConnect,
+  recordConsole,
+  recordConsoleLogin,
+  recordConsoleWatch,
+  recordShop,
+  recordStreams,
+} from './recording/applications.ts'
 import { recordBroker, recordLocalCluster, recordQuorum } from './recording/brokers.ts'
 import { recordClusterFiles } from './recording/cluster-files.ts'
 import { recordHosts, recordSecureHosts } from './recording/hosts.ts'
+import { recordMirror } from './recording/mirror.ts'
 import { OUTPUT, PLACE, write } from './recording/output.ts'
+import { recordSchemas } from './recording/schemas.ts'
 import {
   recordSecureBroker,
   recordSecureLocalCluster,
   recordSecureQuorum,
 } from './recording/secure-brokers.ts'
-import { recordBucket, recordJournal } from './recording/storage.ts'
+import { recordBucket, recordJournal, recordPoints } from './recording/storage.ts'
 import { recordRuns, recordSecrets } from './recording/team.ts'
 
 mkdirSync(OUTPUT, { recursive: true })
-write('offer.json', await offerOfThis(sourcesIn(ROOT)))
+write('offer.json', await offerOfThis([...sourcesIn(ROOT), ...MAPPED_PATHS]))
 await recordClusterFiles()
 for (const record of [
   recordConsole,
+  recordConsoleLogin,
+  recordConsoleWatch,
   recordConnect,
+  recordCapture,
   recordStreams,
+  recordShop,
+  recordSchemas,
+  recordMirror,
   recordHosts,
   recordSecureHosts,
   recordBroker,
@@ -38,6 +54,7 @@ for (const record of [
   recordSecureLocalCluster,
   recordJournal,
   recordBucket,
+  recordPoints,
   recordSecrets,
   recordRuns,
 ]) {

@@ -1,15 +1,19 @@
-/** Streams, Connect and the console go on with what an earlier release stored. */
+/** Streams, Connect, the console, the schema registry and the mirror go on with what an earlier release stored. */
 import { appendFileSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 
 import { jest } from '@jest/globals'
 
-import { alterConfigs, deleteRecords } from '../../client/api.ts'
+import { alterConfigs, Consumer, deleteRecords } from '../../client/api.ts'
 import { systemClock } from '../../common/runtime/clock.ts'
 import { getAlerts } from '../../console/api/alerts.ts'
 import { listAudit, logIn } from '../../console/api/session.ts'
 import { HistoryStore } from '../../console/history/store.ts'
+import { HEALTH_FILE } from '../../diagnosis/console-problems.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { ADMIN } from '../support/logins.ts'
 import { recordingLogger } from '../support/recording-logger.ts'
+import { fixed } from '../support/registry.ts'
 import { tempFolder } from '../support/temp-folder.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import {
@@ -17,12 +21,17 @@ import {
   CHART,
   countWords,
   type Scene,
+  untilReported,
+  untilWarned,
   withBroker,
   withConsole,
+  withRegistry,
   withWorker,
 } from './stored/applications.ts'
 import { goBackTo } from './stored/clock.ts'
+import { withTwoClusters } from './stored/mirror.ts'
 import { releasesWith, unpackSample } from './stored/samples.ts'
+import { runShop } from './stored/shop.ts'
 
 const newPath = tempFolder()
 jest.setTimeout(120_000)
@@ -51,7 +60,16 @@ describe.each(releasesWith('streams'))('a Streams application of release %s coun
         cluster,
         CHANGELOGS.map((name) => ({ type: 'topic', name, changes })),
       )
-      const ends = CHANGELOGS.map((topic) => ({ topic, partition: 0, offset: -1 }))
+      // A transaction's last marker stays, because the file's offset lies before it.
+      const ends = CHANGELOGS.map((topic) => ({ topic, partition: 0, offset: 0 }))
+      const consumer = new Consumer(cluster)
+      consumer.assign(ends)
+      await waitUntil(async () => {
+        for (const { topic, offset } of await consumer.poll({ timeoutMs: 100 }))
+          ends[CHANGELOGS.indexOf(topic)]!.offset = offset + 1
+        return ends.every((end) => consumer.lag(end) === 0)
+      }, 'the changelogs are read')
+      await consumer.close()
       const areEmpty = async (): Promise<boolean> =>
         (await deleteRecords(cluster, ends)).every(({ error }) => !error)
       await waitUntil(areEmpty, 'the changelogs are empty')
@@ -60,18 +78,41 @@ describe.each(releasesWith('streams'))('a Streams application of release %s coun
   })
 })
 
+describe.each(releasesWith('streams-shop'))(
+  'the joins, windows and waiting records of release %s go on',
+  (release) => {
+    test.each(['with', 'without'])('%s the state files', async (files) => {
+      const folder = newPath('shop')
+      unpackSample(release, 'streams-shop', folder)
+      if (files === 'without') rmSync(path.join(folder, 'state'), { recursive: true })
+      const records = [
+        ['customers', 'c1', 'Anna', 3],
+        ['visits', 'ann', 'z', 1020],
+        ['letters', '', 'd', 4, 1],
+        ['letters', '', 'f', 6, 1],
+      ] as const
+      const results = { buyer: 'Anna', recent: 3, pages: 'xyz', word: 'abcde' }
+      await expect(
+        withBroker(folder, (scene) => runShop(scene, { records, results })),
+      ).resolves.toBeUndefined()
+    })
+  },
+)
+
 test.each(releasesWith('connect'))(
   'the connectors of release %s keep their state, and go on at their offsets',
   async (release) => {
     const folder = newPath('connect')
-    unpackSample(release, 'connect', folder)
+    const { warning } = unpackSample(release, 'connect', folder) as { warning?: string }
     appendFileSync(path.join(folder, 'in.txt'), 'three\n')
     const output = (): string => readFileSync(path.join(folder, 'out.txt'), 'utf8')
     await withBroker(folder, (scene) =>
-      withWorker(scene, async ({ rest }) => {
+      withWorker(scene, async (worker) => {
+        const { rest } = worker
         await rest.until('sink', 'PAUSED')
         await rest.call('PUT', '/connectors/sink/resume')
         await waitUntil(() => output().endsWith('three\n'), 'the sink has the new line', 60_000)
+        if (warning !== undefined) await untilWarned(worker, warning)
       }),
     )
     expect(output()).toBe('one\ntwo\nthree\n')
@@ -105,5 +146,83 @@ test.each(releasesWith('console'))(
     const { values } = await history.read([{ keys: [CHART], combine: 'sum' }], 3_600_000)
     await history.stop()
     expect(values[0]).toContain(4711)
+  },
+)
+
+test.each(releasesWith('console-watch'))(
+  'a console still knows the missed records that release %s has seen',
+  async (release) => {
+    const folder = newPath('watch')
+    const { finding } = unpackSample(release, 'console-watch', folder) as { finding: string }
+    rmSync(path.join(folder, 'console', HEALTH_FILE))
+    const watching = withBroker(folder, (scene) => withConsole(scene, (page) => untilReported(page, finding)))
+    await expect(watching).resolves.toBeUndefined()
+  },
+)
+
+test.each(releasesWith('console-login'))(
+  'a visitor of release %s logs in while no broker answers',
+  async (release) => {
+    const folder = newPath('login')
+    const { user, password } = unpackSample(release, 'console-login', folder) as {
+      user: string
+      password: string
+    }
+    await withConsole(
+      { folder, address: `127.0.0.1:${await freePorts(1)}` },
+      async (page) => {
+        expect(JSON.stringify(await page.logIn(user, password))).toContain(`"${user}"`)
+        await expect(page.visitor().logIn(user, 'wrong')).rejects.toThrow(/password|broker/)
+      },
+      { secure: ADMIN },
+    )
+  },
+)
+
+test.each(releasesWith('schemas'))(
+  'a registry keeps the ids and settings of release %s, and gives no id twice',
+  async (release) => {
+    const folder = newPath('schemas')
+    const { schemas, highestId, answers } = unpackSample(release, 'schemas', folder) as {
+      schemas: { subject: string; schema: string; more: object; id: number }[]
+      highestId: number
+      answers: Record<string, object>
+    }
+    await withBroker(folder, (scene) =>
+      withRegistry(scene, async (registry) => {
+        for (const { subject, schema, more, id } of schemas)
+          expect(await registry.register(subject, schema, more)).toBe(id)
+        for (const [question, answer] of Object.entries(answers))
+          expect((await registry.ask(`GET /${question}`)).body).toMatchObject(answer)
+        await expect(registry.register('id', fixed(9))).rejects.toThrow('409')
+        expect(await registry.register('free', fixed(9))).toBeGreaterThan(highestId)
+      }),
+    )
+  },
+)
+
+test.each(releasesWith('mirror'))(
+  'a mirror goes on with the copy of release %s, up to the cut-over',
+  async (release) => {
+    const folder = newPath('mirror')
+    unpackSample(release, 'mirror', folder)
+    await withTwoClusters(folder, async (two) => {
+      const { source, target } = two
+      expect(await target.bounds('orders')).toEqual([0, 2])
+      await source.commit('shop', 'orders', 4)
+      two.start()
+      await two.copied('orders')
+      await two.until((status) => JSON.stringify(status).includes('864000000'))
+      expect(await target.settings('orders')).toMatchObject({ 'retention.ms': '-1' })
+      await target.write('moved', 'here')
+      expect(await target.read('paused')).toEqual(['0 a'])
+      await two.run('resume', { topics: ['paused'] })
+      await two.copied('paused')
+      expect((await two.run('verify')).problems).toEqual([])
+      expect(await two.run('cut-over')).toMatchObject({ isDone: true, problems: [] })
+      await target.write('orders', 'here')
+      expect(await target.read('orders')).toEqual(['0 a', '1 b', '3 c', '4 here'])
+      expect(await target.offsetOf('shop')).toBe(4)
+    })
   },
 )

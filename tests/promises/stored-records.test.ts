@@ -8,11 +8,12 @@ import { publicKeyOf } from '../../common/security/age.ts'
 import { catchUp } from '../../provision/recovery/bucket/catch-up.ts'
 import { restoreCluster } from '../../provision/recovery/bucket/restore-cluster.ts'
 import { restoreTopic } from '../../provision/recovery/bucket/restore-topic.ts'
+import { Side } from '../mirror/two-clusters.ts'
 import { MemoryBucket } from '../support/memory-bucket.ts'
 import type { Backup } from '../support/memory-quorum.ts'
 import { RestoreScene } from '../support/restore-scene.ts'
 import { tempFolder } from '../support/temp-folder.ts'
-import { withBroker } from './stored/applications.ts'
+import { SMALL, withBroker } from './stored/applications.ts'
 import { releasesWith, unpackSample } from './stored/samples.ts'
 
 const TIMEOUT_MS = 120_000
@@ -32,6 +33,19 @@ test.each(releasesWith('journal'))(
   TIMEOUT_MS,
 )
 
+/** An empty machine, and the bucket of an unpacked sample. */
+async function sceneOf(folder: string, keys: readonly string[]): Promise<RestoreScene> {
+  const objects = new Map(keys.map((key) => [key, readFileSync(path.join(folder, 'objects', key))]))
+  const ageKey = (process.env['BROKERKIT_AGE_KEY'] = readFileSync(path.join(folder, 'age.key'), 'utf8'))
+  return new RestoreScene(
+    newPath('cluster'),
+    new MemoryBucket(objects),
+    (await publicKeyOf(ageKey))!,
+    [1],
+    SMALL,
+  )
+}
+
 describe.each(releasesWith('bucket'))('a bucket of release %s', (release) => {
   let folder: string
   let sample: Backup & { keys: string[] }
@@ -39,9 +53,7 @@ describe.each(releasesWith('bucket'))('a bucket of release %s', (release) => {
 
   beforeEach(async () => {
     sample = unpackSample(release, 'bucket', (folder = newPath('bucket'))) as typeof sample
-    const objects = new Map(sample.keys.map((key) => [key, readFileSync(path.join(folder, 'objects', key))]))
-    const ageKey = (process.env['BROKERKIT_AGE_KEY'] = readFileSync(path.join(folder, 'age.key'), 'utf8'))
-    scene = new RestoreScene(newPath('cluster'), new MemoryBucket(objects), (await publicKeyOf(ageKey))!, [1])
+    scene = await sceneOf(folder, sample.keys)
   })
   afterEach(() => scene.stop())
 
@@ -70,6 +82,35 @@ describe.each(releasesWith('bucket'))('a bucket of release %s', (release) => {
     async () => {
       expect(await restoreCluster(scene.site, YES)).toMatchObject({ losses: [] })
       await expectGoesOn()
+    },
+    TIMEOUT_MS,
+  )
+})
+
+describe.each(releasesWith('points'))('the restore points of release %s', (release) => {
+  test.each([
+    ['the first has a record that was deleted later, and aborts the open transaction', 0, '0 first'],
+    ['the second has the whole transaction', 1, '1 in a transaction'],
+  ])(
+    '%s',
+    async (_, index, record) => {
+      const folder = newPath('points')
+      const { keys, pointsMs } = unpackSample(release, 'points', folder) as {
+        keys: string[]
+        pointsMs: number[]
+      }
+      await using stack = new AsyncDisposableStack()
+      const scene = stack.adopt(await sceneOf(folder, keys), (one) => one.stop())
+      const atMs = pointsMs[index]!
+      expect(await restoreCluster(scene.site, { ...YES, atMs })).toMatchObject({
+        pointAt: new Date(atMs).toISOString(),
+        losses: [],
+      })
+      const restored = stack.adopt(new Side((await scene.start()).brokers), ({ client }) => client.close())
+      await restored.write('orders', 'next')
+      expect(await restored.read('orders')).toEqual([record, expect.stringMatching(/ next$/)])
+      expect(await restored.offsetOf('shop')).toBe(index + 1)
+      expect((await catchUp(scene.site)).lacks).toEqual([])
     },
     TIMEOUT_MS,
   )

@@ -22,6 +22,7 @@ export async function offerOfThis(importPaths: readonly string[]) {
     json: jsonFieldsOf(project, Object.keys(verbs)),
     client: offeredLibrary(project, 'client'),
     connect: offeredLibrary(project, 'connect'),
+    schemas: offeredLibrary(project, 'schemas'),
     streams: offeredLibrary(project, 'streams'),
     testing: offeredLibrary(project, 'testing'),
     imports: offeredImports(project, importPaths),

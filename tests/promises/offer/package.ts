@@ -15,6 +15,11 @@ export type Exports = Readonly<Record<string, string | { readonly default: strin
 /** The shipped folders, without the generated ones and the docs. */
 export const SOURCE_FOLDERS = PACKAGE.files.filter((entry) => !/^(dist|docs|lib)\b|\./.test(entry))
 
+/** The import paths that `exports` maps one by one. Most of them no longer are files. */
+export const MAPPED_PATHS = Object.keys(PACKAGE.exports).flatMap((key) =>
+  key.endsWith('.ts') ? key.slice(2) : [],
+)
+
 /** The commands that npm installs. */
 export function offeredCommands(): string[] {
   return Object.entries(PACKAGE.bin).flatMap(([name, file]) => (isPacked(file) ? [name] : []))

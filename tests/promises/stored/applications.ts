@@ -1,19 +1,25 @@
 /** The programs beside a broker that store something. The recording and the tests run them in the same way. */
+import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 import { Cluster, Producer } from '../../../client/api.ts'
 import { keyOf } from '../../../console/history/series.ts'
+import { HEALTH_FILE } from '../../../diagnosis/console-problems.ts'
 import { KafkaStreams, StreamsBuilder } from '../../../streams/api.ts'
 import { startWorkerProcess, type WorkerProcess } from '../../connect/support/worker-process.ts'
+import { startTestRegistry, type TestRegistry } from '../../support/registry.ts'
 import { startBroker } from '../../support/start-broker.ts'
-import { startTestConsole, type TestConsole } from '../../support/test-console.ts'
+import { startTestConsole, type TestConsole, type TestConsoleOptions } from '../../support/test-console.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { WireClient } from '../../support/wire-client.ts'
 
-const SMALL = {
+export const SMALL = {
   'group.initial.rebalance.delay.ms': '0',
   'offsets.topic.num.partitions': '1',
   'offsets.topic.replication.factor': '1',
+  'transaction.state.log.num.partitions': '1',
+  'transaction.state.log.replication.factor': '1',
+  'transaction.state.log.min.isr': '1',
 }
 export const CHART = keyOf({ of: 'topic', name: 'orders', what: 'bytes' })
 export const CHANGELOGS = ['count-totals-changelog', 'count-daily-changelog']
@@ -89,10 +95,12 @@ export async function withWorker(
 }
 
 export async function withConsole<T>(
-  { folder, address }: Scene,
+  { folder, address }: Pick<Scene, 'folder' | 'address'>,
   work: (page: TestConsole) => Promise<T>,
+  options: Pick<TestConsoleOptions, 'secure'> = {},
 ): Promise<T> {
   const page = await startTestConsole({
+    ...options,
     bootstrap: address,
     settings: { stateFolder: path.join(folder, 'console') },
     secrets: { key: 'made-for-the-sample'.padEnd(43, '0') },
@@ -101,5 +109,39 @@ export async function withConsole<T>(
     return await work(page)
   } finally {
     await page.stop()
+  }
+}
+
+/** Waits until the console gives `doctor` a finding with this text. */
+export function untilReported(page: TestConsole, text: string): Promise<void> {
+  const file = path.join(page.settings.stateFolder, HEALTH_FILE)
+  return waitUntil(
+    () =>
+      page.running.picture
+        .refresh()
+        .then(() => existsSync(file) && readFileSync(file, 'utf8').includes(text)),
+    text,
+    60_000,
+  )
+}
+
+/** Waits until the status of the connector `source` has a warning with this text. */
+export function untilWarned({ rest }: WorkerProcess, text: string): Promise<void> {
+  return waitUntil(
+    async () => JSON.stringify(await rest.call('GET', '/connectors/source/status')).includes(text),
+    text,
+    60_000,
+  )
+}
+
+export async function withRegistry<T>(
+  { address }: Scene,
+  work: (registry: TestRegistry) => Promise<T>,
+): Promise<T> {
+  const registry = await startTestRegistry(address)
+  try {
+    return await work(registry)
+  } finally {
+    await registry.stop()
   }
 }
