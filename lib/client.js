@@ -7713,18 +7713,18 @@ var Progress = class {
     return this.#signal?.aborted ? "the signal of their poll is aborted" : void 0;
   }
 };
-var progressOf = /* @__PURE__ */ new WeakMap();
+var PROGRESS = /* @__PURE__ */ Symbol("progress");
 var OBSERVED = Object.create(Array.prototype);
 function observe(records, progress) {
   for (let index = 0; index < records.length; index++) {
-    const record = records[index];
-    if (!isSamePartition(record, records[index - 1]) || !isSamePartition(record, records[index + 2]))
-      observeRecord(record, progress);
+    const isInside = index > 0 && index + 2 < records.length;
+    if (!isInside || !isSamePartition(records[index], records[index - 1]) || !isSamePartition(records[index], records[index + 2]))
+      observeRecord(records[index], progress);
   }
   observeArray(records, progress);
 }
 function isSamePartition(one, other) {
-  return one.partition === other?.partition && one.topic === other.topic;
+  return one.partition === other.partition && one.topic === other.topic;
 }
 function observeRecord(record, progress) {
   let isRead = false;
@@ -7745,13 +7745,13 @@ function observeRecord(record, progress) {
   Object.defineProperty(record, import_node_util4.inspect.custom, { value: () => ({ ...record }) });
 }
 function observeArray(records, progress) {
-  progressOf.set(records, progress);
+  Object.defineProperty(records, PROGRESS, { value: progress });
   return Object.setPrototypeOf(records, OBSERVED);
 }
 function override(names, around) {
   for (const name of names) {
     let value2 = function(...args) {
-      const [progress, original] = [progressOf.get(this), Array.prototype[name].bind(this)];
+      const [progress, original] = [this[PROGRESS], Array.prototype[name].bind(this)];
       return progress === void 0 ? original(...args) : around(progress, original, args);
     };
     var value = value2;

@@ -29,7 +29,7 @@ export class Progress {
   }
 }
 
-const progressOf = new WeakMap<object, Progress>()
+const PROGRESS = Symbol('progress')
 /** The prototype of an observed array. An iterator on the array itself would slow down each spread of the process. */
 const OBSERVED: object = Object.create(Array.prototype)
 
@@ -37,15 +37,19 @@ const OBSERVED: object = Object.create(Array.prototype)
 export function observe(records: ConsumedRecord[], progress: Progress): void {
   // Accessors on all records would cost too much. A loop in either direction ends at one of these, also after a look at the last.
   for (let index = 0; index < records.length; index++) {
-    const record = records[index]!
-    if (!isSamePartition(record, records[index - 1]) || !isSamePartition(record, records[index + 2]))
-      observeRecord(record, progress)
+    const isInside = index > 0 && index + 2 < records.length
+    if (
+      !isInside ||
+      !isSamePartition(records[index]!, records[index - 1]!) ||
+      !isSamePartition(records[index]!, records[index + 2]!)
+    )
+      observeRecord(records[index]!, progress)
   }
   observeArray(records, progress)
 }
 
-function isSamePartition(one: ConsumedRecord, other: ConsumedRecord | undefined): boolean {
-  return one.partition === other?.partition && one.topic === other.topic
+function isSamePartition(one: ConsumedRecord, other: ConsumedRecord): boolean {
+  return one.partition === other.partition && one.topic === other.topic
 }
 
 function observeRecord(record: ConsumedRecord, progress: Progress): void {
@@ -68,7 +72,7 @@ function observeRecord(record: ConsumedRecord, progress: Progress): void {
 }
 
 function observeArray(records: unknown[], progress: Progress): unknown[] {
-  progressOf.set(records, progress)
+  Object.defineProperty(records, PROGRESS, { value: progress })
   return Object.setPrototypeOf(records, OBSERVED)
 }
 
@@ -79,8 +83,8 @@ function override<Result>(
   around: (progress: Progress, original: Call<Result>, args: unknown[]) => Result,
 ): void {
   for (const name of names) {
-    function value(this: unknown[], ...args: unknown[]): Result {
-      const [progress, original] = [progressOf.get(this), (Array.prototype[name] as Call<Result>).bind(this)]
+    function value(this: { [PROGRESS]?: Progress }, ...args: unknown[]): Result {
+      const [progress, original] = [this[PROGRESS], (Array.prototype[name] as Call<Result>).bind(this)]
       return progress === undefined ? original(...args) : around(progress, original, args)
     }
     Object.defineProperty(OBSERVED, name, { value, writable: true, configurable: true })
