@@ -61,7 +61,9 @@ export function symptomsOf({
     refusals: refusals.lasting(),
     paused: refusals.paused(),
     heap: heapUse(),
-    state: limits.all(),
+    state: limits
+      .all()
+      .map((one) => (one.kind === 'producer_ids' ? { ...one, ...logs.producerPool.report } : one)),
     errors: errors.all,
     kept: { partitions: [...logs.logs()].length, connections: connections.size },
   }
@@ -80,6 +82,9 @@ export function watchParts(metrics: Metrics, parts: WatchedParts): void {
   )
   metrics.watch('kafka_runtime_state_used_ratio', () =>
     parts.limits.all().map(({ kind, ratio }) => [kind, ratio]),
+  )
+  metrics.watch('kafka_storage_evicted_producers_total', () =>
+    Object.entries(parts.logs.producerPool.evicted),
   )
   watchController(metrics, parts)
   watchFetchSessions(metrics, parts)

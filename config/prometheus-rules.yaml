@@ -268,11 +268,18 @@ groups:
           summary: A broker on node {{ $labels.node }} uses {{ $value | humanizePercentage }} of its heap.
           command: npm run provision -- doctor
       - alert: KafkaStateNearlyFull
-        expr: max by (cluster, kind) (kafka_runtime_state_used_ratio) > 0.7
+        expr: max by (cluster, kind) (kafka_runtime_state_used_ratio{kind!="producer_ids"}) > 0.7
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: A broker has {{ $value | humanizePercentage }} of the {{ $labels.kind }} that it can keep.
+          command: npm run provision -- doctor
+      - alert: KafkaRecentProducersEvicted
+        expr: sum by (cluster) (increase(kafka_storage_evicted_producers_total{kind="recent"}[15m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Brokers evict producers that may still retry, so a batch can be stored twice.
           command: npm run provision -- doctor
       - alert: KafkaConnectorFails
         expr: max by (cluster, connector) (kafka_connect_task_failed) > 0

@@ -1,6 +1,6 @@
 /**
  * Limits the state that clients pile up in the heap (docs/sizing.md). Each kind has its own share, so one job with ever new ids does
- * not shut out new groups. A limit refuses only new entries. Stored entries load as long as the heap has room.
+ * not shut out new groups. A limit refuses only new groups and transactional ids. Stored ones load as long as the heap has room.
  */
 import { getHeapStatistics } from 'node:v8'
 
@@ -20,10 +20,6 @@ export interface StateUse {
   /** An estimate of their heap. */
   readonly bytes: number
   readonly topic?: string
-  /** Forgets the oldest entries until the rest fits into `bytes`. */
-  readonly shrinkTo?: (bytes: number) => void
-  /** Two measurements of one part have the same owner. */
-  readonly owner?: object
 }
 
 interface Watched {
@@ -45,21 +41,12 @@ const FULL_SHARE = 0.82
 const FRESH_MS = 1_000
 /** Fast clients add over 10 MB in a second. So a kind that grows towards its limit is measured more often. */
 const NEAR_LIMIT = { ratio: 0.5, freshMs: 200 }
-/** Clients that most likely have not filled a share are refused only at this ratio. */
+/** From this ratio on, the limits also apply to the growth of known groups, and to logs with few segments. */
 export const LAST_RATIO = 1.2
-/**
- * At `ratio`, producers are forgotten down to `leftRatio`. For `againMs` after that, `againRatio` is the ceiling. So a
- * broker that has read a long log has room for new producers.
- */
-const CEILING = { ratio: 1.3, leftRatio: 0.8, againRatio: 0.9, againMs: 60_000 }
-/** A start opens thousands of logs. It measures all of them only after growth by this ratio. */
-const UNMEASURED_RATIO = 0.05
 
 export class StateLimits {
   readonly #options
   readonly #watched = new Map<StateKind, Watched>()
-  #unmeasuredBytes = 0
-  #shrunkMs = -Infinity
 
   constructor(options: { config: Pick<Config, 'get'>; clock: Clock; logger: Logger; heapBytes?: number }) {
     this.#options = { heapBytes: HEAP_BYTES, ...options }
@@ -73,12 +60,6 @@ export class StateLimits {
   /** 1 at the limit. */
   ratio(kind: StateKind): number {
     return this.#measured(kind)?.ratio ?? 0
-  }
-
-  /** The ratio if there were `bytes` more. It measures now, for callers that add entries very fast. */
-  ratioWith(kind: StateKind, bytes: number): number {
-    const watched = this.#measured(kind, 0)
-    return watched === undefined ? 0 : watched.ratio + bytes / this.#limitOf(kind, watched)
   }
 
   all(): StateReport[] {
@@ -107,38 +88,14 @@ export class StateLimits {
     )
   }
 
-  /**
-   * Bounds the producers that no refusal can stop, whatever their records say. The largest partitions shrink to one
-   * size. `grown` need not be among the watched parts yet.
-   */
-  keepProducersUnderCeiling(grown: StateUse): void {
-    const shareBytes = this.#wholeHeapBytes * STATE_KINDS.producer_ids.heapShare
-    const watched = this.#watched.get('producer_ids')
-    this.#unmeasuredBytes += grown.bytes
-    if (watched === undefined || this.#unmeasuredBytes < UNMEASURED_RATIO * shareBytes) return
-    this.#unmeasuredBytes = 0
-    const parts = [...watched.parts()].filter(({ owner }) => owner !== grown.owner).concat(grown)
-    const nowMs = this.#options.clock.monotonicMs()
-    const ceiling = nowMs - this.#shrunkMs < CEILING.againMs ? CEILING.againRatio : CEILING.ratio
-    if (bytesOf(parts) < ceiling * shareBytes) return
-    this.#shrunkMs = nowMs
-    watched.measuredMs = -Infinity
-    let leftBytes = CEILING.leftRatio * shareBytes
-    for (const [done, { bytes, shrinkTo }] of parts.sort((a, b) => a.bytes - b.bytes).entries()) {
-      const fairBytes = leftBytes / (parts.length - done)
-      if (bytes > fairBytes) shrinkTo?.(fairBytes)
-      leftBytes -= Math.min(bytes, fairBytes)
-    }
-  }
-
-  /** A setting below the real heap only refuses new entries. It takes no stored entry away. */
+  /** A setting below the real heap does not keep stored groups and transactional ids from loading. */
   get #wholeHeapBytes(): number {
     return Math.max(this.#options.config.get('state.limits.heap.bytes'), this.#options.heapBytes)
   }
 
-  #limitOf(kind: StateKind, { stretch }: Watched): number {
+  limitBytes(kind: StateKind): number {
     const heapBytes = this.#options.config.get('state.limits.heap.bytes') || this.#options.heapBytes
-    return heapBytes * STATE_KINDS[kind].heapShare * stretch()
+    return heapBytes * STATE_KINDS[kind].heapShare * (this.#watched.get(kind)?.stretch() ?? 1)
   }
 
   #measured(kind: StateKind, freshMs = FRESH_MS): Watched | undefined {
@@ -153,7 +110,7 @@ export class StateLimits {
       bytes += part.bytes
       if (part.bytes > (largest?.bytes ?? 0)) largest = part
     }
-    const ratio = bytes / this.#limitOf(kind, watched)
+    const ratio = bytes / this.limitBytes(kind)
     if ([WARNED_RATIO, 1].some((mark) => watched.ratio < mark && ratio >= mark))
       logger.warn(
         { kind, entries, percent: Math.floor(ratio * 100), advice },

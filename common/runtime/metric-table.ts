@@ -165,6 +165,11 @@ export const METRICS = {
     help: 'Size of the records on disk by topic, in bytes. Lists the 100 largest topics, and the sum of all other topics as "(others)".',
     labels: ['topic'],
   },
+  kafka_storage_evicted_producers_total: {
+    type: 'counter',
+    help: 'Producers that a partition has forgotten because producer ids fill their share of the heap. The kind is idle after 15 minutes without a write, and otherwise recent. A recent producer may still retry a batch, which is then stored twice.',
+    labels: ['kind'],
+  },
   kafka_storage_leader_epochs: { type: 'gauge', help: 'Number of leader epochs in all logs of this broker.' },
   kafka_storage_partitions: { type: 'gauge', help: 'Number of partitions that have a log on this broker.' },
   kafka_storage_offline_directories: {
@@ -362,7 +367,7 @@ export const METRICS = {
   },
   kafka_runtime_state_used_ratio: {
     type: 'gauge',
-    help: 'How much of its share of the heap each kind of state uses. At 1 the broker takes no new entries of that kind.',
+    help: 'How much of its share of the heap each kind of state uses. At 1 the broker evicts idle producers, makes larger segments, or refuses new groups and transactional ids of those who have the most.',
     labels: ['kind'],
   },
   kafka_runtime_uptime_seconds: { type: 'gauge', help: 'Time since the process started, in seconds.' },

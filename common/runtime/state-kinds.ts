@@ -19,8 +19,8 @@ export const STATE_KINDS = {
     title: 'producer ids in its partitions',
     heapShare: 0.15,
     atLimit:
-      'partitions with many producers refuse new producers. From 90 %, they forget a producer after an idle hour',
-    advice: 'let applications keep their producers open, or lower producer.id.expiration.ms',
+      'the broker evicts the longest idle producers. They can go on writing, but a retry of a stored batch is stored twice',
+    advice: 'let applications keep their producers open',
   },
   segments: {
     title: 'closed segments',
@@ -43,6 +43,14 @@ export interface StateReport {
   readonly ratio: number
   /** The topic of the partition with the most entries. */
   readonly topic?: string | undefined
+  /**
+   * Only for producer ids: the broker has lately evicted a producer of `topic` that may still retry. Brokers up to 0.4
+   * lack the field, and refuse producers instead.
+   */
+  readonly evictsRecent?: boolean
 }
 
 export const WARNED_RATIO = 0.7
+
+/** By default, Java's producer gives up a batch after 2 minutes, and librdkafka after 5. */
+export const RETRY_WINDOW_MINUTES = 15

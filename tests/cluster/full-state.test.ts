@@ -89,7 +89,7 @@ const ADD: Record<StateKind, (connection: LoadConnection, id: number) => Promise
     produce(connection, id, ROLLED_TOPIC, encodeBatch([{ timestamp: Date.now(), key: null, value: null }])),
 }
 
-/** Adds entries until each broker refuses them. No broker refuses a segment. */
+/** Adds entries until each broker refuses them. No broker refuses a segment or a producer. */
 async function fill(kind: StateKind): Promise<void> {
   await cluster.refresh([OFFSETS, TRANSACTIONS, PILED_TOPIC, ROLLED_TOPIC])
   const work = async (id: number): Promise<void> => {
@@ -97,6 +97,7 @@ async function fill(kind: StateKind): Promise<void> {
     try {
       for (;;) {
         if (kind === 'segments' && (await metric(id, 'used_ratio', kind)) >= 1) return
+        if (kind === 'producer_ids' && (await metric(id, 'used_ratio', kind)) > 0.985) return
         const error = errorName(await ADD[kind](connection, id))
         if (error === 'POLICY_VIOLATION') return
         if (error !== 'NONE' && !ERRORS[error].retriable) throw new Error(`broker ${id} answers ${error}`)

@@ -30,10 +30,13 @@ import { emptyBatches, epochAt } from './empty-batches.ts'
 import { type LogEnds, type LoweredOffset, offsetsBeyond } from './group-offsets.ts'
 import { LostSegmentError, ObjectReader } from '../object-reader.ts'
 import type { BatchCopier } from './batch-copier.ts'
+import { ProducerPool } from '../../storage/log/producer-pool.ts'
 
 /** An interruption loses about this much of a download. */
 const SAVE_EVERY_BYTES = 256 * 1024 * 1024
 const SNAPSHOTS_TRIED = 10
+/** A restored partition remembers the producers that wrote last: over 10,000 of them. */
+const PRODUCER_STATE_BYTES = 8 * 1024 * 1024
 
 export interface DownloadOptions extends CallOptions {
   readonly store: ObjectStore
@@ -96,6 +99,8 @@ export async function downloadReplica(options: DownloadOptions): Promise<Downloa
     if (done !== undefined) await log.truncateTo(done)
     await copySegments(log, done ?? (await begin(log, options)), options)
     const added = await complete(log, options)
+    // A truncation reads the active segment again, and would find the producers there.
+    if (options.copier) await log.rollAt(log.logEndOffset)
     await log.close()
     const { topicId, partition, logStartOffset: startOffset, logEndOffset: endOffset } = log
     const downloaded = { topic: name, topicId, partition, startOffset, endOffset, source, ...added }
@@ -179,6 +184,11 @@ function openLog(
     directory,
     topicConfig: config.topic(new Map(Object.entries(settings))),
     producerExpirationMs: () => Infinity,
+    // No client has a producer id of a copy, so only its open transactions count.
+    producerPool: new ProducerPool({
+      ...parts,
+      limitBytes: () => (options.copier ? 0 : PRODUCER_STATE_BYTES),
+    }),
     journal: new Journal(parts),
     journaled: () => [],
     onRestore() {},

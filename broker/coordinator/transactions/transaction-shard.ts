@@ -45,11 +45,6 @@ const REMOVAL_PATIENCE_MS = 10_000
 /** The heap of an id beside its characters, and of its state machine. `npm run bench -- state` measures them. */
 const ID_BYTES = 60
 const LIVE_BYTES = 1_500
-/**
- * Each new id brings a producer id, which no partition refuses. So new ids stop before all partitions refuse the new
- * producers of other applications (LAST_RATIO).
- */
-const PRODUCERS_RATIO = 1.1
 
 export class TransactionShard implements StateOwner {
   readonly #options: TransactionShardOptions
@@ -121,7 +116,6 @@ export class TransactionShard implements StateOwner {
       if (request.kind !== 'init')
         return { error: 'INVALID_PRODUCER_ID_MAPPING', producerId: -1, producerEpoch: -1 }
       this.#options.limits?.mustHaveRoom('transactional_ids')
-      this.#options.limits?.mustHaveRoom('producer_ids', PRODUCERS_RATIO)
     }
     const spareProducerId = this.#mayNeedProducerId(id, request)
       ? await this.#options.newProducerId()

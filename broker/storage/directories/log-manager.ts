@@ -35,6 +35,7 @@ import { RecentBatches } from '../log/recent-batches.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SealingOf } from '../log/sealing.ts'
 import type { StateLimits } from '../../config/state-limits.ts'
+import { ProducerPool } from '../log/producer-pool.ts'
 
 /** Logs of a directory that are opened in parallel. After a crash, their writes then reach the disk together. */
 const OPENED_AT_ONCE = 16
@@ -84,8 +85,7 @@ export class LogManager {
   /** Spreads the creation of many logs over several turns of the event loop. */
   readonly #pieces: PieceQueue
   readonly #logs = new Map<string, PartitionLog>()
-  /** During the start, all logs that are in memory. Some of them are not in `#logs` yet. */
-  #loaded: PartitionLog[] | undefined = []
+  readonly producerPool: ProducerPool
   readonly #cancels = new Set<() => void>()
   readonly #listeners = new Set<(loss: DirectoryLoss) => void>()
   readonly #releases = new Set<Promise<void>>()
@@ -125,9 +125,10 @@ export class LogManager {
     this.#measure = options.measure ?? measureSpace
     this.#pieces = new PieceQueue(options.clock)
     this.#logger = options.logger.child({ part: 'storage' })
-    options.stateLimits?.watch('producer_ids', () =>
-      Array.from(this.#loaded ?? this.logs(), ({ topic, producers }) => ({ topic, ...producers.use })),
-    )
+    const { stateLimits, clock } = options
+    const limitBytes = (): number => stateLimits?.limitBytes('producer_ids') ?? Infinity
+    this.producerPool = new ProducerPool({ limitBytes, clock, logger: this.#logger })
+    stateLimits?.watch('producer_ids', () => this.producerPool.uses)
     this.moves = new LogMoves({
       files: this.#files,
       logger: this.#logger,
@@ -178,9 +179,6 @@ export class LogManager {
       })
     }
     this.#offlineAtStart = healths.filter(({ isOnline }) => !isOnline).map(({ path }) => path)
-    this.#loaded = undefined
-    // The first logs were read while there was room.
-    for (const log of this.logs()) log.producers.thinOut()
     this.#scheduleUpkeep()
     await this.#keepReserve()
   }
@@ -362,7 +360,7 @@ export class LogManager {
       journaled: () => directory.journaled.get(journalKey({ ...at, topicId })) ?? [],
       recent: this.#recent,
       stateLimits: this.#options.stateLimits,
-      onLoaded: (loaded) => this.#loaded?.push(loaded),
+      producerPool: this.producerPool,
       sealingOf: this.#options.sealingOf,
       clock: this.#options.clock,
       logger: this.#logger.child(at),

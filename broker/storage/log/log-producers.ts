@@ -2,22 +2,12 @@
 import type { ActiveProducer, ProducerState } from './producer-state.ts'
 import type { Clock } from '../../../common/runtime/clock.ts'
 import { type Beginning, NO_BEGINNING, type VerificationGuard } from './verification-guards.ts'
-import { LAST_RATIO, type StateLimits, type StateUse } from '../../config/state-limits.ts'
-import type { BatchView } from '../../../common/protocol/record-batch.ts'
-import type { Logger } from '../../../common/runtime/logger.ts'
-
-/** A partition keeps so many producers, however old their records are. */
-const FEW_PRODUCERS = 100
-/** A partition with so many producers has a client that does not keep its producer open. */
-const MANY_PRODUCERS = 1_000
-/** Near the limit, producers expire after an hour. Clients usually give up a batch within minutes. */
-const EARLY_EXPIRY = { ratio: 0.9, ms: 3_600_000 }
+import type { PoolMember } from './producer-pool.ts'
 
 interface LogProducersOptions {
   /** Returns the state after all batches so far. A truncation replaces the object. */
   readonly state: () => ProducerState
-  readonly limits: StateLimits | undefined
-  readonly logger: Logger
+  readonly pool: PoolMember | undefined
   readonly clock: Clock
   /** `producer.id.expiration.ms` */
   readonly expirationMs: () => number
@@ -25,19 +15,9 @@ interface LogProducersOptions {
 
 export class LogProducers {
   readonly #options: LogProducersOptions
-  #hasWarned = false
 
   constructor(options: LogProducersOptions) {
     this.#options = options
-  }
-
-  get use(): StateUse {
-    return this.#useOf(this.#options.state())
-  }
-
-  #useOf(state: ProducerState): StateUse {
-    const shrinkTo = (bytes: number): void => this.#makeRoom(state, () => state.shrinkTo(bytes))
-    return { ...state.use, owner: this, shrinkTo }
   }
 
   active(): ActiveProducer[] {
@@ -62,55 +42,20 @@ export class LogProducers {
     return since !== undefined && this.#options.clock.now() - since > patienceMs
   }
 
-  /** The refusal of a transactional batch would save nothing, because its marker adds the producer too. */
-  mustHaveRoomFor({ producerId, isTransactional }: BatchView): void {
-    const state = this.#options.state()
-    if (producerId < 0 || state.has(producerId)) return
-    if (isTransactional) state.whenGrown(() => this.#options.limits?.keepProducersUnderCeiling(this.use))
-    else this.#options.limits?.mustHaveRoom('producer_ids', state.size >= MANY_PRODUCERS ? 1 : LAST_RATIO)
-  }
-
-  /**
-   * A start, a truncation and a replica that catches up read days of records in minutes. They meet all producers that
-   * have expired since, and cannot know their idle time. So near the limit, the timestamps of the records decide.
-   * If that is not enough, the order of the log decides.
-   */
-  thinOut(state = this.#options.state(), uncountedBytes = 0): void {
-    const { clock, limits, expirationMs } = this.#options
-    if (limits === undefined) return
-    if (state.size > FEW_PRODUCERS && limits.ratioWith('producer_ids', uncountedBytes) >= EARLY_EXPIRY.ratio)
-      this.#makeRoom(state, () => {
-        state.forgetOlder(expirationMs(), clock.now(), FEW_PRODUCERS)
-        state.forgetOlder(EARLY_EXPIRY.ms, clock.now(), MANY_PRODUCERS)
-      })
-    limits.keepProducersUnderCeiling(this.#useOf(state))
-  }
-
-  #makeRoom(state: ProducerState, forget: () => void): void {
-    const { size } = state
-    forget()
-    if (state.size === size || this.#hasWarned) return
-    this.#hasWarned = true
-    this.#options.logger.warn(
-      { producers: size - state.size },
-      'forgets the oldest producers, to make room. A later retry of their batches is stored twice',
-    )
+  /** Call this after the state has taken batches, also while it is being loaded. */
+  readonly changed = (state = this.#options.state()): void => {
+    state.noteTime(this.#options.clock.monotonicMs())
+    this.#options.pool?.changed(state)
   }
 
   /** Forgets producers that have written nothing for `producer.id.expiration.ms`. */
   expire(): void {
-    const { clock, limits, logger } = this.#options
-    const state = this.#options.state()
-    state.expire(clock.monotonicMs(), this.#options.expirationMs())
-    this.#hasWarned = false
-    if ((limits?.ratio('producer_ids') ?? 0) >= LAST_RATIO) this.thinOut()
-    const { size } = state
-    if (size < MANY_PRODUCERS || (limits?.ratio('producer_ids') ?? 0) < EARLY_EXPIRY.ratio) return
-    state.expire(clock.monotonicMs(), EARLY_EXPIRY.ms)
-    if (state.size < size)
-      logger.warn(
-        { producers: size - state.size },
-        'forgot producers that were idle for an hour, to make room. A later retry of their batches is stored twice',
-      )
+    const { state, clock, expirationMs } = this.#options
+    state().expire(clock.monotonicMs(), expirationMs())
+    this.changed()
+  }
+
+  close(): void {
+    this.#options.pool?.leave()
   }
 }

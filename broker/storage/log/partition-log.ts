@@ -58,6 +58,7 @@ import { type Outcome, promised } from '../../../common/runtime/outcome.ts'
 import { LAST_RATIO, type StateLimits, type StateUse } from '../../config/state-limits.ts'
 import { LogGuard } from './log-guard.ts'
 import { LogProducers } from './log-producers.ts'
+import type { PoolMember, ProducerPool } from './producer-pool.ts'
 
 const MANY_SEGMENTS = 100
 
@@ -82,8 +83,8 @@ export interface PartitionLogOptions {
   /** Shared by all logs of the broker. */
   readonly recent: RecentBatches
   readonly stateLimits?: StateLimits | undefined
-  /** Called as soon as the log takes memory. `open` resolves later, after a flush. */
-  readonly onLoaded?: (log: PartitionLog) => void
+  /** Bounds the producer state. Without it, producers only expire. */
+  readonly producerPool?: ProducerPool | undefined
   readonly sealingOf?: SealingOf | undefined
   readonly clock: Clock
   readonly logger: Logger
@@ -168,19 +169,20 @@ export class PartitionLog {
 
   /** Opens the log in the directory, and recovers it if necessary. An empty directory becomes an empty log. */
   static async open(options: PartitionLogOptions): Promise<PartitionLog> {
+    const pool = options.producerPool?.join(options.topic)
     try {
-      const log = new PartitionLog(options)
-      options.onLoaded?.(log)
+      const log = new PartitionLog(options, pool)
       if (log.hasLostStart) await log.#bounds.saveTieredStart()
       await log.#flusher.flushNow()
       return log
     } catch (error) {
+      pool?.leave()
       const { health, directory, isNew = false } = options
       throw isNew ? health.failedWrite(directory, error) : health.failure(directory, error)
     }
   }
 
-  private constructor(options: PartitionLogOptions) {
+  private constructor(options: PartitionLogOptions, pool: PoolMember | undefined) {
     const { topicConfig, files, directory, logger, clock, checkpoint } = options
     this.#options = options
     this.#guard = new LogGuard(options.health, options.directory)
@@ -218,8 +220,7 @@ export class PartitionLog {
     // The log has lost its end, so the old value says nothing about the records that will be written there.
     this.#compactedUpTo = options.compactedUpTo > endOffset ? 0 : options.compactedUpTo
     this.producers = new LogProducers({
-      limits: options.stateLimits,
-      logger,
+      pool,
       state: () => this.#writer.producers,
       clock,
       expirationMs: options.producerExpirationMs,
@@ -256,12 +257,10 @@ export class PartitionLog {
     )
   }
 
-  /** The limits do not count a copy that moves to another directory, so this counts a listed log twice. */
-  readonly #thinOut = (state: ProducerState): void => this.producers.thinOut(state, state.use.bytes)
-
   #loadProducers(): ProducerState {
     const { all, active } = this.#segments
-    const state = loadProducers(all, this.#snapshots, active.endOffset, this.#thinOut)
+    const state = loadProducers(all, this.#snapshots, active.endOffset, this.producers.changed)
+    this.producers.changed(state)
     state.highWatermarkMoved(this.#highWatermark)
     return state
   }
@@ -395,12 +394,12 @@ export class PartitionLog {
       const { firstOffset, lastOffset, timestamp } = repeated
       const first = appendInfo(batch, { baseOffset: firstOffset, lastOffset, logStartOffset })
       const info = { ...first, logAppendTimeMs: timestamp, duplicate: true }
+      this.producers.changed()
       return this.#writer.stage([], nowMs, this.#whenWritten(batch, info, outcome))
     }
     if (append.expectedEnd !== undefined) this.#mustEndAt(append.expectedEnd.offset)
     if (append.origin === 'coordinator') this.#options.health.mustHaveSpace()
     else this.#options.health.mustHaveRoom()
-    this.producers.mustHaveRoomFor(batch)
     const usesAppendTime = this.#topicConfig.get('message.timestamp.type') === 'LogAppendTime'
     if (usesAppendTime) batch.stampAppendTime(this.#options.clock.now())
     const baseOffset = this.#writer.nextOffset
@@ -408,6 +407,7 @@ export class PartitionLog {
     const info = appendInfo(batch, { baseOffset, lastOffset: batch.lastOffset, logStartOffset })
     const stored = append.origin === 'coordinator' ? batch : this.sealing.seal(batch)
     this.#writer.stage([stored], nowMs, this.#whenWritten(stored, info, outcome))
+    if (stored.producerId >= 0) this.producers.changed()
     if (append.endsTurn === true) this.#writer.write()
   }
 
@@ -484,7 +484,7 @@ export class PartitionLog {
   async #appendWithOffsets(batches: readonly BatchView[]): Promise<void> {
     this.#options.recent.forget(this)
     await promised<void>((written) => this.#writer.stage(batches, this.#options.clock.now(), written))
-    this.#writer.producers.whenGrown(this.#thinOut)
+    this.producers.changed()
     const flushed = this.#flusher.flushIfDue(this.#topicConfig)
     if (flushed !== undefined) await flushed
   }
@@ -869,6 +869,7 @@ export class PartitionLog {
     if (this.#guard.isClosed) return
     this.#guard.isClosed = true
     this.#options.recent.forget(this)
+    this.producers.close()
     this.#flusher.stop()
     this.#segments.close()
   }

@@ -14,6 +14,8 @@ const VERSION = 1
 const HEADER_BYTES = 6
 const COUNT_BYTES = 4
 const ENTRY_BYTES = 46
+/** The position of lastOffset in an entry. */
+const LAST_OFFSET_AT = 14
 
 /** The snapshot has another version or is damaged. */
 export class CorruptSnapshotError extends Error {
@@ -41,7 +43,7 @@ export function encodeSnapshot(state: ProducerState): Buffer {
   return bytes
 }
 
-/** Throws CorruptSnapshotError. */
+/** With `thinOut`, producers load in the order of their last batches, so the latest stay. Throws CorruptSnapshotError. */
 export function decodeSnapshot(bytes: Buffer, thinOut?: ThinOut): ProducerState {
   const version = bytes.length < HEADER_BYTES + COUNT_BYTES ? undefined : bytes.readInt16BE(0)
   if (version !== VERSION) {
@@ -55,11 +57,17 @@ export function decodeSnapshot(bytes: Buffer, thinOut?: ThinOut): ProducerState 
   if (bytes.length !== HEADER_BYTES + COUNT_BYTES + count * ENTRY_BYTES) {
     throw new CorruptSnapshotError(`${bytes.length} bytes for ${count} producers`)
   }
-  return ProducerState.of(decodeProducers(reader, count), thinOut)
-}
-
-function* decodeProducers(reader: ByteReader, count: number): Generator<readonly [number, Producer]> {
-  for (let left = count; left > 0; left -= 1) yield decodeProducer(reader)
+  const readerOf = (entry: number, at = 0): ByteReader =>
+    new ByteReader(bytes, HEADER_BYTES + COUNT_BYTES + entry * ENTRY_BYTES + at)
+  const entries = Array.from({ length: count }, (_, entry) => entry)
+  if (thinOut) {
+    const lastOffsets = entries.map((entry) => readerOf(entry, LAST_OFFSET_AT).int64())
+    entries.sort((a, b) => lastOffsets[a]! - lastOffsets[b]!)
+  }
+  return ProducerState.of(
+    entries.values().map((entry) => decodeProducer(readerOf(entry))),
+    thinOut,
+  )
 }
 
 function decodeProducer(reader: ByteReader): readonly [number, Producer] {
@@ -79,8 +87,5 @@ function decodeProducer(reader: ByteReader): readonly [number, Producer] {
     timestamp: lastTimestamp,
   }
   const batches = lastOffset < 0 ? [] : [batch]
-  return [
-    producerId,
-    { epoch, coordinatorEpoch, transactionFirstOffset, batches, lastTimestamp, idleSinceMs: undefined },
-  ]
+  return [producerId, { epoch, coordinatorEpoch, transactionFirstOffset, batches, lastTimestamp }]
 }

@@ -12,7 +12,6 @@ import { KafkaError } from '../../../common/protocol/errors.ts'
 import { addSequence, type BatchView } from '../../../common/protocol/record-batch.ts'
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { type Beginning, type VerificationGuard, VerificationGuards } from './verification-guards.ts'
-import type { StateUse } from '../../config/state-limits.ts'
 import { COPIED_PRODUCERS } from '../../../common/mirror.ts'
 
 /** A client keeps at most this many batches in flight. */
@@ -63,8 +62,15 @@ export interface Producer {
   batches: ProducerBatch[]
   /** From the records, which may be old when they arrive. */
   lastTimestamp: number
-  /** Monotonic time of the first expiry check since the last write. Undefined if there was no check since. */
-  idleSinceMs?: number | undefined
+}
+
+/** Producers without an open transaction form a list, in the order of their last writes. */
+interface KnownProducer extends Producer {
+  readonly id: number
+  /** Monotonic time at which this broker saw the last write. Infinity until `noteTime`. */
+  idleSinceMs: number
+  older: KnownProducer | undefined
+  newer: KnownProducer | undefined
 }
 
 export interface ActiveProducer {
@@ -90,23 +96,25 @@ interface EndedTransaction {
 export type ThinOut = (state: ProducerState) => void
 
 export class ProducerState {
-  readonly #producers = new Map<number, Producer>()
+  readonly #producers = new Map<number, KnownProducer>()
+  #oldest: KnownProducer | undefined
+  #newest: KnownProducer | undefined
   /** Producer ids of the open transactions, by first offset in ascending order. */
   readonly #open = new Map<number, number>()
   /** Ended transactions whose markers may not be below the high watermark yet. */
   #unreplicated: EndedTransaction[] = []
   #batchCount = 0
-  #sizeAtLastLook = 0
+  #hasEvicted = false
   #firstUnstableOffset: number | undefined
   readonly #guards = new VerificationGuards()
 
-  /** Creates the state from the producers in a snapshot. */
+  /** Creates the state from the producers in a snapshot. The first one counts as idle for the longest time. */
   static of(producers: Iterable<readonly [number, Producer]>, thinOut?: ThinOut): ProducerState {
     const state = new ProducerState()
     for (const [id, producer] of producers) {
-      state.#producers.set(id, producer)
+      state.#markUsed(Object.assign(state.#producerOf(id, producer.epoch), producer))
       state.#batchCount += producer.batches.length
-      if (thinOut) state.whenGrown(thinOut)
+      thinOut?.(state)
     }
     const open = state
       .entries()
@@ -122,12 +130,19 @@ export class ProducerState {
     return this.#producers.size
   }
 
-  get use(): StateUse {
-    return { entries: this.size, bytes: this.size * PRODUCER_BYTES + this.#batchCount * BATCH_BYTES }
+  /** An estimate of the heap. */
+  get bytes(): number {
+    return this.size * PRODUCER_BYTES + this.#batchCount * BATCH_BYTES
   }
 
-  has(producerId: number): boolean {
-    return this.#producers.has(producerId)
+  /** Undefined if all producers have an open transaction. */
+  get longestIdle(): { readonly idleSinceMs: number } | undefined {
+    return this.#oldest
+  }
+
+  /** From the last record of the longest idle producer to that of the latest one. Clients choose these timestamps. */
+  get timestampSpanMs(): number {
+    return (this.#newest?.lastTimestamp ?? 0) - (this.#oldest?.lastTimestamp ?? 0)
   }
 
   entries(): MapIterator<[number, Producer]> {
@@ -160,7 +175,7 @@ export class ProducerState {
 
   /**
    * Checks a producer's batch before a leader appends it. If a client repeats a batch, returns the offsets of the
-   * first time. An unknown producer may begin with any sequence: it can be new or expired, or its records are gone.
+   * first time. An unknown producer may begin with any sequence: it can be new, expired or evicted, or its records are gone.
    *
    * Throws INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_TXN_STATE or TRANSACTION_COORDINATOR_FENCED.
    */
@@ -168,7 +183,10 @@ export class ProducerState {
     const { origin = 'client', transactionVersion = 0, guard } = append
     const producer = this.#producers.get(batch.producerId)
     const repeated = origin === 'client' && producer ? repeatedBatch(producer, batch) : undefined
-    if (repeated !== undefined) return repeated
+    if (repeated !== undefined) {
+      this.#markUsed(producer!)
+      return repeated
+    }
     if (guard !== undefined && !this.isInTransaction(batch)) this.#guards.mustBePresent(guard, batch)
     if (producer === undefined) {
       if (origin === 'client') this.#guards.checkFirstSequence(batch)
@@ -179,10 +197,17 @@ export class ProducerState {
       if (transactionVersion >= 2) checkRaisesEpoch(producer, batch)
       checkCoordinatorEpoch(producer, batch)
     } else {
-      if (origin === 'client') checkSequence(producer, batch)
+      if (origin === 'client') this.#checkSequence(producer, batch)
       checkTransaction(producer, batch)
     }
     return undefined
+  }
+
+  /** The marker of a transaction without records here brings an evicted producer back, but not its sequence. */
+  #checkSequence(producer: Producer, batch: BatchView): void {
+    const isLost = this.#hasEvicted && producer.batches.length === 0 && producer.epoch === batch.producerEpoch
+    if (isLost) this.#guards.checkFirstSequence(batch)
+    else checkSequence(producer, batch)
   }
 
   /** Whether the producer has an open transaction here with the epoch of the batch. */
@@ -215,7 +240,6 @@ export class ProducerState {
   #addBatch(batch: BatchView): void {
     const { baseOffset: firstOffset, lastOffset, baseSequence: firstSequence, lastSequence } = batch
     const producer = this.#producerOf(batch.producerId, batch.producerEpoch)
-    producer.idleSinceMs = undefined
     const timestamp = batch.maxTimestamp
     producer.lastTimestamp = timestamp
     const { batches } = producer
@@ -234,13 +258,36 @@ export class ProducerState {
       reused.lastOffset = lastOffset
       reused.timestamp = timestamp
     }
-    if (!batch.isTransactional || producer.transactionFirstOffset >= 0) return
-    producer.transactionFirstOffset = firstOffset
-    this.#open.set(firstOffset, batch.producerId)
-    this.#firstUnstableOffset ??= firstOffset
+    if (batch.isTransactional && producer.transactionFirstOffset < 0) {
+      producer.transactionFirstOffset = firstOffset
+      this.#open.set(firstOffset, batch.producerId)
+      this.#firstUnstableOffset ??= firstOffset
+    }
+    this.#markUsed(producer)
   }
 
-  #producerOf(producerId: number, epoch: number): Producer {
+  /** Moves the producer to the end of the list, or out of it while its transaction is open. */
+  #markUsed(producer: KnownProducer): void {
+    this.#unlink(producer)
+    if (producer.transactionFirstOffset >= 0) return
+    producer.idleSinceMs = Infinity
+    producer.older = this.#newest
+    if (this.#newest === undefined) this.#oldest = producer
+    else this.#newest.newer = producer
+    this.#newest = producer
+  }
+
+  #unlink(producer: KnownProducer): void {
+    const { older, newer } = producer
+    if (older !== undefined) older.newer = newer
+    if (newer !== undefined) newer.older = older
+    if (this.#oldest === producer) this.#oldest = newer
+    if (this.#newest === producer) this.#newest = older
+    producer.older = undefined
+    producer.newer = undefined
+  }
+
+  #producerOf(producerId: number, epoch: number): KnownProducer {
     const known = this.#producers.get(producerId)
     if (known !== undefined) {
       if (known.epoch !== epoch) {
@@ -250,13 +297,16 @@ export class ProducerState {
       known.epoch = epoch
       return known
     }
-    const producer: Producer = {
+    const producer: KnownProducer = {
+      id: producerId,
       epoch,
       coordinatorEpoch: -1,
       transactionFirstOffset: -1,
       batches: [],
       lastTimestamp: -1,
-      idleSinceMs: undefined,
+      idleSinceMs: Infinity,
+      older: undefined,
+      newer: undefined,
     }
     this.#producers.set(producerId, producer)
     return producer
@@ -267,9 +317,9 @@ export class ProducerState {
     const producer = this.#producerOf(producerId, batch.producerEpoch)
     const firstOffset = producer.transactionFirstOffset
     producer.coordinatorEpoch = marker.coordinatorEpoch
-    producer.idleSinceMs = undefined
     producer.lastTimestamp = marker.timestamp
     producer.transactionFirstOffset = -1
+    this.#markUsed(producer)
     if (firstOffset < 0) return undefined
     this.#open.delete(firstOffset)
     this.#addUnreplicated({ firstOffset, lastOffset })
@@ -303,51 +353,27 @@ export class ProducerState {
    * batch twice.
    */
   expire(nowMs: number, expirationMs: number): void {
-    for (const [id, producer] of this.#producers) {
-      if (producer.transactionFirstOffset >= 0) continue
-      producer.idleSinceMs ??= nowMs
-      if (nowMs - producer.idleSinceMs < expirationMs) continue
-      this.#forget(id, producer)
-    }
+    this.noteTime(nowMs)
+    while (this.#oldest !== undefined && nowMs - this.#oldest.idleSinceMs >= expirationMs)
+      this.#forget(this.#oldest)
     this.#guards.expire(nowMs - expirationMs)
   }
 
-  /** Calls `look` each time the producers have grown by an eighth. So it may visit all of them. */
-  whenGrown(look: ThinOut): void {
-    this.#sizeAtLastLook = Math.min(this.#sizeAtLastLook, this.size)
-    if (this.size < 1.125 * this.#sizeAtLastLook + 10) return
-    look(this)
-    this.#sizeAtLastLook = this.size
+  /** The producers that have written since the last call are idle from `nowMs` on. */
+  noteTime(nowMs: number): void {
+    for (let producer = this.#newest; producer?.idleSinceMs === Infinity; producer = producer.older)
+      producer.idleSinceMs = nowMs
   }
 
-  /**
-   * Forgets producers whose last record is `ageMs` older than the partition's newest one, and than `nowMs`. Records
-   * can have any timestamp, so the `spared` producers that wrote last stay in any case. Open transactions stay too.
-   */
-  forgetOlder(ageMs: number, nowMs: number, spared: number): void {
-    if (this.size <= spared) return
-    const offsets = new Float64Array(this.size)
-    let [count, newestMs] = [0, -Infinity]
-    for (const producer of this.#producers.values()) {
-      offsets[count++] = lastOffsetOf(producer)
-      newestMs = Math.max(newestMs, producer.lastTimestamp)
-    }
-    const firstSpared = Math.max(0, offsets.sort().at(-spared)!)
-    const beforeMs = Math.min(nowMs, newestMs) - ageMs
-    for (const [id, producer] of this.#producers) {
-      const isOld = producer.lastTimestamp < beforeMs && lastOffsetOf(producer) < firstSpared
-      if (isOld && producer.transactionFirstOffset < 0) this.#forget(id, producer)
-    }
+  evictLongestIdle(): void {
+    if (this.#oldest === undefined) return
+    this.#hasEvicted = true
+    this.#forget(this.#oldest)
   }
 
-  /** Forgets the producers that wrote first, until the rest takes about `bytes`. Open transactions stay. */
-  shrinkTo(bytes: number): void {
-    const spared = Math.floor((this.size * bytes) / this.use.bytes)
-    this.forgetOlder(-Infinity, 0, Math.max(1, spared))
-  }
-
-  #forget(id: number, producer: Producer): void {
-    this.#producers.delete(id)
+  #forget(producer: KnownProducer): void {
+    this.#unlink(producer)
+    this.#producers.delete(producer.id)
     this.#batchCount -= producer.batches.length
   }
 }

@@ -145,9 +145,9 @@ function openSegment(baseOffset: number, options: RecoveryOptions): Segment {
   return Segment.open({ files, directory, baseOffset, clock, onProblem })
 }
 
-/** The index of aborted transactions needs no other producers. */
+/** The index of aborted transactions needs no other producers. A few stay, so that not every batch creates one. */
 function keepOnlyOpen(producers: ProducerState): void {
-  producers.expire(0, 0)
+  if (producers.size > 1000) producers.expire(0, 0)
 }
 
 /** Returns whether the segment was truncated. */
@@ -164,7 +164,7 @@ function rebuildSegment(
   const takeNote = (batch: BatchView): AbortedTransaction | undefined => {
     lastEpoch = batch.leaderEpoch
     epochs.take(batch)
-    producers.whenGrown(keepOnlyOpen)
+    keepOnlyOpen(producers)
     return producers.update(batch)
   }
   const result = segment.rebuild(options.indexIntervalBytes, takeNote)
@@ -214,7 +214,7 @@ export function loadProducers(
       const header = scanner.nextHeader()
       if (header === undefined) break
       state.update(header.isControl ? scanner.batchAt(position, header.sizeBytes) : header)
-      state.whenGrown(thinOut)
+      thinOut(state)
     }
   }
   return state

@@ -2,12 +2,6 @@ import { globSync } from 'node:fs'
 import { getHeapStatistics } from 'node:v8'
 
 import { LoadConnection } from '../../../bench/load-connection.ts'
-import type { Config } from '../../../broker/config/config.ts'
-import { LAST_RATIO, StateLimits } from '../../../broker/config/state-limits.ts'
-import {
-  TransactionShard,
-  type TransactionShardOptions,
-} from '../../../broker/coordinator/transactions/transaction-shard.ts'
 import { listTransactions } from '../../../broker/handlers/list-transactions.ts'
 import { RequestBudget } from '../../../broker/handlers/support/request-budget.ts'
 import { FULL_ACCESS } from '../../../broker/security/access.ts'
@@ -15,7 +9,6 @@ import { Cluster, createTopics } from '../../../client/api.ts'
 import { DeleteGroups } from '../../../common/protocol/apis/delete-groups.ts'
 import { ListTransactions } from '../../../common/protocol/apis/list-transactions.ts'
 import { systemClock } from '../../../common/runtime/clock.ts'
-import { silentLogger } from '../../../common/runtime/logger.ts'
 import type { StateKind } from '../../../common/runtime/state-kinds.ts'
 import { samplesOf } from '../../../diagnosis/samples.ts'
 import { InProcessCluster } from '../../support/in-process-cluster.ts'
@@ -34,7 +27,6 @@ const brokers = new InProcessCluster(tempFolder()('brokers'), {
 const KINDS = {
   transactional_ids: state.transactionalId,
   groups: state.classicGroup,
-  producer_ids: state.producerId,
 }
 const NEW = 1e6
 const accepted = new Map<string, number>()
@@ -63,6 +55,18 @@ beforeAll(async () => {
 afterAll(() => {
   connection.close()
   return brokers.stop()
+})
+
+test('past producers shut out no new producer and no transactional id', async () => {
+  let count = 0
+  await waitUntil(async () => {
+    for (const end = count + 50; count < end; count += 1)
+      expect(await ask(state.producerId, count)).toBe('NONE')
+    return metric('used_ratio', 'producer_ids') > 0.9
+  }, 'producer ids fill their share')
+  expect([await ask(state.producerId, NEW), await ask(state.transactionalId, 0)]).toEqual(['NONE', 'NONE'])
+  expect(metric('used_ratio', 'producer_ids')).toBeLessThanOrEqual(1)
+  expect(brokers.server(1).metrics.text()).toMatch(/evicted_producers_total\{kind="recent"\} [1-9]/)
 })
 
 test.each(Object.entries(KINDS))('%s: the limit refuses only new entries of its kind', async (kind, make) => {
@@ -117,20 +121,6 @@ test('with too many segments, records go into the active segment', async () => {
   const before = files()
   for (let left = 4; left > 0; left -= 1) await write()
   expect(files()).toEqual(before)
-})
-
-test('new transactional ids stop before their producer ids shut out the producers of other applications', async () => {
-  const clock = systemClock
-  const limits = new StateLimits({
-    config: { get: () => 20_000 } as unknown as Config,
-    clock,
-    logger: silentLogger,
-  })
-  limits.watch('producer_ids', () => [{ entries: 1, bytes: 3_450 }])
-  const shard = new TransactionShard({ limits, clock, logger: silentLogger } as TransactionShardOptions)
-  const init = { kind: 'init', timeoutMs: 1, producerId: -1, producerEpoch: -1 } as const
-  await expect(shard.ask('new', init)).rejects.toThrow('POLICY_VIOLATION')
-  limits.mustHaveRoom('producer_ids', LAST_RATIO)
 })
 
 test('a list of transactional ids counts against the memory for requests while it grows', async () => {

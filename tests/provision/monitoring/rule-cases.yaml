@@ -262,6 +262,8 @@ tests:
       - { series: 'kafka_runtime_heap_bytes{cluster="ill", kind="live"}', values: '80+0x60' }
       - { series: 'kafka_runtime_heap_bytes{cluster="ill", kind="limit"}', values: '100+0x60' }
       - { series: 'kafka_runtime_state_used_ratio{cluster="ill", kind="groups"}', values: '0.8+0x60' }
+      - { series: 'kafka_runtime_state_used_ratio{cluster="ill", kind="producer_ids"}', values: '1+0x60' }
+      - { series: 'kafka_storage_evicted_producers_total{cluster="ill", kind="recent"}', values: '0+5x60' }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", cluster="ill"})
         eval_time: 10m
@@ -271,3 +273,4 @@ tests:
           - { labels: '{alertname="KafkaClientsRefused"}', value: 1 }
           - { labels: '{alertname="KafkaHeapFills"}', value: 1 }
           - { labels: '{alertname="KafkaStateNearlyFull"}', value: 1 }
+          - { labels: '{alertname="KafkaRecentProducersEvicted"}', value: 1 }

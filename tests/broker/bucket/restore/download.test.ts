@@ -22,6 +22,7 @@ import { ManualClock } from '../../../support/manual-clock.ts'
 import { MemoryBucket, reliably } from '../../../support/memory-bucket.ts'
 import { batchOfTexts, textsIn } from '../../../support/records.ts'
 import { randomFrom } from '../../../support/seeded-random.ts'
+import { BatchCopier } from '../../../../broker/bucket/restore/batch-copier.ts'
 
 const AT = { topicId: TOPIC_ID, partition: 0, clusterId: CLUSTER_ID }
 const IN_TRANSACTION = { producerId: 7, producerEpoch: 1, baseSequence: 0, isTransactional: true }
@@ -115,6 +116,38 @@ test('a log gets only the batches that count, and the bounds, epochs and keys of
   expect(textsIn(bytesIn(log))).toEqual(['1:a', '2:b', '3:c', '5:d'])
   expect(log).toMatchObject({ logStartOffset: 2, logEndOffset: 9, epochs, removedUpTo: 5, dataKeys: 'key\n' })
   expect(forkOf(manifest, log)).toBe(9)
+})
+
+const ofProducer = (id: number): Buffer =>
+  batch(id, 1, ['v'], { producerId: id, producerEpoch: 0, baseSequence: 0 })
+
+test('a copy has no producers, also after a restart and a truncation, and its open transaction is aborted', async () => {
+  const files = new CrashingFiles()
+  const manifest = await put([
+    segment(0, 3, ofProducer(0), batch(1, 1, ['t'], IN_TRANSACTION), ofProducer(2)),
+  ])
+  await download(manifest, files, { copier: new BatchCopier(TOPIC_ID, TOPIC_ID, new Map()) })
+  const broker = await startBroker(files)
+  expect(broker.get('orders', 0)!.producers.active()).toEqual([])
+  await broker.get('orders', 0)!.appendAsLeader(batchOfTexts(['new'], { timestamp: 0 }), 51)
+  await broker.close()
+  const log = (await startBroker(files)).get('orders', 0)!
+  await log.truncateTo(4)
+  expect(log.producers.active()).toEqual([])
+  expect(log.abortedTransactions(0, 4)).toMatchObject([{ firstOffset: 1, lastOffset: 3 }])
+})
+
+test('a download keeps only the latest of very many producers', async () => {
+  const length = 30_000
+  const manifest = await put([
+    segment(0, length, Buffer.concat(Array.from({ length }, (_, id) => ofProducer(id)))),
+  ])
+  const kept = (await restored({ ...manifest, topic: { ...manifest.topic, configs: {} } })).producers.active()
+  expect([kept.length > 10_000, kept.length < length, kept.at(-1)!.producerId]).toEqual([
+    true,
+    true,
+    length - 1,
+  ])
 })
 
 test('a range may end inside a header, and a batch may span several ranges', async () => {
