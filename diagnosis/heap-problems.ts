@@ -1,15 +1,23 @@
 /** Finds the brokers whose heaps are nearly full, and each kind of state that has nearly used its share of a heap. */
 import { nodeOfBroker } from '../common/broker-ids.ts'
-import { STATE_KINDS, WARNED_RATIO } from '../common/runtime/state-kinds.ts'
+import {
+  RETRY_WINDOW_MINUTES,
+  STATE_KINDS,
+  type StateReport,
+  WARNED_RATIO,
+} from '../common/runtime/state-kinds.ts'
 import type { Symptoms } from '../common/runtime/symptoms.ts'
 import type { NamedNode, Problem } from './known-problems.ts'
 import type { Place } from './places.ts'
-import { say } from './steps.ts'
-import { counted } from './words.ts'
+import { cure, type Cure, say } from './steps.ts'
+import { counted, inLine, shellWord } from './words.ts'
 
 type Broker = Pick<Symptoms, 'broker' | 'heap' | 'kept' | 'state'>
 
 const [WARNING_SHARE, CRITICAL_SHARE] = [0.7, 0.85]
+/** The advice raises a limit by this factor, unless the limits would then be for more than MOST_HEAPS real heaps. */
+const [RAISE, MOST_HEAPS] = [1.25, 1.6]
+const MAX_NAME_CHARS = 100
 
 const mib = (bytes: number): number => Math.round(bytes / 2 ** 20)
 
@@ -17,13 +25,14 @@ export function heapProblems(
   brokers: readonly Broker[],
   nodes: readonly NamedNode[],
   place: Place,
+  bootstrap = 'HOST:9092',
 ): Problem[] {
   const ids = nodes.map(({ id }) => id)
   // A later release may know more kinds.
   const known = brokers.map((one) => ({ ...one, state: one.state.filter(({ kind }) => kind in STATE_KINDS) }))
   return [
     ...known.flatMap((one) => fullHeap(one, nodes[ids.indexOf(nodeOfBroker(one.broker, ids))], place)),
-    ...fullShares(known),
+    ...fullShares(known, bootstrap),
   ]
 }
 
@@ -54,25 +63,50 @@ function fullHeap(
   }
 }
 
-/** All brokers fill up together, so each kind is one problem, with the fullest broker. */
-function fullShares(brokers: readonly Broker[]): Problem[] {
+type Share = StateReport & Pick<Broker, 'broker' | 'heap'>
+
+/** All brokers fill up together, so each kind is one problem, with the fullest broker. Evicting idle producers is none. */
+function fullShares(brokers: readonly Broker[], bootstrap: string): Problem[] {
   const full = brokers
-    .flatMap(({ broker, state }) => state.map((use) => ({ ...use, broker })))
-    .filter(({ ratio }) => ratio >= WARNED_RATIO)
+    .flatMap(({ broker, heap, state }) => state.map((use) => ({ ...use, broker, heap })))
+    .filter(({ ratio, evictsRecent }) => evictsRecent ?? ratio >= WARNED_RATIO)
     .toSorted((a, b) => b.ratio - a.ratio)
-  return Array.from(
-    Map.groupBy(full, ({ kind }) => kind),
-    ([kind, [fullest]]) => {
-      const [{ broker, entries, ratio, topic }, { title, atLimit, advice }] = [fullest!, STATE_KINDS[kind]]
-      return {
-        kind: 'state-nearly-full',
-        about: kind,
-        severity: ratio >= 1 ? 'critical' : 'warning',
-        text: `broker ${broker} has ${entries} ${title}, which is ${Math.floor(ratio * 100)} % of its limit${topic ? `. A partition of ${topic} has the most` : ''}`,
-        ...(topic && { names: { topics: [topic] } }),
-        why: `at 100 %, ${atLimit}.`,
-        ...say(`${advice}. To raise the limit, see docs/sizing.md`),
-      }
-    },
+  return Array.from(Map.groupBy(full, ({ kind }) => kind).values(), ([fullest]) =>
+    fullShare(fullest!, bootstrap),
   )
+}
+
+function fullShare(share: Share, bootstrap: string): Problem {
+  const { kind, broker, entries, ratio, topic, holder, evictsRecent } = share
+  const { title, atLimit } = STATE_KINDS[kind]
+  // A release that evicts no producers refuses them.
+  const refusesProducers = kind === 'producer_ids' && evictsRecent === undefined
+  return {
+    kind: 'state-nearly-full',
+    about: kind,
+    severity: ratio >= 1 && !evictsRecent ? 'critical' : 'warning',
+    text: `broker ${broker} has ${entries} ${title}, which is ${Math.floor(ratio * 100)} % of its limit${whoFills(share)}`,
+    ...(topic && { names: { topics: [topic] } }),
+    ...(holder && kind === 'groups' && { names: { groups: [holder.example] } }),
+    why: `at 100 %, ${refusesProducers ? 'this release of the broker refuses new producers' : atLimit}.`,
+    ...cureOf(share, bootstrap),
+  }
+}
+
+function whoFills({ topic, holder, evictsRecent }: Share): string {
+  if (evictsRecent)
+    return `. It evicts producers of ${topic} that may have written in the last ${RETRY_WINDOW_MINUTES} minutes`
+  if (holder === undefined) return topic ? `. A partition of ${topic} has the most` : ''
+  const { user, pattern = '', entries, example } = holder
+  const quoted = (name: string): string => `"${inLine(name, MAX_NAME_CHARS)}"`
+  const whose = user === undefined ? `have names like ${quoted(pattern)}` : `belong to user ${quoted(user)}`
+  return `. ${entries} of them ${whose}, such as ${quoted(example)}`
+}
+
+function cureOf({ kind, ratio, heap, heapBytes = Infinity }: Share, bootstrap: string): Cure {
+  const { advice } = STATE_KINDS[kind]
+  const raisedBytes = Math.ceil(RAISE * Math.max(1, ratio) * heapBytes)
+  if (raisedBytes > MOST_HEAPS * heap.limitBytes || heap.liveBytes >= WARNING_SHARE * heap.limitBytes)
+    return say(`${advice}. To raise the limit, give the brokers more memory (docs/sizing.md)`)
+  return cure`${advice}. To raise the limit without a restart, as an administrator: [[kafka-configs --bootstrap-server ${shellWord(bootstrap)} --alter --entity-type brokers --entity-default --add-config state.limits.heap.bytes=${raisedBytes}]]`
 }

@@ -9,6 +9,7 @@ import type { Clock } from '../../common/runtime/clock.ts'
 import type { Logger } from '../../common/runtime/logger.ts'
 import {
   STATE_KINDS,
+  type StateHolder,
   type StateKind,
   type StateReport,
   WARNED_RATIO,
@@ -20,7 +21,10 @@ export interface StateUse {
   /** An estimate of their heap. */
   readonly bytes: number
   readonly topic?: string
+  readonly holders?: HoldersByKey
 }
+
+type HoldersByKey = ReadonlyMap<string, StateHolder>
 
 interface Watched {
   readonly parts: () => Iterable<StateUse>
@@ -30,6 +34,9 @@ interface Watched {
   bytes: number
   ratio: number
   topic?: string | undefined
+  /** Of each part. They stay current between measurements. */
+  holders: readonly HoldersByKey[]
+  holder?: StateHolder | undefined
 }
 
 /** V8's limit includes the young generation and the broker's code. */
@@ -43,6 +50,8 @@ const FRESH_MS = 1_000
 const NEAR_LIMIT = { ratio: 0.5, freshMs: 200 }
 /** From this ratio on, the limits also apply to the growth of known groups, and to logs with few segments. */
 export const LAST_RATIO = 1.2
+/** The room up to this ratio is for those who have not filled the share. It fits into FULL_SHARE while one of three brokers is dead. */
+const RESERVE_RATIO = 1.3
 
 export class StateLimits {
   readonly #options
@@ -54,7 +63,15 @@ export class StateLimits {
 
   /** `stretch` multiplies the limit while this broker stands in for other brokers. */
   watch(kind: StateKind, parts: Watched['parts'], stretch = () => 1): void {
-    this.#watched.set(kind, { parts, stretch, measuredMs: -Infinity, entries: 0, bytes: 0, ratio: 0 })
+    this.#watched.set(kind, {
+      parts,
+      stretch,
+      measuredMs: -Infinity,
+      entries: 0,
+      bytes: 0,
+      ratio: 0,
+      holders: [],
+    })
   }
 
   /** 1 at the limit. */
@@ -64,8 +81,8 @@ export class StateLimits {
 
   all(): StateReport[] {
     return Array.from(this.#watched.keys(), (kind) => {
-      const { entries, bytes, ratio, topic } = this.#measured(kind)!
-      return { kind, entries, bytes, ratio, topic }
+      const { entries, bytes, ratio, topic, holder } = this.#measured(kind)!
+      return { kind, entries, bytes, ratio, topic, holder, heapBytes: this.#heapBytes }
     })
   }
 
@@ -75,12 +92,17 @@ export class StateLimits {
     return bytesOf(kinds) >= FULL_SHARE * this.#wholeHeapBytes
   }
 
-  /** Throws an error that is not retriable. A `limit` above 1 also lets a client into a full heap. */
-  mustHaveRoom(kind: StateKind, limit = 1): void {
+  /**
+   * Above the limit, a client gets a new entry only while its holders have less than what is left of the reserve. So
+   * nobody can use up the reserve alone. Throws an error that is not retriable.
+   */
+  mustHaveRoom(kind: StateKind, holderKeys: readonly string[] = []): void {
     const lastRatio = this.ratio(kind)
-    const isNear = lastRatio >= NEAR_LIMIT.ratio && lastRatio < limit
-    const { entries = 0, ratio = 0 } = this.#measured(kind, isNear ? NEAR_LIMIT.freshMs : FRESH_MS) ?? {}
-    if (ratio < limit && (limit > 1 || !this.isHeapFull(FRESH_MS))) return
+    const isNear = lastRatio >= NEAR_LIMIT.ratio && lastRatio < 1
+    const watched = this.#measured(kind, isNear ? NEAR_LIMIT.freshMs : FRESH_MS)
+    if (watched === undefined) return
+    const { entries, ratio } = watched
+    if ((ratio < 1 || fitsReserve(watched, holderKeys)) && !this.isHeapFull(FRESH_MS)) return
     const { title, advice } = STATE_KINDS[kind]
     throw new KafkaError(
       'POLICY_VIOLATION',
@@ -93,9 +115,12 @@ export class StateLimits {
     return Math.max(this.#options.config.get('state.limits.heap.bytes'), this.#options.heapBytes)
   }
 
+  get #heapBytes(): number {
+    return this.#options.config.get('state.limits.heap.bytes') || this.#options.heapBytes
+  }
+
   limitBytes(kind: StateKind): number {
-    const heapBytes = this.#options.config.get('state.limits.heap.bytes') || this.#options.heapBytes
-    return heapBytes * STATE_KINDS[kind].heapShare * (this.#watched.get(kind)?.stretch() ?? 1)
+    return this.#heapBytes * STATE_KINDS[kind].heapShare * (this.#watched.get(kind)?.stretch() ?? 1)
   }
 
   #measured(kind: StateKind, freshMs = FRESH_MS): Watched | undefined {
@@ -105,15 +130,18 @@ export class StateLimits {
     const { advice } = STATE_KINDS[kind]
     let [entries, bytes] = [0, 0]
     let largest: StateUse | undefined
+    const holders: HoldersByKey[] = []
     for (const part of watched.parts()) {
+      if (part.holders) holders.push(part.holders)
       entries += part.entries
       bytes += part.bytes
       if (part.bytes > (largest?.bytes ?? 0)) largest = part
     }
     const ratio = bytes / this.limitBytes(kind)
+    const holder = ratio >= WARNED_RATIO ? largestOf(holders) : undefined
     if ([WARNED_RATIO, 1].some((mark) => watched.ratio < mark && ratio >= mark))
       logger.warn(
-        { kind, entries, percent: Math.floor(ratio * 100), advice },
+        { kind, entries, percent: Math.floor(ratio * 100), holder, advice },
         "the clients' state fills its share of the heap",
       )
     return Object.assign(watched, {
@@ -121,6 +149,8 @@ export class StateLimits {
       bytes,
       ratio,
       topic: largest?.topic,
+      holders,
+      holder,
       measuredMs: clock.monotonicMs(),
     })
   }
@@ -128,4 +158,25 @@ export class StateLimits {
 
 function bytesOf(parts: readonly Pick<StateUse, 'bytes'>[]): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0)
+}
+
+function fitsReserve({ bytes, ratio, holders, holder }: Watched, keys: readonly string[]): boolean {
+  const limitBytes = bytes / ratio
+  const ownBytes = bytesOf(holders.flatMap((byKey) => keys.flatMap((key) => byKey.get(key) ?? [])))
+  // One holder can be far above the limit, for example after the limit was lowered. That must not cost the others.
+  const excessBytes = Math.max(0, (holder?.bytes ?? 0) - limitBytes)
+  return ownBytes < RESERVE_RATIO * limitBytes - (bytes - excessBytes)
+}
+
+function largestOf(parts: readonly HoldersByKey[]): StateHolder | undefined {
+  const sums = new Map<string, StateHolder>()
+  let largest: StateHolder | undefined
+  for (const byKey of parts)
+    for (const [key, { user, pattern, example, entries, bytes }] of byKey) {
+      const former = sums.get(key) ?? { entries: 0, bytes: 0 }
+      const sum = { user, pattern, example, entries: former.entries + entries, bytes: former.bytes + bytes }
+      sums.set(key, sum)
+      if (sum.bytes > (largest?.bytes ?? 0)) largest = sum
+    }
+  return largest
 }

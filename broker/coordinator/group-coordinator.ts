@@ -32,7 +32,9 @@ export const OFFSETS_TOPIC = '__consumer_offsets'
 const MINUTE_MS = 60_000
 
 /** The member that commits, and its generation. */
-type CommittingMember = Pick<CommitMessage, 'memberId' | 'instanceId' | 'generationId'>
+type CommittingMember = Pick<CommitMessage, 'memberId' | 'instanceId' | 'generationId'> & {
+  readonly user?: string | undefined
+}
 
 /** How long a member's request waits while the log of its group is being read. */
 const LOAD_PATIENCE_MS = 1000
@@ -128,6 +130,7 @@ export class GroupCoordinator {
     groupId: string,
     request: GroupRequest<Kind>,
     signal?: AbortSignal,
+    user?: string,
   ): Promise<Replies[Kind]> {
     checkGroupId(groupId)
     const index = this.partitionOf(groupId)
@@ -135,7 +138,7 @@ export class GroupCoordinator {
       await this.#shards.untilRead(index, LOAD_PATIENCE_MS)
       signal?.throwIfAborted()
     }
-    return await this.#shard(groupId).ask(groupId, request, signal)
+    return await this.#shard(groupId).ask(groupId, request, signal, user)
   }
 
   /**
@@ -152,7 +155,7 @@ export class GroupCoordinator {
     const shard = this.#shard(groupId)
     const knowsMemberEpochs = unknownGroup === 'GROUP_ID_NOT_FOUND'
     checkMember(shard, groupId, commitOf(member, offsets, { knowsMemberEpochs }), unknownGroup)
-    await shard.commit(groupId, offsets)
+    await shard.commit(groupId, offsets, member.user)
   }
 
   /**
@@ -169,7 +172,7 @@ export class GroupCoordinator {
     const shard = this.#shard(groupId)
     const message = commitOf(member, offsets, { isTransactional: true })
     checkMember(shard, groupId, message, 'ILLEGAL_GENERATION')
-    await shard.commitInTransaction(groupId, offsets, producer)
+    await shard.commitInTransaction(groupId, offsets, producer, member.user)
   }
 
   /**

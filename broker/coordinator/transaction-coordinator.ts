@@ -127,10 +127,10 @@ export class TransactionCoordinator {
    * producer's transaction is still open, the coordinator aborts it and rejects with CONCURRENT_TRANSACTIONS; the new
    * producer then retries. Refusals reject with a KafkaError.
    */
-  async initProducerId(request: InitProducerIdRequest): Promise<ProducerIdAndEpoch> {
+  async initProducerId(request: InitProducerIdRequest, user?: string): Promise<ProducerIdAndEpoch> {
     const { transactionalId, ...producer } = request
     this.#checkTimeout(request)
-    return await this.#ask(transactionalId, { kind: 'init', ...producer })
+    return await this.#ask(transactionalId, { kind: 'init', ...producer }, user)
   }
 
   /**
@@ -189,9 +189,10 @@ export class TransactionCoordinator {
   async #ask(
     transactionalId: string,
     request: Parameters<TransactionShard['ask']>[1],
+    user?: string,
   ): Promise<ProducerIdAndEpoch> {
     const shard = await this.#shard(transactionalId)
-    const { error, ...producer } = await shard.ask(transactionalId, request)
+    const { error, ...producer } = await shard.ask(transactionalId, request, user)
     if (error !== 'NONE') throw new KafkaError(error)
     return producer
   }

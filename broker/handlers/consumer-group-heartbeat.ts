@@ -10,6 +10,7 @@ import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { demand } from './support/rights.ts'
+import { namedUser } from '../coordinator/holders.ts'
 
 const FIRST_VERSION_WITH_MEMBER_ID = 1
 
@@ -38,6 +39,7 @@ export const consumerGroupHeartbeat: Handler<typeof ConsumerGroupHeartbeat> = as
       bringsMemberId: context.apiVersion >= FIRST_VERSION_WITH_MEMBER_ID,
     },
     context.signal,
+    namedUser(context.identity),
   )
   return toResponse(reply)
 }

@@ -13,6 +13,7 @@ import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
 import { demand, demandOnCluster } from './support/rights.ts'
+import { namedUser } from '../coordinator/holders.ts'
 
 const FIRST_VERSION_WITH_FENCED = 4
 
@@ -29,11 +30,14 @@ export const initProducerId: Handler<typeof InitProducerId> = async (request, co
 
 async function give(
   request: RequestOf<typeof InitProducerId>,
-  { transactions, producerIds }: RequestContext,
+  { transactions, producerIds, identity }: RequestContext,
 ): Promise<ProducerIdAndEpoch> {
   const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch } = request
   if (transactionalId === null) return { producerId: await producerIds.next(), producerEpoch: 0 }
-  return await transactions.initProducerId({ transactionalId, timeoutMs, producerId, producerEpoch })
+  return await transactions.initProducerId(
+    { transactionalId, timeoutMs, producerId, producerEpoch },
+    namedUser(identity),
+  )
 }
 
 export const initProducerIdFailed: ErrorResponse<typeof InitProducerId> = (_request, error) => ({

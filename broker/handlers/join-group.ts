@@ -10,6 +10,7 @@ import { errorCode } from '../../common/protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { demand } from './support/rights.ts'
+import { namedUser } from '../coordinator/holders.ts'
 
 const FIRST_VERSION_WITH_MEMBER_ID_FIRST = 4
 const FIRST_VERSION_WITH_NULL_PROTOCOL = 7
@@ -18,7 +19,12 @@ const FIRST_VERSION_WITH_SKIP_ASSIGNMENT = 9
 export const joinGroup: Handler<typeof JoinGroup> = async (request, context) => {
   demand(context, 'read', 'Group', request.groupId)
   const message = toMessage(request, context)
-  const reply = await context.groups.ask<'join'>(request.groupId, message, context.signal)
+  const reply = await context.groups.ask<'join'>(
+    request.groupId,
+    message,
+    context.signal,
+    namedUser(context.identity),
+  )
   return toResponse(reply, context.apiVersion)
 }
 

@@ -14,6 +14,7 @@ import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answers, checkOffsets } from './support/offsets-to-commit.ts'
 import { demand } from './support/rights.ts'
+import { namedUser } from '../coordinator/holders.ts'
 
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 9
 const FIRST_VERSION_WITH_TOPIC_IDS = 10
@@ -47,7 +48,12 @@ async function commit(
   context: RequestContext,
 ): Promise<ErrorName> {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch } = request
-  const member = { memberId, instanceId: groupInstanceId, generationId: generationIdOrMemberEpoch }
+  const member = {
+    memberId,
+    instanceId: groupInstanceId,
+    generationId: generationIdOrMemberEpoch,
+    user: namedUser(context.identity),
+  }
   const unknownGroup =
     context.apiVersion >= FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND ? 'GROUP_ID_NOT_FOUND' : 'ILLEGAL_GENERATION'
   try {

@@ -17,6 +17,7 @@ import { toKafkaError } from './support/each-partition.ts'
 import { answers, checkOffsets } from './support/offsets-to-commit.ts'
 import { transactionGuard } from './support/transaction-guard.ts'
 import { demand } from './support/rights.ts'
+import { namedUser } from '../coordinator/holders.ts'
 
 /** Producers with earlier versions may fail for good after COORDINATOR_LOAD_IN_PROGRESS. */
 const FIRST_VERSION_WITH_LOADING = 2
@@ -52,7 +53,7 @@ async function commit(
   try {
     await groups.untilServed(groupId)
     const guard = await leaveToCommit(request, context)
-    const member = { memberId, instanceId: groupInstanceId, generationId }
+    const member = { memberId, instanceId: groupInstanceId, generationId, user: namedUser(context.identity) }
     await groups.commitInTransaction(groupId, member, offsets, {
       id: producerId,
       epoch: producerEpoch,

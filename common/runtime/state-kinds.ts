@@ -4,16 +4,16 @@ export const STATE_KINDS = {
   transactional_ids: {
     title: 'transactional ids',
     heapShare: 0.16,
-    atLimit: 'the broker refuses new transactional ids',
+    atLimit: 'the broker refuses new transactional ids of those who have the most',
     advice:
-      "let producers use their ids again (Flink's naming POOLING), or lower transactional.id.expiration.ms",
+      "let producers use their ids again (Flink's naming POOLING). Unused ids go after transactional.id.expiration.ms",
   },
   groups: {
     title: 'groups with their offsets',
     heapShare: 0.12,
-    atLimit: 'the broker refuses new groups',
+    atLimit: 'the broker refuses new groups of those who have the most',
     advice:
-      'let consumers use their group ids again, delete unused groups, or lower offsets.retention.minutes',
+      'let consumers use their group ids again. Deleting unused groups (kafka-consumer-groups --delete) makes room at once',
   },
   producer_ids: {
     title: 'producer ids in its partitions',
@@ -34,6 +34,16 @@ export const STATE_KINDS = {
 
 export type StateKind = keyof typeof STATE_KINDS
 
+/** A user with its groups or transactional ids. Those without a known user count by the pattern of their names. */
+export interface StateHolder {
+  readonly user?: string | undefined
+  readonly pattern?: string | undefined
+  readonly entries: number
+  readonly bytes: number
+  /** The name of a recent entry. */
+  readonly example: string
+}
+
 export interface StateReport {
   readonly kind: StateKind
   readonly entries: number
@@ -48,6 +58,10 @@ export interface StateReport {
    * lack the field, and refuse producers instead.
    */
   readonly evictsRecent?: boolean
+  /** Who takes the most bytes. Only from WARNED_RATIO on. */
+  readonly holder?: StateHolder | undefined
+  /** The heap from which the limit is computed: `state.limits.heap.bytes`, or the real one. */
+  readonly heapBytes?: number
 }
 
 export const WARNED_RATIO = 0.7

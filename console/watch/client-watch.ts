@@ -79,7 +79,7 @@ export class ClientWatch implements Check {
     return [
       ...canaryProblems(canary, nodes, place),
       ...refusalProblems(symptoms, place, { isManaged }),
-      ...heapProblems(symptoms, nodes, place),
+      ...heapProblems(symptoms, nodes, place, this.#settings.kafka['bootstrap.servers']),
       ...topicProblems(
         [...picture.topics.values()],
         nodes.length,

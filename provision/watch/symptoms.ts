@@ -37,7 +37,7 @@ export function symptomProblems(facts: SymptomFacts, nodes: readonly NamedNode[]
       denialOf: (refusal) => denialOf(refusal, facts),
     }),
     ...unreported(facts),
-    ...heapProblems(symptoms, nodes, place),
+    ...heapProblems(symptoms, nodes, place, bootstrap),
     ...topicProblems(topics, nodes.length, bootstrap),
   ]
 }

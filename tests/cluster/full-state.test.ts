@@ -10,7 +10,7 @@ import { encodeBatch } from '../../common/protocol/record-codec.ts'
 import { STATE_KINDS, type StateKind } from '../../common/runtime/state-kinds.ts'
 import { samplesOf } from '../../diagnosis/samples.ts'
 import { freePorts } from '../support/free-ports.ts'
-import { offsets, PILED_TOPIC, ROLLED_TOPIC } from '../support/piled-state.ts'
+import { initId, joinAndCommit, offsets, PILED_TOPIC, ROLLED_TOPIC } from '../support/piled-state.ts'
 import { startCluster, type TestCluster } from '../support/start-cluster.ts'
 import { waitUntil } from '../support/wait-until.ts'
 
@@ -122,6 +122,21 @@ async function untilAllIsServed(): Promise<void> {
   await waitUntil(isWhole, 'the brokers serve all ids and groups', 300_000)
 }
 
+/** Another application gets a new group and a new transactional id at each broker. */
+async function expectOthersServed(): Promise<void> {
+  await cluster.refresh([OFFSETS, TRANSACTIONS])
+  const nameOf = (n: number): string => `billing-${n}`
+  for (const id of living()) {
+    const connection = await LoadConnection.open(brokers.address(id))
+    const errors = [
+      await joinAndCommit(connection, nameOf(nextOf(id, OFFSETS, nameOf))),
+      await initId(connection, nameOf(nextOf(id, TRANSACTIONS, nameOf))),
+    ]
+    connection.close()
+    expect(errors.map(errorName)).toEqual(['NONE', 'NONE'])
+  }
+}
+
 /** Prints the figures of these brokers. Returns the largest live heap in MiB. */
 async function heapOf(ids: readonly number[]): Promise<number> {
   let most = 0
@@ -192,6 +207,7 @@ test(
       expect(await heapOf(IDS)).toBeLessThan(MOST_MIB)
     }
     stored = await served()
+    await expectOthersServed()
   },
   STEP_MS,
 )
@@ -201,6 +217,7 @@ test(
   async () => {
     await brokers.kill(3)
     await untilAllIsServed()
+    await expectOthersServed()
     expect(await heapOf([1, 2])).toBeLessThan(MOST_MIB)
   },
   STEP_MS,

@@ -20,21 +20,21 @@ const SINCE_MS = Date.now() - 3_600_000
 /** A subscription to no topic. */
 const protocols = [{ name: 'range', metadata: Buffer.from('000000000000ffffffff', 'hex') }]
 
-export const transactionalId: Pile = async (connection, n) =>
-  (
-    await connection.ask(InitProducerId, 4, {
-      transactionalId: `orders-sink-3-${n}`,
-      transactionTimeoutMs: 60_000,
-    })
-  ).errorCode
+export const transactionalId: Pile = (connection, n) => initId(connection, `orders-sink-3-${n}`)
+
+export async function initId(connection: LoadConnection, id: string): Promise<number> {
+  return (await connection.ask(InitProducerId, 4, { transactionalId: id, transactionTimeoutMs: 60_000 }))
+    .errorCode
+}
 
 export const producerId: Pile = (connection, n) =>
   produce(connection, PILED_TOPIC, n, { producerId: n, producerEpoch: 0, baseSequence: 0 })
 
 export const segment: Pile = (connection, n) => produce(connection, ROLLED_TOPIC, n, {})
 
-export const classicGroup: Pile = async (connection, n) => {
-  const groupId = `classic-job-${n}`
+export const classicGroup: Pile = (connection, n) => joinAndCommit(connection, `classic-job-${n}`)
+
+export async function joinAndCommit(connection: LoadConnection, groupId: string): Promise<number> {
   const times = { sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 30_000 }
   const { errorCode, memberId } = await connection.ask(JoinGroup, 3, {
     groupId,

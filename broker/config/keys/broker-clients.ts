@@ -73,7 +73,7 @@ export const CLIENT_KEYS = {
     default: 0,
     min: 0,
     dynamic: 'cluster',
-    doc: "The heap from which the limits of transactional ids, groups, producer ids and segments are computed, in bytes. 0 means the broker's real heap. A larger value lets new clients in at once, but the broker may then run out of memory.",
+    doc: "The heap from which the limits of transactional ids, groups, producer ids and segments are computed, in bytes. 0 means the broker's real heap. A larger value lets new clients in at once, but the broker may then run out of memory. A smaller value makes it evict producers sooner.",
   },
   'offsets.retention.minutes': {
     type: 'int',

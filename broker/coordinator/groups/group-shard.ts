@@ -26,6 +26,7 @@ import type { CommittedOffsets, TopicPartition } from './offsets.ts'
 import { CONSUMER } from './subscriptions.ts'
 import { type StoredState, StoredStates } from './stored-state.ts'
 import { LAST_RATIO, type StateLimits, type StateUse } from '../../config/state-limits.ts'
+import { type Holder, Holders } from '../holders.ts'
 
 /** The view of a group that has committed offsets but no members since then. */
 const NO_MEMBERS: ExpiryView = { retentionStart: 'commit', isSubscribedTo: () => false }
@@ -56,6 +57,9 @@ export class GroupShard implements StateOwner {
   readonly #stored = new StoredStates()
   /** Groups whose last offset a client has deleted. As in Apache Kafka, they exist until the next `expire`. */
   readonly #emptied = new Set<string>()
+  readonly #holders = new Holders()
+  /** What each group counts against its holder. */
+  readonly #held = new Map<string, { holder: Holder; bytes: number }>()
   #isStopped = false
   readonly #offsets: OffsetStore
   readonly #unknownKeyTypes = new Set<number>()
@@ -63,7 +67,7 @@ export class GroupShard implements StateOwner {
   constructor(options: GroupShardOptions) {
     this.#options = options
     const { append } = options
-    this.#offsets = new OffsetStore(append)
+    this.#offsets = new OffsetStore(append, (id, user) => this.#count(id, user))
   }
 
   replay(record: PlainRecord, logOffset: number, producerId: number): void {
@@ -74,6 +78,7 @@ export class GroupShard implements StateOwner {
       this.#offsets.replay(decoded, logOffset, producerId)
     } else {
       this.#stored.apply(decoded.group, decoded.record)
+      this.#count(decoded.group)
     }
   }
 
@@ -109,9 +114,13 @@ export class GroupShard implements StateOwner {
     groupId: string,
     request: GroupRequest<Kind>,
     signal?: AbortSignal,
+    user?: string,
   ): Promise<Replies[Kind]> {
-    if (!this.has(groupId) && isJoining(request)) this.#options.limits?.mustHaveRoom('groups')
-    return this.#open(groupId).ask(request, signal)
+    if (!this.has(groupId) && isJoining(request))
+      this.#options.limits?.mustHaveRoom('groups', this.#holders.keysOf(groupId, user))
+    const reply = this.#open(groupId).ask(request, signal)
+    this.#count(groupId, user)
+    return reply
   }
 
   /** Returns NONE, or the error that says why this member may not commit offsets now. */
@@ -124,15 +133,39 @@ export class GroupShard implements StateOwner {
     let bytes = offsets.bytes + this.#groups.size * LIVE_BYTES + this.#stored.size * STORED_BYTES
     for (const { machine } of this.#groups.values()) bytes += machine.memberCount * MEMBER_BYTES
     // Most groups have both state and offsets. An exact count would take too long.
-    return { entries: Math.max(offsets.entries, this.#groups.size + this.#stored.size), bytes }
+    return {
+      entries: Math.max(offsets.entries, this.#groups.size + this.#stored.size),
+      bytes,
+      holders: this.#holders.byKey,
+    }
   }
 
-  #mustHaveRoom(groupId: string, offsets: readonly TopicPartition[]): void {
+  /** Call this when a group may have changed its size. It belongs to the last user who has joined or committed. */
+  #count(groupId: string, user?: string): void {
+    const [held, bytes] = [this.#held.get(groupId), this.#bytesOf(groupId)]
+    if (held !== undefined && bytes > 0 && (user === undefined || user === held.holder.user)) {
+      held.holder.bytes += bytes - held.bytes
+      held.bytes = bytes
+      return
+    }
+    if (held !== undefined) this.#holders.remove(held.holder, held.bytes)
+    if (bytes === 0) this.#held.delete(groupId)
+    else this.#held.set(groupId, { holder: this.#holders.add(groupId, user, bytes), bytes })
+  }
+
+  #bytesOf(groupId: string): number {
+    const live = this.#groups.get(groupId)
+    const offsetBytes = this.#offsets.has(groupId) ? groupId.length + this.#offsets.of(groupId).bytes : 0
+    if (live !== undefined) return offsetBytes + LIVE_BYTES + live.machine.memberCount * MEMBER_BYTES
+    return offsetBytes + (this.#stored.get(groupId) === undefined ? 0 : STORED_BYTES)
+  }
+
+  #mustHaveRoom(groupId: string, offsets: readonly TopicPartition[], user: string | undefined): void {
     const { limits } = this.#options
     const isNew = ({ topic, partition }: TopicPartition): boolean =>
       !this.#offsets.of(groupId).isStored(topic, partition)
     if (limits && (!this.has(groupId) || (limits.ratio('groups') >= LAST_RATIO && offsets.some(isNew))))
-      limits.mustHaveRoom('groups')
+      limits.mustHaveRoom('groups', this.#holders.keysOf(groupId, user))
   }
 
   has(groupId: string): boolean {
@@ -219,6 +252,7 @@ export class GroupShard implements StateOwner {
     this.#groups.delete(groupId)
     this.#stored.take(groupId)
     this.#emptied.delete(groupId)
+    this.#count(groupId)
   }
 
   /**
@@ -288,9 +322,9 @@ export class GroupShard implements StateOwner {
   }
 
   /** Stores offsets, all or none. Rejects with a KafkaError that can be sent to the client. */
-  commit(groupId: string, offsets: readonly OffsetToCommit[]): Promise<void> {
-    this.#mustHaveRoom(groupId, offsets)
-    return this.#offsets.commit(groupId, offsets)
+  commit(groupId: string, offsets: readonly OffsetToCommit[], user?: string): Promise<void> {
+    this.#mustHaveRoom(groupId, offsets, user)
+    return this.#offsets.commit(groupId, offsets, user)
   }
 
   /** Stores offsets that take effect when the producer's transaction commits. */
@@ -298,9 +332,10 @@ export class GroupShard implements StateOwner {
     groupId: string,
     offsets: readonly OffsetToCommit[],
     producer: StateProducer,
+    user?: string,
   ): Promise<void> {
-    this.#mustHaveRoom(groupId, offsets)
-    return this.#offsets.commitInTransaction(groupId, offsets, producer)
+    this.#mustHaveRoom(groupId, offsets, user)
+    return this.#offsets.commitInTransaction(groupId, offsets, producer, user)
   }
 
   endTransaction(producerId: number, committed: boolean): void {
@@ -338,6 +373,7 @@ export class GroupShard implements StateOwner {
         if (this.#groups.get(id) !== group) return
         this.#groups.delete(id)
         for (const record of records) this.#stored.apply(id, record)
+        this.#count(id)
       },
     })
     return group
@@ -345,6 +381,7 @@ export class GroupShard implements StateOwner {
 
   #forgetIfBlank(id: string): void {
     if (this.#groups.get(id)?.isBlank === true) this.#groups.delete(id)
+    this.#count(id)
   }
 }
 

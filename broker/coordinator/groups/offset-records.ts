@@ -32,17 +32,17 @@ const METADATA_AT = 14
 const ROOM_BYTES = 64
 const NOTHING = Buffer.alloc(0)
 
-export type OffsetValue = Omit<CommittedOffset, 'logOffset'>
+export type OffsetValue = Omit<CommittedOffset, 'logOffset'> & { readonly user?: string | undefined }
 
 export interface OffsetRecord extends TopicPartition {
   /** null: a tombstone. */
   readonly committed: OffsetValue | null
 }
 
-/** Encodes one record per partition, in their order. */
-export function offsetBatch(group: string, offsets: readonly OffsetRecord[]): PlainBatch {
+/** Encodes one record per partition, in their order. The first one also names the user. */
+export function offsetBatch(group: string, offsets: readonly OffsetRecord[], user?: string): PlainBatch {
   const writer = new OffsetWriter(group, offsets)
-  for (const offset of offsets) writer.add(offset)
+  for (const offset of offsets) writer.add(offset, writer.batch.recordCount === 0 ? user : undefined)
   return writer.batch
 }
 
@@ -71,11 +71,11 @@ class OffsetWriter {
     this.batch = new PlainBatch(offsets.length * (this.#key.length + ROOM_BYTES))
   }
 
-  add({ topic, partition, committed }: OffsetRecord): void {
+  add({ topic, partition, committed }: OffsetRecord, user: string | undefined): void {
     if (topic !== this.#topic) this.#setTopic(topic)
-    if (committed === null || versionOf(committed) !== VERSION.withTopicId) {
+    if (committed === null || user !== undefined || versionOf(committed) !== VERSION.withTopicId) {
       this.#key.writeInt32BE(partition, this.#key.length - PARTITION_BYTES)
-      return this.batch.add({ key: this.#key, value: committed && encodeValue(committed) })
+      return this.batch.add({ key: this.#key, value: committed && encodeValue(committed, user) })
     }
     const { offset, leaderEpoch, metadata } = committed
     const metadataBytes = Buffer.byteLength(metadata)
@@ -121,7 +121,7 @@ function versionOf({ expireTimestampMs, topicId }: OffsetValue): number {
   return topicId === ZERO_UUID ? VERSION.plain : VERSION.withTopicId
 }
 
-function encodeValue(value: OffsetValue): Buffer {
+function encodeValue(value: OffsetValue, user = ''): Buffer {
   const writer = new ByteWriter(ROOM_BYTES)
   const version = versionOf(value)
   const { offset, leaderEpoch, metadata, topicId, commitTimestampMs, expireTimestampMs } = value
@@ -136,6 +136,7 @@ function encodeValue(value: OffsetValue): Buffer {
       commitTimestamp: commitTimestampMs,
       expireTimestamp: expireTimestampMs,
       isCopy: expireTimestampMs === COPIED,
+      user: version === VERSION.withTopicId ? user : '',
     },
     writer,
   )
@@ -154,5 +155,6 @@ export function decodeOffsetValue(value: Buffer): OffsetValue {
     topicId,
     commitTimestampMs: fields.commitTimestamp,
     expireTimestampMs: fields.isCopy ? COPIED : fields.expireTimestamp,
+    user: fields.user || undefined,
   }
 }

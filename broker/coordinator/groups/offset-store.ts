@@ -31,8 +31,11 @@ export class OffsetStore {
   readonly #byGroup = new Map<string, CommittedOffsets>()
   /** For each producer id, the groups to which its open transaction commits offsets. */
   readonly #groupsOfProducer = new Map<number, Set<string>>()
+  readonly #onChange: (groupId: string, user?: string) => void
 
-  constructor(append: AppendState) {
+  /** `onChange` hears of each group whose offsets may have changed, and of the user who commits. */
+  constructor(append: AppendState, onChange: (groupId: string, user?: string) => void = () => {}) {
+    this.#onChange = onChange
     this.#appendState = append
   }
 
@@ -80,13 +83,14 @@ export class OffsetStore {
     } else {
       this.#transaction(producerId, group).add({ topic, partition, committed: storedAt(value, logOffset) })
     }
+    if (value !== null) this.#onChange(group, value.user)
   }
 
   /** Stores offsets, all or none. Rejects with a KafkaError that can be sent to the client. */
-  async commit(groupId: string, offsets: readonly OffsetToCommit[]): Promise<void> {
+  async commit(groupId: string, offsets: readonly OffsetToCommit[], user?: string): Promise<void> {
     const settle = this.#change(groupId).pending.of(NO_PRODUCER).expect(offsets)
     try {
-      this.#set(groupId, offsets, await this.#append(groupId, offsets))
+      this.#set(groupId, offsets, await this.#append(groupId, offsets, user))
     } catch (error) {
       if (mayBeInLog(error)) this.#change(groupId).doubt(offsets)
       throw toldCommitter(error)
@@ -101,11 +105,12 @@ export class OffsetStore {
     groupId: string,
     offsets: readonly OffsetToCommit[],
     producer: StateProducer,
+    user?: string,
   ): Promise<void> {
     const transaction = this.#transaction(producer.id, groupId)
     const settle = transaction.expect(offsets)
     try {
-      const first = await this.#append(groupId, offsets, producer)
+      const first = await this.#append(groupId, offsets, user, producer)
       settle()
       if (transaction.outcome === 'committed') this.#set(groupId, offsets, first)
       if (transaction.outcome === undefined) addTo(transaction, offsets, first)
@@ -182,8 +187,14 @@ export class OffsetStore {
     this.#forgetIfEmpty(groupId)
   }
 
-  #append(groupId: string, offsets: readonly OffsetToCommit[], producer?: StateProducer): Promise<number> {
-    return this.#appendState(offsetBatch(groupId, offsets), producer && { producer })
+  #append(
+    groupId: string,
+    offsets: readonly OffsetToCommit[],
+    user?: string,
+    producer?: StateProducer,
+  ): Promise<number> {
+    this.#onChange(groupId, user)
+    return this.#appendState(offsetBatch(groupId, offsets, user), producer && { producer })
   }
 
   #set(groupId: string, offsets: readonly OffsetToCommit[], firstLogOffset: number): void {
@@ -193,6 +204,7 @@ export class OffsetStore {
       present.set(topic, partition, storedAt(committed, logOffset))
       logOffset += 1
     }
+    this.#onChange(groupId)
   }
 
   #change(groupId: string): CommittedOffsets {
@@ -218,6 +230,7 @@ export class OffsetStore {
   #forgetIfEmpty(groupId: string): void {
     const offsets = this.#byGroup.get(groupId)
     if (offsets?.isEmpty === true && offsets.stored().length === 0) this.#byGroup.delete(groupId)
+    this.#onChange(groupId)
   }
 }
 

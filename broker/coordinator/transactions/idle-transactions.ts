@@ -4,7 +4,7 @@ import { TRANSACTION_STATES, type TransactionMetadata } from './transaction-meta
 
 export type Slot = number
 
-const FIELDS = 10
+const FIELDS = 11
 const NO_PARTITIONS: PartitionsByTopic = new Map()
 const NONE = -1
 
@@ -15,7 +15,7 @@ export class IdleTransactions {
   #free: Slot = NONE
 
   /** The metadata must have no partitions. */
-  put(metadata: TransactionMetadata): Slot {
+  put(metadata: TransactionMetadata, holderSerial = 0): Slot {
     const slot = this.#newSlot()
     this.#numbers.set(
       [
@@ -29,6 +29,7 @@ export class IdleTransactions {
         metadata.startMs,
         metadata.updateMs,
         metadata.version,
+        holderSerial,
       ],
       slot,
     )
@@ -50,6 +51,10 @@ export class IdleTransactions {
       version: numbers[slot + 9] as TransactionVersion,
       partitions: NO_PARTITIONS,
     }
+  }
+
+  holderSerialOf(slot: Slot): number {
+    return this.#numbers[slot + 10]!
   }
 
   free(slot: Slot): void {

@@ -18,19 +18,24 @@ const KEY_VERSION = 0
 const VALUE_VERSION = 1
 
 export type TransactionRecord =
-  | { readonly kind: 'transaction'; readonly id: string; readonly value: TransactionMetadata | null }
+  | {
+      readonly kind: 'transaction'
+      readonly id: string
+      readonly value: TransactionMetadata | null
+      readonly user?: string | undefined
+    }
   /** A record type of another release, which this release does not know. */
   | { readonly kind: 'unknown'; readonly keyType: number }
 
 /** A null `value` makes a tombstone. */
-export function transactionRecord(id: string, value: TransactionMetadata | null): PlainRecord {
+export function transactionRecord(id: string, value: TransactionMetadata | null, user = ''): PlainRecord {
   const key = new ByteWriter()
   key.int16(KEY_TYPE)
   TransactionLogKey.encode(KEY_VERSION, { transactionalId: id }, key)
-  return { key: key.toBuffer(), value: value === null ? null : encodeValue(value) }
+  return { key: key.toBuffer(), value: value === null ? null : encodeValue(value, user) }
 }
 
-function encodeValue(metadata: TransactionMetadata): Buffer {
+function encodeValue(metadata: TransactionMetadata, user: string): Buffer {
   const writer = new ByteWriter()
   writer.int16(VALUE_VERSION)
   const { producerId, previousProducerId, nextProducerId, producerEpoch, state } = metadata
@@ -47,6 +52,7 @@ function encodeValue(metadata: TransactionMetadata): Buffer {
       transactionLastUpdateTimestampMs: metadata.updateMs,
       transactionStartTimestampMs: metadata.startMs,
       clientTransactionVersion: metadata.version,
+      user,
     },
     writer,
   )
@@ -63,10 +69,10 @@ export function decodeTransactionRecord({ key, value }: PlainRecord): Transactio
   const keyType = reader.int16()
   if (keyType !== KEY_TYPE) return { kind: 'unknown', keyType }
   const { transactionalId: id } = TransactionLogKey.decode(KEY_VERSION, reader)
-  return { kind: 'transaction', id, value: value === null ? null : decodeValue(value) }
+  return { kind: 'transaction', id, ...(value === null ? { value } : decodeValue(value)) }
 }
 
-function decodeValue(bytes: Buffer): TransactionMetadata {
+function decodeValue(bytes: Buffer): { value: TransactionMetadata; user: string | undefined } {
   const reader = new ByteReader(bytes)
   const value = TransactionLogValue.decode(reader.int16(), reader)
   const { producerId, previousProducerId, nextProducerId, producerEpoch } = value
@@ -74,7 +80,7 @@ function decodeValue(bytes: Buffer): TransactionMetadata {
   if (state === undefined || state === 'Dead' || state === 'PrepareEpochFence') {
     throw new RangeError(`no transaction is stored in state ${value.transactionStatus}`)
   }
-  return {
+  const metadata = {
     state,
     producerId,
     previousProducerId,
@@ -89,6 +95,7 @@ function decodeValue(bytes: Buffer): TransactionMetadata {
     updateMs: value.transactionLastUpdateTimestampMs,
     version: decodeVersion(value.clientTransactionVersion),
   }
+  return { value: metadata, user: value.user || undefined }
 }
 
 function decodeVersion(version: number): TransactionVersion {

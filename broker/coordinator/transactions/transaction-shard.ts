@@ -15,6 +15,7 @@ import { IDLE_STATES, type TransactionMetadata } from './transaction-metadata.ts
 import { decodeTransactionRecord, transactionRecord } from './transaction-records.ts'
 import type { StateLimits, StateUse } from '../../config/state-limits.ts'
 import { IdleTransactions, type Slot } from './idle-transactions.ts'
+import { type Holder, Holders } from '../holders.ts'
 
 export interface TransactionShardOptions {
   /** The leader epoch of the partition. A later coordinator has a higher one. */
@@ -53,6 +54,9 @@ export class TransactionShard implements StateOwner {
   /** Only the ids with a transaction or a change in progress have a state machine. */
   readonly #transactions = new Map<string, LiveTransaction>()
   readonly #idle = new IdleTransactions()
+  readonly #holders = new Holders()
+  /** The slot of an idle id has its holder. */
+  readonly #holderOfLive = new WeakMap<LiveTransaction, Holder>()
   #idChars = 0
   readonly #stopped = new AbortController()
   readonly #unknownKeyTypes = new Set<number>()
@@ -65,8 +69,8 @@ export class TransactionShard implements StateOwner {
     const decoded = decodeTransactionRecord(record)
     if (decoded.kind === 'unknown') this.#unknownKeyTypes.add(decoded.keyType)
     else if (decoded.value === null) this.#set(decoded.id, undefined)
-    else if (isIdle(decoded.value)) this.#set(decoded.id, this.#idle.put(decoded.value))
-    else this.#set(decoded.id, this.#live(decoded.id, decoded.value))
+    else if (isIdle(decoded.value)) this.#set(decoded.id, decoded.value, decoded.user)
+    else this.#set(decoded.id, this.#live(decoded.id, decoded.value), decoded.user)
   }
 
   start(): void {
@@ -86,7 +90,8 @@ export class TransactionShard implements StateOwner {
 
   get use(): StateUse {
     const entries = this.#ids.size
-    return { entries, bytes: entries * ID_BYTES + this.#idChars + this.#transactions.size * LIVE_BYTES }
+    const bytes = entries * ID_BYTES + this.#idChars + this.#transactions.size * LIVE_BYTES
+    return { entries, bytes, holders: this.#holders.byKey }
   }
 
   /** The metadata of every stored transactional id. Throws if the shard stops before the end. */
@@ -111,11 +116,11 @@ export class TransactionShard implements StateOwner {
   }
 
   /** An 'init' request creates an unknown transactional id. Other requests for an unknown id are refused. */
-  async ask(id: string, request: TransactionRequest): Promise<Reply> {
+  async ask(id: string, request: TransactionRequest, user?: string): Promise<Reply> {
     if (!this.#ids.has(id)) {
       if (request.kind !== 'init')
         return { error: 'INVALID_PRODUCER_ID_MAPPING', producerId: -1, producerEpoch: -1 }
-      this.#options.limits?.mustHaveRoom('transactional_ids')
+      this.#options.limits?.mustHaveRoom('transactional_ids', this.#holders.keysOf(id, user))
     }
     const spareProducerId = this.#mayNeedProducerId(id, request)
       ? await this.#options.newProducerId()
@@ -124,7 +129,7 @@ export class TransactionShard implements StateOwner {
     if (this.#stopped.signal.aborted) {
       throw new KafkaError('NOT_COORDINATOR', `another broker coordinates "${id}" by now`)
     }
-    return await this.#open(id).ask(request.kind === 'add' ? request : { ...request, spareProducerId })
+    return await this.#open(id, user).ask(request.kind === 'add' ? request : { ...request, spareProducerId })
   }
 
   #mayNeedProducerId(id: string, request: TransactionRequest): boolean {
@@ -174,21 +179,48 @@ export class TransactionShard implements StateOwner {
     if (ids > 0) this.#options.logger.info({ ids }, 'expired transactional ids were removed')
   }
 
-  #open(id: string): LiveTransaction {
-    if (!this.#transactions.has(id)) this.#set(id, this.#live(id, this.metadata(id)))
-    return this.#transactions.get(id)!
+  #open(id: string, user?: string): LiveTransaction {
+    const live = this.#transactions.get(id) ?? this.#live(id, this.metadata(id))
+    this.#set(id, live, user)
+    return live
   }
 
-  /** Without an entry, it removes the id. */
-  #set(id: string, entry: LiveTransaction | Slot | undefined): void {
+  /** Metadata makes the id idle, and undefined removes it. Without a user, the id keeps its holder. */
+  #set(id: string, entry: LiveTransaction | TransactionMetadata | undefined, user?: string): void {
     const former = this.#ids.get(id)
+    const holder = this.#count(id, former, entry, user)
     if (typeof former === 'number') this.#idle.free(former)
     if (former === undefined) this.#idChars += id.length
-    if (typeof entry === 'object') this.#transactions.set(id, entry)
-    else this.#transactions.delete(id)
-    if (entry !== undefined) return void this.#ids.set(id, entry)
+    if (entry instanceof LiveTransaction) {
+      this.#holderOfLive.set(entry, holder!)
+      this.#transactions.set(id, entry)
+      return void this.#ids.set(id, entry)
+    }
+    this.#transactions.delete(id)
+    if (entry !== undefined) return void this.#ids.set(id, this.#idle.put(entry, holder!.serial))
     this.#ids.delete(id)
     this.#idChars -= id.length
+  }
+
+  /** Counts `entry` instead of `former`, and returns its holder. */
+  #count(
+    id: string,
+    former: LiveTransaction | Slot | undefined,
+    entry: object | undefined,
+    user: string | undefined,
+  ): Holder | undefined {
+    const bytesOf = (one: unknown): number =>
+      ID_BYTES + id.length + (one instanceof LiveTransaction ? LIVE_BYTES : 0)
+    const holder =
+      typeof former === 'number'
+        ? this.#holders.withSerial(this.#idle.holderSerialOf(former))
+        : former && this.#holderOfLive.get(former)
+    if (holder !== undefined && entry !== undefined && (user === undefined || user === holder.user)) {
+      holder.bytes += bytesOf(entry) - bytesOf(former)
+      return holder
+    }
+    if (holder !== undefined) this.#holders.remove(holder, bytesOf(former))
+    return entry && this.#holders.add(id, user, bytesOf(entry))
   }
 
   #live(id: string, metadata?: TransactionMetadata): LiveTransaction {
@@ -197,13 +229,15 @@ export class TransactionShard implements StateOwner {
       clock,
       logger,
       store: (value) =>
-        append(PlainBatch.of([transactionRecord(id, value)]), { spareBytes: spareFor(value) }),
+        append(PlainBatch.of([transactionRecord(id, value, this.#holderOfLive.get(live)?.user)]), {
+          spareBytes: spareFor(value),
+        }),
       sendMarkers: (transaction) => this.#sendMarkers(id, transaction),
       onBlank: () => {
         if (this.#transactions.get(id) === live) this.#set(id, undefined)
       },
       onSettled: (settled) => {
-        if (isIdle(settled) && this.#transactions.get(id) === live) this.#set(id, this.#idle.put(settled))
+        if (isIdle(settled) && this.#transactions.get(id) === live) this.#set(id, settled)
       },
     })
     return live

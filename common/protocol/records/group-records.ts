@@ -28,6 +28,8 @@ export const OffsetCommitValue = defineMessage({
     topicId: t.uuid.versions('4+').tagged(0),
     /** Our own: the mirror has copied this offset from another cluster. */
     isCopy: t.boolean.versions('4+').default(false).tagged(1000),
+    /** Our own: the user who has committed. Only the first record of a commit has it. */
+    user: t.string.versions('4+').default('').tagged(1001),
   },
 })
 

@@ -34,5 +34,7 @@ export const TransactionLogValue = defineMessage({
     transactionLastUpdateTimestampMs: t.int64,
     transactionStartTimestampMs: t.int64,
     clientTransactionVersion: t.int16.versions('1+').tagged(2),
+    /** Our own: the user who has last initialized the id. */
+    user: t.string.versions('1+').default('').tagged(1000),
   },
 })

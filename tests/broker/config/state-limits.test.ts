@@ -15,6 +15,11 @@ import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import * as state from '../../support/piled-state.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
+import type { Config } from '../../../broker/config/config.ts'
+import { StateLimits } from '../../../broker/config/state-limits.ts'
+import { Holders } from '../../../broker/coordinator/holders.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
+import { ManualClock } from '../../support/manual-clock.ts'
 
 const brokers = new InProcessCluster(tempFolder()('brokers'), {
   'state.limits.heap.bytes': '40000',
@@ -121,6 +126,22 @@ test('with too many segments, records go into the active segment', async () => {
   const before = files()
   for (let left = 4; left > 0; left -= 1) await write()
   expect(files()).toEqual(before)
+})
+
+test('each further user who leaks gets half of what is left of the reserve', () => {
+  const [clock, holders, config] = [new ManualClock(), new Holders(), { get: () => 0 } as unknown as Config]
+  const limits = new StateLimits({ config, clock, logger: silentLogger, heapBytes: 1_000 })
+  let bytes = 0
+  limits.watch('transactional_ids', () => [{ entries: bytes, bytes, holders: holders.byKey }])
+  for (let user = 0; user < 50; user += 1)
+    expect(() => {
+      for (; ; bytes += 1) {
+        clock.advance(1_000)
+        limits.mustHaveRoom('transactional_ids', holders.keysOf('id', String(user)))
+        holders.add('id', String(user), 1)
+      }
+    }).toThrow('POLICY_VIOLATION')
+  expect(Array.from(holders.byKey.values(), ({ entries }) => entries)).toEqual([160, 24, 12, 6, 3, 2, 1])
 })
 
 test('a list of transactional ids counts against the memory for requests while it grows', async () => {

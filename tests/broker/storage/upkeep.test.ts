@@ -84,7 +84,6 @@ test('forgets a producer after a day without appends, unless its transaction is 
     1,
   )
   const known = (): number[] => log.producers.active().map(({ producerId }) => producerId)
-  // The first check finds both producers idle, and their day begins.
   clock.advance(DAY_MS - 1)
   expect(known()).toEqual([1, 2])
   clock.advance(600_000)

@@ -195,6 +195,18 @@ describe('lasting refusals', () => {
   )
 })
 
+test.each([
+  [{ evictsRecent: false }, []],
+  [{ evictsRecent: true }, [['warning', expect.stringContaining('stored twice')]]],
+  [{}, [['critical', expect.stringContaining('refuses new producers')]]],
+])('a full share of producer ids with %j', (report, expected) => {
+  const state = [{ kind: 'producer_ids', entries: 1, bytes: 1, ratio: 1, topic: 't', ...report } as const]
+  const broker = { broker: 1, heap: { liveBytes: 1, limitBytes: 9 }, kept: { partitions: 0, connections: 0 } }
+  expect(heapProblems([{ ...broker, state }], [], PLACE).map(({ severity, why }) => [severity, why])).toEqual(
+    expected,
+  )
+})
+
 test('a real heap that is filled is a problem, and has a cause only with enough transactional ids', () => {
   const program = `
     const { heapUse } = await import(${JSON.stringify(new URL('../../../common/runtime/heap.ts', import.meta.url))})

@@ -1,0 +1,90 @@
+/**
+ * Counts who has the groups or transactional ids of a shard, so that a limit refuses only those who filled it
+ * (docs/design/coordinators.md). An entry belongs to its user. Without a user, it belongs to the pattern of its name.
+ */
+import type { StateHolder } from '../../common/runtime/state-kinds.ts'
+import type { Identity } from '../security/access.ts'
+
+/** Beyond so many holders, names count by their length. Otherwise each random name could be a holder. */
+const MAX_HOLDERS = 128
+const MAX_PATTERN_CHARS = 100
+const WORD = /[a-z\d]+/gi
+/** Letters, or a word such as s3, k8s and app1 that is not hexadecimal. */
+const FIXED_WORD = /^(?:[a-z]+|(?=.*[g-z])[a-z]+\d\d?[a-z]?)$/i
+
+export interface Holder extends StateHolder {
+  readonly key: string
+  /** Stands for the holder where only a number can be kept. */
+  readonly serial: number
+  entries: number
+  bytes: number
+  example: string
+}
+
+export function namedUser({ user, provenBy }: Identity): string | undefined {
+  return provenBy === 'nothing' ? undefined : user
+}
+
+/**
+ * Masks the words that an application may choose anew at each start: all from the first number or id on, as in
+ * `sink-*-*`. Without one, or without a word before or after it, only the length of the last word stays: `test-?????`.
+ */
+export function patternOf(name: string): string {
+  const text = name.slice(0, MAX_PATTERN_CHARS)
+  const words = text.match(WORD) ?? []
+  const firstId = words.length > 1 ? words.findIndex((word) => !FIXED_WORD.test(word)) : -1
+  let at = 0
+  return text.replace(WORD, (word) => {
+    at += 1
+    if (firstId >= 0) return at > firstId ? '*' : word
+    return at === words.length ? '?'.repeat(word.length) : word
+  })
+}
+
+export class Holders {
+  readonly byKey = new Map<string, Holder>()
+  readonly #bySerial = new Map<number, Holder>()
+  #lastSerial = 0
+
+  /** The holders that a new entry counts against. A user's earlier entries may have been stored without the user. */
+  keysOf(name: string, user: string | undefined): string[] {
+    const patterns = new Set([patternOf(name), this.#patternFor(name)])
+    return [
+      ...Array.from(patterns, (pattern) => `Name:${pattern}`),
+      ...(user === undefined ? [] : [`User:${user}`]),
+    ]
+  }
+
+  add(name: string, user: string | undefined, bytes: number): Holder {
+    const pattern = user === undefined ? this.#patternFor(name) : undefined
+    const key = user === undefined ? `Name:${pattern}` : `User:${user}`
+    let holder = this.byKey.get(key)
+    if (holder === undefined) {
+      holder = { key, serial: ++this.#lastSerial, user, pattern, entries: 0, bytes: 0, example: name }
+      this.byKey.set(key, holder)
+      this.#bySerial.set(holder.serial, holder)
+    }
+    holder.entries += 1
+    holder.bytes += bytes
+    holder.example = name
+    return holder
+  }
+
+  remove(holder: Holder, bytes: number): void {
+    holder.entries -= 1
+    holder.bytes -= bytes
+    if (holder.entries > 0) return
+    this.byKey.delete(holder.key)
+    this.#bySerial.delete(holder.serial)
+  }
+
+  withSerial(serial: number): Holder {
+    return this.#bySerial.get(serial)!
+  }
+
+  #patternFor(name: string): string {
+    const pattern = patternOf(name)
+    const hasPlace = this.byKey.size < MAX_HOLDERS || this.byKey.has(`Name:${pattern}`)
+    return hasPlace ? pattern : '?'.repeat(Math.min(name.length, MAX_PATTERN_CHARS))
+  }
+}
