@@ -31,6 +31,7 @@ import { openStore } from './metadata/open-store.ts'
 import { quorumCertificates } from './metadata/quorum-certificates.ts'
 import type { MetadataStore } from './metadata/store.ts'
 import type { BrokerServer } from './server.ts'
+import { readOrigin, refuseKafkaDirectories } from './storage/directories/kafka-directories.ts'
 
 const STOP_TIMEOUT_MS = 9_500
 const USAGE = asTyped(`usage: npm run broker -- server.properties [--override key=value]...
@@ -231,6 +232,12 @@ export async function runBroker({
     manager?.starting()
     const config = loadSettings()
     for (const warning of config.warnings) logger.warn({ warning }, 'setting ignored')
+    refuseKafkaDirectories(config.logDirs)
+    for (const directory of config.logDirs.filter((one) => readOrigin(one) === 'taken over'))
+      logger.warn(
+        { directory },
+        'Apache Kafka has used this log directory. If its topics are missing, do not create them again: see docs/runbooks/meta-properties.md',
+      )
     const { first, extras } = divideNode(config, { clock: systemClock, logger })
     process.once('exit', () => {
       for (const extra of extras) extra.kill()

@@ -1,5 +1,5 @@
 /** Prepares the container's folders before the broker starts. */
-import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
+import { accessSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 
 import { ConfigError } from '../common/properties/config-error.ts'
 import type { Config } from '../broker/config/config.ts'
@@ -10,8 +10,18 @@ import { firstUsers } from '../broker/security/first-users.ts'
 import { formatDirectory, isUnused } from '../broker/storage/directories/formatting.ts'
 import { readMetaProperties } from '../broker/storage/directories/meta-properties.ts'
 import type { Machine } from './machine.ts'
-import type { BrokerPlan } from './plan.ts'
+import type { BrokerPlan, Plan } from './plan.ts'
 import { COPY_HEADER, SETTINGS_COPY } from './variables.ts'
+import { kafkaRefusal } from '../broker/storage/directories/kafka-directories.ts'
+import { QUORUM_FOLDER } from '../broker/storage/directories/log-directory.ts'
+
+/** A controller whose etcd member already lives beside Kafka's files goes on. Throws a ConfigError. */
+export function refuseKafkaVolume({ broker, directories }: Plan): void {
+  const metadataDirectory = directories.at(-1)!
+  if (broker === undefined && existsSync(`${metadataDirectory}/${QUORUM_FOLDER}`)) return
+  const refusal = kafkaRefusal(directories.slice(0, -1), metadataDirectory)
+  if (refusal !== undefined) throw new ConfigError(`${refusal}. For this container, mount a new volume.`)
+}
 
 /** Makes the folder if it is missing. Throws a ConfigError. */
 export function checkWritable(directory: string): void {

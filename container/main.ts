@@ -11,7 +11,7 @@ import { askedLogLevel, runBroker } from '../broker/run.ts'
 import { brokerStartLine, controllerStartLine } from '../cli/servers/start-line.ts'
 import { createLogger, type Logger } from '../common/runtime/logger.ts'
 import { addressesFileOf, addressesForTools, isEveryAddress } from './addresses.ts'
-import { checkWritable, formatIfUnused, writeSettingsCopy } from './data.ts'
+import { checkWritable, formatIfUnused, refuseKafkaVolume, writeSettingsCopy } from './data.ts'
 import type { EtcdMember } from './etcd-member.ts'
 import { createFirstTopics } from './first-topics.ts'
 import type { Probe } from './health.ts'
@@ -30,6 +30,7 @@ async function main(): Promise<void> {
   const { broker } = plan
   for (const note of plan.notes) logger.info({}, note)
   for (const warning of plan.warnings) logger.warn({}, warning)
+  refuseKafkaVolume(plan)
   for (const directory of plan.directories) checkWritable(directory)
   if (broker === undefined) return runAlone((await memberOf(plan, logger))!, plan.member!.own.id, logger)
   const config = loadConfig(Object.fromEntries(broker.settings), { file: 'variables' })

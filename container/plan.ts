@@ -37,7 +37,7 @@ export interface Plan {
   /** Undefined on a node that is only a controller. */
   readonly broker: BrokerPlan | undefined
   readonly member: MemberPlan | undefined
-  /** The container must be able to write to them. */
+  /** The container must be able to write to them: the log directories, and then the folder of the metadata. */
   readonly directories: readonly string[]
   /** Sentences for the log. */
   readonly notes: readonly string[]

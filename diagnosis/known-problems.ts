@@ -382,6 +382,13 @@ const ENTRIES = {
     why: 'the broker does not start, because it could mix the records of two clusters.',
     cure: (_on, { id }) => run(`${PROVISION} recover-meta --node ${id}`),
   },
+  'kafka-directory': {
+    severity: 'critical',
+    cause: 'the log directory is from Apache Kafka, whose topics and settings are in KRaft or ZooKeeper.',
+    why: 'the broker does not start, because it could serve none of these records. It has not changed them.',
+    cure: () =>
+      cure`keep the directory, and run Apache Kafka on it. Give the node an empty one, and copy the topics (docs/mirror.md): [[${PROVISION} mirror start --from old.properties]]`,
+  },
   'port-taken': {
     severity: 'critical',
     cause: 'another process listens on a port that the service needs.',

@@ -18,6 +18,8 @@ import { ServerList } from '../servers/server-list.ts'
 import { brokerStartLine, controllerStartLine } from '../servers/start-line.ts'
 import { DAEMON_OPTION, reportStarted, settingsFileOf, standIn, startDaemon } from '../servers/starting.ts'
 import { defineTool } from '../tool.ts'
+import { refuseKafkaDirectories } from '../../broker/storage/directories/kafka-directories.ts'
+import { asTyped } from '../../common/runtime/as-typed.ts'
 
 const LOCK_WAIT_MS = 30_000
 const LOCK_POLL_MS = 20
@@ -38,6 +40,7 @@ export const tool = defineTool({
     const overrides = overridesOf(given)
     const text = await readText(file)
     const node = nodeSettingsOf(file, new Map([...parseProperties(text), ...overrides]), terminal.streams.env)
+    if (!isOnlyController(node.settings)) refuseKafkaDirectories(node.logDirs, node.metadataDirectory)
     if (given.has('daemon')) return startDaemon('kafka-server-start', 'kafkaServer.out', terminal)
     const metadataFile = await enlist(node, new ServerList(terminal.streams.env))
     if (isOnlyController(node.settings))
@@ -51,7 +54,7 @@ export const tool = defineTool({
   },
   report(error, terminal) {
     const isMissing = error instanceof ToolError && error.javaClass.endsWith('NoSuchFileException')
-    terminal.err(`broker cannot start: ${messageOf(error)}${isMissing ? ' does not exist' : ''}`)
+    terminal.err(`broker cannot start: ${asTyped(messageOf(error))}${isMissing ? ' does not exist' : ''}`)
   },
 })
 

@@ -13,6 +13,7 @@ export interface NodeSettings {
   readonly nodeId: number
   /** Absolute paths, with `metadataDirectory` among them. */
   readonly directories: readonly string[]
+  readonly logDirs: readonly string[]
   /** Where Apache Kafka would keep its metadata: `metadata.log.dir`, or the first log directory. */
   readonly metadataDirectory: string
 }
@@ -35,5 +36,5 @@ export function nodeSettingsOf(file: string, entries: Settings, env: Streams['en
   const logDirs = lists.find((list) => list.length > 0)!.map((directory) => path.resolve(directory))
   const metadataDirectory = path.resolve(settings.get('metadata.log.dir') || logDirs[0]!)
   const directories = [...new Set([...logDirs, metadataDirectory])]
-  return { file, settings, nodeId, directories, metadataDirectory }
+  return { file, settings, nodeId, directories, logDirs, metadataDirectory }
 }

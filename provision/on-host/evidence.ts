@@ -9,6 +9,8 @@ export interface DirectoryEvidence {
   /** cluster.id and node.id of meta.properties, if it has them. */
   readonly clusterId?: string
   readonly nodeId?: number
+  /** Apache Kafka has made the directory, and none of our brokers has run on it. */
+  readonly isKafkas?: boolean
   /** Why the directory or its meta.properties could not be read. */
   readonly problem?: string
   readonly partitions: readonly PartitionReading[]

@@ -15,6 +15,8 @@ export interface LogDirectories {
     readonly broker?: number
     /** The text of meta.properties. Missing if there is no such file. */
     readonly metaProperties?: string
+    /** All entries of the directory. */
+    readonly names?: readonly string[]
     /** The folder of each partition. */
     readonly partitions: readonly { readonly folder: string; readonly topicId?: string }[]
   }[]
@@ -44,6 +46,7 @@ function directory(path: string): LogDirectories['directories'][number] {
   return {
     path,
     ...(metaProperties === undefined ? {} : { metaProperties }),
+    names: existsSync(path) ? readdirSync(path) : [],
     partitions: existsSync(path) ? partitions(path) : [],
   }
 }

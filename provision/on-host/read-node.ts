@@ -27,6 +27,7 @@ import { readMetaProperties } from '../../broker/storage/directories/meta-proper
 import { BACKUP_SUFFIX } from './backup-files.ts'
 import type { DirectoryEvidence, NodeEvidence } from './evidence.ts'
 import { printOutcome, readConfig } from './open-quorum.ts'
+import { readOrigin } from '../../broker/storage/directories/kafka-directories.ts'
 
 export interface FoundSnapshot {
   readonly path: string
@@ -110,6 +111,7 @@ function extraFoldersIn(directory: string): number[] | undefined {
 }
 
 function readDirectory(directory: string): DirectoryEvidence {
+  if (readOrigin(directory) === 'kafka') return { path: directory, partitions: [], strays: 0, isKafkas: true }
   try {
     const { partitions, strays } = readLogDirectory(nodeFiles, directory)
     return { path: directory, partitions, strays, ...identityOf(directory) }

@@ -8,6 +8,7 @@ import { CONFIG_FOLDER, HOME, USER } from '../commands/host-layout.ts'
 import type { Node } from '../hosts/node.ts'
 import type { DirectoryEvidence, Evidence } from './meta-verdict.ts'
 import { isCanaryFolder } from '../../common/canary.ts'
+import { originOf } from '../../broker/storage/directories/kafka-directories.ts'
 
 export async function readLogDirectories({ host }: Node): Promise<LogDirectories> {
   const { stdout } = await host.run(runProgram(HOME, USER, `${CONFIG_FOLDER}/server.properties`), {
@@ -48,6 +49,7 @@ export function directoryEvidence(directory: LogDirectories['directories'][numbe
     path: directory.path,
     broker: directory.broker,
     directoryId: properties.get('directory.id'),
+    ...(originOf(directory.names ?? [], directory.metaProperties) === 'kafka' && { isKafkas: true }),
     hasMetaProperties: directory.metaProperties !== undefined,
     isReadable: /^[01]$/.test(properties.get('version') ?? '') && (node === undefined || /^\d+$/.test(node)),
     clusterId: properties.get('cluster.id') || undefined,

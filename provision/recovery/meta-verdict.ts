@@ -8,6 +8,7 @@
  * node has strayed or the quorum was replaced.
  */
 import { isBrokerOf } from '../../broker/config/node-brokers.ts'
+import { kafkaDirectoryText, MOVE_IN_ADVICE } from '../../broker/storage/directories/kafka-directories.ts'
 
 export interface DirectoryEvidence {
   readonly path: string
@@ -18,6 +19,8 @@ export interface DirectoryEvidence {
   /** node.id or broker.id of meta.properties. */
   readonly nodeId: number | undefined
   readonly directoryId?: string | undefined
+  /** Apache Kafka has made the directory, and none of our brokers has run on it. */
+  readonly isKafkas?: boolean
   readonly hasMetaProperties: boolean
   /** False if no broker can read the file: it is empty, cut off, or something else. */
   readonly isReadable: boolean
@@ -68,6 +71,14 @@ export type Verdict =
     }
 
 export function judge(evidence: Evidence): Verdict {
+  const kafkas = evidence.directories.find(({ isKafkas }) => isKafkas)
+  if (kafkas !== undefined)
+    return {
+      action: 'refuse',
+      wrong: 'data',
+      because: kafkaDirectoryText(kafkas.path),
+      advice: MOVE_IN_ADVICE,
+    }
   // No broker of this node opens the folder of another node's broker. It matters only if records would lie there unused.
   const directories = evidence.directories.filter(
     ({ broker = evidence.node, topicIds }) => isBrokerOf(evidence.node, broker) || topicIds.length > 0,

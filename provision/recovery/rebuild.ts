@@ -23,6 +23,7 @@ import {
   type Known,
 } from './known-topics.ts'
 import { Placement } from './placement.ts'
+import { kafkaDirectoryText, MOVE_IN_ADVICE } from '../../broker/storage/directories/kafka-directories.ts'
 
 export { EPOCH_MARGIN }
 
@@ -84,7 +85,9 @@ function clusterIdOf({ nodes, snapshot }: Evidence): string {
   const found = new Map<string, string>()
   if (snapshot !== undefined) found.set(snapshot.clusterId, 'the snapshot')
   for (const { node, directories } of nodes) {
-    for (const { path, broker = node, nodeId, clusterId } of directories) {
+    for (const { path, broker = node, nodeId, clusterId, isKafkas } of directories) {
+      // Its topics would come back without their settings, and the default retention would delete records.
+      if (isKafkas) throw new ProvisionError(`node ${node}: ${kafkaDirectoryText(path)}. ${MOVE_IN_ADVICE}`)
       if (nodeId !== undefined && nodeId !== broker) {
         throw new ProvisionError(
           broker === node && !isBrokerOf(node, nodeId)

@@ -46,6 +46,7 @@ export const LOG_PATTERNS: readonly LogPattern[] = [
     pattern: /certificate has expired|CERT_HAS_EXPIRED|certificate is not yet valid/i,
   },
   { kind: 'clock-jumped', pattern: /the clock has jumped ahead/, unit: BROKER_UNIT },
+  { kind: 'kafka-directory', pattern: /is a log directory of Apache Kafka/, unit: BROKER_UNIT },
   { kind: 'wrong-meta-properties', pattern: /recover-meta --node/, unit: BROKER_UNIT },
   // SQLite prints the last text if it cannot open the lock of a log directory.
   { kind: 'permission-denied', pattern: /EACCES|permission denied|unable to open database file/i },

@@ -1,5 +1,5 @@
 /** The container's program and its health check, with real brokers and real members of etcd. */
-import { readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 
 import type { Cluster, ClusterMetadata } from '../../client/cluster.ts'
@@ -146,6 +146,18 @@ test(
       /certificate|closed/,
     )
     expect(await health(kafka)).toBe(0)
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'a volume of Apache Kafka stays as it is',
+  async () => {
+    const kafka = await single({})
+    const volume = `${kafka.root}/var/lib/kafka/data`
+    mkdirSync(`${volume}/__cluster_metadata-0`, { recursive: true })
+    expect((await kafka.node('main.ts')).stderr).toMatch(/log directory of Apache Kafka.*mirror start/)
+    expect(readdirSync(volume)).toEqual(['__cluster_metadata-0'])
   },
   TIMEOUT_MS,
 )

@@ -6,8 +6,7 @@
  *   version=1  cluster.id  node.id  directory.id     as Kafka writes it since KRaft
  *   version=0  cluster.id  broker.id                 as it did with ZooKeeper; kept as found
  *
- * If cluster.id is missing, the broker adds it. So operators can remove that line after the etcd cluster or embedded
- * store was replaced.
+ * If cluster.id is missing, the broker adds it. That is how recover-meta repairs a wrong one.
  */
 import { randomBytes } from 'node:crypto'
 import { parsePropertyLines } from '../../../common/properties/properties-file.ts'
@@ -146,8 +145,7 @@ export function checkNoCluster(
       `${metaPropertiesPath(directory)} has cluster.id=${clusterId}, but the quorum that this broker reached knows no cluster: ` +
         `there is no /cluster/id at quorum.connect=${quorum}. Nothing was changed. Likely wrong: quorum.connect, which points at ` +
         'another quorum or chroot, or the quorum, which lost its data and can be rebuilt from these logs and from backups by ' +
-        'npm run provision -- recover-quorum. To let these logs ' +
-        'begin a new cluster there, take the line cluster.id out of the file',
+        'npm run provision -- recover-quorum. To begin a new cluster without these records, set log.dirs to an empty directory',
     )
   }
 }

@@ -15,6 +15,8 @@ import type { Terminal } from '../../tool.ts'
 import { parseAddScram } from './add-scram.ts'
 import { featuresToFormat, levelOf } from './features.ts'
 import { Refusal } from './refusal.ts'
+import { kafkaRefusal } from '../../../broker/storage/directories/kafka-directories.ts'
+import { asTyped } from '../../../common/runtime/as-typed.ts'
 
 const QUORUM_OPTIONS = ['standalone', 'no-initial-controllers', 'initial-controllers']
 const FIRST_WITH_SCRAM = '3.5-IV2'
@@ -27,6 +29,10 @@ export async function format(node: NodeSettings, given: Given, terminal: Termina
   if (given.has('add-scram') && levelOf(release) < levelOf(FIRST_WITH_SCRAM))
     throw new Refusal(`SCRAM is only supported in metadata.version ${FIRST_WITH_SCRAM} or later.`)
   const users = await firstUsers(given.all('add-scram').map(parseAddScram))
+  // Scripts format before each start, and a controller's stand-in runs beside Kafka's files without using them.
+  const isStandIn = isOnlyController(node.settings) && given.has('ignore-formatted')
+  const refusal = isStandIn ? undefined : kafkaRefusal(node.logDirs, node.metadataDirectory)
+  if (refusal !== undefined) throw new Refusal(asTyped(refusal))
   const empty = emptyDirectories(node, clusterId, given.has('ignore-formatted'))
   const say = (line: string): void => void (isJson || terminal.out(line))
   say(empty.length === 0 ? 'All of the log directories are already formatted.' : bootstrapLine(levels))

@@ -15,7 +15,7 @@ import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import * as state from '../../support/piled-state.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
 import { waitUntil } from '../../support/wait-until.ts'
-import type { Config } from '../../../broker/config/config.ts'
+import { storageConfig } from '../../support/log-scene.ts'
 import { StateLimits } from '../../../broker/config/state-limits.ts'
 import { Holders } from '../../../broker/coordinator/holders.ts'
 import { silentLogger } from '../../../common/runtime/logger.ts'
@@ -129,7 +129,7 @@ test('with too many segments, records go into the active segment', async () => {
 })
 
 test('each further user who leaks gets half of what is left of the reserve', () => {
-  const [clock, holders, config] = [new ManualClock(), new Holders(), { get: () => 0 } as unknown as Config]
+  const [clock, holders, config] = [new ManualClock(), new Holders(), storageConfig]
   const limits = new StateLimits({ config, clock, logger: silentLogger, heapBytes: 1_000 })
   let bytes = 0
   limits.watch('transactional_ids', () => [{ entries: bytes, bytes, holders: holders.byKey }])

@@ -96,12 +96,11 @@ describe.each([
       nodes: [],
     }).filter(({ kind }) => kind === 'state-nearly-full')
 
-  async function expectOnlyJobsRefused(newName: string): Promise<void> {
+  async function expectJobsRefused(): Promise<void> {
     await waitUntil(
       async () => (await problems()).filter(({ severity }) => severity === 'critical').length === 2,
       'both shares are full',
     )
-    expect(await create(shop, newName)).toEqual(SERVED)
     expect(await create(jobs, leaked(count++))).toEqual(REFUSED)
     expect(await create(jobs, leaked(0))).toEqual(SERVED)
     for (const { text } of await problems()) expect(text).toContain(who.slice(0, -1))
@@ -117,12 +116,16 @@ describe.each([
   })
   afterAll(stop)
 
-  test('other applications go on', () => expectOnlyJobsRefused('billing'))
+  test('other applications go on', async () => {
+    await expectJobsRefused()
+    expect(await create(shop, 'billing')).toEqual(SERVED)
+  })
 
   test('a coordinator that reads the log knows the same', async () => {
     await stop()
     await start()
-    await expectOnlyJobsRefused('console-consumer-7')
+    await expectJobsRefused()
+    expect(await create(shop, 'console-consumer-7')).toEqual(SERVED)
   })
 
   test('the advice helps without a restart', async () => {

@@ -321,6 +321,10 @@ describe('rebuild refuses', () => {
     )
   })
 
+  test('a directory of Apache Kafka', () => {
+    expect(() => rebuild(evidence([node(1, [], { isKafkas: true })]))).toThrow('mirror start')
+  })
+
   test("a node with another node's disk", () => {
     expect(() => rebuild(evidence([node(1, []), node(2, [], { nodeId: 1 })]))).toThrow(
       /logs of node 2 has the records of node 1 .*give each node its own disk back/,

@@ -26,6 +26,7 @@ import { GIB, NOW_MS, facts, host, node, unit, viewOf, viewWithout } from '../..
 import { mirrorStatus } from '../../support/mirror-status.ts'
 import { encodedBroker } from '../../support/fake-brokers.ts'
 import { rebalanceThrottle } from '../../../provision/membership/throttle.ts'
+import { kafkaDirectoryText } from '../../../broker/storage/directories/kafka-directories.ts'
 
 const STALL = JSON.stringify({ brokerId: 2, directory: '/logs', msg: STALLED })
 const BUCKET = { behindSeconds: 300, intervalSeconds: 240, storedBytes: 0, missedRecords: 0, failure: null }
@@ -741,6 +742,7 @@ const cases: readonly (readonly [ProblemKind, ClusterFacts, Partial<Finding>])[]
     said(BROKER_UNIT, '{"msg":"the clock has jumped ahead, or the machine was off: records …"}'),
     { severity: 'notice' },
   ],
+  ['kafka-directory', ended(BROKER_UNIT, `broker cannot start: ${kafkaDirectoryText('/logs')}`), {}],
   [
     'wrong-meta-properties',
     ended(BROKER_UNIT, 'broker cannot start: cluster.id differs; npm run provision -- recover-meta --node 2'),
@@ -972,4 +974,12 @@ test("a line of a worker's log has its time and its level", () => {
     level: 'warn',
     message: '[shop] slow',
   })
+})
+
+test("Apache Kafka's directories on all nodes are no reason to rebuild the quorum", () => {
+  const refused = ended(BROKER_UNIT, `broker cannot start: ${kafkaDirectoryText('/logs')}`)
+  const nodes = refused.nodes.map(({ id }) => node(id, refused.nodes[1]!.host))
+  const findings = diagnose({ ...refused, nodes, view: viewOf({ clusterId: null }) })
+  expect(findings[0]!.kind).toBe('kafka-directory')
+  expect(JSON.stringify(findings)).not.toContain('recover-')
 })
