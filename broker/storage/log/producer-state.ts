@@ -13,11 +13,12 @@ import { addSequence, type BatchView } from '../../../common/protocol/record-bat
 import type { AbortedTransaction } from '../segment/transaction-index.ts'
 import { type Beginning, type VerificationGuard, VerificationGuards } from './verification-guards.ts'
 import { COPIED_PRODUCERS } from '../../../common/mirror.ts'
+import { SplitMap } from './split-map.ts'
 
 /** A client keeps at most this many batches in flight. */
 const BATCHES_KEPT = 5
 /** The heap of a producer, and of each of its batches. `npm run bench -- state` measures them. */
-const PRODUCER_BYTES = 200
+const PRODUCER_BYTES = 250
 const BATCH_BYTES = 100
 /** While a log is opened, the high watermark is not known yet, and a segment may have millions of transactions. */
 const MAX_UNREPLICATED = 10_000
@@ -96,7 +97,7 @@ interface EndedTransaction {
 export type ThinOut = (state: ProducerState) => void
 
 export class ProducerState {
-  readonly #producers = new Map<number, KnownProducer>()
+  readonly #producers = new SplitMap<number, KnownProducer>()
   #oldest: KnownProducer | undefined
   #newest: KnownProducer | undefined
   /** Producer ids of the open transactions, by first offset in ascending order. */
@@ -112,7 +113,7 @@ export class ProducerState {
   static of(producers: Iterable<readonly [number, Producer]>, thinOut?: ThinOut): ProducerState {
     const state = new ProducerState()
     for (const [id, producer] of producers) {
-      state.#markUsed(Object.assign(state.#producerOf(id, producer.epoch), producer))
+      state.#markUsed(state.#add(id, producer))
       state.#batchCount += producer.batches.length
       thinOut?.(state)
     }
@@ -162,7 +163,7 @@ export class ProducerState {
   }
 
   activeProducers(): ActiveProducer[] {
-    return [...this.#producers].map(([producerId, producer]) => ({
+    return [...this.entries()].map(([producerId, producer]) => ({
       producerId,
       producerEpoch: producer.epoch,
       lastSequence: producer.batches.at(-1)?.lastSequence ?? -1,
@@ -297,18 +298,31 @@ export class ProducerState {
       known.epoch = epoch
       return known
     }
-    const producer: KnownProducer = {
-      id: producerId,
+    return this.#add(producerId, {
       epoch,
       coordinatorEpoch: -1,
       transactionFirstOffset: -1,
       batches: [],
       lastTimestamp: -1,
+    })
+  }
+
+  #add(
+    id: number,
+    { epoch, coordinatorEpoch, transactionFirstOffset, batches, lastTimestamp }: Producer,
+  ): KnownProducer {
+    const producer: KnownProducer = {
+      id,
+      epoch,
+      coordinatorEpoch,
+      transactionFirstOffset,
+      batches,
+      lastTimestamp,
       idleSinceMs: Infinity,
       older: undefined,
       newer: undefined,
     }
-    this.#producers.set(producerId, producer)
+    this.#producers.add(id, producer)
     return producer
   }
 

@@ -48,7 +48,7 @@ test('detects a repeated batch of old records, also after a restart, until its p
 describe('a log with more past producers than fit into the heap', () => {
   const COUNT = 4_000
   /** The share of producer ids has room for 2,000 of them. */
-  const SMALL_HEAP = 4_000_000
+  const SMALL_HEAP = 4_666_667
   const clock = new ManualClock()
 
   function open(files: CrashingFiles, heapBytes: number): Promise<LogManager> {

@@ -13,7 +13,7 @@ const HOUR_MS = 3_600_000
 function scene(limit = { producers: 1_000 }) {
   const clock = new ManualClock()
   const { logger, lines } = recordingLogger()
-  const pool = new ProducerPool({ limitBytes: () => 300 * limit.producers, clock, logger })
+  const pool = new ProducerPool({ limitBytes: () => 350 * limit.producers, clock, logger })
   let [offset, nextId] = [0, 100]
   const partition = (topic: string) => {
     const [state, member] = [new ProducerState(), pool.join(topic)]
