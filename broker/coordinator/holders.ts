@@ -3,7 +3,6 @@
  * (docs/design/coordinators.md). An entry belongs to its user. Without a user, it belongs to the pattern of its name.
  */
 import type { StateHolder } from '../../common/runtime/state-kinds.ts'
-import type { Identity } from '../security/access.ts'
 
 /** Beyond so many holders, names count by their length. Otherwise each random name could be a holder. */
 const MAX_HOLDERS = 128
@@ -19,10 +18,6 @@ export interface Holder extends StateHolder {
   entries: number
   bytes: number
   example: string
-}
-
-export function namedUser({ user, provenBy }: Identity): string | undefined {
-  return provenBy === 'nothing' ? undefined : user
 }
 
 /**

@@ -10,7 +10,7 @@ import { errorCode, KafkaError } from '../../common/protocol/errors.ts'
 import type { ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler } from './context.ts'
 import { demand } from './support/rights.ts'
-import { namedUser } from '../coordinator/holders.ts'
+import { namedUser } from '../security/access.ts'
 
 const FIRST_VERSION_WITH_MEMBER_ID = 1
 

@@ -13,7 +13,7 @@ import type { RequestOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { fencedAs } from './support/fenced-producers.ts'
 import { demand, demandOnCluster } from './support/rights.ts'
-import { namedUser } from '../coordinator/holders.ts'
+import { namedUser } from '../security/access.ts'
 
 const FIRST_VERSION_WITH_FENCED = 4
 

@@ -10,7 +10,7 @@ import { errorCode } from '../../common/protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../common/protocol/schema.ts'
 import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { demand } from './support/rights.ts'
-import { namedUser } from '../coordinator/holders.ts'
+import { namedUser } from '../security/access.ts'
 
 const FIRST_VERSION_WITH_MEMBER_ID_FIRST = 4
 const FIRST_VERSION_WITH_NULL_PROTOCOL = 7

@@ -14,7 +14,7 @@ import type { ErrorResponse, Handler, RequestContext } from './context.ts'
 import { toKafkaError } from './support/each-partition.ts'
 import { answers, checkOffsets } from './support/offsets-to-commit.ts'
 import { demand } from './support/rights.ts'
-import { namedUser } from '../coordinator/holders.ts'
+import { namedUser } from '../security/access.ts'
 
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 9
 const FIRST_VERSION_WITH_TOPIC_IDS = 10

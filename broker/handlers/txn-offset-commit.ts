@@ -17,7 +17,7 @@ import { toKafkaError } from './support/each-partition.ts'
 import { answers, checkOffsets } from './support/offsets-to-commit.ts'
 import { transactionGuard } from './support/transaction-guard.ts'
 import { demand } from './support/rights.ts'
-import { namedUser } from '../coordinator/holders.ts'
+import { namedUser } from '../security/access.ts'
 
 /** Producers with earlier versions may fail for good after COORDINATOR_LOAD_IN_PROGRESS. */
 const FIRST_VERSION_WITH_LOADING = 2

@@ -12,6 +12,11 @@ export interface Identity {
 
 export const ANONYMOUS: Identity = { user: 'ANONYMOUS', provenBy: 'nothing', isBroker: false }
 
+/** Undefined for a client that has not authenticated. */
+export function namedUser({ user, provenBy }: Identity): string | undefined {
+  return provenBy === 'nothing' ? undefined : user
+}
+
 /** The rights of one user at one address. Every answer follows the present ACLs, also after an `await`. */
 export interface Access {
   /** What `allows` has refused last. */
