@@ -15,7 +15,10 @@ const { rawJSON } = JSON as unknown as { rawJSON(this: void, text: string): unkn
  * tagged fields that have their default. Bytes become base64. Throws if the bytes do not follow the table.
  */
 export function messageJson(message: Message<Fields>, version: number, bytes: Buffer): JsonObject {
-  return structJson(message.fields, version, message.decode(version, new ByteReader(bytes, 2)))
+  const json = structJson(message.fields, version, message.decode(version, new ByteReader(bytes, 2)))
+  // Only our coordinators store this field, so Kafka's tools do not print it.
+  delete json['user']
+  return json
 }
 
 function structJson(fields: StructTable, version: number, struct: JsonObject): JsonObject {

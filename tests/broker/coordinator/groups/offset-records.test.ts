@@ -8,6 +8,7 @@ import { OffsetCommitKey, OffsetCommitValue } from '../../../../common/protocol/
 import { type Encodable, type Fields, type Message, ZERO_UUID } from '../../../../common/protocol/schema.ts'
 import { ByteWriter } from '../../../../common/protocol/writer.ts'
 import * as fc from '../../../support/fast-check.ts'
+import { messageJson } from '../../../../cli/text/message-json.ts'
 
 const NOW_MS = 1_700_000_000_000
 const PRODUCER = { producerId: 7, producerEpoch: 3, baseSequence: 0, isTransactional: true }
@@ -116,4 +117,14 @@ test('a batch can have other records after the offsets', () => {
     { offset: 1, key: Buffer.from('group'), value: null },
     { offset: 2, key: Buffer.from('other'), value: Buffer.from('state') },
   ])
+})
+
+test('the tools print a commit without its user, as those of Kafka do', () => {
+  const value = encoded(4, OffsetCommitValue, 4, {
+    offset: 7,
+    metadata: '',
+    commitTimestamp: 1,
+    user: 'shop',
+  })
+  expect(messageJson(OffsetCommitValue, 4, value)).not.toHaveProperty('user')
 })
