@@ -67,12 +67,16 @@ async function* readTables(
   states: TableStates | undefined,
 ): AsyncGenerator<SourceRecord[]> {
   const catalog = new Catalog(session)
+  // With the times of their writing, a join by time would miss the rows of each table that is read later.
+  const timestamp = Date.now()
+  const read = ({ table }: TableScan, row: Row, mark: string): SourceRecord =>
+    Object.assign(events.read(table, row, moment, mark), { timestamp })
   // An event says whether it is the last one. So each row waits for the next.
   let held: { scan: TableScan; row: Row; mark: string } | undefined
   let count = 0
   const lastOf = ({ scan, row }: NonNullable<typeof held>, mark: string): SourceRecord[] => {
     states?.endReading(fullName(scan.table))
-    return [events.read(scan.table, row, moment, mark)]
+    return [read(scan, row, mark)]
   }
   for (const listed of tables) {
     const name = fullName(listed)
@@ -91,9 +95,7 @@ async function* readTables(
         }
         const [ready, { mark }] = [[held.row, ...rows.slice(0, -1)], held]
         held = { scan, row: rows.at(-1)!, mark: 'true' }
-        const records = ready.map((row, index) =>
-          events.read(scan.table, row, moment, index === 0 ? mark : 'true'),
-        )
+        const records = ready.map((row, index) => read(scan, row, index === 0 ? mark : 'true'))
         if (scan.key.length > 0) states?.update(name, { after: scan.placeOf(ready.at(-1)!) })
         yield records
       }

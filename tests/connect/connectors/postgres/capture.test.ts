@@ -88,6 +88,14 @@ await describeWith(postgres, 'change capture', (programs) => {
 
   driftCases(() => server)
 
+  test('the rows of all tables in a snapshot have one timestamp, so a join by time finds them', async () => {
+    await db.query('INSERT INTO t SELECT generate_series(1, 600); CREATE TABLE u AS SELECT * FROM t')
+    const beforeMs = Date.now()
+    const { records } = await start().streaming()
+    expect(records[0]!.timestamp).toBeGreaterThanOrEqual(beforeMs)
+    expect(records.map(({ timestamp }) => timestamp)).toEqual(Array(1200).fill(records[0]!.timestamp))
+  })
+
   test('a row that is written as the task starts is in the snapshot or in the stream, and not in both', async () => {
     const task = start()
     const reading = task.until(() => task.events.at(-1) === 'c 0')
