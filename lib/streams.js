@@ -1300,6 +1300,8 @@ function ordersOf(groups) {
   const lags = /* @__PURE__ */ new Map();
   const lagOf = (node) => lags.get(node) ?? lags.set(node, Math.max(0, ...feeding(node).map((one) => lagOf(one) + (one.traits.holdsMs ?? 0)))).get(node);
   const isOrdered = (node) => feedOrder.has(node) || feedLookUps.has(node) || moveStreamTime.includes(node);
+  const isFirst = (node) => feedLookUps.has(node) && !having("looksUp").some((one) => before.get(one).has(node));
+  const joinedStores = (source) => having("looksUp").flatMap(({ stores }) => [...stores]).filter((store) => all.some((one) => one.stores.has(store) && reached([one], parents).has(source)));
   const outputs = [...writers.keys()].flatMap(
     (topic) => typeof topic === "function" || topic.isRepartition ? [] : topic.name
   );
@@ -1317,7 +1319,8 @@ function ordersOf(groups) {
     const sourceOrder = (node) => ({
       isLoop: loops.includes(node),
       movesTime: feedClocks.has(node) && !loops.includes(node),
-      isFirst: feedLookUps.has(node) && !having("looksUp").some((one) => before.get(one).has(node)),
+      isFirst: isFirst(node),
+      joinedStores: isFirst(node) && !feedClocks.has(node) && !loops.includes(node) ? joinedStores(node) : [],
       feeders: [...reached(feeding(node), parents)].flatMap(topicsOf)
     });
     return {
@@ -2090,6 +2093,7 @@ function lookUp(view, kind, keyOf, joiner) {
       else if (found === EXPIRED) context.drop("expired");
       else if (row !== null || kind !== "join")
         context.forward(withValue(record, joiner(record.value, row, record.key)));
+      else context.drop("unmatched");
     };
   };
 }
@@ -4519,6 +4523,8 @@ async function settingsOf2(config, topology) {
     standbys: own.integer("num.standby.replicas") ?? 0,
     acceptableLag: own.integer("acceptable.recovery.lag") ?? 1e4,
     maxIdleMs: own.integer("max.task.idle.ms", -1) ?? 1e3,
+    isIdleSet: own.integer("max.task.idle.ms", -1) !== void 0,
+    keepsFormerDefault: false,
     quietMs: own.integer("window.quiet.ms"),
     lateTopic: own.text("late.records.topic") || void 0,
     maxAheadMs: own.integer("max.timestamp.ahead.ms") ?? 15 * 6e4,
@@ -5427,6 +5433,25 @@ var IdleFiles = class {
 init_node_20();
 var import_api12 = require("./client.js");
 
+// streams/runtime/former-default.ts
+init_node_20();
+var FORMER_DEFAULT = "@0.3";
+function withFormerDefault(settings, { subtopologies }, offsets) {
+  if (settings.isIdleSet || subtopologies.every(({ order }) => order.sources.size === 0)) return settings;
+  const names = new Set(
+    offsets.flatMap(({ metadata }) => decodeMetadata(metadata ?? "")?.marks ?? []).map(([name]) => name)
+  );
+  const stores = subtopologies.flatMap((plan) => plan.stores);
+  const [hasShapes, hasFormats] = [shapeMark, formatMark].map(
+    (markOf) => stores.some((store) => names.has(markOf(store)[0]))
+  );
+  if (!names.has(FORMER_DEFAULT) && (!hasShapes || hasFormats)) return settings;
+  settings.warn(
+    `The application ${settings.applicationId} comes from brokerkit 0.3, so it keeps max.task.idle.ms=0 until it is reset. Set max.task.idle.ms to 0 to keep that for good, or to 1000 so that records wait for earlier ones in idle partitions.`
+  );
+  return { ...settings, maxIdleMs: 0, keepsFormerDefault: true };
+}
+
 // streams/runtime/task-set.ts
 init_node_20();
 var import_api10 = require("./client.js");
@@ -6016,8 +6041,8 @@ var Task = class {
     if (input !== void 0) this.process(input);
     return input !== void 0;
   }
-  /** Processes the first record of this input. */
-  process(input) {
+  /** Processes the first record of this input. If it `isDone` by `processEarly`, it only moves the time. */
+  process(input, isDone = false) {
     const record = input.head();
     if (record === void 0) return;
     const index = this.inputs.indexOf(input);
@@ -6034,10 +6059,31 @@ var Task = class {
     }
     this.#place = this.#cause = raw;
     this.#turnMs = turnMs;
-    this.#forward(this.#sources[index], record);
+    if (!isDone) this.#forward(this.#sources[index], record);
     this.#passTime(0);
     this.#endWork();
     if (this.#storesBeforeAsync.size > 0) this.#limitHeld();
+  }
+  /** Processes a record that still waits in this input, in an earlier turn. It moves no time. */
+  processEarly(input, raw, record, turnMs) {
+    this.#isWorking = true;
+    this.#place = this.#cause = raw;
+    this.#turnMs = turnMs;
+    this.#forward(this.#sources[this.inputs.indexOf(input)], record);
+    this.#endWork();
+  }
+  /** Whether the joined tables that this input fills have no row for the key of this record. */
+  lacksRow({ order, source }, { key }) {
+    if (key === null) return false;
+    return order.joinedStores.every(({ name, query }) => {
+      let stored;
+      try {
+        stored = pack(query.key.encode(source.key.decode(key)));
+      } catch {
+        return false;
+      }
+      return this.#state.store(name).get(stored) === void 0;
+    });
   }
   /** The watermark at which a result is due. Without `isExact`, the answer is cheap and may be too early. */
   closesAtMs(isExact) {
@@ -6265,7 +6311,11 @@ var Task = class {
       place: () => this.#place,
       now: (clock) => clock === "stream" ? stage.streamMs : host.nowMs(),
       mark: (mark) => this.#mark(mark),
-      drop: (why) => why === "null" ? host.badRecords.drop(why, name, this.#place) : this.#dropLate(why, name),
+      drop: (why) => {
+        if (why === "null") host.badRecords.drop(why, name, this.#place);
+        else if (why === "unmatched") host.badRecords.noPartner(name, this.#place);
+        else this.#dropLate(why, name);
+      },
       schedule: (intervalMs, clock, call) => (clock === "stream" ? stage.schedules : this.#wallSchedules).add(
         clock === "stream" ? firstCallMs(intervalMs) : host.nowMs() + intervalMs,
         intervalMs,
@@ -6407,6 +6457,13 @@ var OrderedInput = class {
     this.movesTime = movesTime;
     this.sorter = sorter;
   }
+  /** Whether it fills a table that streams look up, and no window. */
+  get isTable() {
+    return (this.input.order?.joinedStores.length ?? 0) > 0;
+  }
+  get first() {
+    return (this.sorter ?? this.input).first;
+  }
   /** Infinity if no record waits. */
   get turnMs() {
     if (this.sorter !== void 0) return this.sorter.first?.turnMs ?? Infinity;
@@ -6436,6 +6493,7 @@ var OrderedInput = class {
       agedEnds: inputs.map((other) => snapshot.agedEndOf(other.input)),
       writers: [snapshot.writersOf(input.topic, false), snapshot.writersOf(input.topic, true)],
       isSilent: snapshot.isSilent(input),
+      hasTimelyWriters: this.isTable && snapshot.hasTimelyWriters(input.topic),
       timeMs
     };
   }
@@ -6473,6 +6531,10 @@ var OrderedInput = class {
     }
     return void 0;
   }
+  /** Whether it has got all records that were written before the first record of `next`. */
+  hasCaughtUpWith(next) {
+    return this.#mayPassIdle(next) && this.#view.hasTimelyWriters;
+  }
   /** A tombstone waits for the next record as long as other records wait for an idle partition. */
   get #awaitsValue() {
     return this.input.awaitsValue && !this.#mayPassIdle(this);
@@ -6480,8 +6542,8 @@ var OrderedInput = class {
   get #isIdle() {
     return this.input.length === 0 && this.#view?.isSilent === true && this.#view.end === this.#position && this.#coming.length === 0;
   }
-  #mayPassIdle({ sorter, input, rank }) {
-    return (sorter ?? input).first.offset < (this.#view?.agedEnds[rank] ?? 0);
+  #mayPassIdle({ first, rank }) {
+    return first.offset < (this.#view?.agedEnds[rank] ?? 0);
   }
 };
 
@@ -6594,9 +6656,20 @@ var Sorter = class {
   static isNeeded(marks) {
     return marks.some(([name]) => name.startsWith(DONE));
   }
+  /** Infinity if no record waits. */
+  get oldestOffset() {
+    return Math.min(...this.#queues.map(({ first }) => first?.offset ?? Infinity));
+  }
+  /** The latest turn among the first records of the writers. */
+  get lastFirstMs() {
+    return Math.max(-1, ...this.#queues.map(({ first }) => first?.turnMs ?? -1));
+  }
+  isDone({ offset, writer }) {
+    return offset < (this.#doneBefore[writer + 1] ?? 0);
+  }
   add(input) {
     const record = unstamped(input);
-    if (record.offset < (this.#doneBefore[record.writer + 1] ?? 0)) return;
+    if (this.isDone(record)) return;
     const queue = this.#queueOf(record);
     const headerBytes = record.headers.reduce(
       (sum2, { value }) => sum2 + RECORD_BYTES + (value?.length ?? 0),
@@ -6620,7 +6693,7 @@ var Sorter = class {
   }
   /** `position` is the offset behind the records that it has got. */
   toCommit(position) {
-    const offset = Math.min(position, ...this.#queues.map(({ first }) => first?.offset ?? Infinity));
+    const offset = Math.min(position, this.oldestOffset);
     const distances = Array.from(
       this.#doneBefore,
       (end) => Math.max(0, (end ?? 0) - offset)
@@ -6642,6 +6715,74 @@ var Sorter = class {
     this.first = void 0;
     for (const { first } of this.#queues)
       if (first !== void 0 && first.turnMs < (this.first?.turnMs ?? Infinity)) this.first = first;
+  }
+};
+
+// streams/runtime/waiting-rows.ts
+init_node_20();
+var EARLY = "@early";
+var WaitingRows = class {
+  /** Rows with an earlier time are history, and keep their turn. */
+  sinceMs = Date.now();
+  #rows = /* @__PURE__ */ new Map();
+  #keys = /* @__PURE__ */ new Map();
+  /** The offsets of the rows that are processed, and still wait. */
+  #done = /* @__PURE__ */ new Set();
+  #unlisted = -1;
+  constructor(offset, marks) {
+    const [name] = marks.find(([one, value]) => one.startsWith(EARLY) && value === offset) ?? [];
+    let bits = BigInt(`0x${name?.slice(EARLY.length) ?? 0}`);
+    for (let next = offset; bits > 0n; bits >>= 1n, next++) if (bits & 1n) this.#done.add(next);
+  }
+  /** Whether these marks name rows that are done. */
+  static isNeeded(marks) {
+    return marks.some(([name]) => name.startsWith(EARLY));
+  }
+  get isEmpty() {
+    return this.#keys.size === 0;
+  }
+  add(record, ends) {
+    if (record.key === null || this.#done.has(record.offset)) return;
+    if (this.isEmpty && record.timestamp < this.sinceMs || this.#keys.size >= MAX_WAITING_RECORDS) {
+      this.#unlisted = record.offset;
+      return;
+    }
+    const key = pack(record.key);
+    this.#keys.set(record.offset, key);
+    const rows = this.#rows.get(key) ?? [];
+    const before = rows.findLastIndex((one) => (one.record.turnMs ?? -1) <= (record.turnMs ?? -1));
+    rows.splice(before + 1, 0, { record, ends, unlisted: this.#unlisted });
+    this.#rows.set(key, rows);
+  }
+  /** The first row for this record of the input `rank`, if it came before the record. `oldest` is the table's first waiting offset. */
+  find({ key, offset, timestamp }, rank, oldest) {
+    const row = key === null ? void 0 : this.#rows.get(pack(key))?.find(({ record }) => record.offset >= oldest);
+    if (row === void 0 || row.unlisted >= oldest) return void 0;
+    if (offset < row.ends[rank] && timestamp <= row.record.timestamp) return void 0;
+    return row.record.offset - oldest < MAX_WAITING_RECORDS ? row.record : void 0;
+  }
+  markDone(offset) {
+    this.remove(offset);
+    this.#done.add(offset);
+  }
+  /** Returns true if the row is processed already. */
+  remove(offset) {
+    const key = this.#keys.get(offset);
+    if (key === void 0) return this.#done.delete(offset);
+    const rows = this.#rows.get(key);
+    rows.splice(
+      rows.findIndex(({ record }) => record.offset === offset),
+      1
+    );
+    if (rows.length === 0) this.#rows.delete(key);
+    this.#keys.delete(offset);
+    return false;
+  }
+  /** The marks to commit with this offset. It forgets earlier rows, because a bad or compacted record never gets its turn. */
+  marksAt(offset) {
+    for (const one of [...this.#keys.keys(), ...this.#done]) if (one < offset) this.remove(one);
+    const bits = [...this.#done].reduce((sum2, one) => sum2 | 1n << BigInt(one - offset), 0n);
+    return bits === 0n ? [] : [[EARLY + bits.toString(16), offset]];
   }
 };
 
@@ -6673,6 +6814,14 @@ var Snapshot = class {
   }
   isSilent({ topic, partition }) {
     return (this.#now.get(topic)?.[partition]?.silentMs ?? -1) >= this.#rules.idleMs;
+  }
+  /** Whether all tasks before this topic have committed what their inputs had at the older survey. */
+  hasTimelyWriters(topic) {
+    return this.#rules.feeders.get(topic).every(
+      (feeder) => this.hasTimelyWriters(feeder) && this.#now.get(feeder).every(
+        ({ offset }, partition) => offset >= (this.#old.get(feeder)?.[partition]?.end ?? Infinity)
+      )
+    );
   }
   /** The floor of each task that writes the repartition topic, by its partition. */
   writersOf(topic, skipsIdle) {
@@ -6772,6 +6921,7 @@ var Watermarks = class {
       return {
         topic: found.topic,
         end,
+        offset,
         isDrained: offset >= end,
         silentMs: beganMs - this.#ends.get(name).sinceMs,
         timeMs,
@@ -6795,6 +6945,7 @@ var Watermarks = class {
 // streams/runtime/running-task.ts
 var [STRIDE_RECORDS, MAX_STRIDES] = [1e4, 20];
 var TURN = "@turn";
+var BUSY_FACTOR = 10;
 var RunningTask = class {
   task;
   /** Its offsets in Kafka. */
@@ -6805,6 +6956,9 @@ var RunningTask = class {
   #maxIdleMs;
   #paused;
   #sorters = /* @__PURE__ */ new Map();
+  #waitingRows = /* @__PURE__ */ new Map();
+  /** The joined tables among `#main`. */
+  #tables;
   /** The inputs that take turns. */
   #main;
   /** `#main`, and each input of a loop by itself. */
@@ -6813,7 +6967,10 @@ var RunningTask = class {
   #others;
   #snapshot;
   #holder;
-  #heldSinceMs;
+  /** The wait ends with this turn. Earlier records that come meanwhile do not end it. */
+  #held;
+  /** Since when only busy tables hold the streams, and when they last got a new key. */
+  #behind;
   #processed = 0;
   #latestTurnMs = -1;
   /** The turns at which strides ended that the slowest reader has not passed yet. */
@@ -6833,12 +6990,15 @@ var RunningTask = class {
         if (name === TURN) this.#latestTurnMs = Math.max(this.#latestTurnMs, value);
       if (input.isRepartition && (sorts || Sorter.isNeeded(marks)))
         this.#sorters.set(input, new Sorter(room, sorts, offset, marks));
+      if (input.order?.joinedStores.length || WaitingRows.isNeeded(marks))
+        this.#waitingRows.set(input, new WaitingRows(offset, marks));
     }
     const ordered = task.inputs.filter(({ order }) => order).toSorted((a, b) => Number(b.order.isFirst) - Number(a.order.isFirst));
     const groupOf = (inputs) => inputs.map(
       (input, rank) => new OrderedInput(input, rank, input.order.movesTime, this.#sorters.get(input))
     );
     this.#main = groupOf(ordered.filter(({ order }) => !order.isLoop));
+    this.#tables = this.#main.filter(({ isTable }) => isTable);
     this.#groups = [
       ...ordered.filter(({ order }) => order.isLoop).map((input) => groupOf([input])),
       this.#main
@@ -6859,12 +7019,12 @@ var RunningTask = class {
   }
   /** Whether it has processed records behind one that waits. A reader that does not know our marks would repeat them. */
   get isAheadOfOffsets() {
-    return this.committed.some(({ metadata = "" }) => Sorter.isNeeded(decodeMetadata(metadata)?.marks ?? []));
+    return this.committed.map(({ metadata = "" }) => decodeMetadata(metadata)?.marks ?? []).some((marks) => Sorter.isNeeded(marks) || WaitingRows.isNeeded(marks));
   }
   get delay() {
-    if (this.#holder === void 0 || this.#heldSinceMs === void 0) return void 0;
+    if (this.#holder === void 0 || this.#held === void 0) return void 0;
     const { topic, partition, ms } = this.#snapshot?.causeOf(this.#holder) ?? this.#holder;
-    return { topic, partition, timeMs: ms, forMs: Math.round(performance.now() - this.#heldSinceMs) };
+    return { topic, partition, timeMs: ms, forMs: Math.round(performance.now() - this.#held.sinceMs) };
   }
   waitingIn(input) {
     return input.length + (this.#sorters.get(input)?.length ?? 0);
@@ -6873,8 +7033,18 @@ var RunningTask = class {
   receiverOf(topic) {
     const input = this.task.inputs.find((one) => one.topic === topic);
     const sorter = this.#sorters.get(input);
-    if (sorter !== void 0) return (record) => sorter.add(record);
-    return (record) => input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record);
+    const receive = (record) => sorter ? sorter.add(record) : input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record);
+    const rows = this.#waitingRows.get(input);
+    if (rows === void 0) return receive;
+    const positions = this.#consumer.positions().filter(({ partition }) => partition === input.partition);
+    const ends = this.#main.map(
+      (one) => (positions.find((at) => at.topic === one.input.topic)?.offset ?? Infinity) + (this.#consumer.lag(one.input) ?? Infinity)
+    );
+    return (record) => {
+      receive(record);
+      const row = sorter && unstamped(record);
+      if (row === void 0 || !sorter.isDone(row)) rows.add(row ?? record, ends);
+    };
   }
   /** `positions` are the consumer's, by partition. */
   learn(snapshot, positions) {
@@ -6898,9 +7068,8 @@ var RunningTask = class {
   processNext() {
     const next = this.#next();
     if (next === void 0) return false;
-    this.#heldSinceMs = void 0;
     if (next instanceof OrderedInput) this.#processInTurn(next);
-    else this.task.process(this.#filled(next));
+    else this.#process(this.#filled(next));
     return true;
   }
   /** A sorter that waits for a writer must read on, because that writer's records may come later in the partition. */
@@ -6916,7 +7085,7 @@ var RunningTask = class {
     }
   }
   /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
-  offsets(positions) {
+  offsets(positions, more = []) {
     const dueMs = this.task.closesAtMs(true);
     return this.task.inputs.flatMap((input) => {
       const position = input.first?.offset ?? positions.get(nameOf2(input));
@@ -6928,6 +7097,8 @@ var RunningTask = class {
       const lowMs = this.#groups.flat().find((one) => one.input === input)?.lowMs ?? -1;
       const metadata = this.task.metadataOf(input, [
         ...marks,
+        ...more,
+        ...this.#waitingRows.get(input)?.marksAt(offset) ?? [],
         [LOW, lowMs],
         [TURN, this.needsWatermarks ? this.#latestTurnMs : -1],
         [DUE, dueMs < Infinity ? dueMs : -1]
@@ -6944,7 +7115,13 @@ var RunningTask = class {
     this.#holder = void 0;
     let next = this.#nextOther();
     for (const group of this.#groups) next ??= this.#nextInTurn(group);
-    if (next === void 0 && this.#holder !== void 0) this.#heldSinceMs ??= performance.now();
+    if (next === void 0 && this.#holder !== void 0)
+      this.#held ??= {
+        sinceMs: performance.now(),
+        turnMs: Math.max(
+          ...this.#groups.flat().map(({ sorter, input, first }) => sorter?.lastFirstMs ?? (first ? input.lowMs : -1))
+        )
+      };
     return next;
   }
   /** The task waits for records that the broker has already, as Java's does (KIP-695). That saves needless updates. */
@@ -6958,18 +7135,70 @@ var RunningTask = class {
     return this.#maxIdleMs >= 0 && inputs.some((input) => input.length === 0 && this.#consumer.lag(input) !== 0) ? void 0 : next;
   }
   #nextInTurn(group) {
-    let next;
-    for (const one of group) if (one.turnMs < (next?.turnMs ?? Infinity)) next = one;
+    const next = firstInTurn(group);
     if (next === void 0 || next.turnMs < 0) return next;
+    const holder = this.#holderOf(next, group);
+    if (holder === void 0) {
+      if (group === this.#main && !next.isTable) this.#behind = void 0;
+      return next;
+    }
+    if (group === this.#main && this.#mayPassTables()) return next;
+    this.#holder ??= holder;
+    return void 0;
+  }
+  #holderOf(next, group) {
     const { turnMs } = next;
     let holder = this.#strides.length > MAX_STRIDES && turnMs > this.#slowestReader.ms ? this.#slowestReader : void 0;
     for (const one of group)
       if (this.#maxIdleMs > 0 || one.sorter !== void 0 || one.input.awaitsValue || this.#consumer.lag(one.input) !== 0)
         holder ??= one.holding(next, turnMs);
-    this.#holder ??= holder;
-    return holder === void 0 ? next : void 0;
+    return holder;
   }
-  #processInTurn({ input, turnMs, movesTime }) {
+  /**
+   * A table that keeps getting rows with old times is never idle, and may never reach the streams' time. So their wait has a limit.
+   * Only a record without a partner waits longer, while the table is being loaded.
+   */
+  #mayPassTables() {
+    if (this.#tables.length === 0) return false;
+    const streams = this.#main.filter(({ isTable }) => !isTable);
+    const next = firstInTurn(streams);
+    if (next === void 0 || this.#holderOf(next, streams) !== void 0) return false;
+    const tables = this.#tables.filter((one) => one.turnMs <= next.turnMs || one.holding(next, next.turnMs));
+    if (!tables.every((one) => this.#consumer.lag(one.input) === 0 && one.hasCaughtUpWith(next))) return false;
+    const nowMs = performance.now();
+    const { sinceMs, grownMs } = this.#behind ??= { sinceMs: nowMs, grownMs: nowMs };
+    const isAlone = tables.some(({ input }) => this.task.lacksRow(input, next.first));
+    return nowMs >= (isAlone ? grownMs : sinceMs) + BUSY_FACTOR * this.#maxIdleMs;
+  }
+  /** Gives the first record of a stream the waiting rows without which it would find no partner. */
+  #bringRowsForward({ first, rank, turnMs }) {
+    for (const { input, sorter } of this.#tables) {
+      const rows = this.#waitingRows.get(input);
+      if (rows === void 0) continue;
+      while (!rows.isEmpty) {
+        const raw = rows.find(first, rank, sorter?.oldestOffset ?? input.first?.offset ?? Infinity);
+        if (raw === void 0 || !this.task.lacksRow(input, raw)) break;
+        const row = decoded(input.source, raw, () => {
+        }, input);
+        if (row === void 0 || row.value !== null && row.timestamp < rows.sinceMs) break;
+        rows.markDone(raw.offset);
+        this.task.processEarly(input, raw, row, turnMs);
+      }
+    }
+  }
+  #process(input) {
+    const rows = this.#waitingRows.get(input);
+    this.task.process(
+      input,
+      rows !== void 0 && input.head() !== void 0 && rows.remove(input.first.offset)
+    );
+  }
+  #processInTurn(next) {
+    const { input, turnMs, movesTime, isTable } = next;
+    if (turnMs >= (this.#held?.turnMs ?? Infinity)) this.#held = void 0;
+    if (isTable && this.#behind && this.task.lacksRow(input, next.first))
+      this.#behind.grownMs = performance.now();
+    if (!input.order.isFirst && !input.order.isLoop) this.#bringRowsForward(next);
     const clocks = movesTime || !this.task.hasClosers ? [] : this.#main.filter((one) => one.movesTime);
     if (clocks.length > 0) this.task.advance(Math.min(turnMs, ...clocks.map((one) => one.floorMs(false))));
     const { first } = this.#filled(input);
@@ -6977,7 +7206,7 @@ var RunningTask = class {
       if (turnMs < this.#latestTurnMs) this.straggler = first;
       else this.#latestTurnMs = turnMs;
     }
-    this.task.process(input);
+    this.#process(input);
     if (++this.#processed % STRIDE_RECORDS === 0 && this.#slowestReader !== void 0 && this.#groups.length === 1)
       this.#strides.push(turnMs);
   }
@@ -6986,6 +7215,11 @@ var RunningTask = class {
     return input;
   }
 };
+function firstInTurn(inputs) {
+  let first;
+  for (const one of inputs) if (one.turnMs < (first?.turnMs ?? Infinity)) first = one;
+  return first;
+}
 
 // streams/runtime/task-set.ts
 var RECORD_OVERHEAD_BYTES = 512;
@@ -7530,7 +7764,8 @@ var Shift = class {
   /** Returns the offsets of each running task. */
   #offsets() {
     const positions = this.#positions();
-    return this.tasks.running.map((running) => running.offsets(positions));
+    const marks = this.#around.settings.keepsFormerDefault ? [[FORMER_DEFAULT, 1]] : [];
+    return this.tasks.running.map((running) => running.offsets(positions, marks));
   }
   /** Repartition topics and the changelogs of windows have no retention, so only this call frees their space. */
   #purge(committed) {
@@ -7758,7 +7993,7 @@ var Worker = class {
     this.#stragglerWarnedMs = performance.now();
     for (const running of tasks.running) running.straggler = void 0;
     this.#around.settings.warn(
-      `The record at ${placeText(place)} has come after its turn, because its input had been idle. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`
+      `The record at ${placeText(place)} has come after its turn, because its input had been idle or far behind. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`
     );
   }
   #reportDelay({ tasks }) {
@@ -7767,7 +8002,7 @@ var Worker = class {
     this.#delayWarnedMs = performance.now();
     const where = delay.timeMs < 0 ? "has not begun" : `is at ${timeText(delay.timeMs)}`;
     this.#around.settings.warn(
-      `Task ${task.id} has waited for ${Math.round(delay.forMs / 1e3)} s, because topic ${delay.topic}, partition ${delay.partition}, ${where}. Check the process that has this partition, and the timestamps and open transactions of its producer.`
+      `A record of task ${task.id} has waited for ${Math.round(delay.forMs / 1e3)} s, because topic ${delay.topic}, partition ${delay.partition}, ${where}. Check the process that has this partition, and the timestamps and open transactions of its producer.`
     );
   }
   #checkTopics() {
@@ -7915,6 +8150,8 @@ var DROPS = {
 };
 var BadRecords = class {
   counts = { skipped: 0, deadLetters: 0, late: 0, null: 0 };
+  /** By step. These records are not bad, because a join may serve as a filter. */
+  #unmatched = /* @__PURE__ */ new Map();
   #onError;
   #warn;
   #warnings = /* @__PURE__ */ new Map();
@@ -7928,6 +8165,18 @@ var BadRecords = class {
     this.#onError = onError;
     this.#warn = warn;
     this.#lateTopic = lateTopic;
+  }
+  get unmatched() {
+    return [...this.#unmatched.values()].reduce((sum2, count) => sum2 + count, 0);
+  }
+  /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
+  noPartner(node, place) {
+    const count = (this.#unmatched.get(node) ?? 0) + 1;
+    this.#unmatched.set(node, count);
+    if (Number.isInteger(Math.log10(count)))
+      this.#warn(
+        `Step ${node} leaves out a record ${whereText(place)}, because the table has no row for its key at its time. Records without a partner so far: ${count}. If the row exists, compare the keys and timestamps of both. To keep such records, use leftJoin().`
+      );
   }
   /** Throws a StreamsError, unless the user has chosen to go on. Without `write`, a dead letter becomes a skip. */
   fail({ what, error, place, content }, write2) {
@@ -8070,6 +8319,7 @@ var KafkaStreams = class {
       tasks: this.#worker?.tasks?.status() ?? [],
       processed: this.#worker?.processed ?? 0,
       badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#around?.badRecords.counts },
+      unmatched: this.#around?.badRecords.unmatched ?? 0,
       cacheBytes: this.#around?.memory.usedBytes ?? 0,
       queryAddress: this.#server?.address
     };
@@ -8144,7 +8394,12 @@ var KafkaStreams = class {
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
           order.warnings.forEach((warning) => settings.warn(warning));
-      const possible = await withPossibleGuarantee(cluster, settings, around2.processId);
+      const inherited = withFormerDefault(
+        settings,
+        topology,
+        await (0, import_api14.listGroupOffsets)(cluster, settings.applicationId)
+      );
+      const possible = await withPossibleGuarantee(cluster, inherited, around2.processId);
       this.#worker = new Worker({ ...around2, settings: possible }, this.#server?.address);
       await this.#worker.run(this.#stop.signal, afterStep);
     } catch (error) {
@@ -8247,6 +8502,10 @@ var TestDriver = class _TestDriver {
   /** The records that the topology has skipped or left out. */
   get badRecords() {
     return { ...this.#host.badRecords.counts };
+  }
+  /** The records that inner joins have left out, because the table had no row for them. */
+  get unmatched() {
+    return this.#host.badRecords.unmatched;
   }
   input(topic, serdes = {}) {
     const source = this.#sources.get(topic);

@@ -1,7 +1,7 @@
 /** Runs a topology on a cluster. Processes with the same application.id share its tasks. */
 import { randomUUID } from 'node:crypto'
 
-import { ClosedError, Cluster, type KafkaError } from '../client/api.ts'
+import { ClosedError, Cluster, type KafkaError, listGroupOffsets } from '../client/api.ts'
 import { STOP_TIMEOUT_MS, type StopOptions, withStop } from '../client/stop-signal.ts'
 import { StreamsError } from './errors.ts'
 import { pack } from './packed.ts'
@@ -19,6 +19,7 @@ import { StateFolder } from './state/state-folder.ts'
 import { boundsOf, checkKind, queryOf, type StoreView, type TimeRange, viewOf } from './state/store-view.ts'
 import { type BadRecordCounts, BadRecords } from './tasks/bad-records.ts'
 import { checkTopology, type StoreEntry, type Topology } from './topology/plan.ts'
+import { withFormerDefault } from './runtime/former-default.ts'
 import { withPossibleGuarantee } from './runtime/writer.ts'
 
 export interface StreamsStatus {
@@ -29,6 +30,8 @@ export interface StreamsStatus {
   /** The counts are of this process since its start. They include the records that it has repeated after a failure. */
   readonly processed: number
   readonly badRecords: Readonly<BadRecordCounts>
+  /** The records that inner joins have left out, because the table had no row for them. */
+  readonly unmatched: number
   readonly cacheBytes: number
   /** HOST:PORT, with a `query.listener`. */
   readonly queryAddress: string | undefined
@@ -113,6 +116,7 @@ export class KafkaStreams {
       tasks: this.#worker?.tasks?.status() ?? [],
       processed: this.#worker?.processed ?? 0,
       badRecords: { skipped: 0, deadLetters: 0, late: 0, null: 0, ...this.#around?.badRecords.counts },
+      unmatched: this.#around?.badRecords.unmatched ?? 0,
       cacheBytes: this.#around?.memory.usedBytes ?? 0,
       queryAddress: this.#server?.address,
     }
@@ -193,7 +197,12 @@ export class KafkaStreams {
       if (settings.maxIdleMs >= 0)
         for (const { order } of topology.subtopologies)
           order.warnings.forEach((warning) => settings.warn(warning))
-      const possible = await withPossibleGuarantee(cluster, settings, around.processId)
+      const inherited = withFormerDefault(
+        settings,
+        topology,
+        await listGroupOffsets(cluster, settings.applicationId),
+      )
+      const possible = await withPossibleGuarantee(cluster, inherited, around.processId)
       this.#worker = new Worker({ ...around, settings: possible }, this.#server?.address)
       await this.#worker.run(this.#stop.signal, afterStep)
     } catch (error) {

@@ -154,6 +154,11 @@ export class TestDriver {
     return { ...this.#host.badRecords.counts }
   }
 
+  /** The records that inner joins have left out, because the table had no row for them. */
+  get unmatched(): number {
+    return this.#host.badRecords.unmatched
+  }
+
   input<K = unknown, V = unknown>(topic: string, serdes: TestSerdes<K, V> = {}): TestInput<K, V> {
     const source = this.#sources.get(topic)
     if (source === undefined)

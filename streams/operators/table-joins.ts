@@ -25,6 +25,7 @@ function lookUp(view: View, kind: JoinKind, keyOf: Mapper, joiner: Joiner): Oper
       else if (found === EXPIRED) context.drop('expired')
       else if (row !== null || kind !== 'join')
         context.forward(withValue(record, joiner(record.value, row, record.key)))
+      else context.drop('unmatched')
     }
   }
 }

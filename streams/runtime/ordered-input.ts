@@ -1,4 +1,5 @@
 /** An input whose records wait for their turn. It knows its next turn, and the earliest turn that may still arrive. */
+import type { InputRecord } from '../tasks/host.ts'
 import type { Input } from '../tasks/input.ts'
 import type { Sorter } from './sorter.ts'
 import type { Floor, Snapshot } from './watermarks.ts'
@@ -10,6 +11,7 @@ interface View {
   readonly agedEnds: readonly number[]
   readonly writers: readonly [readonly Floor[], readonly Floor[]]
   readonly isSilent: boolean
+  readonly hasTimelyWriters: boolean
   readonly timeMs: number
 }
 
@@ -32,6 +34,15 @@ export class OrderedInput {
     this.rank = rank
     this.movesTime = movesTime
     this.sorter = sorter
+  }
+
+  /** Whether it fills a table that streams look up, and no window. */
+  get isTable(): boolean {
+    return (this.input.order?.joinedStores.length ?? 0) > 0
+  }
+
+  get first(): InputRecord | undefined {
+    return (this.sorter ?? this.input).first
   }
 
   /** Infinity if no record waits. */
@@ -67,6 +78,7 @@ export class OrderedInput {
       agedEnds: inputs.map((other) => snapshot.agedEndOf(other.input)),
       writers: [snapshot.writersOf(input.topic, false), snapshot.writersOf(input.topic, true)],
       isSilent: snapshot.isSilent(input),
+      hasTimelyWriters: this.isTable && snapshot.hasTimelyWriters(input.topic),
       timeMs,
     }
   }
@@ -113,6 +125,11 @@ export class OrderedInput {
     return undefined
   }
 
+  /** Whether it has got all records that were written before the first record of `next`. */
+  hasCaughtUpWith(next: OrderedInput): boolean {
+    return this.#mayPassIdle(next) && this.#view!.hasTimelyWriters
+  }
+
   /** A tombstone waits for the next record as long as other records wait for an idle partition. */
   get #awaitsValue(): boolean {
     return this.input.awaitsValue && !this.#mayPassIdle(this)
@@ -127,7 +144,7 @@ export class OrderedInput {
     )
   }
 
-  #mayPassIdle({ sorter, input, rank }: OrderedInput): boolean {
-    return (sorter ?? input).first!.offset < (this.#view?.agedEnds[rank] ?? 0)
+  #mayPassIdle({ first, rank }: OrderedInput): boolean {
+    return first!.offset < (this.#view?.agedEnds[rank] ?? 0)
   }
 }

@@ -2,13 +2,14 @@
 import type { Consumer, PartitionOffset } from '../../client/api.ts'
 import type { SpoolRoom } from '../state/spool.ts'
 import type { InputRecord } from '../tasks/host.ts'
-import { earliestOf, type Input, MAX_WAITING_RECORDS } from '../tasks/input.ts'
-import { decodeMetadata } from '../tasks/offset-metadata.ts'
+import { decoded, earliestOf, type Input, MAX_WAITING_RECORDS } from '../tasks/input.ts'
+import { decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
 import { unstamped } from '../tasks/stamp.ts'
 import type { Task } from '../tasks/task.ts'
 import { OrderedInput } from './ordered-input.ts'
 import { nameOf } from './restorer.ts'
 import { Sorter } from './sorter.ts'
+import { WaitingRows } from './waiting-rows.ts'
 import { DUE, type Floor, LOW, type Snapshot } from './watermarks.ts'
 import type { Place } from '../errors.ts'
 
@@ -16,6 +17,8 @@ import type { Place } from '../errors.ts'
 const [STRIDE_RECORDS, MAX_STRIDES] = [10_000, 20]
 /** The mark of the latest turn that the task has taken. */
 const TURN = '@turn'
+/** A busy table without lag holds a stream for so many times max.task.idle.ms. */
+const BUSY_FACTOR = 10
 
 /** The partition whose time keeps a task's next record waiting. */
 export interface Delay {
@@ -23,7 +26,7 @@ export interface Delay {
   readonly partition: number
   /** How far its task has come, as a timestamp. -1 before its first record. */
   readonly timeMs: number
-  /** How long the waiting task has processed nothing. */
+  /** How long the record has waited. */
   readonly forMs: number
 }
 
@@ -37,6 +40,9 @@ export class RunningTask {
   readonly #maxIdleMs: number
   readonly #paused: Set<Input>
   readonly #sorters = new Map<Input, Sorter>()
+  readonly #waitingRows = new Map<Input, WaitingRows>()
+  /** The joined tables among `#main`. */
+  readonly #tables: readonly OrderedInput[]
   /** The inputs that take turns. */
   readonly #main: readonly OrderedInput[]
   /** `#main`, and each input of a loop by itself. */
@@ -45,7 +51,10 @@ export class RunningTask {
   readonly #others: readonly Input[]
   #snapshot: Snapshot | undefined
   #holder: Floor | undefined
-  #heldSinceMs: number | undefined
+  /** The wait ends with this turn. Earlier records that come meanwhile do not end it. */
+  #held: { readonly sinceMs: number; readonly turnMs: number } | undefined
+  /** Since when only busy tables hold the streams, and when they last got a new key. */
+  #behind: { readonly sinceMs: number; grownMs: number } | undefined
   #processed = 0
   #latestTurnMs = -1
   /** The turns at which strides ended that the slowest reader has not passed yet. */
@@ -72,6 +81,8 @@ export class RunningTask {
         if (name === TURN) this.#latestTurnMs = Math.max(this.#latestTurnMs, value)
       if (input.isRepartition && (sorts || Sorter.isNeeded(marks)))
         this.#sorters.set(input, new Sorter(room!, sorts, offset, marks))
+      if (input.order?.joinedStores.length || WaitingRows.isNeeded(marks))
+        this.#waitingRows.set(input, new WaitingRows(offset, marks))
     }
     const ordered = task.inputs
       .filter(({ order }) => order)
@@ -81,6 +92,7 @@ export class RunningTask {
         (input, rank) => new OrderedInput(input, rank, input.order!.movesTime, this.#sorters.get(input)),
       )
     this.#main = groupOf(ordered.filter(({ order }) => !order!.isLoop))
+    this.#tables = this.#main.filter(({ isTable }) => isTable)
     this.#groups = [
       ...ordered.filter(({ order }) => order!.isLoop).map((input) => groupOf([input])),
       this.#main,
@@ -114,13 +126,15 @@ export class RunningTask {
 
   /** Whether it has processed records behind one that waits. A reader that does not know our marks would repeat them. */
   get isAheadOfOffsets(): boolean {
-    return this.committed.some(({ metadata = '' }) => Sorter.isNeeded(decodeMetadata(metadata)?.marks ?? []))
+    return this.committed
+      .map(({ metadata = '' }) => decodeMetadata(metadata)?.marks ?? [])
+      .some((marks) => Sorter.isNeeded(marks) || WaitingRows.isNeeded(marks))
   }
 
   get delay(): Delay | undefined {
-    if (this.#holder === undefined || this.#heldSinceMs === undefined) return undefined
+    if (this.#holder === undefined || this.#held === undefined) return undefined
     const { topic, partition, ms } = this.#snapshot?.causeOf(this.#holder) ?? this.#holder
-    return { topic, partition, timeMs: ms, forMs: Math.round(performance.now() - this.#heldSinceMs) }
+    return { topic, partition, timeMs: ms, forMs: Math.round(performance.now() - this.#held.sinceMs) }
   }
 
   waitingIn(input: Input): number {
@@ -131,9 +145,23 @@ export class RunningTask {
   receiverOf(topic: string): (record: InputRecord) => void {
     const input = this.task.inputs.find((one) => one.topic === topic)!
     const sorter = this.#sorters.get(input)
-    if (sorter !== undefined) return (record) => sorter.add(record)
-    return (record) =>
-      input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record)
+    const receive = (record: InputRecord): void =>
+      sorter
+        ? sorter.add(record)
+        : input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record)
+    const rows = this.#waitingRows.get(input)
+    if (rows === undefined) return receive
+    const positions = this.#consumer.positions().filter(({ partition }) => partition === input.partition)
+    const ends = this.#main.map(
+      (one) =>
+        (positions.find((at) => at.topic === one.input.topic)?.offset ?? Infinity) +
+        (this.#consumer.lag(one.input) ?? Infinity),
+    )
+    return (record) => {
+      receive(record)
+      const row = sorter && unstamped(record)
+      if (row === undefined || !sorter!.isDone(row)) rows.add(row ?? record, ends)
+    }
   }
 
   /** `positions` are the consumer's, by partition. */
@@ -160,9 +188,8 @@ export class RunningTask {
   processNext(): boolean {
     const next = this.#next()
     if (next === undefined) return false
-    this.#heldSinceMs = undefined
     if (next instanceof OrderedInput) this.#processInTurn(next)
-    else this.task.process(this.#filled(next))
+    else this.#process(this.#filled(next))
     return true
   }
 
@@ -180,7 +207,7 @@ export class RunningTask {
   }
 
   /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
-  offsets(positions: ReadonlyMap<string, number>): PartitionOffset[] {
+  offsets(positions: ReadonlyMap<string, number>, more: OffsetMetadata['marks'] = []): PartitionOffset[] {
     const dueMs = this.task.closesAtMs(true)
     return this.task.inputs.flatMap((input) => {
       const position = input.first?.offset ?? positions.get(nameOf(input))
@@ -192,6 +219,8 @@ export class RunningTask {
       const lowMs = this.#groups.flat().find((one) => one.input === input)?.lowMs ?? -1
       const metadata = this.task.metadataOf(input, [
         ...marks,
+        ...more,
+        ...(this.#waitingRows.get(input)?.marksAt(offset) ?? []),
         [LOW, lowMs],
         [TURN, this.needsWatermarks ? this.#latestTurnMs : -1],
         [DUE, dueMs < Infinity ? dueMs : -1],
@@ -210,7 +239,15 @@ export class RunningTask {
     this.#holder = undefined
     let next: OrderedInput | Input | undefined = this.#nextOther()
     for (const group of this.#groups) next ??= this.#nextInTurn(group)
-    if (next === undefined && this.#holder !== undefined) this.#heldSinceMs ??= performance.now()
+    if (next === undefined && this.#holder !== undefined)
+      this.#held ??= {
+        sinceMs: performance.now(),
+        turnMs: Math.max(
+          ...this.#groups
+            .flat()
+            .map(({ sorter, input, first }) => sorter?.lastFirstMs ?? (first ? input.lowMs : -1)),
+        ),
+      }
     return next
   }
 
@@ -227,10 +264,20 @@ export class RunningTask {
   }
 
   #nextInTurn(group: readonly OrderedInput[]): OrderedInput | undefined {
-    let next: OrderedInput | undefined
-    for (const one of group) if (one.turnMs < (next?.turnMs ?? Infinity)) next = one
+    const next = firstInTurn(group)
     // A record without a stamp has no place in the order.
     if (next === undefined || next.turnMs < 0) return next
+    const holder = this.#holderOf(next, group)
+    if (holder === undefined) {
+      if (group === this.#main && !next.isTable) this.#behind = undefined
+      return next
+    }
+    if (group === this.#main && this.#mayPassTables()) return next
+    this.#holder ??= holder
+    return undefined
+  }
+
+  #holderOf(next: OrderedInput, group: readonly OrderedInput[]): Floor | undefined {
     const { turnMs } = next
     let holder =
       this.#strides.length > MAX_STRIDES && turnMs > this.#slowestReader!.ms ? this.#slowestReader : undefined
@@ -242,11 +289,57 @@ export class RunningTask {
         this.#consumer.lag(one.input) !== 0
       )
         holder ??= one.holding(next, turnMs)
-    this.#holder ??= holder
-    return holder === undefined ? next : undefined
+    return holder
   }
 
-  #processInTurn({ input, turnMs, movesTime }: OrderedInput): void {
+  /**
+   * A table that keeps getting rows with old times is never idle, and may never reach the streams' time. So their wait has a limit.
+   * Only a record without a partner waits longer, while the table is being loaded.
+   */
+  #mayPassTables(): boolean {
+    if (this.#tables.length === 0) return false
+    const streams = this.#main.filter(({ isTable }) => !isTable)
+    const next = firstInTurn(streams)
+    if (next === undefined || this.#holderOf(next, streams) !== undefined) return false
+    const tables = this.#tables.filter((one) => one.turnMs <= next.turnMs || one.holding(next, next.turnMs))
+    if (!tables.every((one) => this.#consumer.lag(one.input) === 0 && one.hasCaughtUpWith(next))) return false
+    const nowMs = performance.now()
+    const { sinceMs, grownMs } = (this.#behind ??= { sinceMs: nowMs, grownMs: nowMs })
+    const isAlone = tables.some(({ input }) => this.task.lacksRow(input, next.first!))
+    return nowMs >= (isAlone ? grownMs : sinceMs) + BUSY_FACTOR * this.#maxIdleMs
+  }
+
+  /** Gives the first record of a stream the waiting rows without which it would find no partner. */
+  #bringRowsForward({ first, rank, turnMs }: OrderedInput): void {
+    for (const { input, sorter } of this.#tables) {
+      const rows = this.#waitingRows.get(input)
+      if (rows === undefined) continue
+      while (!rows.isEmpty) {
+        const raw = rows.find(first!, rank, sorter?.oldestOffset ?? input.first?.offset ?? Infinity)
+        if (raw === undefined || !this.task.lacksRow(input, raw)) break
+        // A bad record is reported in its turn.
+        const row = decoded(input.source, raw, () => {}, input)
+        if (row === undefined || (row.value !== null && row.timestamp < rows.sinceMs)) break
+        rows.markDone(raw.offset)
+        this.task.processEarly(input, raw, row, turnMs)
+      }
+    }
+  }
+
+  #process(input: Input): void {
+    const rows = this.#waitingRows.get(input)
+    this.task.process(
+      input,
+      rows !== undefined && input.head() !== undefined && rows.remove(input.first!.offset),
+    )
+  }
+
+  #processInTurn(next: OrderedInput): void {
+    const { input, turnMs, movesTime, isTable } = next
+    if (turnMs >= (this.#held?.turnMs ?? Infinity)) this.#held = undefined
+    if (isTable && this.#behind && this.task.lacksRow(input, next.first!))
+      this.#behind.grownMs = performance.now()
+    if (!input.order!.isFirst && !input.order!.isLoop) this.#bringRowsForward(next)
     // A table's time may be far ahead of an idle stream's, so it closes only what the streams have passed.
     const clocks = movesTime || !this.task.hasClosers ? [] : this.#main.filter((one) => one.movesTime)
     if (clocks.length > 0) this.task.advance(Math.min(turnMs, ...clocks.map((one) => one.floorMs(false))))
@@ -255,7 +348,7 @@ export class RunningTask {
       if (turnMs < this.#latestTurnMs) this.straggler = first
       else this.#latestTurnMs = turnMs
     }
-    this.task.process(input)
+    this.#process(input)
     // In a loop, the task would wait for itself.
     if (
       ++this.#processed % STRIDE_RECORDS === 0 &&
@@ -269,4 +362,10 @@ export class RunningTask {
     if (input.length === 0) input.add(this.#sorters.get(input)!.take())
     return input
   }
+}
+
+function firstInTurn(inputs: readonly OrderedInput[]): OrderedInput | undefined {
+  let first: OrderedInput | undefined
+  for (const one of inputs) if (one.turnMs < (first?.turnMs ?? Infinity)) first = one
+  return first
 }

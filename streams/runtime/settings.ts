@@ -146,6 +146,8 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
     standbys: own.integer('num.standby.replicas') ?? 0,
     acceptableLag: own.integer('acceptable.recovery.lag') ?? 10_000,
     maxIdleMs: own.integer('max.task.idle.ms', -1) ?? 1000,
+    isIdleSet: own.integer('max.task.idle.ms', -1) !== undefined,
+    keepsFormerDefault: false,
     quietMs: own.integer('window.quiet.ms'),
     lateTopic: own.text('late.records.topic') || undefined,
     maxAheadMs: own.integer('max.timestamp.ahead.ms') ?? 15 * 60_000,

@@ -12,6 +12,7 @@ import {
   listOffsets,
   type PartitionOffset,
 } from '../../client/api.ts'
+import { FORMER_DEFAULT } from './former-default.ts'
 import { nameOf } from './restorer.ts'
 import type { Surroundings } from './surroundings.ts'
 import { TaskSet } from './task-set.ts'
@@ -195,7 +196,8 @@ export class Shift {
   /** Returns the offsets of each running task. */
   #offsets(): PartitionOffset[][] {
     const positions = this.#positions()
-    return this.tasks.running.map((running) => running.offsets(positions))
+    const marks = this.#around.settings.keepsFormerDefault ? [[FORMER_DEFAULT, 1] as const] : []
+    return this.tasks.running.map((running) => running.offsets(positions, marks))
   }
 
   /** Repartition topics and the changelogs of windows have no retention, so only this call frees their space. */

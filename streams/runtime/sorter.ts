@@ -42,9 +42,23 @@ export class Sorter {
     return marks.some(([name]) => name.startsWith(DONE))
   }
 
+  /** Infinity if no record waits. */
+  get oldestOffset(): number {
+    return Math.min(...this.#queues.map(({ first }) => first?.offset ?? Infinity))
+  }
+
+  /** The latest turn among the first records of the writers. */
+  get lastFirstMs(): number {
+    return Math.max(-1, ...this.#queues.map(({ first }) => first?.turnMs ?? -1))
+  }
+
+  isDone({ offset, writer }: StampedRecord): boolean {
+    return offset < (this.#doneBefore[writer + 1] ?? 0)
+  }
+
   add(input: InputRecord): void {
     const record = unstamped(input)
-    if (record.offset < (this.#doneBefore[record.writer + 1] ?? 0)) return
+    if (this.isDone(record)) return
     const queue = this.#queueOf(record)
     const headerBytes = record.headers.reduce(
       (sum, { value }) => sum + RECORD_BYTES + (value?.length ?? 0),
@@ -71,7 +85,7 @@ export class Sorter {
 
   /** `position` is the offset behind the records that it has got. */
   toCommit(position: number): { offset: number; marks: OffsetMetadata['marks'] } {
-    const offset = Math.min(position, ...this.#queues.map(({ first }) => first?.offset ?? Infinity))
+    const offset = Math.min(position, this.oldestOffset)
     const distances = Array.from(this.#doneBefore, (end: number | undefined) =>
       Math.max(0, (end ?? 0) - offset),
     )

@@ -25,6 +25,8 @@ export interface Floor extends TopicPartition {
 export interface Progress {
   /** Infinity if no leader has answered. */
   readonly end: number
+  /** Its committed offset. */
+  readonly offset: number
   /** Whether its task has committed all its records. */
   readonly isDrained: boolean
   /** How long it has had this end, at least. */
@@ -69,6 +71,21 @@ export class Snapshot {
 
   isSilent({ topic, partition }: TopicPartition): boolean {
     return (this.#now.get(topic)?.[partition]?.silentMs ?? -1) >= this.#rules.idleMs
+  }
+
+  /** Whether all tasks before this topic have committed what their inputs had at the older survey. */
+  hasTimelyWriters(topic: string): boolean {
+    return this.#rules.feeders
+      .get(topic)!
+      .every(
+        (feeder) =>
+          this.hasTimelyWriters(feeder) &&
+          this.#now
+            .get(feeder)!
+            .every(
+              ({ offset }, partition) => offset >= (this.#old.get(feeder)?.[partition]?.end ?? Infinity),
+            ),
+      )
   }
 
   /** The floor of each task that writes the repartition topic, by its partition. */
@@ -181,6 +198,7 @@ export class Watermarks {
       return {
         topic: found.topic,
         end,
+        offset,
         isDrained: offset >= end,
         silentMs: beganMs - this.#ends.get(name)!.sinceMs,
         timeMs,

@@ -235,7 +235,7 @@ export class Worker {
     this.#stragglerWarnedMs = performance.now()
     for (const running of tasks.running) running.straggler = undefined
     this.#around.settings.warn(
-      `The record at ${placeText(place)} has come after its turn, because its input had been idle. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`,
+      `The record at ${placeText(place)} has come after its turn, because its input had been idle or far behind. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`,
     )
   }
 
@@ -245,7 +245,7 @@ export class Worker {
     this.#delayWarnedMs = performance.now()
     const where = delay.timeMs < 0 ? 'has not begun' : `is at ${timeText(delay.timeMs)}`
     this.#around.settings.warn(
-      `Task ${task!.id} has waited for ${Math.round(delay.forMs / 1000)} s, because topic ${delay.topic}, partition ${delay.partition}, ${where}. Check the process that has this partition, and the timestamps and open transactions of its producer.`,
+      `A record of task ${task!.id} has waited for ${Math.round(delay.forMs / 1000)} s, because topic ${delay.topic}, partition ${delay.partition}, ${where}. Check the process that has this partition, and the timestamps and open transactions of its producer.`,
     )
   }
 

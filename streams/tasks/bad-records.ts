@@ -39,6 +39,8 @@ const DROPS: Readonly<Record<DropReason, string>> = {
 
 export class BadRecords {
   readonly counts: BadRecordCounts = { skipped: 0, deadLetters: 0, late: 0, null: 0 }
+  /** By step. These records are not bad, because a join may serve as a filter. */
+  readonly #unmatched = new Map<string, number>()
   readonly #onError: OnError
   readonly #warn: (message: string) => void
   readonly #warnings = new Map<keyof BadRecordCounts, number>()
@@ -57,6 +59,20 @@ export class BadRecords {
     this.#onError = onError
     this.#warn = warn
     this.#lateTopic = lateTopic
+  }
+
+  get unmatched(): number {
+    return [...this.#unmatched.values()].reduce((sum, count) => sum + count, 0)
+  }
+
+  /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
+  noPartner(node: string, place: Place | undefined): void {
+    const count = (this.#unmatched.get(node) ?? 0) + 1
+    this.#unmatched.set(node, count)
+    if (Number.isInteger(Math.log10(count)))
+      this.#warn(
+        `Step ${node} leaves out a record ${whereText(place)}, because the table has no row for its key at its time. Records without a partner so far: ${count}. If the row exists, compare the keys and timestamps of both. To keep such records, use leftJoin().`,
+      )
   }
 
   /** Throws a StreamsError, unless the user has chosen to go on. Without `write`, a dead letter becomes a skip. */

@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer'
 
 import type { DeliveryCallback, ProducerRecord } from '../../client/api.ts'
 import { type Place, placeText, reasonOf, StreamsError, timeText } from '../errors.ts'
-import { isShortAscii, unpack } from '../packed.ts'
+import { isShortAscii, pack, unpack } from '../packed.ts'
 import type { RowStore, StoreOwner } from '../state/row-store.ts'
 import type { Change } from '../state/state-file.ts'
 import type { TaskState } from '../state/task-state.ts'
@@ -191,8 +191,8 @@ export class Task implements StoreOwner {
     return input !== undefined
   }
 
-  /** Processes the first record of this input. */
-  process(input: Input): void {
+  /** Processes the first record of this input. If it `isDone` by `processEarly`, it only moves the time. */
+  process(input: Input, isDone = false): void {
     const record = input.head()
     if (record === undefined) return
     const index = this.inputs.indexOf(input)
@@ -209,10 +209,34 @@ export class Task implements StoreOwner {
     }
     this.#place = this.#cause = raw
     this.#turnMs = turnMs
-    this.#forward(this.#sources[index]!, record)
+    if (!isDone) this.#forward(this.#sources[index]!, record)
     this.#passTime(0)
     this.#endWork()
     if (this.#storesBeforeAsync.size > 0) this.#limitHeld()
+  }
+
+  /** Processes a record that still waits in this input, in an earlier turn. It moves no time. */
+  processEarly(input: Input, raw: InputRecord, record: StreamRecord, turnMs: number): void {
+    this.#isWorking = true
+    this.#place = this.#cause = raw
+    this.#turnMs = turnMs
+    this.#forward(this.#sources[this.inputs.indexOf(input)]!, record)
+    this.#endWork()
+  }
+
+  /** Whether the joined tables that this input fills have no row for the key of this record. */
+  lacksRow({ order, source }: Input, { key }: InputRecord): boolean {
+    if (key === null) return false
+    return order!.joinedStores.every(({ name, query }) => {
+      let stored
+      try {
+        stored = pack(query!.key.encode(source.key.decode(key)))
+      } catch {
+        // The record fails in its turn.
+        return false
+      }
+      return this.#state.store(name)!.get(stored) === undefined
+    })
   }
 
   /** The watermark at which a result is due. Without `isExact`, the answer is cheap and may be too early. */
@@ -474,8 +498,11 @@ export class Task implements StoreOwner {
       place: () => this.#place,
       now: (clock) => (clock === 'stream' ? stage.streamMs : host.nowMs()),
       mark: (mark) => this.#mark(mark),
-      drop: (why) =>
-        why === 'null' ? host.badRecords.drop(why, name, this.#place) : this.#dropLate(why, name),
+      drop: (why) => {
+        if (why === 'null') host.badRecords.drop(why, name, this.#place)
+        else if (why === 'unmatched') host.badRecords.noPartner(name, this.#place)
+        else this.#dropLate(why, name)
+      },
       schedule: (intervalMs, clock, call) =>
         (clock === 'stream' ? stage.schedules : this.#wallSchedules).add(
           clock === 'stream' ? firstCallMs(intervalMs) : host.nowMs() + intervalMs,

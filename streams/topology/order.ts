@@ -1,6 +1,6 @@
 /** Finds the parts of a topology whose results depend on the order of records, and what closes each window (docs/design/streams.md). */
 import type { GraphNode } from './graph.ts'
-import type { SourceNode, TopicPlan } from './plan.ts'
+import type { SourceNode, StorePlan, TopicPlan } from './plan.ts'
 
 /** What an operator says of its node. */
 export interface Traits {
@@ -41,6 +41,8 @@ export interface SourceOrder {
   readonly movesTime: boolean
   /** At equal times, a table comes before the streams that look it up. */
   readonly isFirst: boolean
+  /** The stores that it fills, and that streams of its task look up. Empty if its records also reach a window or a timer. */
+  readonly joinedStores: readonly StorePlan[]
   /** For a repartition topic: the inputs whose records reach it. */
   readonly feeders: readonly TopicPlan[]
 }
@@ -108,6 +110,12 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
       .get(node)!
   const isOrdered = (node: GraphNode) =>
     feedOrder.has(node) || feedLookUps.has(node) || moveStreamTime.includes(node)
+  const isFirst = (node: GraphNode) =>
+    feedLookUps.has(node) && !having('looksUp').some((one) => before.get(one)!.has(node))
+  const joinedStores = (source: GraphNode) =>
+    having('looksUp')
+      .flatMap(({ stores }) => [...stores])
+      .filter((store) => all.some((one) => one.stores.has(store) && reached([one], parents).has(source)))
   const outputs = [...writers.keys()].flatMap((topic) =>
     typeof topic === 'function' || topic.isRepartition ? [] : topic.name,
   )
@@ -126,7 +134,8 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
     const sourceOrder = (node: GraphNode): SourceOrder => ({
       isLoop: loops.includes(node),
       movesTime: feedClocks.has(node) && !loops.includes(node),
-      isFirst: feedLookUps.has(node) && !having('looksUp').some((one) => before.get(one)!.has(node)),
+      isFirst: isFirst(node),
+      joinedStores: isFirst(node) && !feedClocks.has(node) && !loops.includes(node) ? joinedStores(node) : [],
       feeders: [...reached(feeding(node), parents)].flatMap(topicsOf),
     })
     return {

@@ -12,6 +12,8 @@ export interface StreamsStatus {
     /** The counts are of this process since its start. They include the records that it has repeated after a failure. */
     readonly processed: number;
     readonly badRecords: Readonly<BadRecordCounts>;
+    /** The records that inner joins have left out, because the table had no row for them. */
+    readonly unmatched: number;
     readonly cacheBytes: number;
     /** HOST:PORT, with a `query.listener`. */
     readonly queryAddress: string | undefined;

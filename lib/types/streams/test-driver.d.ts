@@ -42,6 +42,8 @@ export declare class TestDriver {
     constructor(topology: Topology, options?: TestDriverOptions);
     /** The records that the topology has skipped or left out. */
     get badRecords(): Readonly<BadRecordCounts>;
+    /** The records that inner joins have left out, because the table had no row for them. */
+    get unmatched(): number;
     input<K = unknown, V = unknown>(topic: string, serdes?: TestSerdes<K, V>): TestInput<K, V>;
     output<K = unknown, V = unknown>(topic: string, serdes?: TestSerdes<K, V>): TestOutput<K, V>;
     store<K = unknown, V = unknown>(name: string): StoreView<K, V>;

@@ -8,7 +8,7 @@ import { SpoolRoom } from '../../../streams/state/spool.ts'
 import { Input } from '../../../streams/tasks/input.ts'
 import { stamped } from '../../../streams/tasks/stamp.ts'
 
-const IDLE = { end: 0, isDrained: true, silentMs: 1000, timeMs: -1, lowMs: -1, dueMs: Infinity }
+const IDLE = { end: 0, offset: 0, isDrained: true, silentMs: 1000, timeMs: -1, lowMs: -1, dueMs: Infinity }
 
 /** A repartition topic with one record of writer 0. */
 function inputWith(topic: string, rank: number, turnMs: number): OrderedInput {

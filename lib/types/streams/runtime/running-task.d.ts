@@ -3,6 +3,7 @@ import type { Consumer, PartitionOffset } from '../../client/api.js';
 import type { SpoolRoom } from '../state/spool.js';
 import type { InputRecord } from '../tasks/host.js';
 import { type Input } from '../tasks/input.js';
+import { type OffsetMetadata } from '../tasks/offset-metadata.js';
 import type { Task } from '../tasks/task.js';
 import { type Snapshot } from './watermarks.js';
 import type { Place } from '../errors.js';
@@ -12,7 +13,7 @@ export interface Delay {
     readonly partition: number;
     /** How far its task has come, as a timestamp. -1 before its first record. */
     readonly timeMs: number;
-    /** How long the waiting task has processed nothing. */
+    /** How long the record has waited. */
     readonly forMs: number;
 }
 export declare class RunningTask {
@@ -44,6 +45,6 @@ export declare class RunningTask {
     /** A sorter that waits for a writer must read on, because that writer's records may come later in the partition. */
     regulate(): void;
     /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
-    offsets(positions: ReadonlyMap<string, number>): PartitionOffset[];
+    offsets(positions: ReadonlyMap<string, number>, more?: OffsetMetadata['marks']): PartitionOffset[];
     close(warn: (message: string) => void): void;
 }

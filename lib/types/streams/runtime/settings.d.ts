@@ -60,6 +60,8 @@ export declare function settingsOf(config: StreamsConfig, topology: Topology): P
     standbys: number;
     acceptableLag: number;
     maxIdleMs: number;
+    isIdleSet: boolean;
+    keepsFormerDefault: boolean;
     quietMs: number | undefined;
     lateTopic: string | undefined;
     maxAheadMs: number;

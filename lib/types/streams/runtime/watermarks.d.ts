@@ -15,6 +15,8 @@ export interface Floor extends TopicPartition {
 export interface Progress {
     /** Infinity if no leader has answered. */
     readonly end: number;
+    /** Its committed offset. */
+    readonly offset: number;
     /** Whether its task has committed all its records. */
     readonly isDrained: boolean;
     /** How long it has had this end, at least. */
@@ -39,6 +41,8 @@ export declare class Snapshot {
     /** Only records before this offset may pass idle partitions. The rest of a newer record's burst may still be on its way. */
     agedEndOf({ topic, partition }: TopicPartition): number;
     isSilent({ topic, partition }: TopicPartition): boolean;
+    /** Whether all tasks before this topic have committed what their inputs had at the older survey. */
+    hasTimelyWriters(topic: string): boolean;
     /** The floor of each task that writes the repartition topic, by its partition. */
     writersOf(topic: string, skipsIdle: boolean): readonly Floor[];
     /** The floor of the records that the reader of each partition has yet to take. */

@@ -29,6 +29,9 @@ export declare class BadRecords {
     #private;
     readonly counts: BadRecordCounts;
     constructor(onError: OnError, warn: (message: string) => void, lateTopic?: string);
+    get unmatched(): number;
+    /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
+    noPartner(node: string, place: Place | undefined): void;
     /** Throws a StreamsError, unless the user has chosen to go on. Without `write`, a dead letter becomes a skip. */
     fail({ what, error, place, content }: Failure, write?: (letter: ProducerRecord) => void): void;
     drop(why: 'null', node: string, place: Place | undefined): void;

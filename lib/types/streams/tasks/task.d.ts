@@ -2,8 +2,8 @@ import { type Place } from '../errors.js';
 import type { RowStore, StoreOwner } from '../state/row-store.js';
 import type { Change } from '../state/state-file.js';
 import type { TaskState } from '../state/task-state.js';
-import { type HeldUpdate, type Subtopology } from '../topology/plan.js';
-import type { TaskHost } from './host.js';
+import { type HeldUpdate, type StreamRecord, type Subtopology } from '../topology/plan.js';
+import type { InputRecord, TaskHost } from './host.js';
 import { Input } from './input.js';
 import { type OffsetMetadata } from './offset-metadata.js';
 export declare class Task implements StoreOwner {
@@ -28,8 +28,12 @@ export declare class Task implements StoreOwner {
     get leadMs(): number;
     /** Processes the waiting record with the earliest timestamp. Returns false if none waits. */
     processNext(): boolean;
-    /** Processes the first record of this input. */
-    process(input: Input): void;
+    /** Processes the first record of this input. If it `isDone` by `processEarly`, it only moves the time. */
+    process(input: Input, isDone?: boolean): void;
+    /** Processes a record that still waits in this input, in an earlier turn. It moves no time. */
+    processEarly(input: Input, raw: InputRecord, record: StreamRecord, turnMs: number): void;
+    /** Whether the joined tables that this input fills have no row for the key of this record. */
+    lacksRow({ order, source }: Input, { key }: InputRecord): boolean;
     /** The watermark at which a result is due. Without `isExact`, the answer is cheap and may be too early. */
     closesAtMs(isExact: boolean): number;
     /** Moves the watermark without a record. */

@@ -1,6 +1,6 @@
 /** Finds the parts of a topology whose results depend on the order of records, and what closes each window (docs/design/streams.md). */
 import type { GraphNode } from './graph.js';
-import type { TopicPlan } from './plan.js';
+import type { StorePlan, TopicPlan } from './plan.js';
 /** What an operator says of its node. */
 export interface Traits {
     /** Another order of its records may give other final results. */
@@ -38,6 +38,8 @@ export interface SourceOrder {
     readonly movesTime: boolean;
     /** At equal times, a table comes before the streams that look it up. */
     readonly isFirst: boolean;
+    /** The stores that it fills, and that streams of its task look up. Empty if its records also reach a window or a timer. */
+    readonly joinedStores: readonly StorePlan[];
     /** For a repartition topic: the inputs whose records reach it. */
     readonly feeders: readonly TopicPlan[];
 }

@@ -113,7 +113,7 @@ export interface NodeContext {
     /** The time that closes the node's windows. It is kept in the mark of that name. If the offsets have no marks, it starts at `leastMs`. */
     clock(name: string | undefined, leastMs?: number): WindowClock;
     /** Counts a record that the node leaves out, and warns at times. */
-    drop(why: DropReason): void;
+    drop(why: DropReason | 'unmatched'): void;
     /** Calls `listener` when records have moved all these clocks. It gets the earliest of their times. */
     onClocks(names: readonly string[], listener: (nowMs: number) => void): void;
 }

@@ -1,0 +1,197 @@
+/** A stream finds its partners in a table whose times differ from its own. */
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import * as today from '../../../streams/api.ts'
+import { unpackFormerRelease } from '../../support/former-release.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+import { built, numbers, Scene } from './scene.ts'
+
+const scene = new Scene({ 'log.retention.ms': '-1' })
+/** With this, only a later record ends a wait. */
+const PATIENT = { 'max.task.idle.ms': 600_000 }
+const BRIEF = { 'max.task.idle.ms': 200 }
+const SHAPES = ['plain', 'repartitioned stream', 'repartitioned table'] as const
+
+/** Orders join customers. A customer's row is the list of its updates, so a repeated update shows. */
+async function shop(shape: (typeof SHAPES)[number] = 'plain') {
+  const [customers, orders, out] = [
+    await scene.topic('customers'),
+    await scene.topic('orders'),
+    await scene.topic('out'),
+  ]
+  const write = (topic: string, at: number, keys: readonly string[], text = '') =>
+    scene.write(
+      topic,
+      keys.map((key) => ({ key, value: JSON.stringify({ at, text }) })),
+    )
+  function topology({ StreamsBuilder, json } = today): today.Topology {
+    const builder = new StreamsBuilder()
+    const read = (topic: string, side: string) => {
+      const stream = builder.stream(topic, {
+        value: json<{ at: number; text: string }>(),
+        timestamp: ({ at }) => at,
+      })
+      return shape.endsWith(side) ? stream.repartition({ name: side }) : stream
+    }
+    const table = read(customers, 'table')
+      .groupByKey()
+      .aggregate(
+        () => '',
+        (all, { text }) => all + text,
+        'customers',
+      )
+    read(orders, 'stream')
+      .join(table, (_, row, key) => `${key} ${row}`)
+      .to(out)
+    return builder.build()
+  }
+  return {
+    topology,
+    customer: (at: number, text: string, ...keys: string[]) => write(customers, at, keys, text),
+    order: (at: number, ...keys: string[]) => write(orders, at, keys),
+    results: (count: number) => scene.values(out, count),
+  }
+}
+
+/** Repeats `write` until `work` is done. */
+async function whileBusy<T>(write: (count: number) => Promise<void>, work: () => Promise<T>): Promise<T> {
+  const done = new AbortController()
+  await write(0)
+  const writing = (async () => {
+    for (let count = 1; !done.signal.aborted; count++) await Promise.all([write(count), sleep(20)])
+  })()
+  try {
+    return await work()
+  } finally {
+    done.abort()
+    await writing
+  }
+}
+
+const waitedMs = (streams: today.KafkaStreams): number =>
+  Math.max(-1, ...streams.status().tasks.map(({ waitsFor }) => waitsFor?.forMs ?? -1))
+
+describe.each(SHAPES)('%s', (shape) => {
+  test('a backfill of old customers does not stop the orders, nor does an order without a customer', async () => {
+    const { topology, customer, order, results } = await shop(shape)
+    const keys = numbers(186).map(String)
+    await customer(1000, 'a', ...keys)
+    const streams = await scene.start(BRIEF, topology())
+    const joined = await whileBusy(
+      (count) => customer(1000 + count, '', '0'),
+      () => order(Date.now(), 'nobody', ...keys).then(() => results(186)),
+    )
+    expect(joined).toEqual(keys.map((key) => `${key} a`))
+    expect(streams.status().unmatched).toBe(1)
+  })
+
+  test('an order finds a new customer that came first with a later time, and other rows keep their turn', async () => {
+    const { topology, customer, order, results } = await shop(shape)
+    const keys = numbers(40).map(String)
+    await customer(1, 'a', 'known')
+    await order(2, 'known')
+    await customer(3, '', 'known')
+    const first = await scene.start(PATIENT, topology())
+    await results(1)
+    const at = Date.now()
+    await customer(at, 'b', 'known', ...keys)
+    await waitUntil(
+      () => first.status().tasks.some(({ lag, waitsFor }) => waitsFor && lag! >= 42),
+      'the rows wait',
+    )
+    await order(at - 20, ...keys, 'known')
+    expect((await results(42)).slice(1)).toEqual([...keys.map((key) => `${key} b`), 'known a'])
+    // The rows still wait for their turn, and must not count again.
+    await first.close()
+    await order(at + 1, '0', '39', 'known')
+    await customer(at + 2, '', 'known')
+    await scene.start(PATIENT, topology())
+    expect((await results(45)).slice(42)).toEqual(['0 b', '39 b', 'known ab'])
+  })
+})
+
+test('an order finds a new customer that was written first, and arrives second', async () => {
+  const { topology, order, results } = await shop()
+  const streams = await scene.start(PATIENT, topology())
+  const at = Date.now()
+  await waitUntil(() => Date.now() > at, 'the clock has moved')
+  await order(at - 20, 'k')
+  await waitUntil(() => waitedMs(streams) >= 0, 'the order waits')
+  await scene.write(`${scene.name}.customers`, [
+    { key: 'k', value: JSON.stringify({ at, text: 'a' }), timestamp: at },
+  ])
+  expect(await results(1)).toEqual(['k a'])
+})
+
+test('an order does not find a later customer that came after it, or that belongs to an import', async () => {
+  const { topology, customer, order } = await shop()
+  const streams = await scene.start(PATIENT, topology())
+  await customer(2000, 'a', 'imported')
+  await waitUntil(() => waitedMs(streams) > 100, 'the row waits')
+  await order(1000, 'imported')
+  await order(Date.now(), 'later')
+  await waitUntil(() => streams.status().processed === 2, 'the second order waits')
+  await customer(Date.now() + 1, 'a', 'later')
+  await waitUntil(() => streams.status().processed === 3, 'both orders are processed')
+  expect(streams.status().unmatched).toBe(2)
+  expect(scene.warnings).toEqual([expect.stringMatching(/orders.*offset 0.*the table has no row/)])
+})
+
+test('an order waits for its customer as long as the table is being loaded, and the status counts the whole wait', async () => {
+  const { topology, customer, order, results } = await shop()
+  const streams = await scene.start({}, topology())
+  const joined = await whileBusy(
+    (count) => customer(1000, 'a', String(count)),
+    async () => {
+      await order(Date.now(), 'last')
+      await waitUntil(() => waitedMs(streams) > 12_500, 'the order has waited beyond the limit')
+      await customer(1000, 'a', 'last')
+      return results(1)
+    },
+  )
+  expect(joined).toEqual(['last a'])
+})
+
+test.each([
+  ['632c876d', 2],
+  ['f7c6d63b', 0],
+] as const)(
+  'an application of release %s keeps its default of max.task.idle.ms, until that is set',
+  async (release, notices) => {
+    const folder = scene.newPath('release')
+    unpackFormerRelease(folder, release)
+    const library = (await import(path.join(folder, 'lib/streams.js'))) as typeof today
+    const { topology, customer, order, results } = await shop()
+    await customer(1, 'a', 'k')
+    await order(2, 'k')
+    const former = new library.KafkaStreams(topology(library), {
+      'application.id': scene.name,
+      'bootstrap.servers': scene.cluster.settings.bootstrap,
+      'state.dir': scene.stateDir,
+    })
+    try {
+      await former.start()
+      await results(1)
+    } finally {
+      await former.close()
+    }
+    for (const [index, config] of [{}, {}, BRIEF, {}].entries()) {
+      const streams = await scene.start(config, topology())
+      await order(3 + index, 'k')
+      await results(2 + index)
+      await streams.close()
+    }
+    expect(scene.warnings.filter((one) => one.includes('keeps max.task.idle.ms=0'))).toHaveLength(notices)
+  },
+)
+
+test('a join that serves as a filter warns ever more rarely', () => {
+  const driver = new today.TestDriver(
+    built((b) => b.stream('in').join(b.globalTable('rows'), String).to('out')),
+    { onWarning: (message) => scene.warnings.push(message) },
+  )
+  for (const key of numbers(999).map(String)) driver.input('in').pipe('v', { key })
+  expect([driver.unmatched, scene.warnings.length]).toEqual([999, 3])
+  driver.close()
+})
