@@ -47,6 +47,8 @@ const NEEDED: Readonly<Record<string, readonly string[]>> = {
   'alert-test': ['ops'],
   connector: ['pause', 'shop'],
   'connector-secret': ['shop-db'],
+  mirror: ['status'],
+  schemas: ['discard', '17'],
 }
 
 test.each(VERBS.map(({ name }) => name).filter((name) => name !== 'set'))(
