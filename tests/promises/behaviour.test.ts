@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 
 import { Cluster } from '../../client/api.ts'
 import { QUICK_GROUPS } from '../client/consumer/scene.ts'
-import { LAST_RELEASE, unpackFormerRelease } from '../support/former-release.ts'
+import { LAST_RELEASE, unpackFormerRelease, versionOfRelease } from '../support/former-release.ts'
 import { useRegistry } from '../support/registry.ts'
 import { slowTest } from '../support/slow-test.ts'
 import { tempFolder } from '../support/temp-folder.ts'
@@ -56,7 +56,7 @@ for (const [name, scenario] of Object.entries(slowScenarios))
   slowTest(name, () => compare(name, scenario), TIMEOUT_MS)
 
 test('the changelog explains each accepted difference', () => {
-  const version = LAST_RELEASE === 'f7c6d63b' ? '0.4.0' : LAST_RELEASE
+  const version = versionOfRelease(LAST_RELEASE)
   const [news, older] = readFileSync(`${ROOT}/CHANGELOG.md`, 'utf8').split(`\n## ${version} `)
   expect(older).toBeDefined()
   for (const [name, { sentence }] of Object.entries(accepted)) {
