@@ -19,6 +19,16 @@ const SKIPS_NO_MORE: Difference = {
 /** By release and scenario. Those of releases before the last one may be deleted. */
 export const DIFFERENCES: Record<string, Record<string, Difference>> = {
   f7c6d63b: {
+    'join: a backfill of old customers': {
+      was: { joinsMeanwhile: false },
+      is: { joinsMeanwhile: true },
+      sentence: 'a backfill of a joined table no longer stops the stream.',
+    },
+    'join: orders just older than their customers': {
+      was: { joinsMost: false },
+      is: { joinsMost: true },
+      sentence: 'a live record joins a new row that was written before it',
+    },
     'own loop that stops at once: a signal': SKIPS_NO_MORE,
     'own loop in main().catch: an error': {
       ...SKIPS_NO_MORE,
