@@ -15,7 +15,6 @@ import { installedPackages, NOTICES_FILE, thirdPartyNotices } from '../provision
 import { sbomOf } from './sbom.ts'
 import { checkNextVersion, notesOf, setVersion } from './versioning.ts'
 
-/** The suites take about three hours on two cores. */
 const TEST_MINUTES = 600
 /** These read the version, the changelog or the samples of each release. */
 const SUITES_AFTERWARDS = ['tests/promises', 'tests/release/versioning', 'tests/docs.test.ts']
@@ -37,7 +36,7 @@ export async function makeRelease(root: string, version: string): Promise<MadeRe
     // Fails if git does not know the user's name. That should not wait until after the tests.
     await git(root, 'var', 'GIT_COMMITTER_IDENT')
     await step('check types, lint and format', () => npmRun(root, 'check'))
-    await step('install what the suites need', () => npmRun(root, 'test:setup', '--resume'))
+    await step('install what the suites need', () => npmRun(root, 'test:setup'))
     await step('run every suite', () => npmRun(root, 'test', '--resume', `--minutes=${TEST_MINUTES}`))
     await inWorktree(root, head, async (tree) => {
       await commitRelease(tree, version)

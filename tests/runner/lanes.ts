@@ -74,7 +74,7 @@ export const HEAVY = [
   'release/make-release',
   'schemas/registry/under-fire',
   'stacks/{main,operations}',
-  'streams/runtime/{bad-input,defaults,earlier-moment,one-process,order,schemas,several-processes,under-fire}',
+  'streams/runtime/{bad-input,defaults,earlier-moment,one-process,order,schemas,several-processes,table-joins,under-fire}',
   'testing/*',
 ]
 
