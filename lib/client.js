@@ -7773,6 +7773,7 @@ var Loop = class {
   }
   return(value) {
     if (!this.#progress?.hasRead) this.#finish();
+    this.#progress = void 0;
     return { value, done: true };
   }
   #finish() {

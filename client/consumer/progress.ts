@@ -111,6 +111,8 @@ class Loop implements Iterator<unknown> {
   return(value?: unknown): IteratorResult<unknown> {
     // `const [record] = records` also leaves early, but before the work begins.
     if (!this.#progress?.hasRead) this.#finish()
+    // Workers may share this iterator. If another one takes it to its end, this one's record is still unfinished.
+    this.#progress = undefined
     return { value, done: true }
   }
 

@@ -33,6 +33,10 @@ const LOOPS = {
   'by partition': 'for (const r of Object.groupBy(await poll(), (r) => r.partition)[0]) await handle(r)',
   'parallel slices':
     'const all = await poll(); await Promise.all([0, 3, 6, 9].map(async (at) => { for (const r of all.slice(at, at + 3)) await handle(r) }))',
+  'worker pool':
+    'const all = (await poll()).values(); await Promise.allSettled([1, 2].map(async () => { for (const r of all) await handle(r) }))',
+  'sorted copy, loop':
+    'for (const r of [...(await poll())].sort((a, b) => a.offset - b.offset)) await handle(r)',
   'map, loop':
     'for (const value of (await poll()).map((r) => String(r.value))) { await handle({ value }); if (done) break }',
   'filter, loop': 'for (const r of (await poll()).filter((r) => r.value)) await handle(r)',
@@ -122,6 +126,9 @@ slice, loop          | none           | -6  | +4  | -6  | +4    | not finished
 reverse, loop        | caught error   | -5  | +5  | -5  | +5    | not finished
 by partition         | caught error   | -6  | +4  | -6  | +4    | not finished
 parallel slices      | caught error   | -2  | +8  | -2  | +8    | not finished
+worker pool          | none           | =   | +10 | =   | =     | has read them
+worker pool          | caught error   | -1  | +9  | -1  | +9    | not finished
+sorted copy, loop    | caught error   | -6  | +4  | -6  | -6    | even after an error
 map, loop            | none           | =   | +10 | =   | =     | has read them
 map, loop            | break          | -6  | +4  | -6  | -6    | has read them
 map, loop            | caught error   | -6  | +4  | -6  | -6    | even after an error
