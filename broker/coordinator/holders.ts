@@ -44,6 +44,11 @@ export class Holders {
   /** The holders that a new entry counts against. A user's earlier entries may have been stored without the user. */
   keysOf(name: string, user: string | undefined): string[] {
     const patterns = new Set([patternOf(name), this.#patternFor(name)])
+    // Ids in base64 have dashes at random places, so one application's names have many patterns.
+    const prefix = /^[a-z\d]+[^a-z\d]/i.exec(name)?.[0] ?? name
+    for (const { pattern, example } of this.byKey.values())
+      if (pattern !== undefined && example.length === name.length && example.startsWith(prefix))
+        patterns.add(pattern)
     return [
       ...Array.from(patterns, (pattern) => `Name:${pattern}`),
       ...(user === undefined ? [] : [`User:${user}`]),
