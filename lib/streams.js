@@ -6952,6 +6952,8 @@ var RunningTask = class {
   committed;
   /** The last record that came after records that a replay would process later. */
   straggler;
+  /** A record without a partner that has held its stream beyond the usual limit, because this table is being loaded. */
+  awaitsLoad;
   #consumer;
   #maxIdleMs;
   #paused;
@@ -7167,8 +7169,12 @@ var RunningTask = class {
     if (!tables.every((one) => this.#consumer.lag(one.input) === 0 && one.hasCaughtUpWith(next))) return false;
     const nowMs = performance.now();
     const { sinceMs, grownMs } = this.#behind ??= { sinceMs: nowMs, grownMs: nowMs };
-    const isAlone = tables.some(({ input }) => this.task.lacksRow(input, next.first));
-    return nowMs >= (isAlone ? grownMs : sinceMs) + BUSY_FACTOR * this.#maxIdleMs;
+    const limitMs = BUSY_FACTOR * this.#maxIdleMs;
+    if (nowMs < sinceMs + limitMs) return false;
+    const lacking = tables.find(({ input }) => this.task.lacksRow(input, next.first));
+    if (lacking === void 0 || nowMs >= grownMs + limitMs) return true;
+    this.awaitsLoad = { record: next.first, table: lacking.input.topic };
+    return false;
   }
   /** Gives the first record of a stream the waiting rows without which it would find no partner. */
   #bringRowsForward({ first, rank, turnMs }) {
@@ -7196,6 +7202,7 @@ var RunningTask = class {
   #processInTurn(next) {
     const { input, turnMs, movesTime, isTable } = next;
     if (turnMs >= (this.#held?.turnMs ?? Infinity)) this.#held = void 0;
+    if (!isTable) this.awaitsLoad = void 0;
     if (isTable && this.#behind && this.task.lacksRow(input, next.first))
       this.#behind.grownMs = performance.now();
     if (!input.order.isFirst && !input.order.isLoop) this.#bringRowsForward(next);
@@ -7984,6 +7991,7 @@ var Worker = class {
     }
     if (this.state === "running") this.#idleFiles.sweep(copies);
     shift.tasks.followGlobals();
+    this.#reportLoad(shift);
     this.#reportDelay(shift);
     this.#reportStraggler(shift);
   }
@@ -7994,6 +8002,14 @@ var Worker = class {
     for (const running of tasks.running) running.straggler = void 0;
     this.#around.settings.warn(
       `The record at ${placeText(place)} has come after its turn, because its input had been idle or far behind. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`
+    );
+  }
+  #reportLoad({ tasks }) {
+    const wait = tasks.running.find(({ awaitsLoad }) => awaitsLoad)?.awaitsLoad;
+    if (wait === void 0 || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return;
+    this.#delayWarnedMs = performance.now();
+    this.#around.settings.warn(
+      `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones behind it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`
     );
   }
   #reportDelay({ tasks }) {

@@ -36,6 +36,8 @@ export class RunningTask {
   committed: readonly PartitionOffset[]
   /** The last record that came after records that a replay would process later. */
   straggler: Place | undefined
+  /** A record without a partner that has held its stream beyond the usual limit, because this table is being loaded. */
+  awaitsLoad: { readonly record: Place; readonly table: string } | undefined
   readonly #consumer: Consumer
   readonly #maxIdleMs: number
   readonly #paused: Set<Input>
@@ -305,8 +307,12 @@ export class RunningTask {
     if (!tables.every((one) => this.#consumer.lag(one.input) === 0 && one.hasCaughtUpWith(next))) return false
     const nowMs = performance.now()
     const { sinceMs, grownMs } = (this.#behind ??= { sinceMs: nowMs, grownMs: nowMs })
-    const isAlone = tables.some(({ input }) => this.task.lacksRow(input, next.first!))
-    return nowMs >= (isAlone ? grownMs : sinceMs) + BUSY_FACTOR * this.#maxIdleMs
+    const limitMs = BUSY_FACTOR * this.#maxIdleMs
+    if (nowMs < sinceMs + limitMs) return false
+    const lacking = tables.find(({ input }) => this.task.lacksRow(input, next.first!))
+    if (lacking === undefined || nowMs >= grownMs + limitMs) return true
+    this.awaitsLoad = { record: next.first!, table: lacking.input.topic }
+    return false
   }
 
   /** Gives the first record of a stream the waiting rows without which it would find no partner. */
@@ -337,6 +343,7 @@ export class RunningTask {
   #processInTurn(next: OrderedInput): void {
     const { input, turnMs, movesTime, isTable } = next
     if (turnMs >= (this.#held?.turnMs ?? Infinity)) this.#held = undefined
+    if (!isTable) this.awaitsLoad = undefined
     if (isTable && this.#behind && this.task.lacksRow(input, next.first!))
       this.#behind.grownMs = performance.now()
     if (!input.order!.isFirst && !input.order!.isLoop) this.#bringRowsForward(next)

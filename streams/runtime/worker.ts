@@ -225,6 +225,7 @@ export class Worker {
     }
     if (this.state === 'running') this.#idleFiles.sweep(copies)
     shift.tasks.followGlobals()
+    this.#reportLoad(shift)
     this.#reportDelay(shift)
     this.#reportStraggler(shift)
   }
@@ -236,6 +237,15 @@ export class Worker {
     for (const running of tasks.running) running.straggler = undefined
     this.#around.settings.warn(
       `The record at ${placeText(place)} has come after its turn, because its input had been idle or far behind. It is processed, but a replay may give other results. To wait longer for idle inputs, raise max.task.idle.ms.`,
+    )
+  }
+
+  #reportLoad({ tasks }: Shift): void {
+    const wait = tasks.running.find(({ awaitsLoad }) => awaitsLoad)?.awaitsLoad
+    if (wait === undefined || performance.now() < this.#delayWarnedMs + DELAY_WARNING_MS) return
+    this.#delayWarnedMs = performance.now()
+    this.#around.settings.warn(
+      `The record at ${placeText(wait.record)} has no row to join yet, and topic ${wait.table} keeps getting new keys with old times. This record and the ones behind it wait until its row comes or that load ends. To join only the rows that have arrived, set max.task.idle.ms=0.`,
     )
   }
 

@@ -23,6 +23,11 @@ export declare class RunningTask {
     committed: readonly PartitionOffset[];
     /** The last record that came after records that a replay would process later. */
     straggler: Place | undefined;
+    /** A record without a partner that has held its stream beyond the usual limit, because this table is being loaded. */
+    awaitsLoad: {
+        readonly record: Place;
+        readonly table: string;
+    } | undefined;
     /** The task's partitions are paused until now. */
     constructor(task: Task, consumer: Consumer, maxIdleMs: number, room?: SpoolRoom, starts?: readonly PartitionOffset[]);
     get isReady(): boolean;
