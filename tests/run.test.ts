@@ -124,6 +124,13 @@ describe('a change', () => {
     expect([...concernedBy([changed], suites).keys()]).toEqual(affected)
   })
 
+  test('of a helper affects the suites beside it that compute the names of files', () => {
+    const install = ['libraries', 'package'].map((name) =>
+      path.join(import.meta.dirname, `install/${name}.test.ts`),
+    )
+    expect([...concernedBy(['tests/install/application.ts'], [pure, ...install]).keys()]).toEqual(install)
+  })
+
   test('of a page affects the suites that read pages', () => {
     expect([...concernedBy(['docs/testing.md'], [...suites, pages]).keys()]).toEqual([pages])
   })

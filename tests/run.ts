@@ -35,6 +35,9 @@ const WORKERS = os.availableParallelism() + 1
  */
 const WORKER_HEAP = '250MB'
 
+/** Such variables make suites smaller, or point them at other software. A pass with them must not count for a release. */
+const ALTERS_SUITES = /^(BROKERKIT|COMPAT|STREAMS|UPDATE)_/
+
 const USAGE = `Usage: npm test [-- OPTIONS]. Without options, it runs the lane quick. See docs/testing.md.
 
   PATH…               the suites with PATH in their names
@@ -68,6 +71,10 @@ async function main(): Promise<number> {
 
 /** Succeeds only if the history then has a pass for each suite. */
 async function resume(named: readonly string[], files: readonly string[], words: Words): Promise<number> {
+  for (const name of Object.keys(process.env).filter((one) => ALTERS_SUITES.test(one))) {
+    console.log(`--resume ignores the variable ${name}.`)
+    delete process.env[name]
+  }
   console.log(`${files.length} of ${named.length} suites are left to run.`)
   if (files.length > 0 && reportResults(await runJest(files, words), words) !== 0) return 1
   const left = await chooseSuites(named, words)

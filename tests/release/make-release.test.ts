@@ -1,5 +1,5 @@
 /**
- * `npm run release` with real git, npm and jest, in a project of three tiny suites. Its scripts for checks, samples and tarballs are
+ * `npm run release` with real git, npm and jest, in a project of four tiny suites. Its scripts for checks, samples and tarballs are
  * small stand-ins: tests/promises and tests/install test the real ones. The tests build on each other.
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -33,7 +33,11 @@ async function commit(files: Readonly<Record<string, string>>): Promise<void> {
 /** `ran` has the suites before the version was set. */
 async function release(version = '0.5.0'): Promise<{ ok: boolean; error?: string; ran: string[] }> {
   const words = ['release/main.ts', version, '--json']
-  const { stdout, stderr, exitCode } = await execa(process.execPath, words, { cwd: project, reject: false })
+  const { stdout, stderr, exitCode } = await execa(process.execPath, words, {
+    cwd: project,
+    env: { COMPAT_BOOTSTRAP: 'left in the shell' },
+    reject: false,
+  })
   const outcome = JSON.parse(stdout) as { ok: boolean }
   expect(exitCode).toBe(outcome.ok ? 0 : 1)
   const ran =
@@ -66,6 +70,7 @@ beforeAll(async () => {
     'tests/chaos/chaos.test.ts': suite("expect((await import('../../broker/sum.ts')).sum).toBe(2)"),
     'tests/sum.test.ts': suite("expect((await import('../broker/sum.ts')).sum).toBeGreaterThan(0)"),
     'tests/docs.test.ts': suite(''),
+    'tests/env.test.ts': suite('expect(process.env.COMPAT_BOOTSTRAP).toBeUndefined()'),
     'tests/promises/record.ts': `import fs from 'node:fs'
       if (fs.existsSync(${JSON.stringify(`${project}.broken`)})) process.exit(1)
       fs.mkdirSync('tests/fixtures'); fs.copyFileSync('package.json', 'tests/fixtures/' + process.argv[3])`,
@@ -86,7 +91,7 @@ test('refuses uncommitted changes', async () => {
 })
 
 test('a failed suite of the slow lane stops the release', async () => {
-  expect(await release()).toMatchObject({ ok: false, ran: ['chaos/chaos', 'docs', 'sum'] })
+  expect(await release()).toMatchObject({ ok: false, ran: ['chaos/chaos', 'docs', 'env', 'sum'] })
 })
 
 test('repeats only that suite, and does not take a skipped test for a passed one', async () => {

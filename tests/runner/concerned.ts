@@ -2,7 +2,8 @@
  * Finds the suites that a change may affect. A release relies on this to skip suites, so in doubt a suite is affected.
  *
  *   changed file            affected suites
- *   a test or its helper    those that import it or name its path, directly or through other files
+ *   a test or its helper    those that import it or name its path, directly or through other files; a file of the tests that
+ *                           computes the names of others counts as naming all helpers in and below its folder
  *   a source                the same, and each suite that starts programs or reads the checkout
  *   a Markdown page         those that read pages
  *   any other file          all
@@ -16,6 +17,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..')
 const TESTS = path.join(ROOT, 'tests/')
 /** With these, a file can use sources that it does not name. */
 const USES_CHECKOUT = /import\.meta\.(dirname|url)|'(node:child_process|execa|zx)'|import\(`/
+const COMPUTES_NAMES = /\}\.ts`/
 /** The changelog in a list of files to copy does not count. Otherwise each new entry would repeat all suites with hosts. */
 const READS_PAGES = /(?<!^ {2}'CHANGELOG)\.md['`]/m
 
@@ -50,8 +52,11 @@ export function concernedBy(
     for (const user of usersOf(file)) if (!distances.has(user)) distances.set(user, distance + 1)
 
   const kinds = new Set(files.map((file) => kindOf(file, users.has(file))))
+  const helpers = files.filter((file) => file.startsWith(TESTS) && !file.endsWith('.test.ts'))
   const mayUseChange = (file: string): boolean =>
     kinds.has('unknown') ||
+    (helpers.some((helper) => helper.startsWith(`${path.dirname(file)}/`)) &&
+      COMPUTES_NAMES.test(textOf(file))) ||
     (kinds.has('source') && USES_CHECKOUT.test(textOf(file))) ||
     (kinds.has('page') && file.startsWith(TESTS) && READS_PAGES.test(textOf(file)))
   const unnamed = reachable(known.filter(mayUseChange), usersOf)
