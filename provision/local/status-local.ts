@@ -23,6 +23,7 @@ import { securityHere } from './security-local.ts'
 import { localServices, type LocalService } from './companions-local.ts'
 import { withoutCanary } from '../../common/canary.ts'
 import { ownVersion } from '../../common/runtime/version.ts'
+import { verbHere } from '../../diagnosis/places.ts'
 import { versionIn } from '../../diagnosis/samples.ts'
 import { readAllMetrics, readMetrics, readSymptoms } from '../../common/http/read-metrics.ts'
 import type { SymptomFacts } from '../watch/symptoms.ts'
@@ -278,7 +279,7 @@ export function formatLocalStatus(status: LocalStatus): string {
     '',
     formatTable(rows),
   ]
-  if (all.some(isServing)) lines.push('', versionLine(status.versions))
+  if (all.some(isServing)) lines.push('', versionLine(status))
   if (status.bootstrapForOthers.length > 0) {
     lines.push('', `containers and other machines connect to ${status.bootstrapForOthers.join(',')}`)
   }
@@ -291,12 +292,12 @@ export function formatLocalStatus(status: LocalStatus): string {
   return [...lines, ...status.findings.flatMap(findingLines)].join('\n')
 }
 
-function versionLine(versions: readonly string[]): string {
+function versionLine({ versions, folder }: LocalStatus): string {
   const [running, own] = [versions.join(' and '), ownVersion()]
   if (running === own) return `the brokers run version ${own}`
   return (
     `the brokers ${running === '' ? 'report no version (those before 0.5 never do)' : `run version ${running}`}. ` +
-    `To run version ${own}: npm run provision -- stop, then npm run provision`
+    `To run version ${own}, read CHANGELOG.md, then: ${verbHere(folder, 'stop')} && ${verbHere(folder, 'apply')}`
   )
 }
 

@@ -54,5 +54,5 @@ export const upgrade = verb<AcceptUnavailable & Undo & { readonly preview?: true
       json: { ok: true, ...result, changed },
     }
   },
-  local: { instead: 'run stop, then npm run provision' },
+  local: { instead: 'read "Before you upgrade" in CHANGELOG.md, run stop, then npm run provision' },
 })
