@@ -68,6 +68,7 @@ test('the JSON of status has null for the values of an unreachable host', () => 
     leads: 0,
     replicas: 0,
     release: null,
+    version: null,
     disk: null,
     clockOffsetMs: null,
     certificateDays: null,
