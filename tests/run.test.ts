@@ -164,11 +164,12 @@ test.each([
   ['main-job', 'quick'],
   ['client/producer/transactions', 'quick'],
   ['simulation/simulation', 'heavy'],
-  ['install/first-start', 'install'],
+  ['install/package', 'install'],
   ['cluster/etcd-failover', 'real'],
   ['infra/deploy', 'real'],
   ['hosts/three-hosts', 'hosts'],
-  ['hosts/recovery', 'hosts'],
+  ['hosts/journey/upgrade', 'hosts'],
+  ['hosts/recovery', 'slow'],
   ['chaos/chaos', 'slow'],
 ])('%s is in the lane %s', (name, lane) => {
   const suite = path.join(import.meta.dirname, `${name}.test.ts`)
