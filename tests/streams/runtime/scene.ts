@@ -49,6 +49,8 @@ export class Scene {
       this.proxy.target = await freePorts(1)
       this.brokers = new InProcessCluster(this.newPath('brokers'), {
         ...QUICK_GROUPS,
+        // Many inputs have timestamps in 1970. The first check of retention would delete them under whichever test is running.
+        'log.initial.task.delay.ms': '86400000',
         ...settings,
         listeners: `PLAINTEXT://127.0.0.1:${this.proxy.target}`,
         'advertised.listeners': `PLAINTEXT://${address}`,
