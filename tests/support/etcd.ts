@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { EtcdTransport } from '../../broker/metadata/drivers/etcd-transport.ts'
 import type { EtcdProgram } from '../setup/etcd.ts'
+import { freeze } from './freeze.ts'
 import { LOOPBACK, type Place } from './place.ts'
 import { certificateFiles, type TlsPaths } from './tls-etcd.ts'
 
@@ -148,7 +149,7 @@ export class EtcdMember {
 
   /** Sends SIGSTOP: connections stay open, and the member answers nothing. */
   pause(): void {
-    this.#process?.kill('SIGSTOP')
+    freeze(this.#process)
   }
 
   resume(): void {

@@ -8,6 +8,8 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 
+import { compareVersions } from '../../common/runtime/version.ts'
+
 const ROOT = path.resolve(import.meta.dirname, '../..')
 const FIXTURES = path.join(ROOT, 'tests/fixtures')
 
@@ -18,7 +20,7 @@ const COMMITS = ['5d4c42a', '1ca2807', '632c876d', 'f7c6d63b']
 export const RELEASES: readonly string[] = COMMITS.concat(
   readdirSync(FIXTURES)
     .flatMap((name) => /^checkout-(\d+\.\d+\.\d+)\.tar\.br$/.exec(name)?.[1] ?? [])
-    .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true })),
+    .toSorted(compareVersions),
 )
 
 export const LAST_RELEASE = RELEASES.at(-1)!

@@ -12,6 +12,7 @@ import { formatProperties } from '../../common/properties/properties-file.ts'
 import { Metadata } from '../../common/protocol/apis/metadata.ts'
 import type { KafkaTools } from '../setup/kafka-tools.ts'
 import { freePorts } from './free-ports.ts'
+import { freeze } from './freeze.ts'
 import { runKafkaTool } from './kafka-tools-runner.ts'
 import { LOOPBACK, type Place } from './place.ts'
 import { TestClient } from './test-client.ts'
@@ -77,7 +78,7 @@ export class KafkaServer {
 
   /** Freezes the process: its connections stay open, and it answers nothing. */
   pause(): void {
-    this.#child.kill('SIGSTOP')
+    freeze(this.#child)
   }
 
   resume(): void {

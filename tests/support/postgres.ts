@@ -10,6 +10,7 @@ import { Client } from 'pg'
 
 import type { Postgres } from '../setup/postgres.ts'
 import { freePorts } from './free-ports.ts'
+import { freeze } from './freeze.ts'
 import { waitUntil } from './wait-until.ts'
 
 export interface PostgresOptions {
@@ -113,7 +114,7 @@ export class PostgresServer {
 
   /** Sends SIGKILL to the server and to all of its children. */
   async kill(): Promise<void> {
-    this.#child.kill('SIGSTOP')
+    freeze(this.#child)
     const { stdout } = await execa('ps', ['-o', 'pid=', '--ppid', String(this.pid)], { lines: true })
     for (const pid of stdout) process.kill(Number(pid), 'SIGKILL')
     await this.#end('SIGKILL')

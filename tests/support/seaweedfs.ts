@@ -7,6 +7,7 @@ import { execa } from 'execa'
 
 import type { Seaweedfs } from '../setup/seaweedfs.ts'
 import { freePorts } from './free-ports.ts'
+import { freeze } from './freeze.ts'
 import { waitUntil } from './wait-until.ts'
 
 // The SDK must never ask a metadata address for credentials or a region.
@@ -123,7 +124,7 @@ export class S3Server {
 
   /** The server takes connections and answers nothing, until `resume`. */
   pause(): void {
-    this.#process?.kill('SIGSTOP')
+    freeze(this.#process)
   }
 
   resume(): void {

@@ -9,6 +9,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { formatProperties } from '../../common/properties/properties-file.ts'
+import { freeze } from './freeze.ts'
 import { LOOPBACK, type Place } from './place.ts'
 
 const CHECKOUT = path.resolve(import.meta.dirname, '../..')
@@ -180,7 +181,7 @@ export class BrokerProcess {
 
   /** Freezes the process: its connections stay open, and it answers nothing. */
   pause(): void {
-    this.#child.kill('SIGSTOP')
+    freeze(this.#child)
   }
 
   resume(): void {
