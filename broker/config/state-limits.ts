@@ -34,7 +34,7 @@ interface Watched {
   bytes: number
   ratio: number
   topic?: string | undefined
-  /** Of each part. They stay current between measurements. */
+  /** One entry for each part. They stay current between measurements. */
   holders: readonly HoldersByKey[]
   holder?: StateHolder | undefined
 }
@@ -50,7 +50,7 @@ const FRESH_MS = 1_000
 const NEAR_LIMIT = { ratio: 0.5, freshMs: 200 }
 /** From this ratio on, the limits also apply to the growth of known groups, and to logs with few segments. */
 export const LAST_RATIO = 1.2
-/** The room up to this ratio is for those who have not filled the share. It fits into FULL_SHARE while one of three brokers is dead. */
+/** The room up to this ratio is for clients that have not filled the share. It fits into FULL_SHARE while one of three brokers is dead. */
 const RESERVE_RATIO = 1.3
 
 export class StateLimits {

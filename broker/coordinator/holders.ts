@@ -1,5 +1,5 @@
 /**
- * Counts who has the groups or transactional ids of a shard, so that a limit refuses only those who filled it
+ * Counts who has the groups or transactional ids of a shard, so that a limit refuses only the clients that filled it
  * (docs/design/coordinators.md). An entry belongs to its user. Without a user, it belongs to the pattern of its name.
  */
 import type { StateHolder } from '../../common/runtime/state-kinds.ts'
@@ -21,7 +21,7 @@ export interface Holder extends StateHolder {
 }
 
 /**
- * Masks the words that an application may choose anew at each start: all from the first number or id on, as in
+ * Masks the words that an application may generate at each start: all from the first number or id on, as in
  * `sink-*-*`. Without one, or without a word before or after it, only the length of the last word stays: `test-?????`.
  */
 export function patternOf(name: string): string {

@@ -367,7 +367,7 @@ export const METRICS = {
   },
   kafka_runtime_state_used_ratio: {
     type: 'gauge',
-    help: 'How much of its share of the heap each kind of state uses. At 1 the broker evicts idle producers, makes larger segments, or refuses new groups and transactional ids of those who have the most.',
+    help: 'How much of its share of the heap each kind of state uses. At 1 the broker evicts idle producers, makes larger segments, or refuses new groups and transactional ids of the clients that have the most.',
     labels: ['kind'],
   },
   kafka_runtime_uptime_seconds: { type: 'gauge', help: 'Time since the process started, in seconds.' },

@@ -4,14 +4,14 @@ export const STATE_KINDS = {
   transactional_ids: {
     title: 'transactional ids',
     heapShare: 0.16,
-    atLimit: 'the broker refuses new transactional ids of those who have the most',
+    atLimit: 'the broker refuses new transactional ids of the clients that have the most',
     advice:
       "let producers use their ids again (Flink's naming POOLING). Unused ids go after transactional.id.expiration.ms",
   },
   groups: {
     title: 'groups with their offsets',
     heapShare: 0.12,
-    atLimit: 'the broker refuses new groups of those who have the most',
+    atLimit: 'the broker refuses new groups of the clients that have the most',
     advice:
       'let consumers use their group ids again. Deleting unused groups (kafka-consumer-groups --delete) makes room at once',
   },
