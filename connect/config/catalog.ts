@@ -19,6 +19,8 @@ const OTHER_REGISTRIES = [
   ],
 ] as const
 
+const BUILT_IN: readonly Plugin[] = [...CONNECTORS, ...CONVERTERS, ...TRANSFORMS]
+
 export class Catalog {
   readonly plugins: readonly Plugin[]
   /** One line for each file that could not be loaded. */
@@ -26,7 +28,7 @@ export class Catalog {
 
   /** A plugin of the user goes before a built-in one of the same name. */
   constructor(own: readonly Plugin[] = [], failures: readonly string[] = []) {
-    this.plugins = [...own, ...CONNECTORS, ...CONVERTERS, ...TRANSFORMS]
+    this.plugins = [...own, ...BUILT_IN]
     this.failures = failures
   }
 
@@ -63,6 +65,11 @@ export class Catalog {
         ...this.failures,
       ].join(' '),
     )
+  }
+
+  isUserPlugin(name: string): boolean {
+    const plugin = this.find(name)
+    return plugin !== undefined && !BUILT_IN.includes(plugin)
   }
 
   #of<K extends Kind>(kinds: readonly K[]): Extract<Plugin, { kind: K }>[] {

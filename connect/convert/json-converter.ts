@@ -6,7 +6,7 @@ import { type Codec, defineConverter } from '../plugin/plugins.ts'
 import { setting, type ValuesOf } from '../plugin/settings.ts'
 import { digitsOf, partOf, payloadReader, type Read } from './json-payload.ts'
 import { schemaFrom, schemaText } from './json-schema.ts'
-import { jsonText, jsonWriter, parseJson } from './json-text.ts'
+import { jsonText, jsonWriter, parseJson, withExactNumbers } from './json-text.ts'
 import { isFields, perSchema } from './values.ts'
 import { wrongFormat } from './wrong-format.ts'
 
@@ -45,7 +45,10 @@ export const jsonConverter = defineConverter({
   name: 'org.apache.kafka.connect.json.JsonConverter',
   settings: SETTINGS,
   ignored: ['converter.type', 'schema.registry.url'],
-  create: (options, part) => ({ encode: encoder(options), decode: decoder(options, part) }),
+  create: (options, part, context) => ({
+    encode: encoder(options),
+    decode: decoder(options, part, context?.keepsDigits),
+  }),
 })
 
 function encoder(options: Options): Codec['encode'] {
@@ -62,9 +65,12 @@ function encoder(options: Options): Codec['encode'] {
   }
 }
 
-function decoder(options: Options, part: string): Codec['decode'] {
+function decoder(options: Options, part: string, keepsDigits = false): Codec['decode'] {
   const { 'schemas.enable': hasSchemas, 'schema.content': content } = options
   const readings = new Readings(options)
+  const plain = (json: Value, text: string): Data => ({
+    value: keepsDigits ? withExactNumbers(json, text) : json,
+  })
   return (bytes) => {
     if (bytes === null || bytes.length === 0) return { value: null }
     if (!isUtf8(bytes)) throw wrongFormat('The data is not JSON, because it is not UTF-8.', bytes, part)
@@ -78,11 +84,11 @@ function decoder(options: Options, part: string): Codec['decode'] {
     } catch (error) {
       throw wrongFormat((error as Error).message, bytes, part)
     }
-    if (hasSchemas === false) return { value: json }
+    if (hasSchemas === false) return plain(json, text)
     if (content !== undefined) return dataOf(readings.of(content), json, () => digitsOf(text))
     if (isEnvelope(json))
       return dataOf(readings.of(jsonText(json.schema)), json.payload, () => partOf(digitsOf(text), 'payload'))
-    if (hasSchemas === undefined) return { value: json }
+    if (hasSchemas === undefined) return plain(json, text)
     throw new Error(
       'JsonConverter with schemas.enable requires "schema" and "payload" fields and may not contain additional fields. ' +
         `For plain JSON, set ${part}.converter.schemas.enable=false. Remove that key to read both forms.`,

@@ -1,6 +1,7 @@
 /** JSON text with exact integers. It is written byte for byte as Kafka's JsonConverter writes it, because keys decide partitions. */
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 import { javaDecimal, scaleOf, unscaledBytes, unscaledOf } from './decimal.ts'
+import { ExactNumber, fitsFloat64 } from './exact-number.ts'
 import { numberText } from './value-text.ts'
 import {
   bufferOf,
@@ -20,6 +21,9 @@ import {
 /** Java's parser has the same limits. */
 const MAX_DEPTH = 1000
 const MAX_NUMBER_LENGTH = 1000
+
+/** A float64 holds each number of up to 15 digits. */
+const LONG_NUMBER = /[:,[]\s*-?\d[\d.]{15}/
 
 const MAX_KEPT_CHARS = 200
 
@@ -45,6 +49,17 @@ export function parseNumbersBy(read: (number: number, source: string) => unknown
   return JSON.parse(text, (_, value: unknown, context?: { source: string }) =>
     typeof value === 'number' ? read(value, context!.source) : value,
   ) as Value
+}
+
+/** `json` is `parseJson(text)`. A text that is only a number also keeps its spelling, because the keys 1.10 and 1.1 differ. */
+export function withExactNumbers(json: Value, text: string): Value {
+  const isBare = typeof json === 'number'
+  if (!isBare && !LONG_NUMBER.test(text)) return json
+  return parseNumbersBy((number, source) => {
+    const value = exactNumber(number, source)
+    const isKept = String(value) === source || (!isBare && fitsFloat64(source))
+    return isKept ? value : new ExactNumber(source)
+  }, text)
 }
 
 function exactNumber(number: number, source: string): number | bigint {
@@ -185,7 +200,8 @@ function labelled(label: string, write: Write): Write {
 function plainText(value: Value, depth: number): string {
   if (typeof value === 'string') return quoted(value)
   if (typeof value === 'number') return jsonNumber(value)
-  if (typeof value === 'boolean' || typeof value === 'bigint') return String(value)
+  if (typeof value === 'boolean' || typeof value === 'bigint' || value instanceof ExactNumber)
+    return String(value)
   if (typeof value !== 'object' || value === null) return 'null'
   if (value instanceof Uint8Array) return bytesText(value)
   if (value instanceof Date) return jsonNumber(value.getTime())

@@ -1,6 +1,7 @@
 /** Values as Java's `toString` prints them. Java prints only the address of bytes, so they are Base64 here. */
 import { LOGICAL, type Schema, type Value } from '../plugin/data.ts'
 import { javaDecimal, scaleOf, unscaledOf } from './decimal.ts'
+import { ExactNumber } from './exact-number.ts'
 import { bufferOf, entriesOf, fieldOf, isList, isMap } from './values.ts'
 
 export function valueText(value: Value, schema?: Schema): string {
@@ -10,7 +11,7 @@ export function valueText(value: Value, schema?: Schema): string {
     return unscaled === undefined ? value : javaDecimal(unscaled, scaleOf(schema))
   }
   if (typeof value === 'number') return numberText(value, schema?.type)
-  if (typeof value !== 'object' || value === null) return String(value)
+  if (typeof value !== 'object' || value === null || value instanceof ExactNumber) return String(value)
   if (value instanceof Uint8Array) return bufferOf(value).toString('base64')
   if (value instanceof Date)
     return value.toUTCString().replace(/, (\S+) (\S+) (\S+) (\S+) GMT/, ' $2 $1 $4 UTC $3')

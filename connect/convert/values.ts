@@ -1,5 +1,6 @@
 /** Small tools for values and schemas. A field may have any name, also `__proto__` or `constructor`. */
 import { type Fields, LOGICAL, type Schema, type Value } from '../plugin/data.ts'
+import { ExactNumber } from './exact-number.ts'
 
 export const DAY_MS = 86_400_000
 export const INTEGER_BITS = { int8: 8, int16: 16, int32: 32, int64: 64 } as const
@@ -25,10 +26,10 @@ export function isTimeCount(count: number, schema: Schema): boolean {
 export const isList = (value: Value): value is readonly Value[] => Array.isArray(value)
 export const isMap = (value: Value): value is ReadonlyMap<Value, Value> => value instanceof Map
 export const isNumeric = (value: Value): value is number | bigint =>
-  typeof value === 'number' || typeof value === 'bigint'
+  typeof value === 'number' || typeof value === 'bigint' || value instanceof ExactNumber
 
 export function isFields(value: Value): value is Fields {
-  if (typeof value !== 'object' || value === null) return false
+  if (typeof value !== 'object' || value === null || value instanceof ExactNumber) return false
   return !(isList(value) || isMap(value) || value instanceof Uint8Array || value instanceof Date)
 }
 

@@ -164,6 +164,8 @@ export interface ConverterContext extends Pick<TaskContext<Settings>, 'signal' |
   readonly workerProperties: Properties
   /** The keys with which the task connects to Kafka. */
   readonly clientProperties: Properties
+  /** Only built-in plugins get the records. They also take numbers with more digits than a JavaScript number has. */
+  readonly keepsDigits?: boolean
 }
 
 export interface Converter<S extends Settings = Settings> extends Named, Configurable<S> {

@@ -128,6 +128,9 @@ function conversionOf(
     ...surroundings,
     properties: below(`${key}.`, properties),
     workerProperties: order.workerProperties,
+    keepsDigits: !Object.entries(order.properties).some(
+      ([key, name]) => /^connector\.class$|\.type$/.test(key) && catalog.isUserPlugin(name),
+    ),
   })
   return { name: `${part.toUpperCase()}_CONVERTER`, plugin: plugin.name!, title: key, codec }
 }

@@ -1,4 +1,5 @@
 /** Cast changes types. Java wraps an integer that is too large for its new type. Here that is an error. */
+import { withoutDigits } from '../convert/exact-number.ts'
 import { headerText } from '../convert/header-converter.ts'
 import { shortestFloat } from '../convert/value-text.ts'
 import { fits, integerOf, isNumeric, kindOf, TIME_UNITS_MS } from '../convert/values.ts'
@@ -40,14 +41,14 @@ function conversionTo(text: string): Conversion {
 }
 
 export function castTo(type: CastType, value: Value, schema?: Schema): Value {
-  const result = type === 'string' ? textOf(value, schema) : scalarOf(type, value, schema)
+  const result = type === 'string' ? textOf(value, schema) : scalarOf(type, withoutDigits(value), schema)
   if (result === undefined)
     throw new Error(`The data is ${kindOf(value)} that does not fit the type ${type}.`)
   return result
 }
 
 function textOf(value: Value, schema?: Schema): string | undefined {
-  return typeof value !== 'object' || value instanceof Date || value instanceof Uint8Array
+  return typeof value !== 'object' || isNumeric(value) || value instanceof Date || value instanceof Uint8Array
     ? headerText(value, schema)
     : undefined
 }

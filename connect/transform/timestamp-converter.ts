@@ -1,5 +1,6 @@
 /** TimestampConverter changes a time between text, a Unix number and Kafka's logical types, in UTC. */
 import { datePattern } from '../convert/date-pattern.ts'
+import { withoutDigits } from '../convert/exact-number.ts'
 import { DAY_MS, fits, integerOf, kindOf, TIME_SCHEMAS } from '../convert/values.ts'
 import type { Schema, Value } from '../plugin/data.ts'
 import { setting, type ValuesOf } from '../plugin/settings.ts'
@@ -43,7 +44,7 @@ export const timestampConverter = forKeyAndValue('TimestampConverter', {
   create(options) {
     const conversion: Conversion = {
       schema: ({ optional }) => ({ ...SCHEMAS[options['target.type']], optional }),
-      value: (value, schema) => targetOf(msOf(value, schema, options), options),
+      value: (value, schema) => targetOf(msOf(withoutDigits(value), schema, options), options),
     }
     if (options.field === '') return convertingWhole(conversion)
     return convertingFields(new Map([[options.field, conversion]]), options['replace.null.with.default'])

@@ -1,5 +1,6 @@
 /** Says what is written for a record, and under which name. */
 import { datePattern, zoneOffsets } from '../../convert/date-pattern.ts'
+import { withoutDigits } from '../../convert/exact-number.ts'
 import { jsonWriter } from '../../convert/json-text.ts'
 import { DAY_MS, kindOf } from '../../convert/values.ts'
 import type { Origin, SinkRecord } from '../../plugin/data.ts'
@@ -108,7 +109,7 @@ function partitionerOf(settings: S3Settings, now: () => number): Partitioner {
 
 /** A slash is escaped as in Hive, so a value is always one folder. */
 function fieldFolder(record: SinkRecord, name: string): string {
-  const value = nestedField(record.value, name)
+  const value = withoutDigits(nestedField(record.value, name))
   if (value !== null && typeof value === 'object')
     throw new Error(
       `The field ${name} is ${kindOf(value)}, but partition.field.name needs a string, a number or a boolean.`,
@@ -147,7 +148,7 @@ function recordTime({ timestamp = -1 }: SinkRecord): number {
 }
 
 function fieldTime(record: SinkRecord, name: string): number {
-  const value = nestedField(record.value, name)
+  const value = withoutDigits(nestedField(record.value, name))
   if (value instanceof Date) return Number(value)
   if (typeof value === 'number' || typeof value === 'bigint') {
     const unit = UNITS.get(nestedSchema(record.valueSchema, name)?.name ?? '')

@@ -1,6 +1,13 @@
 /** Built-in converters and transforms by their short names. */
 import { CONVERTERS } from '../../../connect/convert/converters.ts'
-import type { Codec, Converter, Plugin, Transform } from '../../../connect/plugin/plugins.ts'
+import type { Value } from '../../../connect/plugin/data.ts'
+import type {
+  Codec,
+  Converter,
+  ConverterContext,
+  Plugin,
+  Transform,
+} from '../../../connect/plugin/plugins.ts'
 import { settingsOf } from '../../../connect/plugin/read-settings.ts'
 import type { Properties } from '../../../connect/plugin/settings.ts'
 import { TRANSFORMS } from '../../../connect/transform/transforms.ts'
@@ -19,4 +26,11 @@ export function codecOf(name: string, properties: Properties = {}, part: 'key' |
 export function transformOf(name: string, properties: Properties = {}): ReturnType<Transform['create']> {
   const plugin = pluginNamed(name) as Transform
   return plugin.create(settingsOf(plugin, properties))
+}
+
+/** Plain JSON as a built-in sink gets it. */
+export function exactJson(text: string): Value {
+  const plugin = pluginNamed('JsonConverter') as Converter
+  const codec = plugin.create(settingsOf(plugin, {}), 'value', { keepsDigits: true } as ConverterContext)
+  return codec.decode(Buffer.from(text), 'topic').value
 }

@@ -1,3 +1,5 @@
+import { existsSync, readFileSync } from 'node:fs'
+
 import { writeAborted } from '../../support/aborted-records.ts'
 import { listGroupOffsets } from '../../../client/api.ts'
 import { defineSink, type SinkWriter, type Value } from '../../../connect/api.ts'
@@ -184,4 +186,15 @@ test('a pattern chooses the topics, and a predicate the records of a transform',
   })
   await reaches(2)
   expect(seen.values).toEqual([null, { n: 1 }])
+})
+
+test("a built-in sink gets all digits of plain JSON, and a user's sink gets a JavaScript number", async () => {
+  await scene.produce('digits', ['{"n":1234567.123456789012345678}'])
+  const { rest, seen, reaches } = await start('digits')
+  await reaches(1)
+  expect(seen.values).toStrictEqual([{ n: 1234567.123456789 }])
+  const file = `${scene.folder}/digits.txt`
+  await rest.put('digits-file', { 'connector.class': 'FileStreamSink', topics: 'digits', file })
+  await waitUntil(() => existsSync(file) && readFileSync(file).length > 0, 'the file has the record')
+  expect(readFileSync(file, 'utf8')).toBe('{n=1234567.123456789012345678}\n')
 })

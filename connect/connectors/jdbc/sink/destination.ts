@@ -32,6 +32,8 @@ const READ_AGAIN = 'let the source read the table again (POST /connectors/SOURCE
 /** The most characters for each text of a key. MySQL has 3,072 bytes for a key, and counts 4 for a character. */
 const keyLength = (texts: number): number => Math.floor(750 / Math.max(1, texts))
 
+const overwrites = (settings: SinkSettings): boolean => ['upsert', 'update'].includes(settings['insert.mode'])
+
 export const isTolerant = ({ properties }: SinkContext<typeof SETTINGS>): boolean =>
   properties['errors.tolerance']?.trim().toLowerCase() === 'all'
 
@@ -63,15 +65,13 @@ export class Destination {
     )
     this.#name = database.quote(...this.#path)
     // An insert overwrites nothing, and the placeholder tells more than null.
-    this.#isUnavailable = ['upsert', 'update'].includes(settings['insert.mode'])
-      ? placeholderTest(placeholderOf(settings))
-      : () => false
+    this.#isUnavailable = overwrites(settings) ? placeholderTest(placeholderOf(settings)) : () => false
   }
 
   /** Returns undefined if the record changes nothing. It must run outside of a transaction, because MySQL commits at a CREATE or ALTER. */
   async changeOf(record: SinkRecord): Promise<Change | undefined> {
     const { settings } = this.#context
-    const entries = entriesOf(record, settings)
+    let entries = entriesOf(record, settings)
     const isDelete = record.value === null
     try {
       if (this.#table === undefined && !(await this.#describe())) {
@@ -84,18 +84,31 @@ export class Destination {
         error.message += this.#adviceOnDots(record.topic)
       throw error
     }
+    const mayOmit = !isDelete && record.valueSchema?.type !== 'struct' && overwrites(settings)
+    const onMissing = mayOmit ? settings['missing.fields'] : 'keep'
+    if (onMissing === 'null') {
+      const nulls = this.#omittedColumns(entries).map(({ name }) => ({ name, value: null }))
+      entries = {
+        ...entries,
+        others: [...entries.others, ...nulls].sort((a, b) => (a.name < b.name ? -1 : 1)),
+      }
+    }
     const unavailable = entries.others
       .filter(({ value }) => this.#isUnavailable(value))
       .map(({ name }) => name)
     const all = [...entries.keys, ...entries.others]
     const signature = JSON.stringify([
       isDelete,
+      mayOmit,
       entries.keys.length,
       all.map(({ name }) => name),
       unavailable,
     ])
-    if (!this.#layouts.has(signature))
-      this.#layouts.set(signature, await this.#layoutOf(entries, isDelete, unavailable))
+    if (!this.#layouts.has(signature)) {
+      const { shape, columns } = await this.#layoutOf(entries, isDelete, unavailable)
+      const omitted = onMissing === undefined ? this.#omittedColumns(entries) : undefined
+      this.#layouts.set(signature, { shape: { ...shape, omitted }, columns })
+    }
     const { shape, columns } = this.#layouts.get(signature)!
     if (shape.action === 'update' && shape.others.length === 0) return undefined
     if (record.valueSchema && record.valueSchema !== this.#comparedSchema) this.#flagOtherTypes(all)
@@ -114,6 +127,15 @@ export class Destination {
       values.push(isMysql ? this.#forMysql(value, column, index < entries.keys.length) : value)
     }
     return { record, shape, values }
+  }
+
+  #omittedColumns({ keys, others }: Entries): TableColumn[] {
+    const { columns } = this.#table!
+    const wanted = this.#context.settings['fields.whitelist']
+    const given = new Set([...keys, ...others].map((entry) => this.#columnOf(entry)))
+    return (wanted.length > 0 ? wanted.flatMap((name) => named(columns, name) ?? []) : columns).filter(
+      (column) => !given.has(column) && !column.isGenerated && !column.isIdentity,
+    )
   }
 
   #forMysql(value: Parameter, { kind }: TableColumn, isKey: boolean): Parameter {

@@ -1,5 +1,6 @@
 /** Whether a column keeps a value as it is, and which type would. Both databases round numbers and cut times without an error. */
 import { scaleOf } from '../../../convert/decimal.ts'
+import { fitsFloat64, significantDigits } from '../../../convert/exact-number.ts'
 import { LOGICAL, type Schema } from '../../../plugin/data.ts'
 import type {
   Dialect,
@@ -14,7 +15,6 @@ import { debeziumTypeOf } from './debezium-types.ts'
 export type Misfit = 'rounds' | 'overflows'
 
 const BITS: Readonly<Partial<Record<TableKind, number>>> = { int8: 8, int16: 16, int32: 32, int64: 64 }
-const NUMBER = /^[+-]?(\d*)\.?(\d*)(?:e([+-]?\d+))?$/i
 const FLOAT32_DIGITS = [6, 7, 8, 9]
 
 /** Undefined for what becomes JSON. */
@@ -68,12 +68,12 @@ function numberMisfit(
   field: TableKind | undefined,
 ): Misfit | undefined {
   if (field === 'string' && /^(\s|\+|-?0\d)/.test(text)) return 'rounds'
-  const { digits, point } = digitsOf(text)
+  const { digits, point } = significantDigits(text)
   if (digits === '') return undefined
   if (digits.length - point > scale) return 'rounds'
   const number = Number(text)
   if (kind === 'float32' || kind === 'float64') {
-    if (digitsOf(String(number)).digits !== digits) return 'rounds'
+    if (!fitsFloat64(text)) return 'rounds'
     const near = Math.fround(number)
     if (kind === 'float64' || near === number) return undefined
     // 0.1 is no float32, but the column gives it back.
@@ -92,18 +92,9 @@ export function withLongNumbersQuoted(json: string): string {
   return json.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => {
     const fits = /^-?\d+$/.test(token)
       ? BigInt(token) >= -(2n ** 63n) && BigInt(token) < 2n ** 64n
-      : token.startsWith('"') || digitsOf(String(Number(token))).digits === digitsOf(token).digits
+      : token.startsWith('"') || fitsFloat64(token)
     return fits ? token : `"${token}"`
   })
-}
-
-/** The digits without the zeros around them, and how many places lie before the point. */
-function digitsOf(text: string): { digits: string; point: number } {
-  const [, whole = '', fraction = '', exponent = 0] = NUMBER.exec(text) ?? []
-  const all = (whole + fraction).replace(/^0+/, '')
-  let end = all.length
-  while (all[end - 1] === '0') end -= 1
-  return { digits: all.slice(0, end), point: all.length - fraction.length + Number(exponent) }
 }
 
 /** Whether a number needs more than the column has, although the column would not round it. */
@@ -117,7 +108,7 @@ export function outgrows(value: Parameter, column: TableColumn, field: TableKind
       field === 'float64' &&
       !(
         Object.is(Math.fround(number), number) &&
-        digitsOf(value as string).digits.length <= FLOAT32_DIGITS[0]!
+        significantDigits(value as string).digits.length <= FLOAT32_DIGITS[0]!
       )
     )
   if (!bits || /unsigned|medium/.test(column.type)) return false

@@ -1,6 +1,7 @@
 /** Turns a value into what its column takes. The column decides, so a value needs no schema. The database judges the result. */
 import { isDate, isUint8Array } from 'node:util/types'
 
+import { ExactNumber, significantDigits } from '../../../convert/exact-number.ts'
 import { jsonWriter } from '../../../convert/json-text.ts'
 import { LOGICAL, type Fields, type Value } from '../../../plugin/data.ts'
 import type { Parameter, TableColumn, TableKind } from '../database/dialect.ts'
@@ -18,12 +19,16 @@ const DAY_MICROS = 86_400_000_000n
 
 export function parameterOf(
   entry: Entry,
-  column: Pick<TableColumn, 'kind' | 'isArray'>,
+  column: Pick<TableColumn, 'kind' | 'isArray' | 'scale'>,
   settings: SinkSettings,
 ): Parameter {
   const { name, value, schema } = entry
   const { kind } = column
   if (value === null) return null
+  if (value instanceof ExactNumber)
+    return takesDigits(value, column)
+      ? String(value)
+      : parameterOf({ name, value: Number(value) }, column, settings)
   if (column.isArray && Array.isArray(value)) {
     const items = schema?.type === 'array' ? schema.items : undefined
     return value.map((item: Value) => parameterOf({ name, value: item, schema: items }, column, settings))
@@ -49,6 +54,17 @@ export function parameterOf(
   if (kind === 'bytes') return schema ? Buffer.from(String(value)) : fromBase64(String(value))
   if (typeof value === 'boolean' && kind !== 'string' && kind !== 'json') return value ? '1' : '0'
   return Object.is(value, -0) && kind.startsWith('float') ? '-0' : String(value)
+}
+
+/** A float column gets the nearest float. So does a column that is too short for a float's surplus digits. */
+function takesDigits(
+  number: ExactNumber,
+  { kind, scale = Infinity }: Pick<TableColumn, 'kind' | 'scale'>,
+): boolean {
+  if (kind === 'string' || kind === 'json') return true
+  if (kind !== 'decimal' && kind !== 'numeric') return /^int\d/.test(kind) && !number.isFloat
+  const { digits, point } = significantDigits(String(number))
+  return digits.length - point <= scale || !number.isFloat
 }
 
 /** Returns undefined if the column takes the value as it is. Java's sink makes such columns: numbers, text and bytes. */

@@ -47,6 +47,10 @@ export const SETTINGS = {
     default: '',
     doc: 'Writes only these fields of the value, and the primary key.',
   }),
+  'missing.fields': setting.choice(['keep', 'null'], {
+    optional: true,
+    doc: 'What an upsert or update does with a column that a record without a schema omits; unset, it keeps the value and warns (only in brokerkit).',
+  }),
   'string.output.value.column.name': setting.text({
     default: 'record_value',
     doc: 'The column for a value that is a plain string.',

@@ -1,6 +1,6 @@
 /** Joins neighbouring changes into statements. No change overtakes another, so keys and foreign keys see the order of the topic. */
 import type { SinkRecord } from '../../../plugin/data.ts'
-import type { Dialect, Parameter } from '../database/dialect.ts'
+import type { Dialect, Parameter, TableColumn } from '../database/dialect.ts'
 
 /** What the changes of one statement share. All names are quoted. */
 export interface Shape {
@@ -14,6 +14,8 @@ export interface Shape {
   readonly hasIdentity?: boolean
   /** The fields whose values the records lack. */
   readonly unavailable: readonly string[]
+  /** The columns for which the records have no field, if the user has not said what that means. */
+  readonly omitted?: readonly TableColumn[] | undefined
 }
 
 export interface Change {
@@ -27,7 +29,7 @@ const MAX_PARAMETERS = 30_000
 /** Stays below MySQL's usual max_allowed_packet, also with three bytes for a character. */
 const MAX_LENGTH = 1_000_000
 /** A longer condition takes more time to plan than it saves. */
-const MAX_DELETES = 200
+export const MAX_CONDITIONS = 200
 
 export function* runsOf(changes: readonly Change[]): Generator<Change[]> {
   let run: Change[] = []
@@ -56,7 +58,7 @@ function maxRowsOf({ action, keys, others, batchSize, unavailable }: Shape): num
   if (action === 'update' || unavailable.length > 0) return 1
   return Math.min(
     batchSize,
-    action === 'delete' ? MAX_DELETES : MAX_PARAMETERS / (keys.length + others.length),
+    action === 'delete' ? MAX_CONDITIONS : MAX_PARAMETERS / (keys.length + others.length),
   )
 }
 

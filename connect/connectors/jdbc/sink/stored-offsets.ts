@@ -16,6 +16,8 @@ type Context = TaskContext<typeof SETTINGS>
 
 const KEYS = ['connector', 'topic', 'kafka_partition']
 
+const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
+
 export class StoredOffsets {
   readonly #database: Database
   readonly #context: Context
@@ -23,6 +25,8 @@ export class StoredOffsets {
   readonly #table: string
   readonly #purpose: string
   readonly #owner = randomUUID()
+  /** What this task has last committed, by the name of the partition. */
+  readonly #written = new Map<string, number>()
 
   constructor(database: Database, context: Context) {
     this.#database = database
@@ -38,6 +42,7 @@ export class StoredOffsets {
     await this.#database.query(this.#purpose, this.#database.dialect.begin)
     for (const claimed of partitions) {
       const { topic, partition, topicId, groupOffset } = claimed
+      this.#written.delete(nameOf(claimed))
       await this.#set('upsert', claimed, {})
       const [former, offset, storedId] = await this.#lock(claimed)
       const timestamp = former?.split(' ')[1]
@@ -66,13 +71,14 @@ export class StoredOffsets {
 
   /** Runs in the transaction of the records. */
   async advance(records: readonly SinkRecord[]): Promise<void> {
-    for (const [name, own] of Map.groupBy(records, ({ origin }) => `${origin.topic}-${origin.partition}`)) {
+    for (const [name, own] of Map.groupBy(records, ({ origin }) => nameOf(origin))) {
       const last = own.at(-1)!.origin
       const [owner, next] = await this.#lock(last)
       if (!owner?.startsWith(this.#owner))
         throw new Error(
           `Another task has taken over ${name} in ${this.#table}, so this task wrote nothing. If this repeats, two clusters run a connector called ${this.#context.connector}: give each its own exactly.once.table.`,
         )
+      this.#refuseEarlier(name, next)
       // Offsets go back when the topic is made again while the task runs. They no longer belong to the stored id.
       const wentBack = own[0]!.origin.offset < Number(next)
       if (wentBack) this.#warnOfNewTopic(last.topic)
@@ -84,6 +90,20 @@ export class StoredOffsets {
     }
   }
 
+  /** Call it when the transaction of `advance` has committed. */
+  committed(records: readonly SinkRecord[]): void {
+    for (const { origin } of records) this.#written.set(nameOf(origin), origin.offset + 1)
+  }
+
+  /** Notices a restored database also while no records come. */
+  async check(): Promise<void> {
+    if (this.#written.size === 0) return
+    const sql = `SELECT topic, kafka_partition, next_offset FROM ${this.#table} WHERE connector = ${this.#database.dialect.placeholder(1)}`
+    const rows = await this.#database.query(this.#purpose, sql, [this.#context.connector])
+    const stored = new Map(rows.map(([topic, partition, next]) => [`${topic}-${partition}`, next]))
+    for (const name of this.#written.keys()) this.#refuseEarlier(name, stored.get(name))
+  }
+
   async forget(partitions: readonly TopicPartition[] | 'all'): Promise<void> {
     if (partitions.length === 0 || !(await this.#exists())) return
     if (partitions === 'all') {
@@ -92,6 +112,14 @@ export class StoredOffsets {
     }
     // The rows stay, because a missing row means a new database.
     else for (const partition of partitions) await this.#set('update', partition, { next_offset: null })
+  }
+
+  #refuseEarlier(name: string, stored: string | null | undefined): void {
+    const written = this.#written.get(name) ?? 0
+    if (Number(stored ?? 0) < written)
+      throw new Error(
+        `${this.#table} has ${stored ? `offset ${stored}` : 'no offset'} for ${name}, but this task has written up to ${written}. The database was probably restored. When the task restarts, it continues at the stored offset.`,
+      )
   }
 
   #warnOfNewTopic(topic: string): void {

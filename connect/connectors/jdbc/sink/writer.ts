@@ -6,6 +6,7 @@ import type { SinkContext, SinkWriter } from '../../../plugin/plugins.ts'
 import { Database, isFailure, type SqlError } from '../database/database.ts'
 import { Destination, isTolerant } from './destination.ts'
 import { BadRecord, WrongTable } from './entries.ts'
+import { MissingFields } from './missing-fields.ts'
 import { isCopy, type SETTINGS } from './settings.ts'
 import { type Change, runsOf, type Shape, statementOf } from './statements.ts'
 import { StoredOffsets } from './stored-offsets.ts'
@@ -34,6 +35,7 @@ export async function openWriter(context: Context): Promise<SinkWriter> {
   const offsets = context.settings['exactly.once'] ? new StoredOffsets(database, context) : undefined
   if (context.settings['connection.url'].system === 'mysql' && context.settings['insert.mode'] === 'upsert')
     await database.query('keep 0 as a key', "SET sql_mode = CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')")
+  const missingFields = new MissingFields(database, context)
   let pingedMs = performance.now()
   /** The topics of which the sink has written records. */
   const begun = new Set<string>()
@@ -58,10 +60,11 @@ export async function openWriter(context: Context): Promise<SinkWriter> {
         const parts = changes.every(({ shape }) => shape.canRollBack)
           ? [changes]
           : changes.map((change) => [change])
-        for (const part of parts) await apply(database, part, context)
+        for (const part of parts) await apply(database, part, context, missingFields)
         // The rows are locked now. So a task that takes over after this check writes after the commit.
         await context.checkOwner()
       })
+      offsets?.committed(records)
     } catch (error) {
       if (!(error instanceof Refused)) throw error
       await mendTable(destinations.get(error.change.record.topic)!, error, context)
@@ -92,6 +95,7 @@ export async function openWriter(context: Context): Promise<SinkWriter> {
       if (performance.now() - pingedMs < PING_MS) return
       pingedMs = performance.now()
       await database.query('reach the database', 'SELECT 1')
+      await offsets?.check()
     },
     close: () => database.close(),
   }
@@ -178,7 +182,7 @@ async function inTransaction(database: Database, work: () => Promise<void>): Pro
 async function shapeFor(
   database: Database,
   { shape, values, record: { origin } }: Change,
-  { log }: Context,
+  { reportLoss }: Context,
 ): Promise<Shape | undefined> {
   const { table, action, keys, others, unavailable } = shape
   if (action !== 'upsert' || unavailable.length === 0) return shape
@@ -191,20 +195,27 @@ async function shapeFor(
     values.slice(0, keys.length),
   )
   if (rows.length > 0) return others.length > 0 ? { ...shape, action: 'update' } : undefined
-  log.warn(
-    `Offset ${origin.offset} of ${origin.topic}-${origin.partition} is a new row of ${table}, but lacks the large value of ${unavailable.join(', ')}. A snapshot that is under way will bring it. Otherwise give the captured table REPLICA IDENTITY FULL, and update the row there.`,
+  reportLoss(
+    `large values ${table}`,
+    `Offset ${origin.offset} of ${origin.topic}-${origin.partition} is a new row of ${table}, but lacks the large value of ${unavailable.join(', ')}. A snapshot that is under way will bring it. Otherwise give the captured table REPLICA IDENTITY FULL, and let the source read it again (POST /connectors/SOURCE/snapshot?table=SCHEMA.TABLE).`,
   )
   return shape
 }
 
 /** If the database refuses a row, each half is tried alone until the row is found. Its dead letter is in Kafka before the commit. */
-async function apply(database: Database, changes: readonly Change[], context: Context): Promise<void> {
+async function apply(
+  database: Database,
+  changes: readonly Change[],
+  context: Context,
+  missingFields: MissingFields,
+): Promise<void> {
   let refusal: SqlError | undefined
   await database.query('set a savepoint', 'SAVEPOINT attempt')
   try {
     for (const run of runsOf(changes)) {
       const shape = await shapeFor(database, run[0]!, context)
       if (shape === undefined) continue
+      await missingFields.check(run)
       await database.query(
         `write to ${shape.table}`,
         ...statementOf(
@@ -224,6 +235,6 @@ async function apply(database: Database, changes: readonly Change[], context: Co
   if (changes.length === 1 && !isTolerant(context)) throw new Refused(changes[0]!, refusal)
   if (changes.length === 1) return context.reject(changes[0]!.record, refusal)
   const half = changes.length >> 1
-  await apply(database, changes.slice(0, half), context)
-  await apply(database, changes.slice(half), context)
+  await apply(database, changes.slice(0, half), context, missingFields)
+  await apply(database, changes.slice(half), context, missingFields)
 }

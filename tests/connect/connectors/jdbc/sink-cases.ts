@@ -1,6 +1,9 @@
 /** What the sink promises for every database. */
+import { jest } from '@jest/globals'
+
 import { jdbcSink } from '../../../../connect/connectors/jdbc/jdbc-sink.ts'
 import { type Field, LOGICAL, type Schema } from '../../../../connect/plugin/data.ts'
+import { exactJson } from '../../support/data-plugins.ts'
 import { migrationCases } from './migration-cases.ts'
 import { recordsOf, type Scene, TOLERANT } from './scene.ts'
 
@@ -66,7 +69,7 @@ export function sinkCases(scene: Scene): void {
       ),
     )
     expect(await scene.sql('SELECT * FROM large ORDER BY id')).toEqual(['1,5,kept', '2,5,'])
-    expect(sink.context.lines.filter((line) => line.includes('REPLICA IDENTITY FULL'))).toHaveLength(1)
+    expect([...sink.context.flags.values()]).toEqual([expect.stringContaining('REPLICA IDENTITY FULL')])
   })
 
   test('a topic with dots fails with a value for table.name.format', async () => {
@@ -110,6 +113,68 @@ export function sinkCases(scene: Scene): void {
     expect(
       await scene.sql('SELECT CAST(at AS CHAR(19)), CAST(doc AS CHAR(9)), note, twice FROM plain WHERE ok'),
     ).toEqual(times.map(() => '2024-07-01 12:00:00,{"a":[1]},usual,4'))
+  })
+
+  test.each([
+    ['null', '1,2,', []],
+    ['keep', '1,2,tea', []],
+    ['unset', '1,2,tea', [expect.stringMatching(/no field for .name., .* missing.fields=null/)]],
+  ])('an upsert without a field follows missing.fields=%s', async (mode, row, warnings) => {
+    const table = `missing_${mode}`
+    await scene.sql(
+      `CREATE TABLE ${table} (id INT PRIMARY KEY, n INT, name TEXT, unused TEXT, made INT DEFAULT 7)`,
+    )
+    const sink = await scene.sink({ ...BY_KEY, ...(mode !== 'unset' && { 'missing.fields': mode }) })
+    await sink.write(recordsOf(table, [{ n: 0 }, { n: 1, name: 'tea' }], { key: 1 }))
+    expect(sink.context.flags.size).toBe(0)
+    await sink.write(recordsOf(table, [{ n: 2 }], { key: 1 }))
+    expect(await scene.sql(`SELECT id, n, name FROM ${table}`)).toEqual([row])
+    expect([...sink.context.flags.values()]).toEqual(warnings)
+  })
+
+  test('missing.fields=null leaves the columns outside of fields.whitelist alone', async () => {
+    await scene.sql(
+      'CREATE TABLE listed (id INT PRIMARY KEY, a INT, b INT, own INT); INSERT INTO listed VALUES (1, 1, 1, 1)',
+    )
+    const sink = await scene.sink({ ...BY_KEY, 'missing.fields': 'null', 'fields.whitelist': 'a,b' })
+    await sink.write(recordsOf('listed', [{ a: 2 }], { key: 1 }))
+    expect(await scene.sql('SELECT * FROM listed')).toEqual(['1,2,,1'])
+  })
+
+  test('plain JSON keeps its digits, in values and in keys', async () => {
+    await scene.sql(
+      'CREATE TABLE digits (id VARCHAR(9) PRIMARY KEY, exact NUMERIC(30, 18), near DOUBLE PRECISION, price NUMERIC(9, 2))',
+    )
+    const sink = await scene.sink(BY_KEY)
+    const long = '1234567.123456789012345678'
+    const write = (key: string, price: string): Promise<void> =>
+      sink.write(
+        recordsOf('digits', [exactJson(`{"exact":${long},"near":${long},"price":${price}}`)], {
+          key: exactJson(key),
+        }),
+      )
+    await write('1.10', '0.10000000000000001')
+    await write('1.1', '0.2')
+    expect(await scene.sql('SELECT * FROM digits ORDER BY price')).toEqual([
+      `1.10,${long},1234567.123456789,0.10`,
+      `1.1,${long},1234567.123456789,0.20`,
+    ])
+    await expect(write('2', '0.1000000000000000000007')).rejects.toThrow('would change a value')
+  })
+
+  test('exactly.once notices a database that was restored under a running task', async () => {
+    await scene.sql('CREATE TABLE restored (id INT)')
+    const sink = await scene.sink({ 'exactly.once': 'true' })
+    const partition = { topic: 'restored', partition: 0 }
+    const records = recordsOf('restored', [{ id: 1 }, { id: 2 }, { id: 3 }])
+    await sink.assigned([partition])
+    await sink.write(records.slice(0, 2))
+    await scene.sql("UPDATE connect_sink_offsets SET next_offset = 1 WHERE topic = 'restored'")
+    await expect(sink.write(records.slice(2))).rejects.toThrow('has offset 1 for restored-0')
+    const clock = jest.spyOn(performance, 'now').mockReturnValueOnce(Infinity)
+    await expect(sink.tick().finally(() => clock.mockRestore())).rejects.toThrow('probably restored')
+    expect(await sink.assigned([partition])).toEqual([{ ...partition, offset: 1 }])
+    await sink.write(records.slice(1))
   })
 
   test('each refused record is a dead letter, and the others are written once', async () => {

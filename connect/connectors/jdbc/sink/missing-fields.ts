@@ -1,0 +1,51 @@
+/** A record without a schema may omit a field because it is null, or because it is unchanged. Only the user knows which. */
+import type { SinkContext } from '../../../plugin/plugins.ts'
+import type { Database } from '../database/database.ts'
+import type { SETTINGS } from './settings.ts'
+import { type Change, MAX_CONDITIONS } from './statements.ts'
+
+/** While `missing.fields` is unset, warns once for each table in which an omitted field has kept a value. */
+export class MissingFields {
+  readonly #database: Database
+  readonly #context: SinkContext<typeof SETTINGS>
+  readonly #warnedTables = new Set<string>()
+  /** As `table.column`. */
+  readonly #writtenColumns = new Set<string>()
+
+  constructor(database: Database, context: SinkContext<typeof SETTINGS>) {
+    this.#database = database
+    this.#context = context
+  }
+
+  /** Runs before the changes, which have one shape, are written. */
+  async check(changes: readonly Change[]): Promise<void> {
+    const { table, keys, others, omitted } = changes[0]!.shape
+    if (omitted === undefined || this.#warnedTables.has(table)) return
+    for (const name of others) this.#writtenColumns.add(`${table}.${name}`)
+    // A column such as created_at has its value from the database.
+    const columns = omitted
+      .map(({ name, hasDefault }) => ({ name: this.#database.quote(name), hasDefault }))
+      .filter(({ name, hasDefault }) => !hasDefault || this.#writtenColumns.has(`${table}.${name}`))
+      .map(({ name }) => name)
+    for (let from = 0; columns.length > 0 && from < changes.length; from += MAX_CONDITIONS) {
+      const rows = changes
+        .slice(from, from + MAX_CONDITIONS)
+        .map(({ values }) => values.slice(0, keys.length))
+      let position = 0
+      const isRow = (): string =>
+        keys.map((name) => `${name} = ${this.#database.dialect.placeholder((position += 1))}`).join(' AND ')
+      const [counts] = await this.#database.query(
+        `read ${table}`,
+        `SELECT ${columns.map((name) => `count(${name})`).join()} FROM ${table} WHERE ${rows.map(isRow).join(' OR ')}`,
+        rows.flat(),
+      )
+      const kept = columns.filter((_, index) => Number(counts![index]) > 0)
+      if (kept.length === 0) continue
+      this.#warnedTables.add(table)
+      return this.#context.reportLoss(
+        `missing fields ${table}`,
+        `A record of ${changes[from]!.record.origin.topic} has no field for ${kept.join(', ')}, so a row of ${table} has kept its former value. If each record is a whole row, as from Streams, set missing.fields=null and reset the connector's offsets. If records are partial updates, set missing.fields=keep.`,
+      )
+    }
+  }
+}
