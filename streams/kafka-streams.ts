@@ -5,7 +5,7 @@ import { ClosedError, Cluster, type KafkaError, listGroupOffsets } from '../clie
 import { STOP_TIMEOUT_MS, type StopOptions, withStop } from '../client/stop-signal.ts'
 import { StreamsError } from './errors.ts'
 import { pack } from './packed.ts'
-import { explained } from './runtime/failures.ts'
+import { explained, withResetAdvice } from './runtime/failures.ts'
 import { Queries, StoreUnavailableError } from './runtime/queries.ts'
 import { type QueryServer, serveQueries } from './runtime/query-server.ts'
 import { Schemas } from './runtime/schemas.ts'
@@ -207,7 +207,10 @@ export class KafkaStreams {
       await this.#worker.run(this.#stop.signal, afterStep)
     } catch (error) {
       if (this.#tooLate !== undefined || !(error instanceof ClosedError))
-        throw this.#tooLate ?? explained(error, settings.applicationId)
+        throw (
+          this.#tooLate ??
+          withResetAdvice(explained(error, settings.applicationId), around.topics.resetAdvice)
+        )
     } finally {
       ended.abort()
       this.#server?.close()

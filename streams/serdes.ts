@@ -128,7 +128,7 @@ function sortFields(_name: string, value: unknown): unknown {
 }
 
 /** Node 22 has both, but TypeScript's library does not know them. */
-const ExactJson = JSON as unknown as {
+export const ExactJson = JSON as unknown as {
   rawJSON(text: string): unknown
   parse(
     text: string,
@@ -171,7 +171,12 @@ export interface JsonOptions {
 /** A number of up to 15 digits always survives. */
 const MAYBE_LARGE = /(?:^|[\s:,[])-?(?:[\d.]{16}|[\d.]+e[+-]?\d{3})/i
 
-function exactNumber(value: number, source: string, wantsBigints: boolean): number | bigint {
+/** Returns undefined if JavaScript would change the number. */
+export function exactNumber(
+  value: number,
+  source: string,
+  wantsBigints: boolean,
+): number | bigint | undefined {
   const isWhole = /^-?\d+$/.test(source)
   if (isWhole && wantsBigints && !Number.isSafeInteger(value)) return BigInt(source)
   const digitsOf = (number: string): string => number.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '')
@@ -180,7 +185,11 @@ function exactNumber(value: number, source: string, wantsBigints: boolean): numb
   const isSame =
     digits === digitsOf(String(value)) ||
     (!isWhole && digits.length <= 100 && digits === digitsOf(value.toPrecision(digits.length)))
-  if (isSame) return value
+  return isSame ? value : undefined
+}
+
+function refuseNumber(value: number, source: string): never {
+  const isWhole = /^-?\d+$/.test(source)
   throw new RangeError(
     `JavaScript would change the number ${source.slice(0, 60)} to ${value}. ${isWhole ? "To keep it, use json({ largeNumbers: 'bigint' })" : 'To keep it, use your own serde'}. To accept the change, use json({ largeNumbers: 'round' }).`,
   )
@@ -191,7 +200,9 @@ function parseJson(given: Buffer, largeNumbers: JsonOptions['largeNumbers'] = 'r
   try {
     if (largeNumbers === 'round' || !MAYBE_LARGE.test(written)) return JSON.parse(written)
     return ExactJson.parse(written, (_name, value, { source }) =>
-      typeof value === 'number' ? exactNumber(value, source!, largeNumbers === 'bigint') : value,
+      typeof value === 'number'
+        ? (exactNumber(value, source!, largeNumbers === 'bigint') ?? refuseNumber(value, source!))
+        : value,
     )
   } catch (error) {
     if (error instanceof RangeError) throw error
@@ -317,17 +328,28 @@ function jsonInState(
 /** UTF-8 never has this byte. */
 const JSON_MARK = 0xff
 
+function markedJson(
+  write: (value: unknown) => string,
+  largeNumbers: JsonOptions['largeNumbers'],
+): Serde<unknown> {
+  return {
+    encode(value) {
+      // UTF-8 cannot keep half of a surrogate pair.
+      if (typeof value === 'string' && value.isWellFormed()) return value
+      const encoded = Buffer.from(` ${write(value)}`)
+      encoded[0] = JSON_MARK
+      return encoded
+    },
+    decode: (given) =>
+      given[0] === JSON_MARK ? parseJson(given.subarray(1), largeNumbers) : utf8Of(given, 'text'),
+  }
+}
+
 /** The default of stores and repartition topics. A string is UTF-8, and anything else is JSON behind a mark. */
-export const internal = withKeyForm((isKey) => ({
-  encode(value) {
-    // UTF-8 cannot keep half of a surrogate pair.
-    if (typeof value === 'string' && value.isWellFormed()) return value
-    const encoded = Buffer.from(` ${jsonOf(value, isKey, true)}`)
-    encoded[0] = JSON_MARK
-    return encoded
-  },
-  decode: (given) => (given[0] === JSON_MARK ? parseJson(given.subarray(1)) : utf8Of(given, 'text')),
-}))
+export const internal = withKeyForm((isKey) => markedJson((value) => jsonOf(value, isKey, true), 'round'))
+
+/** The same for the keys of a captured table, which may be bigints. 1 and 1n are one key. */
+export const capturedKey = markedJson((key) => jsonOf(key, true, false, true), 'bigint')
 
 /** The plain JSON of a value that `internal` has written. Other bytes stay as they are. */
 export function withoutMark(given: Buffer): Buffer {
@@ -354,6 +376,11 @@ export const textOrJson = withKeyForm((isKey) => ({
     }
   },
 }))
+
+const capturedKeyInOutput: Serde<unknown> = {
+  ...textOrJson,
+  encode: (key) => (typeof key === 'string' ? key : jsonOf(key, true, false, true)),
+}
 
 /** The key, then the end if it is a session, then the start. */
 class WindowedSerde<K> implements Serde<Windowed<K>> {
@@ -406,6 +433,7 @@ export function isSerde(given: unknown): given is Serde<unknown> {
 /** Replaces the internal default, which other programs cannot read. */
 export function forOutput(serde: Serde<unknown>): Serde<unknown> {
   if (serde instanceof WindowedSerde) return new WindowedSerde(forOutput(serde.inner), serde.sizeMs)
+  if (serde === capturedKey) return capturedKeyInOutput
   if (serde === internalKey) return forKeys(textOrJson)
   return serde === internal ? textOrJson : serde
 }

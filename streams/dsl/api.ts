@@ -23,6 +23,7 @@ export {
 } from '../serdes.ts'
 export type { KeyValueStore, SessionStore, WindowEntry, WindowStore } from '../stores/typed-stores.ts'
 export { type SourceOptions, StreamsBuilder, type TableOptions } from './builder.ts'
+export { captured, type CapturedOptions } from './captured.ts'
 export type { CogroupedKStream, SessionCogroup, WindowedCogroup } from './cogrouped-stream.ts'
 export type {
   KGroupedStream,

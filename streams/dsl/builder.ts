@@ -1,11 +1,12 @@
 /** Where a topology starts: the topics that it reads. */
-import { type Flow, read, type Settings } from '../operators/flow.ts'
+import { type Flow, read, repartition, type Settings } from '../operators/flow.ts'
 import { type Table, tableOf } from '../operators/tables.ts'
 import { synchronous } from '../operators/user-functions.ts'
-import { around, type Serde } from '../serdes.ts'
+import { around, capturedKey, type Serde } from '../serdes.ts'
 import { checkTime } from '../stores/typed-stores.ts'
 import { checkName, Graph } from '../topology/graph.ts'
 import type { StreamRecord, Topology } from '../topology/plan.ts'
+import { capturedRow, isCaptured } from './captured.ts'
 import { type Named, SERDES, settingsOf } from './options.ts'
 import { KStream, makeStream } from './stream.ts'
 import { GlobalKTable, KTable } from './table.ts'
@@ -48,6 +49,10 @@ export class StreamsBuilder {
     topic: string,
     options?: TableOptions<K, V>,
   ): GlobalKTable<Given<K>, Given<V>> {
+    if (isCaptured(options?.value))
+      throw new TypeError(
+        'globalTable() cannot read a captured table. Use table(), which joins with any number of partitions.',
+      )
     const table = this.#table('globalTable', topic, options)
     this.#graph.makeGlobal(table.flow.sources[0]!)
     // A view gives the table its store.
@@ -89,9 +94,16 @@ export class StreamsBuilder {
       timeOf &&
       ((record: StreamRecord) =>
         checkTime(timeOf(record.value, record.key, record), 'The result of timestamp()'))
-    return read(this.#graph, this.#graph.name('KSTREAM-SOURCE', settings.name), plans, {
+    const hasEvents = isCaptured(settings.value)
+    const table = method !== 'table' ? undefined : hasEvents ? 'captured' : 'plain'
+    const flow = read(this.#graph, this.#graph.name('KSTREAM-SOURCE', settings.name), plans, {
       ...settings,
       timestamp,
+      table,
     })
+    if (!hasEvents) return flow
+    // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
+    const rows = { ...flow, key: capturedKey, value: capturedRow, placedBy: [] }
+    return table === undefined ? rows : repartition(rows, `${topics[0]}-rows`)
   }
 }

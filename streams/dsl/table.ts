@@ -122,6 +122,13 @@ export class KTable<K, V, Deleted extends null = null> {
     return new KGroupedTable(grouping, this.#makeStream)
   }
 
+  // The overloads with `by` come first. Otherwise TypeScript gives its parameters no types.
+  /** Joins by a foreign key. The result has this table's keys, and follows the changes of both tables. */
+  join<G, O, R = [V, O]>(
+    other: KTable<G, O>,
+    joiner: JoinFunction<K, V, O, R> | undefined,
+    options: NoInfer<ForeignKeyOptions<K, V, G, R>>,
+  ): KTable<K, NonNullable<R>>
   /** Has the keys that both tables have. Without a function, each value is a pair. */
   join<O, R>(
     other: KTable<K, O>,
@@ -129,16 +136,16 @@ export class KTable<K, V, Deleted extends null = null> {
     options?: NoInfer<Stored<K, R>>,
   ): KTable<K, NonNullable<R>>
   join<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V, O]>>): KTable<K, [V, O]>
-  /** Joins by a foreign key. The result has this table's keys, and follows the changes of both tables. */
-  join<G, O, R = [V, O]>(
-    other: KTable<G, O>,
-    joiner: JoinFunction<K, V, O, R> | undefined,
-    options: NoInfer<ForeignKeyOptions<K, V, G, R>>,
-  ): KTable<K, NonNullable<R>>
   join(other: unknown, joiner?: unknown, options?: unknown): unknown {
     return this.#join('join', other, joiner, options)
   }
 
+  /** Joins by a foreign key. The result has this table's keys, and follows the changes of both tables. */
+  leftJoin<G, O, R = [V, O | null]>(
+    other: KTable<G, O>,
+    joiner: JoinFunction<K, V, O | null, R> | undefined,
+    options: NoInfer<ForeignKeyOptions<K, V, G, R>>,
+  ): KTable<K, NonNullable<R>>
   /** Has the keys of this table. */
   leftJoin<O, R>(
     other: KTable<K, O>,
@@ -150,12 +157,6 @@ export class KTable<K, V, Deleted extends null = null> {
     joiner?: undefined,
     options?: NoInfer<Stored<K, [V, O | null]>>,
   ): KTable<K, [V, O | null]>
-  /** Joins by a foreign key. The result has this table's keys, and follows the changes of both tables. */
-  leftJoin<G, O, R = [V, O | null]>(
-    other: KTable<G, O>,
-    joiner: JoinFunction<K, V, O | null, R> | undefined,
-    options: NoInfer<ForeignKeyOptions<K, V, G, R>>,
-  ): KTable<K, NonNullable<R>>
   leftJoin(other: unknown, joiner?: unknown, options?: unknown): unknown {
     return this.#join('leftJoin', other, joiner, options)
   }

@@ -69,9 +69,9 @@ export function read(
   graph: Graph,
   name: string,
   topics: readonly TopicPlan[],
-  { key = text, value = text, timestamp }: Settings & Pick<SourceNode, 'timestamp'>,
+  { key = text, value = text, timestamp, table }: Settings & Pick<SourceNode, 'timestamp' | 'table'>,
 ): Flow {
-  const node = graph.add({ kind: 'source', name, topics, key, value, timestamp })
+  const node = graph.add({ kind: 'source', name, topics, key, value, timestamp, table })
   return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] }
 }
 

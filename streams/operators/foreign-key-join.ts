@@ -4,10 +4,19 @@
  *
  * Each change gets an answer, also in an inner join. Java saves some of them, and can then keep a result whose deletion it has ignored.
  */
-import { internal } from '../serdes.ts'
+import { capturedKey, internal } from '../serdes.ts'
 import { Codec, withLength } from '../stores/fields.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
-import { type Mapper, type Operator, recordOf, type Settings, step, throughTopic, withValue } from './flow.ts'
+import {
+  type Mapper,
+  type Operator,
+  recordOf,
+  type Settings,
+  step,
+  throughTopic,
+  withTraits,
+  withValue,
+} from './flow.ts'
 import type { Joiner, JoinKind } from './join-sides.ts'
 import {
   type Answer,
@@ -47,7 +56,13 @@ export function joinByForeignKey(
     throw new TypeError(
       `${kind}() by a foreign key needs the stored values of its first table. Give the mapValues() or join before it the option store.`,
     )
-  const nameOf = (prefix: string, suffix: string) => graph.name(prefix, settings.name, suffix)
+  // Other joins keep Java's numbers, because running applications have their state under them.
+  const hasCaptured = [left, right].some(({ flow }) => flow.key === capturedKey)
+  const name = settings.name ?? (hasCaptured ? settings.store : undefined)
+  function nameOf(prefix: string, suffix: string): string {
+    const usual = graph.name(prefix, name, suffix)
+    return formerName(name, prefix, suffix) ?? usual
+  }
   const passage = (topic: string, suffix: string, { flow }: Table) => ({
     topic: `${topic}-topic`,
     sink: nameOf('KTABLE-SINK', `${suffix}-sink`),
@@ -70,7 +85,7 @@ export function joinByForeignKey(
   const store = {
     ...keyValueLayout({
       name: nameOf(`${PREFIX}-STATE-STORE`, '-subscription-store'),
-      isNamed: settings.name !== undefined,
+      isNamed: name !== undefined,
       key: right.flow.key,
       value: subscriptionSerde,
     }),
@@ -107,10 +122,27 @@ export function joinByForeignKey(
     own.view.stores,
   )
   return tableOf(
-    { ...joined, sources, key: settings.key ?? left.flow.key, value: settings.value ?? internal },
+    {
+      ...withTraits(joined, { joinsByForeignKey: true }),
+      sources,
+      key: settings.key ?? left.flow.key,
+      value: settings.value ?? internal,
+    },
     nameOf('KTABLE-FK-JOIN-OUTPUT', '-result'),
     graph.storeName('KTABLE-FK-JOIN-OUTPUT', settings.store),
   )
+}
+
+/** A join that gets the generated name of its subscription store as its `name` keeps that store and its two topics. */
+function formerName(name: string | undefined, prefix: string, suffix: string): string | undefined {
+  const [, number] = new RegExp(`^${PREFIX}-STATE-STORE-(\\d{10})$`).exec(name ?? '') ?? []
+  const distance = {
+    '-subscription-registration': -4,
+    '-subscription-store': 0,
+    '-subscription-response': 4,
+  }[suffix]
+  if (number === undefined || distance === undefined) return undefined
+  return `${prefix}-${String(Number(number) + distance).padStart(10, '0')}`
 }
 
 function sideOf(table: Table, name: string): Side {

@@ -80,7 +80,11 @@ export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold
     }
   }
   const sums = step(placed, graph.name(`KTABLE-${fold.kind}`, settings.name), operator, [layout])
-  return store.tableOf({ ...withTraits(sums, fold.commutes ? {} : { needsOrder: true }), key, value })
+  return store.tableOf({
+    ...withTraits(sums, { subtracts: true, ...(!fold.commutes && { prefersOrder: true }) }),
+    key,
+    value,
+  })
 }
 
 /** The last byte says what comes before it. 0: the former value. 1: the new value. 2: the new value's length as a varint, and both. */

@@ -47,7 +47,10 @@ export function joinTable(
   const view = table.view()
   const name = stream.graph.name(kind === 'join' ? 'KSTREAM-JOIN' : 'KSTREAM-LEFTJOIN', settings.name)
   const joined = step(placed, name, lookUp(view, kind, keyOf, joiner), view.stores)
-  return { ...withTraits(joined, { needsOrder: true, looksUp: true }), value: internal }
+  return {
+    ...withTraits(joined, { needsOrder: true, looksUp: true, table: table.flow.node }),
+    value: internal,
+  }
 }
 
 export function joinGlobalTable(

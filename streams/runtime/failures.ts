@@ -2,6 +2,7 @@
 import { type ErrorName, KafkaError, NoPositionError } from '../../client/api.ts'
 import { FENCED, LOST_TRANSACTION, REBALANCE } from '../../client/passing-errors.ts'
 import { reasonOf, StreamsError } from '../errors.ts'
+import { needsReset } from '../reset-advice.ts'
 import { DamagedStateError } from '../state/sqlite.ts'
 
 const PASSING: readonly ErrorName[] = [...REBALANCE, ...LOST_TRANSACTION, ...FENCED]
@@ -15,6 +16,12 @@ export function passes(error: unknown): boolean {
 export function explained(error: unknown, applicationId: string): unknown {
   const message = error instanceof KafkaError ? messageOf(error, applicationId) : undefined
   return message === undefined ? error : new StreamsError(message, { cause: error })
+}
+
+/** Stores and serdes do not know the command for a reset. */
+export function withResetAdvice(error: unknown, advice: string): unknown {
+  if (!(error instanceof StreamsError && needsReset(error))) return error
+  return new StreamsError(`${error.message} ${advice}`, { cause: error.cause, place: error.place })
 }
 
 function messageOf(error: KafkaError, applicationId: string): string | undefined {

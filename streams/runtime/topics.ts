@@ -74,7 +74,7 @@ export class Topics {
     ]
   }
 
-  get #resetAdvice(): string {
+  get resetAdvice(): string {
     const { applicationId, cluster } = this.#settings
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic))
     return `To compute the state again, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`
@@ -116,7 +116,7 @@ export class Topics {
       this.#topology,
       this.#settings.applicationId,
       this.#counts,
-      this.#resetAdvice,
+      this.resetAdvice,
     )
     if (missing.length > 0) {
       await this.#checkHistory(offsets, missing, formerChangelogs)
@@ -148,7 +148,7 @@ export class Topics {
     const oldestMs = (marks.get(`${plan.name}:latest`) ?? Infinity) - (plan.retentionMs ?? 0)
     if (position.cutAtMs !== undefined && keptMs >= 0 && oldestMs < position.cutAtMs - keptMs)
       throw new StreamsError(
-        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. ${this.#resetAdvice}\nTo go on with the rest instead: kafka-configs --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --alter --topic ${topic} --add-config retention.ms=-1`,
+        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. ${this.resetAdvice}\nTo go on with the rest instead: kafka-configs --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --alter --topic ${topic} --add-config retention.ms=-1`,
       )
     position.cutAtMs = undefined
   }
@@ -158,7 +158,7 @@ export class Topics {
     const before = String([...this.#counts.values()])
     await this.#need([...new Set([...this.sources, ...this.changelogs.keys(), ...this.#globals])], deleted)
     if (before !== String([...this.#counts.values()]))
-      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts, this.#resetAdvice)
+      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts, this.resetAdvice)
   }
 
   async #need(
@@ -206,7 +206,7 @@ export class Topics {
       const [name, shape] = shapeMark(store)
       if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
         throw new StreamsError(
-          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.#resetAdvice}`,
+          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.resetAdvice}`,
         )
       const stored = missing.includes(topic) ? 0 : (marks.get(formatMark(store)[0]) ?? 0)
       for (const [index, wanted] of (store.formats ?? []).entries()) {
@@ -220,7 +220,7 @@ export class Topics {
         )
           continue
         throw new StreamsError(
-          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it wants ${wanted}. Undo the change of the serde, or give the store a new name. ${this.#resetAdvice}`,
+          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it wants ${wanted}. Undo the change of the serde, or give the store a new name. ${this.resetAdvice}`,
         )
       }
     }
@@ -246,7 +246,7 @@ export class Topics {
     if (now.length > offsets.length) return
     if (now.length > 0)
       return warn(
-        `The offsets of ${moved.join(', ')} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. ${this.#resetAdvice}`,
+        `The offsets of ${moved.join(', ')} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. ${this.resetAdvice}`,
       )
     const reset = (topics: readonly string[], to: string): string[] =>
       topics.length === 0
@@ -262,7 +262,7 @@ export class Topics {
       ...reset(this.repartitions, '--to-latest'),
     ]
     throw new StreamsError(
-      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. ${this.#resetAdvice}\nTo keep the state instead, and go on from the TIME of the last stop: ${commands.join('; ')}`,
+      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. ${this.resetAdvice}\nTo keep the state instead, and go on from the TIME of the last stop: ${commands.join('; ')}`,
     )
   }
 
@@ -312,7 +312,7 @@ export class Topics {
   ): Promise<void> {
     const { warn } = this.#settings
     if (this.#historyOf(offsets).length === 0) return
-    const again = this.#resetAdvice
+    const again = this.resetAdvice
     const lost = missing.find((topic) => formerChangelogs.includes(topic))
     if (lost !== undefined)
       throw new StreamsError(
@@ -324,7 +324,7 @@ export class Topics {
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? [])
     if (unused.length > 0)
       throw new StreamsError(
-        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep a changelog, give its store the name in that topic. To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`,
+        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`,
       )
     for (const store of stores)
       warn(
@@ -364,7 +364,7 @@ export class Topics {
     const unnamed = names.flatMap((name) => this.changelogs.get(name) ?? []).filter(({ isNamed }) => !isNamed)
     if (unnamed.length > 0)
       warn(
-        `The number in store ${unnamed.map(({ name }) => name).join(', ')} changes when you add a step. Give each store a name.`,
+        `The number in store ${unnamed.map(({ name }) => name).join(', ')} changes when you add a step. Give each store a name.${joinAdvice(unnamed.map(({ name }) => name))}`,
       )
   }
 
@@ -386,4 +386,12 @@ export class Topics {
 
 function deleted(topic: string): string {
   return `Topic ${topic} was deleted while the application ran. Start the application again.`
+}
+
+/** The option `store` of a join by foreign key names only the store of its results. */
+function joinAdvice(names: readonly string[]): string {
+  return names
+    .flatMap((name) => /KTABLE-FK-JOIN-SUBSCRIPTION-STATE-STORE-\d+/.exec(name)?.[0] ?? [])
+    .map((store) => ` A join by foreign key keeps its state with the option { name: '${store}' }.`)
+    .join('')
 }

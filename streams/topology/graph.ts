@@ -181,7 +181,7 @@ function exact(serde: Serde<unknown>): Serde<unknown> {
       const [theirs, ours] = [pack(bytes), pack(serde.encode(key))]
       if (theirs === ours) return key
       throw new TypeError(
-        `The key is ${shown(theirs)} in the topic, but its serde writes ${shown(ours)}, so a join would miss it. Use a key serde that writes the same bytes as the topic's producer.`,
+        `The key is ${shown(theirs)} in the topic, but its serde writes ${shown(ours)}, so a join would miss it. Use a key serde that writes the same bytes as the topic's producer. For Debezium's events, use builder.table(topic, captured({ store })).`,
       )
     },
   }

@@ -6,6 +6,14 @@ import type { SourceNode, StorePlan, TopicPlan } from './plan.ts'
 export interface Traits {
   /** Another order of its records may give other final results. */
   needsOrder?: true
+  /** The same, but only for unusual functions, such as a table's sum that is a list. Behind a loop, it does without order. */
+  prefersOrder?: true
+  /** It takes the former values of a table's rows out of its sums. */
+  subtracts?: true
+  /** It gives the results of a join by foreign key. They end up right, but the updates on the way depend on timing. */
+  joinsByForeignKey?: true
+  /** The table in which it looks up rows. */
+  table?: GraphNode
   /** It makes a record of each update of a table. Their number depends on the order and on the cache. */
   givesUpdates?: true
   /** Its results depend only on which records it gets. */
@@ -85,7 +93,15 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
     .flatMap(groupOf)
     .filter(({ plan }) => plan.kind === 'source')
   const countUpdates = having('counts').filter((node) => isBehind(node, having('givesUpdates')))
-  const feedOrder = upstream([...having('needsOrder'), ...countUpdates, ...moveStreamTime])
+  const needOrder = [
+    ...having('needsOrder'),
+    ...having('prefersOrder').filter((node) => !isBehind(node, loops)),
+    ...countUpdates,
+  ]
+  const feedOrder = upstream([...needOrder, ...moveStreamTime])
+  const isBehindForeignKey = (node: GraphNode | undefined) =>
+    node !== undefined && isBehind(node, having('joinsByForeignKey'))
+  const unreliable = needOrder.filter((node) => [node, node.traits.table].some(isBehindForeignKey))
   const feedLookUps = upstream(having('looksUp').flatMap((node) => sharingWith(node, all)))
   const feedClocks = upstream(having('hasClock'))
   const feedAsync = reached(
@@ -149,12 +165,20 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
         .flatMap(topicsOf)
         .flatMap(({ name, isRepartition }) => (isRepartition ? [] : name)),
       warnings: [
+        ...unreliable
+          .filter((node) => group.includes(node) && !isBehind(node, unreliable))
+          .map(({ plan, traits }) =>
+            isBehindForeignKey(traits.table)
+              ? `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, …).selectKey(foreignKey).join(second, …).`
+              : `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`,
+          ),
         ...loops
           .filter((node) => group.includes(node) && isOrdered(node))
           .flatMap(topicsOf)
+          .filter(({ name }) => name.endsWith('-repartition'))
           .map(
             ({ name }) =>
-              `The records of topic ${name} return to the tasks that they came from, so the other inputs of these tasks cannot wait for them. Later joins, windows and folds may give other results in a replay.${name.endsWith('-repartition') ? ' To keep the order, call repartition() on the other inputs too.' : ''}`,
+              `The records of topic ${name} return to the tasks that they came from, so the other inputs of these tasks cannot wait for them. Later joins, windows and folds may give other results in a replay. To keep the order, call repartition() on the other inputs too.`,
           ),
         ...group
           .filter(isOrdered)

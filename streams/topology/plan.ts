@@ -61,6 +61,8 @@ export interface SourceNode {
   readonly value: Serde<unknown>
   /** Replaces the timestamp that the record has in Kafka. A tombstone gets the time of its partition instead. */
   readonly timestamp?: ((record: StreamRecord) => number) | undefined
+  /** Set if `builder.table` reads the topic. */
+  readonly table?: 'plain' | 'captured' | undefined
 }
 
 export interface ProcessorNode {

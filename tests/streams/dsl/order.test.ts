@@ -10,11 +10,24 @@ const processed = (builder: StreamsBuilder) =>
         forward(value),
   )
 
+const located = (b: StreamsBuilder) =>
+  b
+    .table('customers')
+    .join(b.table('cities'), String, { by: String })
+    .join(b.table('countries'), String, { by: String })
+
 test.each<[RegExp, (builder: StreamsBuilder) => unknown]>([
   [
     /writes topic between and reads it again/,
     (b) => [b.stream('in').to('between'), counted(b.stream('between'))],
   ],
+  [/^$/, (b) => located(b).groupBy(String).reduce(String, String)],
+  [
+    /^Step late joins a stream with the result(?!.*(Step|The records))/,
+    (b) => counted(b.stream('in').join(located(b), String, { name: 'late' })),
+  ],
+  [/^Step \S+ depends on the order(?!.*(Step|The records))/, (b) => counted(located(b).toStream())],
+  [/^$/, (b) => b.stream('in').join(b.table('customers'), String).selectKey(String).join(b.table('cities'))],
   [/holds results for a later window/, (b) => counted(counted(processed(b)))],
   [
     /feeds both a join and a window/,

@@ -1,0 +1,179 @@
+/** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
+import { Buffer } from 'node:buffer'
+
+import { refillAdvice, ResetNeeded } from './reset-advice.ts'
+import { ExactJson, exactNumber, type Serde, shown, text } from './serdes.ts'
+
+type Fields = Record<string, unknown>
+
+/** The parts of JsonConverter's schema that change how a value is read. */
+interface Schema {
+  readonly type?: string
+  readonly name?: string
+  readonly field?: string
+  readonly fields?: readonly Schema[]
+  readonly items?: Schema
+  readonly parameters?: { readonly scale?: string }
+}
+
+interface Message {
+  readonly schema?: Schema | undefined
+  readonly payload: unknown
+}
+
+/** A JSON number as it was written. */
+class Digits {
+  readonly source: string
+
+  constructor(source: string) {
+    this.source = source
+  }
+}
+
+const DECIMAL = 'org.apache.kafka.connect.data.Decimal'
+const UNAVAILABLE = '__debezium_unavailable_value'
+const UNAVAILABLE_BYTES = Buffer.from(UNAVAILABLE)
+/** The placeholder in a column of text, bytes, UUIDs or hstore. */
+const UNAVAILABLE_TEXTS = new Set([
+  UNAVAILABLE,
+  UNAVAILABLE_BYTES.toString('base64'),
+  UNAVAILABLE_BYTES.toString('hex'),
+  'b68a35a7-17ad-35b3-af2a-ae46edb4545a',
+  JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE }),
+])
+
+/** Without a serde, it reads what JsonConverter writes. */
+export function keyDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) => unknown {
+  const read = readerOf(serde)
+  return (bytes) => {
+    const { schema, payload } = read(bytes)
+    const key = plain(payload, schema)
+    const columns = isFields(key) ? Object.values(key) : []
+    return columns.length === 1 ? columns[0] : key
+  }
+}
+
+/** The function returns null for a deleted row. */
+export function rowDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) => unknown {
+  const read = readerOf(serde)
+  return (bytes) => {
+    const { schema, payload } = read(bytes)
+    const { op, after, source } = Object(payload) as Fields
+    if (payload === null || op === 'd') return null
+    if (op === 't')
+      throw new ResetNeeded(`The table was truncated, and its rows got no deletes. ${refillOf(source)}`)
+    if (typeof op !== 'string' || !isFields(after))
+      throw new TypeError(
+        `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`,
+      )
+    const row = plain(after, fieldOf(schema, 'after')) as Fields
+    const missing = Object.keys(row).find((column) => isUnavailable(row[column]))
+    if (missing === undefined) return row
+    throw new ResetNeeded(
+      `Column ${missing} has ${UNAVAILABLE} instead of its value. Give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`,
+    )
+  }
+}
+
+function refillOf(source: unknown): string {
+  const { schema, table } = Object(source) as Record<string, string | undefined>
+  return refillAdvice(schema && table && `${schema}.${table}`)
+}
+
+function readerOf(serde: Serde<unknown> | undefined): (bytes: Buffer) => Message {
+  if (serde !== undefined) return (bytes) => ({ payload: serde.decode(bytes) })
+  // The schema is most of a record, and seldom changes.
+  let last: { readonly prefix: string; readonly schema: Schema } | undefined
+  return (bytes) => {
+    if (bytes[0] === 0)
+      throw new TypeError(
+        'The bytes begin with the id of a schema. Give captured() the serdes of the converter, such as { key: avro(registry), value: avro(registry) }.',
+      )
+    const written = text.decode(bytes)
+    if (last !== undefined && written.startsWith(last.prefix))
+      return {
+        schema: last.schema,
+        payload: parse(written.slice(last.prefix.length, written.lastIndexOf('}'))),
+      }
+    const parsed = parse(written)
+    if (!hasSchema(parsed)) return { payload: parsed }
+    const { schema } = JSON.parse(written) as { schema: Schema }
+    last = { prefix: `{"schema":${JSON.stringify(schema)},"payload":`, schema }
+    return { schema, payload: parsed.payload }
+  }
+}
+
+function hasSchema(parsed: unknown): parsed is Message {
+  return isFields(parsed) && 'payload' in parsed && (parsed['schema'] === null || isFields(parsed['schema']))
+}
+
+function parse(written: string): unknown {
+  return ExactJson.parse(written, (_name, value, { source }) =>
+    typeof value === 'number' ? new Digits(source!) : value,
+  )
+}
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Digits)
+}
+
+function fieldOf(schema: Schema | undefined, name: string): Schema | undefined {
+  return schema?.fields?.find(({ field }) => field === name)
+}
+
+/** Returns a value that JSON can keep, apart from bigints. */
+function plain(value: unknown, schema?: Schema): unknown {
+  if (value instanceof Digits) return numberOf(value.source, schema)
+  if (typeof value === 'string' && schema?.name === DECIMAL)
+    return decimalOf(unscaledOf(value), Number(schema.parameters?.scale))
+  if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
+  if (ArrayBuffer.isView(value)) return Buffer.from(value as Uint8Array).toString('base64')
+  if (Array.isArray(value)) return value.map((item) => plain(item, schema?.items))
+  if (!isFields(value)) return value ?? null
+  if (typeof value['toJSON'] === 'function') return plain(parse(JSON.stringify(value)))
+  const fields = Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, plain(field, fieldOf(schema, name))]),
+  )
+  // Among the types of columns, only Debezium's VariableScaleDecimal and Protobuf's Decimal have these fields.
+  const { scale, value: unscaled } = fields
+  return typeof scale === 'number' && typeof unscaled === 'string'
+    ? decimalOf(unscaledOf(unscaled), scale)
+    : fields
+}
+
+function numberOf(source: string, schema: Schema | undefined): unknown {
+  if (schema?.type === 'float' || schema?.type === 'double') return Number(source)
+  const exact = schema?.name === DECIMAL ? undefined : exactNumber(Number(source), source, true)
+  if (exact !== undefined) return exact
+  const [, whole, fraction = '', exponent = 0] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(source)!
+  return decimalOf(BigInt(whole + fraction), fraction.length - Number(exponent))
+}
+
+function unscaledOf(base64: string): bigint {
+  const bytes = Buffer.from(base64, 'base64')
+  if (base64 === '' || bytes.toString('base64') !== base64)
+    throw new TypeError(`A decimal must be Base64 or a number, but is ${shown(base64)}.`)
+  return BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`))
+}
+
+/** More digits than Postgres has. */
+const MAX_SCALE = 200_000
+
+/** -1250n with the scale 2 is '-12.50'. */
+function decimalOf(unscaled: bigint, scale: number): string {
+  if (!Number.isInteger(scale) || Math.abs(scale) > MAX_SCALE)
+    throw new RangeError(`A decimal cannot have the scale ${scale}.`)
+  if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale))
+  if (unscaled < 0n) return `-${decimalOf(-unscaled, scale)}`
+  const digits = String(unscaled).padStart(scale + 1, '0')
+  return `${digits.slice(0, -scale)}.${digits.slice(-scale)}`
+}
+
+function isUnavailable(value: unknown): boolean {
+  if (typeof value === 'string') return UNAVAILABLE_TEXTS.has(value)
+  if (!Array.isArray(value)) return isFields(value) && value[UNAVAILABLE] === UNAVAILABLE
+  if (value.length === 1) return isUnavailable(value[0])
+  return (
+    value.length === UNAVAILABLE_BYTES.length && value.every((item, at) => item === UNAVAILABLE_BYTES[at])
+  )
+}

@@ -1,0 +1,52 @@
+/** The options that read a topic of change events as its database table. */
+import { keyDecoder, rowDecoder } from '../change-events.ts'
+import { json, type Serde } from '../serdes.ts'
+import type { StreamRecord } from '../topology/plan.ts'
+import { type Named, SERDES, settingsOf } from './options.ts'
+
+export interface CapturedOptions<K, V> extends Named {
+  /** The name of the store, for queries. */
+  readonly store?: string
+  /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's, with or without schemas. */
+  readonly key?: Serde<unknown>
+  /** The same for the change events. */
+  readonly value?: Serde<unknown>
+  /** Gives a row's time in milliseconds. */
+  readonly timestamp?: (row: NonNullable<V>, key: K, record: StreamRecord<K, V>) => number
+}
+
+/** The form of captured rows in stores, internal topics and outputs. */
+export const capturedRow = json({ largeNumbers: 'bigint' })
+
+const eventSerdes = new WeakSet<Serde<unknown>>()
+
+export function isCaptured(value: Serde<unknown> | undefined): boolean {
+  return value !== undefined && eventSerdes.has(value)
+}
+
+/**
+ * For `builder.table(topic, captured({ store }))`. Values are the rows of Debezium's events. The key is the value of the primary key,
+ * or an object if that has several columns.
+ */
+export function captured<V = Record<string, unknown>, K = unknown>(
+  options?: CapturedOptions<K, V>,
+): Omit<CapturedOptions<K, V>, 'key' | 'value'> & { readonly key: Serde<K>; readonly value: Serde<V> } {
+  const given = settingsOf('captured', options, [...SERDES, 'store', 'timestamp'])
+  const key = serdeOf<K>(given.key, keyDecoder, (id) => (typeof id === 'object' ? id : { id }))
+  const value = serdeOf<V>(given.value, rowDecoder, (after) => ({ op: 'c', after }))
+  eventSerdes.add(value)
+  return { ...options, key, value }
+}
+
+/** Only a TestDriver encodes with it. */
+function serdeOf<T>(
+  inner: Serde<unknown> | undefined,
+  decoderOf: typeof keyDecoder,
+  messageOf: (value: T) => unknown,
+): Serde<T> {
+  return {
+    schemas: inner?.schemas,
+    decode: decoderOf(inner) as Serde<T>['decode'],
+    encode: (value) => (inner ?? capturedRow).encode(messageOf(value)),
+  }
+}

@@ -1,0 +1,95 @@
+import { uuidOf } from '../../../connect/connectors/unavailable-value.ts'
+import { avro, SchemaRegistry } from '../../../schemas/api.ts'
+import { captured, StreamsBuilder, TestDriver, text } from '../../../streams/api.ts'
+import { drive } from './drive.ts'
+
+const DECIMAL = { type: 'bytes', name: 'org.apache.kafka.connect.data.Decimal', parameters: { scale: '2' } }
+const UNAVAILABLE = Buffer.from('__debezium_unavailable_value')
+
+/** An event whose row has the one column `c`. */
+function event(column: string, type?: object): Buffer {
+  const payload = `{"after":{"c":${column}},"source":{"schema":"public","table":"t"},"op":"u"}`
+  const schema = { type: 'struct', fields: [{ field: 'after', fields: [{ ...type, field: 'c' }] }] }
+  return Buffer.from(type ? `{"schema":${JSON.stringify(schema)},"payload":${payload}}` : payload)
+}
+
+const { key, value } = captured()
+
+test.each<[string, object | undefined, unknown]>([
+  ['"+x4="', DECIMAL, '-12.50'],
+  ['12345678901234567890.10', DECIMAL, '12345678901234567890.10'],
+  ['1.0E-7', DECIMAL, '0.00000010'],
+  ['["AQ==",null]', { type: 'array', items: DECIMAL }, ['0.01', null]],
+  ['{"scale":3,"value":"AQ=="}', undefined, '0.001'],
+  ['1234567.123456789012345678', undefined, '1234567.123456789012345678'],
+  ['1.5', undefined, 1.5],
+  ['9007199254740993', { type: 'int64' }, 9007199254740993n],
+  ['100000000000000000000', { type: 'double' }, 1e20],
+  ['null', { type: 'int32', default: 7 }, null],
+])('the column %s keeps its value', (column, type, c) => {
+  // The second record finds its schema parsed.
+  for (const _ of [1, 2]) expect(value.decode(event(column, type))).toEqual({ c })
+})
+
+test.each([
+  ['{"id":1}', 1],
+  ['{"schema":{"type":"struct"},"payload":{"id":"a"}}', 'a'],
+  ['{"schema":1,"payload":2}', { schema: 1, payload: 2 }],
+])('the key %s is %j', (written, wanted) => expect(key.decode(Buffer.from(written))).toEqual(wanted))
+
+test.each(
+  [String(UNAVAILABLE), UNAVAILABLE.toString('base64'), [uuidOf(UNAVAILABLE)], [...UNAVAILABLE]].map((one) =>
+    JSON.stringify(one),
+  ),
+)('the placeholder %s is no data', (column) => {
+  expect(() => value.decode(event(column))).toThrow(/Column c has .*table=public.t&emptied=true/)
+})
+
+test('what is no row is refused', () => {
+  expect(() => value.decode(event('"N/A"', DECIMAL))).toThrow('must be Base64')
+  expect(() => value.decode(Buffer.from('{"op":"t"}'))).toThrow('truncated')
+  expect(() => value.decode(Buffer.from('{"id":1}'))).toThrow('ExtractNewRecordState')
+  expect(() => value.decode(Buffer.alloc(6))).toThrow('avro(registry)')
+  expect(() => new StreamsBuilder().globalTable('t', captured())).toThrow('Use table()')
+})
+
+test('a test pipes plain rows, and an output gets plain keys and rows', () => {
+  const driver = drive((b) =>
+    b
+      .table('in', captured({ store: 'rows' }))
+      .toStream()
+      .to('out'),
+  )
+  for (const id of ['a', 2n ** 60n, { b: 1, a: 2 }]) driver.input('in').pipe({ n: 2n ** 60n }, { key: id })
+  expect(driver.output('out', { key: text, value: text }).readAll()).toMatchObject(
+    ['a', '1152921504606846976', '{"a":2,"b":1}'].map((id) => ({
+      key: id,
+      value: '{"n":1152921504606846976}',
+    })),
+  )
+})
+
+test('Avro gives the same rows, with serdes that only read', async () => {
+  const registry = new SchemaRegistry({ urls: 'http://127.0.0.1:1' })
+  const record = (name: string, fields: object) => ({
+    type: 'record',
+    name,
+    fields: Object.entries(fields).map(([field, type]) => ({ name: field, type })),
+  })
+  const row = record('Row', {
+    price: { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2 },
+    photo: 'bytes',
+  })
+  const builder = new StreamsBuilder()
+  builder.table('in', captured({ store: 'rows', key: avro(registry), value: avro(registry) }))
+  const written = {
+    key: avro(registry, { schema: record('Key', { id: 'long' }) }),
+    value: avro(registry, { schema: record('Envelope', { op: 'string', after: ['null', row] }) }),
+  }
+  const driver = await TestDriver.open(builder.build(), { topics: { in: written } })
+  driver.input('in').pipe({ op: 'c', after: { price: '1.50', photo: Buffer.of(1) } }, { key: { id: 1 } })
+  expect(driver.store('rows').get(1)).toEqual({ price: '1.50', photo: 'AQ==' })
+  driver.input('in').pipe({ op: 'd', after: null }, { key: { id: 1 } })
+  expect(driver.store('rows').get(1)).toBeUndefined()
+  driver.close()
+})
