@@ -20,8 +20,10 @@ import type { Sink, SinkWriter, StoredOffset } from '../plugin/plugins.ts'
 import { settingsOf } from '../plugin/read-settings.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { FreezeWatch } from './freeze-watch.ts'
+import { MissedDeletes } from './missed-deletes.ts'
 import { lastRecordOf } from './stored-offset.ts'
 import { contextOf, type TaskParts } from './task-parts.ts'
+import { cleanupOf } from './topic-cleanup.ts'
 
 const TICK_MS = 1000
 /** The group has taken a commit so recently that no other task can have the partitions. */
@@ -43,9 +45,11 @@ class SinkTask {
   /** By the name of the partition. */
   readonly #safe = new Map<string, PartitionOffset>()
   readonly #committed = new Map<string, number>()
+  readonly #committedMetadata = new Map<string, string>()
   readonly #topics = new Set<string>()
   /** The ids of the topics that the writer needs whole, by their names. */
   readonly #wholeTopics = new Map<string, string>()
+  #deletes: MissedDeletes | undefined
   #batch: readonly ConsumedRecord[] = []
   #rejections: Promise<void>[] = []
   #maxRecords = Infinity
@@ -99,6 +103,7 @@ class SinkTask {
       })
       this.#maxRecords = writer.firstBatchRecords ?? Infinity
       if (writer.needsWholeTopics && order.task.index === 0) await this.#checkFormerTopics()
+      if (writer.appliesDeletes) this.#deletes = new MissedDeletes(this.#cluster, health)
       this.#subscribe(writer)
       await this.#work(writer)
     } catch (error) {
@@ -114,26 +119,29 @@ class SinkTask {
 
   #subscribe(writer: SinkWriter): void {
     const { topics, 'topics.regex': pattern } = this.#settings
+    const isCopy = writer.needsWholeTopics === true || writer.appliesDeletes === true
     const drop = async (partitions: readonly TopicPartition[]): Promise<void> => {
       for (const name of partitions.map(partitionName))
-        for (const map of [this.#safe, this.#committed]) map.delete(name)
+        for (const map of [this.#safe, this.#committed, this.#committedMetadata]) map.delete(name)
+      for (const partition of partitions) this.#deletes?.revoked(partition)
       await writer.revoked?.(partitions)
     }
     this.#consumer.subscribe(pattern ? (topic) => pattern.matches(topic) : topics, {
       onAssigned: async (partitions) => {
-        if (partitions.length === 0 || !writer.assigned) return
+        if (partitions.length === 0 || !(writer.assigned || writer.appliesDeletes)) return
         await this.#cluster.metadata([...new Set(partitions.map(({ topic }) => topic))])
-        const committed = writer.needsWholeTopics ? await this.#consumer.committed(partitions) : []
+        const committed = isCopy ? await this.#consumer.committed(partitions) : []
         const groupOffsets = new Map(committed.map((one) => [partitionName(one), one.offset]))
         const assigned = partitions.map((one) => {
           const known = this.#cluster.topic(one.topic)
-          const groupOffset = groupOffsets.get(partitionName(one))
+          const groupOffset = writer.needsWholeTopics ? groupOffsets.get(partitionName(one)) : undefined
           return { ...one, topicId: known?.errorCode ? undefined : known?.topicId, groupOffset }
         })
         for (const { topic, topicId } of writer.needsWholeTopics ? assigned : [])
           if (topicId && !this.#wholeTopics.has(topic)) this.#wholeTopics.set(topic, topicId)
-        const starts = await writer.assigned(assigned)
-        if (writer.needsWholeTopics) await this.#checkBeginnings(partitions, [...starts, ...committed])
+        const starts = (await writer.assigned?.(assigned)) ?? []
+        await this.#deletes?.assigned(partitions, committed, starts)
+        if (isCopy) await this.#checkBeginnings(partitions, [...starts, ...committed])
         for (const start of starts) if (await this.#isValid(start)) this.#consumer.seek(start, start.offset)
       },
       onRevoked: (partitions) => this.#commit().then(() => drop(partitions)),
@@ -149,8 +157,15 @@ class SinkTask {
     const queries = partitions
       .filter((one) => !begun.has(partitionName(one)))
       .map((one) => ({ ...one, timestamp: EARLIEST }))
-    for (const first of queries.length > 0 ? await listOffsets(this.#cluster, queries) : [])
-      if (!first.error && first.offset > 0)
+    const firsts = await listOffsets(this.#cluster, queries)
+    const cut = firsts.flatMap((first) => (!first.error && first.offset > 0 ? first : []))
+    const cleanups = await cleanupOf(
+      this.#cluster,
+      cut.map(({ topic }) => topic),
+    )
+    // A topic without retention was emptied on purpose, as before a snapshot.
+    for (const first of cut)
+      if (cleanups.get(first.topic)?.hasRetention ?? true)
         this.#parts.health.reportLoss(
           first.topic,
           `${partitionName(first)} begins at offset ${first.offset}, so the copy may lack older rows. Let the source read the table again.`,
@@ -219,11 +234,13 @@ class SinkTask {
         timeoutMs: Math.min(tickMs, commitMs) - performance.now(),
         maxRecords: Math.min(this.#maxRecords, this.#consumer.settings.maxPollRecords),
       })
+      this.#deletes?.polled(this.#batch, this.#consumer.positions())
       using _ = health.waitsFor('its destination, or for a commit in Kafka')
       if (this.#batch.length > 0 && !(await this.#writeAsOwner(writer))) continue
       this.#markSafe(writer, this.#consumer.positions())
       if (performance.now() >= tickMs) {
         this.#noticeDeletions()
+        this.#deletes?.tick()
         await writer.tick?.()
         this.#markSafe(writer, this.#consumer.positions())
         tickMs = performance.now() + TICK_MS
@@ -356,7 +373,11 @@ class SinkTask {
   }
 
   async #commit(): Promise<void> {
-    const changed = [...this.#safe].filter(([name, { offset }]) => this.#committed.get(name) !== offset)
+    const changed = [...this.#safe].filter(
+      ([name, { offset }]) =>
+        this.#committed.get(name) !== offset ||
+        (this.#committedMetadata.get(name) ?? '') !== this.#metadataOf(name),
+    )
     try {
       if (changed.length > 0) await this.#store(changed)
     } catch (error) {
@@ -366,11 +387,19 @@ class SinkTask {
   }
 
   async #store(offsets: readonly (readonly [string, PartitionOffset])[]): Promise<void> {
-    await this.#consumer.commit(offsets.map(([, offset]) => offset))
-    for (const [name, { offset }] of offsets) {
+    const commits = offsets.map(
+      ([name, offset]) => [name, { ...offset, metadata: this.#metadataOf(name) }] as const,
+    )
+    await this.#consumer.commit(commits.map(([, commit]) => commit))
+    for (const [name, { offset, metadata }] of commits) {
+      this.#committedMetadata.set(name, metadata)
       this.#hasMoved ||= this.#committed.get(name) !== offset
       this.#committed.set(name, offset)
     }
+  }
+
+  #metadataOf(name: string): string {
+    return this.#deletes?.metadataOf(name) ?? ''
   }
 
   /** A static member stays in its group when it closes. A failed task makes use of that, but a stopped task must go. */

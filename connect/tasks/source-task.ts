@@ -6,23 +6,21 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
 
 import { describeConfigs } from '../../client/admin/configs.ts'
-import { LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import { Producer, producerOptionsOf } from '../../client/producer/producer.ts'
 import { Entry, type ProducerRecord } from '../../client/producer/record.ts'
 import type { KafkaError } from '../../common/protocol/errors.ts'
 import { SerialQueue } from '../../common/runtime/queue.ts'
 import { SOURCE_TABLE, type SourceSettings } from '../config/connector-keys.ts'
-import { newTopicOf } from '../config/topic-rules.ts'
 import { jsonText } from '../convert/json-text.ts'
 import type { ConnectRecord, Flat, Position, SourceRecord } from '../plugin/data.ts'
 import type { Source, SourceItem } from '../plugin/plugins.ts'
 import { settingsOf } from '../plugin/read-settings.ts'
-import { ensureTopic } from '../store/ensure-topic.ts'
 import { identityOf, SourceOffsets } from '../store/offsets.ts'
 import { FreezeWatch } from './freeze-watch.ts'
 import { messageOf } from './order.ts'
 import type { Encoded } from './pipeline.ts'
+import { TaskTopics } from './source-topics.ts'
 import { contextOf, sentence, type TaskParts } from './task-parts.ts'
 
 const TRANSACTION_MS = 100
@@ -57,6 +55,7 @@ class SourceTask {
   readonly #parts: TaskParts
   readonly #settings: SourceSettings
   readonly #admin: Cluster
+  readonly #ownTopics: TaskTopics
   readonly #producer: Producer
   readonly #intervalMs: number
   readonly #ended = new AbortController()
@@ -84,6 +83,7 @@ class SourceTask {
     this.#admin = admin
     this.#signal = AbortSignal.any([parts.signal, this.#ended.signal])
     const settings = (this.#settings = settingsOf(SOURCE_TABLE, properties))
+    this.#ownTopics = new TaskTopics(parts, admin, settings['topic.creation.groups'])
     const boundaryMs =
       settings['transaction.boundary'] === 'poll'
         ? TRANSACTION_MS
@@ -157,7 +157,8 @@ class SourceTask {
     for await (const next of source.read({
       ...context,
       offsets,
-      filledTopics: (topics) => this.#filledTopics(topics),
+      filledTopics: (topics) => this.#ownTopics.filled(topics),
+      topics: this.#ownTopics,
       onStored: (listener) => void this.#listeners.push(listener),
       reject: (error) => this.#reject(messageOf(error), error),
     })) {
@@ -180,15 +181,6 @@ class SourceTask {
       await Promise.all([this.#producer.room(), this.#logging])
       turnEndsMs = performance.now() + TURN_MS
     }
-  }
-
-  async #filledTopics(names: readonly string[]): Promise<string[]> {
-    const { topics } = await this.#admin.refresh([...names])
-    const queries = topics.flatMap(({ name, partitions }) =>
-      partitions.map((_, partition) => ({ topic: name!, partition, timestamp: LATEST })),
-    )
-    const ends = queries.length > 0 ? await listOffsets(this.#admin, queries) : []
-    return names.filter((name) => ends.some((end) => end.topic === name && !end.error && end.offset > 0))
   }
 
   #transformed(item: SourceRecord): ConnectRecord | null {
@@ -230,9 +222,7 @@ class SourceTask {
 
   /** Resolves with the most bytes of a record. */
   async #prepare(topic: string): Promise<number> {
-    const { worker, properties } = this.#parts.order
-    if (worker['topic.creation.enable'])
-      await ensureTopic(this.#admin, newTopicOf(topic, this.#settings['topic.creation.groups'], properties))
+    await this.#ownTopics.create(topic)
     const maxBytes = Math.min(
       this.#producer.settings.maxRequestBytes - OVERHEAD_BYTES,
       await this.#limitOf(topic),

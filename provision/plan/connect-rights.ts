@@ -34,6 +34,10 @@ export function toWrite(topic: string): Grant[] {
   ]
 }
 
+export function toDescribe(topic: string): Grant[] {
+  return [['describeConfigs', 'Topic', topic]]
+}
+
 /** A reset of a sink's offsets deletes its group. */
 export function toConsumeAs(group: string): Grant[] {
   return [
@@ -43,7 +47,7 @@ export function toConsumeAs(group: string): Grant[] {
 }
 
 function toStore(topic: string): Grant[] {
-  return [...toRead(topic), ...toWrite(topic), ['describeConfigs', 'Topic', topic]]
+  return [...toRead(topic), ...toWrite(topic), ...toDescribe(topic)]
 }
 
 export function needsOf(name: string, kind: 'source' | 'sink', keys: Properties): Needs {
@@ -57,8 +61,19 @@ export function needsOf(name: string, kind: 'source' | 'sink', keys: Properties)
           ...listOf(keys['errors.deadletterqueue.topic.name']).flatMap(toWrite),
         ]
       : known.flatMap(toWrite)
+  grants.push(...toKeepCopies(known, keys))
   if (known.length > 0 && known.length === topics.length) return { grants }
   return { grants, unknown: kind === 'sink' ? 'read' : 'write' }
+}
+
+/** Both ends of a copy check what their topics keep. A snapshot with `emptied=true` deletes the older records of a table's topic. */
+function toKeepCopies(topics: readonly string[], keys: Properties): Grant[] {
+  const has = (key: string, value: string): boolean => keys[key]?.trim().toLowerCase() === value
+  if (has('delete.enabled', 'true')) return topics.flatMap(toDescribe)
+  const [ofTables = ''] = topicsByPrefix(keys)
+  return has('drift.handling.mode', 'repair') && topics.includes(ofTables)
+    ? [...toDescribe(ofTables), ['delete', 'Topic', ofTables]]
+    : []
 }
 
 /**

@@ -4,7 +4,7 @@ import { CLUSTER_NAME, RESOURCE_CODES, type Acl, type ResourceType } from '../..
 import { streamsRights } from '../../common/security/streams-rights.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { inLine } from '../operator/printable.ts'
-import { toConsumeAs, toWrite, workerGrants, type Grant } from '../plan/connect-rights.ts'
+import { toConsumeAs, toDescribe, toWrite, workerGrants, type Grant } from '../plan/connect-rights.ts'
 
 /** What each list of an entry allows. In Kafka, both `read` and `write` include `describe`. */
 export const GRANTS = [
@@ -58,11 +58,16 @@ export function wantedAcls(name: string, user: UserSettings): Acl[] {
   ])
 }
 
-/** Connectors create the topics that they write, and a sink's group is connect-NAME. */
-function grantsForWorkers({ connect = [], write = [], groups = [] }: UserSettings): Grant[] {
+/** Connectors create the topics that they write, and check what their topics keep. A sink's group is connect-NAME. */
+function grantsForWorkers({ connect = [], read = [], write = [], groups = [] }: UserSettings): Grant[] {
   if (connect.length === 0) return []
   const ofSinks = groups.filter((group) => group.startsWith('connect-'))
-  return [...connect.flatMap(workerGrants), ...write.flatMap(toWrite), ...ofSinks.flatMap(toConsumeAs)]
+  return [
+    ...connect.flatMap(workerGrants),
+    ...write.flatMap(toWrite),
+    ...[...read, ...write].flatMap(toDescribe),
+    ...ofSinks.flatMap(toConsumeAs),
+  ]
 }
 
 /** A grant that is repeated gives one ACL. */

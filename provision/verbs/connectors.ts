@@ -40,7 +40,7 @@ export const connector = verb<{
   options: [
     new Option('--yes', 'confirm a reset'),
     new Option('--table <tables...>', 'the tables of a snapshot, such as public.orders'),
-    new Option('--emptied', 'you have emptied the copies of these tables'),
+    new Option('--emptied', 'you have emptied the copies of these tables; compacted topics are emptied too'),
     clusterNameOption(),
   ],
   async hosts({ target, ...options }, { yes, table, emptied = false }, words) {

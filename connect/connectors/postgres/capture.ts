@@ -1,7 +1,7 @@
 /** Starts the task: it sets up the publication and the slot, and decides which tables need a snapshot. */
 import type { Flat } from '../../plugin/data.ts'
 import { withAdvice } from './advice.ts'
-import { capturedTables, withoutDoubles } from './catalog.ts'
+import { capturedTables, Catalog, withoutDoubles } from './catalog.ts'
 import { Drift } from './drift.ts'
 import { Events } from './events.ts'
 import { fullName, topicOf } from './names.ts'
@@ -13,7 +13,14 @@ import { Slot } from './slot.ts'
 import { beginSnapshot } from './snapshot.ts'
 import { type Batches, Stream, withProgress } from './stream.ts'
 import { TableStates } from './table-states.ts'
+import { TableTopics } from './table-topics.ts'
 import { checkTopics, type Look, lookAtTables, TableWatch } from './table-watch.ts'
+
+interface Parts {
+  readonly states: TableStates
+  readonly drift: Drift
+  readonly topics: TableTopics
+}
 
 export async function* capture(context: Context): Batches {
   const { settings } = context
@@ -21,17 +28,28 @@ export async function* capture(context: Context): Batches {
   try {
     const states = new TableStates(context)
     states.takeRequests()
-    yield* read(context, states, context.offsets.get({ server: settings['topic.prefix'] }))
+    const drift = new Drift(context, states)
+    const topics = new TableTopics(context, states, drift)
+    const stored = context.offsets.get({ server: settings['topic.prefix'] })
+    for await (const batch of read(context, { states, drift, topics }, stored))
+      yield await topics.admit(batch)
   } catch (error) {
     if (!context.signal.aborted) throw withAdvice(error as Error, settings)
   }
 }
 
 /** It needs no slot. One that nobody reads would fill the server's disk. */
-async function* snapshotOnly(context: Context, states: TableStates, stored: Flat | undefined): Batches {
+async function* snapshotOnly(
+  context: Context,
+  { states, drift, topics }: Parts,
+  stored: Flat | undefined,
+): Batches {
   const { settings } = context
   const isComplete = stored !== undefined && !isInSnapshot(stored)
-  if (isComplete && !states.open().some(([, { read }]) => read)) return
+  if (isComplete && !states.open().some(([, { read }]) => read)) {
+    drift.failIfStale(Infinity)
+    return
+  }
   using session = await Session.open(context, 'sql')
   const tables = withoutDoubles(await capturedTables(session, settings))
   checkTopics(tables, settings)
@@ -40,13 +58,19 @@ async function* snapshotOnly(context: Context, states: TableStates, stored: Flat
     if (state ? state.read : !isComplete && isInSnapshots(settings, table))
       states.update(table, { oid: listed.oid, read: 'blocking' })
   }
+  await topics.start(tables, new Catalog(session, context, states))
   const snapshot = await beginSnapshot(session, context, new Events(context), undefined, states)
   const progress = new Progress({ lsn: snapshot.lsn })
   progress.owesSnapshot = true
   yield* withProgress(snapshot, states, progress)
+  drift.failIfStale(Infinity)
 }
 
-async function* snapshotAndChanges(context: Context, states: TableStates, stored: Flat | undefined): Batches {
+async function* snapshotAndChanges(
+  context: Context,
+  { states, drift, topics }: Parts,
+  stored: Flat | undefined,
+): Batches {
   const { settings } = context
   using session = await Session.open(context, 'sql')
   using replication = await Session.open(context, 'replication')
@@ -54,7 +78,6 @@ async function* snapshotAndChanges(context: Context, states: TableStates, stored
   await slot.checkFree()
   const hasPublication = (await publicationOf(session, settings)) !== undefined
   if (stored && !hasPublication) await slot.giveUp(missingPublication(settings))
-  const drift = new Drift(context, states)
   const watch = new TableWatch(session, context, states, drift)
   if (stored && !states.areKnown && hasPublication) {
     // The offset has no states yet. The tables that were published count as read. Tables that are published next count as new.
@@ -63,7 +86,7 @@ async function* snapshotAndChanges(context: Context, states: TableStates, stored
       for (const [table] of states.all()) states.beginReading(table)
       context.reportLoss(
         'past',
-        'The stored offset says nothing of the tables, so the task reads all of them again. If a table was truncated or swapped earlier, empty its copies, and ask for a snapshot.',
+        'The stored offset says nothing of the tables, so the task reads all of them again. If a table was truncated or swapped earlier, empty its copies, and ask for a snapshot with emptied=true.',
       )
     }
     if (!isInSnapshot(stored) && settings['publication.autocreate.mode'] === 'filtered')
@@ -86,7 +109,8 @@ async function* snapshotAndChanges(context: Context, states: TableStates, stored
       states.beginReading(table, 'blocking')
     }
   await watch.start(look)
-  yield* new Stream(context, { session, replication, states, drift, watch }, start.offset).read(
+  await topics.start([...watch.tables], new Catalog(session, context, states))
+  yield* new Stream(context, { session, replication, states, drift, watch, topics }, start.offset).read(
     slot,
     start.snapshot,
   )
@@ -103,7 +127,7 @@ async function warnOfEarlierCapture(
   if (topic)
     reportLoss(
       'past',
-      `The connector has no offset, but the topic ${topic} has records. If they are from an earlier capture, the copies may have rows that were deleted since. Then wait until the sinks have no lag, empty the copies, and call POST /connectors/${encodeURIComponent(connector)}/snapshot?table=*`,
+      `The connector has no offset, but the topic ${topic} has records. If they are from an earlier capture, the copies may have rows that were deleted since. Then wait until the sinks have no lag, empty the copies, and call POST /connectors/${encodeURIComponent(connector)}/snapshot?table=*&emptied=true`,
     )
 }
 

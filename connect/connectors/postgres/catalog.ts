@@ -1,8 +1,11 @@
 /** Asks Postgres about tables and types. The answers are those of today, while the slot may still send older changes. */
+import { HiddenColumns } from './hidden-columns.ts'
 import { isCaptured, type TableName } from './names.ts'
 import type { Relation, RelationColumn } from './pgoutput.ts'
 import type { Session } from './session.ts'
-import { ON_DRIFT, type Settings } from './settings.ts'
+import { type Context, ON_DRIFT, type Settings } from './settings.ts'
+import { withStableKey } from './stable-key.ts'
+import type { TableStates } from './table-states.ts'
 
 export interface ListedTable extends TableName {
   readonly oid: number
@@ -32,6 +35,13 @@ export interface PostgresType {
   readonly element?: PostgresType
 }
 
+/** What the rules say of a column, under all of its names. */
+export interface Hiding {
+  readonly isExcluded: boolean
+  /** The index of its mask or truncation, or -1. */
+  readonly rule: number
+}
+
 export interface Column {
   readonly name: string
   readonly type: PostgresType
@@ -40,6 +50,11 @@ export interface Column {
   readonly isGenerated?: boolean | undefined
   /** As SQL. */
   readonly default: string | null
+  /** What keys have instead. */
+  readonly inKey?: Pick<Column, 'default' | 'isRequired' | 'type'> | undefined
+  readonly hiding?: Hiding
+  /** A rule has matched it while it was text. */
+  readonly wasText?: boolean
 }
 
 export interface Description extends TableName {
@@ -47,6 +62,7 @@ export interface Description extends TableName {
   readonly key: readonly string[]
 }
 
+type Described = TableName & Partial<Relation> & { readonly oid: number }
 type Attribute = RelationColumn & Pick<Column, 'isRequired' | 'default' | 'isGenerated'>
 type TypeRow = Omit<PostgresType, 'element'> & { readonly base: number; readonly item: number | null }
 
@@ -120,13 +136,24 @@ function formerName(name: string, today: readonly RelationColumn[], then: readon
 export class Catalog {
   readonly #session: Session
   readonly #types = new Map<number, TypeRow>()
+  readonly #history
 
-  constructor(session: Session) {
+  /** With `states`, a description has what the task remembers of keys and of hidden columns. */
+  constructor(session: Session, context?: Context, states?: TableStates) {
     this.#session = session
+    this.#history = context &&
+      states && { context, states, hidden: new HiddenColumns(session, context, states) }
   }
 
-  /** What the slot said about the table wins, because it is as old as the changes. */
-  async describe(table: TableName & Partial<Relation> & { readonly oid: number }): Promise<Description> {
+  /** What the slot said about the table at `lsn` wins, because it is as old as the changes. */
+  async describe(table: Described, lsn?: number): Promise<Description> {
+    const description = await this.#describe(table)
+    if (!this.#history) return description
+    const { context, states, hidden } = this.#history
+    return withStableKey(await hidden.mark(description, table.oid, lsn), states, context.settings)
+  }
+
+  async #describe(table: Described): Promise<Description> {
     const today = await this.#session.query<Attribute>(ATTRIBUTES, [table.oid])
     const columns: Column[] = []
     for (const { name, type, modifier, isIdentity } of table.columns ?? today) {

@@ -25,9 +25,9 @@ export class Changes {
   }
 
   /** Postgres describes a table before its first change, and again after ALTER TABLE. */
-  async learn(relation: Relation, addsGenerated = false): Promise<void> {
+  async learn(relation: Relation, addsGenerated = false, lsn = 0): Promise<void> {
     if (!isCaptured(this.#context.settings, relation)) return void this.#tables.delete(relation.oid)
-    const sent = await this.#catalog.describe(relation)
+    const sent = await this.#catalog.describe(relation, lsn)
     const { oid, schema, name } = relation
     const today = addsGenerated ? (await this.#catalog.describe({ oid, schema, name })).columns : []
     const generated = today

@@ -86,6 +86,24 @@ function defaultOf({ default: sql }: Column, form: Form): Value | undefined {
   }
 }
 
+/** A migration has given a masked column a type that no mask can hide. Events then leave it out. */
+export function hasLostMask(
+  { column, schema }: ColumnField,
+  table: TableName,
+  rules: readonly ColumnRule[],
+  { flag }: Context,
+): boolean {
+  if (!column.wasText || !rules[column.hiding!.rule]?.parameters['masked']) return false
+  const [path, isLost] = [`${fullName(table)}.${column.name}`, schema.type !== 'string']
+  flag(
+    `mask of ${path}`,
+    isLost
+      ? `${path} is no longer text, so it cannot be masked, and events leave it out. Add it to column.exclude.list. To publish it, take it out of its column.mask key, and ask for a snapshot.`
+      : undefined,
+  )
+  return isLost
+}
+
 /** Applies the keys that concern only values: masks, truncations and the names of types. */
 export function withRules(
   field: ColumnField,
@@ -95,7 +113,7 @@ export function withRules(
 ): ColumnField {
   const { column, schema } = field
   const path = `${fullName(table)}.${column.name}`
-  const wanted = rules.find(({ columns }) => columns(path))
+  const wanted = column.hiding ? rules[column.hiding.rule] : rules.find(({ columns }) => columns(path))
   const rule = schema.type === 'string' ? wanted : undefined
   if (wanted && !rule)
     log.warn(

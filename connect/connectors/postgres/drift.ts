@@ -1,7 +1,7 @@
 /** Drift is a change of a table that no event shows. This decides whether the task repairs it, warns of it, or fails. */
 import { CaptureError } from './advice.ts'
 import { type Context, ON_DRIFT } from './settings.ts'
-import type { TableStates } from './table-states.ts'
+import type { TableState, TableStates } from './table-states.ts'
 
 const MAX_NAMED_TABLES = 10
 
@@ -10,6 +10,7 @@ export class Drift {
   readonly #states: TableStates
   readonly #mode
   #flagged: string[] = []
+  #others: readonly string[] = []
   #logged = ''
 
   constructor(context: Context, states: TableStates) {
@@ -36,13 +37,14 @@ export class Drift {
   }
 
   /** Shows the drift of all tables in the task's status. `others` are problems that last until the user changes something. */
-  show(others: readonly string[]): void {
+  show(others = this.#others): void {
+    this.#others = others
     if (this.#mode === 'ignore') return
     const texts = this.#states.all().flatMap(([table, { oid, lacks, stale }]) => {
       if (oid === 0 || this.#mode === 'repair') return []
       if (stale) return this.#staleText([table], stale)
       return lacks
-        ? `${table} ${lacks}, and no event shows that. To read it again, ${this.#command([table])} With ${ON_DRIFT}=repair, the task does that itself.`
+        ? `${table} ${lacks}, and no event shows that. To read it again, ${this.command([table])} With ${ON_DRIFT}=repair, the task does that itself.`
         : []
     })
     texts.push(...others)
@@ -52,14 +54,19 @@ export class Drift {
 
   /** It fails only when the earlier changes are written. They would otherwise fill the emptied copy again. */
   failIfStale(boundary: number): void {
-    if (this.#mode !== 'repair') return
-    const due = this.#states
-      .open()
-      .filter(([, { stale, lsn }]) => stale && lsn <= boundary)
-      .toArray()
+    const due = this.dueAt(boundary)
     const why = due[0]?.[1].stale
     const tables = due.filter(([, { stale }]) => stale === why).map(([table]) => table)
     if (why) throw new CaptureError(this.#staleText(tables, why))
+  }
+
+  /** The tables that fail the task at this place in the WAL. */
+  dueAt(boundary: number): (readonly [table: string, state: TableState])[] {
+    if (this.#mode !== 'repair') return []
+    return this.#states
+      .open()
+      .filter(([, { stale, lsn }]) => stale && lsn <= boundary)
+      .toArray()
   }
 
   #note(table: string, why: string, lsn: number) {
@@ -77,10 +84,11 @@ export class Drift {
     // Another mode would end all repairs, and change the form of values.
     const toKeep =
       this.#mode === 'repair' ? 'make that call without emptying the copies' : `set ${ON_DRIFT}=ignore`
-    return `${subject} ${why}, so its copies may have rows that it no longer has. Mend any failed sink, and wait until the sinks have no lag. Then empty the copies${areMany ? ' of all tables' : ''}, and ${this.#command(areMany ? ['*'] : tables, true)} To keep such rows, ${toKeep}.`
+    return `${subject} ${why}, so its copies may have rows that it no longer has. Mend any failed sink, and wait until the sinks have no lag. Then empty the copies${areMany ? ' of all tables' : ''}, and ${this.command(areMany ? ['*'] : tables, true)} That call also deletes the older records of a compacted topic. To keep such rows, ${toKeep}.`
   }
 
-  #command(tables: readonly string[], areEmptied = false): string {
+  /** How to ask for a snapshot. It ends a sentence. */
+  command(tables: readonly string[], areEmptied = false): string {
     const { connector } = this.#context
     const query =
       tables.map((table) => `table=${encodeURIComponent(table)}`).join('&') +

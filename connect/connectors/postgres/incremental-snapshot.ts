@@ -68,7 +68,7 @@ export class IncrementalSnapshot {
   constructor(context: Context, parts: Parts) {
     this.#context = context
     this.#parts = parts
-    this.#catalog = new Catalog(parts.session)
+    this.#catalog = new Catalog(parts.session, context, parts.states)
   }
 
   /** The place in the WAL that the chunk waits for. */

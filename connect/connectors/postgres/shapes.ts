@@ -150,6 +150,13 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
     : undefined
 }
 
+/** Whether a column of the key has another name or type. */
+export function hasOtherKeyFields(before: Shape, now: Shape): boolean {
+  const fieldsOf = ({ key, columns }: Shape): string =>
+    String(key?.map((name) => [name, columns.find((one) => one.name === name)?.type]))
+  return before.key !== null && fieldsOf(before) !== fieldsOf(now)
+}
+
 /** The oids that have another file now. */
 export function rewritten(before: Shape, now: Shape): string[] {
   return Object.keys(before.files).filter((oid) => now.files[oid] && now.files[oid] !== before.files[oid])

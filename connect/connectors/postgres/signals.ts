@@ -57,6 +57,7 @@ export async function followSignal(
     if (type === 'execute-snapshot') states.beginReading(table, kind, filter)
     else if (states.get(table)!.read === 'incremental') {
       states.endReading(table)
+      states.update(table, { isWhole: false })
       reportLoss(table, `The signal ${id} has stopped the snapshot of ${table}. Its other rows are not read.`)
     }
   watch.show()

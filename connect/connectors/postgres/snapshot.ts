@@ -25,6 +25,11 @@ const NOW = `
 /** The column has the file of the snapshot's moment, and the function that of now. */
 const REWRITTEN = `
   SELECT relname FROM pg_class WHERE (oid = ANY($1) OR pg_partition_root(oid)::oid = ANY($1)) AND relfilenode <> pg_relation_filenode(oid)`
+/** Likewise for names. A SELECT goes by the names of now, so it could read a hidden column in the place of another one. */
+const RENAMED = `
+  SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
+  WHERE c.oid = ANY($1) AND attnum > 0 AND NOT attisdropped
+    AND (pg_identify_object_as_address('pg_class'::regclass, c.oid, attnum)).object_names <> ARRAY[nspname, relname, attname]::text[]`
 
 /** Fixes the moment, by a transaction in the session. With `states`, it reads only the rows that they still ask for. */
 export async function beginSnapshot(
@@ -49,10 +54,12 @@ export async function beginSnapshot(
   tables.sort((a, b) => placeOf(a) - placeOf(b))
   // A table that ALTER TABLE rewrites looks empty to older transactions. The lock of a SELECT prevents that from here on.
   for (const table of tables) await session.query(`SELECT FROM ${sqlName(table)} LIMIT 0`)
-  const [rewritten] = await session.query<{ relname: string }>(REWRITTEN, [tables.map(({ oid }) => oid)])
+  const [rewritten] = await session.query<{ relname: string }>(`${REWRITTEN} UNION ALL ${RENAMED}`, [
+    tables.map(({ oid }) => oid),
+  ])
   if (rewritten)
     throw new CaptureError(
-      `The table ${rewritten.relname} was rewritten as the snapshot began. The next start goes on with the snapshot.`,
+      `The table ${rewritten.relname} was rewritten or altered as the snapshot began. The next start goes on with the snapshot.`,
     )
   const moment = { txId: now.txId, lsn: exported?.lsn ?? now.lsn, timeUs: Date.now() * 1000 }
   return { lsn: moment.lsn, batches: readTables(session, context, events, tables, moment, states) }
@@ -66,7 +73,7 @@ async function* readTables(
   moment: Moment,
   states: TableStates | undefined,
 ): AsyncGenerator<SourceRecord[]> {
-  const catalog = new Catalog(session)
+  const catalog = new Catalog(session, context, states)
   // With the times of their writing, a join by time would miss the rows of each table that is read later.
   const timestamp = Date.now()
   const read = ({ table }: TableScan, row: Row, mark: string): SourceRecord =>

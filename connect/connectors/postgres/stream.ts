@@ -19,6 +19,7 @@ import { followSignal } from './signals.ts'
 import { type Exported, Slot } from './slot.ts'
 import { beginSnapshot, type Snapshot } from './snapshot.ts'
 import type { TableStates } from './table-states.ts'
+import type { TableTopics } from './table-topics.ts'
 import type { TableWatch } from './table-watch.ts'
 import { UnsentValues } from './unsent-values.ts'
 
@@ -30,6 +31,7 @@ interface Parts {
   readonly states: TableStates
   readonly drift: Drift
   readonly watch: TableWatch
+  readonly topics: TableTopics
 }
 
 /** While the captured tables are quiet, the offset follows the WAL this often. Postgres can then remove its old WAL. */
@@ -54,24 +56,33 @@ export class Stream {
   readonly #rekeyed = new Set<number>()
 
   constructor(context: Context, parts: Parts, offset: Flat) {
-    const { session } = parts
+    const { session, states } = parts
+    const catalog = new Catalog(session, context, states)
     this.#context = context
     this.#parts = parts
     this.#progress = new Progress(offset)
     const events = (this.#events = new Events(context))
     const live = (this.#live = new LiveTables(session))
-    this.#changes = new Changes(context, new Catalog(session), events)
-    this.#unsent = new UnsentValues(session, live, context.settings)
+    this.#changes = new Changes(context, catalog, events)
+    this.#unsent = new UnsentValues(session, live, context.settings, catalog)
     this.#incremental = new IncrementalSnapshot(context, { ...parts, live, events })
   }
 
   async *read(slot: Slot, exported: Exported | undefined): Batches {
-    const [{ settings, log }, { session, replication, states, watch, drift }] = [this.#context, this.#parts]
+    const [{ settings, log }, { session, replication, states, watch, drift, topics }] = [
+      this.#context,
+      this.#parts,
+    ]
     const [progress, incremental] = [this.#progress, this.#incremental]
     const { 'heartbeat.interval.ms': heartbeatMs, 'heartbeat.action.query': action } = settings
     const [isHeartbeatDue, isPositionDue] = [every(heartbeatMs), every(QUIET_POSITION_MS)]
     if (exported) this.#snapshot = await beginSnapshot(session, this.#context, this.#events, exported, states)
     progress.owesSnapshot = exported !== undefined
+    // The retries of a failed task must write no records, because a user is waiting for the sinks to have no lag.
+    if (!exported && drift.dueAt(progress.boundary).length > 0) {
+      yield this.#batch()
+      drift.failIfStale(progress.boundary)
+    }
     log.info(`Reading the slot ${settings['slot.name']} from ${lsnText(progress.boundary)}.`)
     for await (const messages of slot.stream(progress.boundary)) {
       yield* this.#pass(messages)
@@ -81,6 +92,7 @@ export class Stream {
       }
       if (progress.reaches(incremental.lsn)) this.#release()
       await watch.lookIfDue()
+      await topics.checkIfDue(watch.tables)
       if (
         this.#items.length > 0 ||
         states.hasChanges ||
@@ -124,6 +136,12 @@ export class Stream {
       const records = changes.recordsOf(message, progress.boundary)
       if ('oid' in message) this.#checkKey(message, records, isNew)
       if (!isNew) continue
+      if (
+        'oid' in message &&
+        records.length > 0 &&
+        this.#unsent.isPartial(message, changes.tableOf(message.oid)!)
+      )
+        this.#parts.topics.markPartial(records.at(-1)!)
       for (const record of records)
         this.#items.push(Object.assign(record, { partition, offset: progress.offset }))
       if (message.kind === 'TRUNCATE') await this.#truncate(message.oids)
@@ -146,7 +164,7 @@ export class Stream {
     const [{ settings }, { watch }] = [this.#context, this.#parts]
     if (isSignalTable(settings, relation)) this.#signalOid = relation.oid
     await watch.notice(relation, this.#commitLsn)
-    await this.#changes.learn(relation, addsGenerated(watch.listed(relation.oid), settings))
+    await this.#changes.learn(relation, addsGenerated(watch.listed(relation.oid), settings), this.#commitLsn)
   }
 
   /** Notices a change whose events may leave a wrong row in a copy, or remove a right one. */

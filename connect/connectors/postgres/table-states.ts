@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto'
 
 import type { Flat, Position } from '../../plugin/data.ts'
 import type { SnapshotWish } from '../../plugin/plugins.ts'
-import type { Context, Settings } from './settings.ts'
+import { type Context, ON_DRIFT, type Settings } from './settings.ts'
 
 export type TableState = {
   /** 0 while the table is gone, or is not captured. */
@@ -29,6 +29,17 @@ export type TableState = {
   readonly stale: string | null
   /** The last request for a snapshot that the task has taken. */
   readonly request: Flat[string]
+  /** The columns of its key as the task first saw them, as JSON. */
+  readonly keyColumns: string | null
+  /** Changes when equal keys get other bytes. */
+  readonly keyFormat: string | null
+  /** Whether the transforms leave its records their topic and a key that tells rows apart. Null before its first record with a key. */
+  readonly hasOwnTopic: boolean | null
+  /** Since its last snapshot began, its topic has got only whole rows, and has had no retention. */
+  readonly isWhole: boolean
+  /** Of its topic. */
+  readonly topicId: string | null
+  readonly partitions: number | null
 }
 
 /** Ends a request whose user has emptied the copies. Any other snapshot leaves their stale rows. */
@@ -43,6 +54,12 @@ const BLANK: TableState = {
   lacks: null,
   stale: null,
   request: null,
+  keyColumns: null,
+  keyFormat: null,
+  hasOwnTopic: null,
+  isWhole: true,
+  topicId: null,
+  partitions: null,
 }
 
 export class TableStates {
@@ -50,6 +67,8 @@ export class TableStates {
   readonly areKnown: boolean
   /** A table with a higher oid is younger than the last look. */
   highestOid: number
+  /** The tables whose copies a user has emptied since the last task. */
+  readonly emptied = new Set<string>()
   readonly #context: Context
   readonly #server: string
   readonly #epoch: string
@@ -57,6 +76,9 @@ export class TableStates {
   readonly #changed = new Set<string>()
   /** The tables that are read or stale. The stream asks for them after each batch. */
   readonly #open = new Set<string>()
+  /** The names that the columns of a table have had, by its oid. They outlast an epoch, so that hidden columns stay hidden. */
+  readonly #columnNames = new Map<number, string>()
+  readonly #changedNames = new Set<number>()
 
   constructor(context: Context) {
     this.#context = context
@@ -64,15 +86,35 @@ export class TableStates {
     const stored = context.offsets.get({ server }) ?? {}
     this.#epoch = String(stored['tables_epoch'] ?? randomUUID().slice(0, 8))
     this.highestOid = Number(stored['highest_oid'] ?? 0)
-    for (const { partition, offset } of context.offsets.all())
-      if (partition['server'] === server && offset['epoch'] === this.#epoch)
-        this.update(String(partition['table']), offset)
-    this.#changed.clear()
+    for (const { partition, offset } of context.offsets.all()) {
+      if (partition['server'] !== server) continue
+      if ('columns_of' in partition)
+        this.#columnNames.set(Number(partition['columns_of']), String(offset['columns']))
+      if (offset['epoch'] !== this.#epoch) continue
+      const table = String(partition['table'])
+      this.update(table, { isWhole: false, ...offset })
+      if (this.get(table)!.isWhole === Boolean(offset['isWhole'])) this.#changed.delete(table)
+    }
     this.areKnown = this.#states.size > 0 || stored['tables'] === 0
   }
 
   get hasChanges(): boolean {
-    return this.#changed.size > 0
+    return this.#changed.size + this.#changedNames.size > 0
+  }
+
+  /** Whether an earlier release has stored the state that the task started with. */
+  isInherited(table: string): boolean {
+    const stored = this.#context.offsets.get({ server: this.#server, table })
+    return stored !== undefined && !('keyFormat' in stored)
+  }
+
+  columnNamesOf(oid: number): string | undefined {
+    return this.#columnNames.get(oid)
+  }
+
+  setColumnNames(oid: number, json: string): void {
+    if (json !== this.#columnNames.get(oid)) this.#changedNames.add(oid)
+    this.#columnNames.set(oid, json)
   }
 
   get(table: string): TableState | undefined {
@@ -92,6 +134,8 @@ export class TableStates {
     const state = {
       ...(this.#states.get(table) ?? { ...BLANK, request: this.#requestFor(table) }),
       ...changes,
+      // The other modes write placeholders.
+      ...(this.#context.settings[ON_DRIFT] !== 'repair' && { isWhole: false }),
     }
     this.#states.set(table, state)
     this.#changed.add(table)
@@ -107,7 +151,7 @@ export class TableStates {
       read: kind ?? read ?? 'incremental',
       filter,
       after: null,
-      ...(!filter && { lacks: null }),
+      ...(!filter && { lacks: null, isWhole: true, topicId: null }),
     })
   }
 
@@ -119,7 +163,8 @@ export class TableStates {
     for (const [table, state] of this.all()) {
       const request = this.#requestFor(table)
       if (request === null || request === state.request) continue
-      this.update(table, { request, ...(String(request).endsWith(EMPTIED) && { stale: null }) })
+      if (String(request).endsWith(EMPTIED)) this.emptied.add(table)
+      this.update(table, { request, ...(this.emptied.has(table) && { stale: null }) })
       this.beginReading(table)
     }
   }
@@ -131,9 +176,14 @@ export class TableStates {
       partition: { server, table },
       offset: { ...this.#states.get(table), epoch },
     }))
+    const names = [...this.#changedNames].map((oid) => ({
+      partition: { server, columns_of: oid },
+      offset: { columns: this.#columnNames.get(oid)! },
+    }))
     this.#changed.clear()
+    this.#changedNames.clear()
     const own = { tables_epoch: epoch, tables: this.#states.size, highest_oid: this.highestOid }
-    return [...changed, { partition: { server }, offset: { ...offset, ...own } }]
+    return [...names, ...changed, { partition: { server }, offset: { ...offset, ...own } }]
   }
 
   #requestFor(table: string): Flat[string] {

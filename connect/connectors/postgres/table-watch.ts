@@ -2,6 +2,7 @@
 import { CaptureError } from './advice.ts'
 import { allTables, type ListedTable, withoutDoubles } from './catalog.ts'
 import type { Drift } from './drift.ts'
+import { HiddenColumns } from './hidden-columns.ts'
 import { fullName, isCaptured, isSignalTable, topicOf } from './names.ts'
 import type { Relation } from './pgoutput.ts'
 import {
@@ -14,7 +15,15 @@ import {
 } from './publication.ts'
 import type { Session } from './session.ts'
 import { type Context, isIncluded, ON_DRIFT, type Settings } from './settings.ts'
-import { changedColumns, rewritten, type Shape, shapesOf, whyStale, withFormerColumns } from './shapes.ts'
+import {
+  changedColumns,
+  hasOtherKeyFields,
+  rewritten,
+  type Shape,
+  shapesOf,
+  whyStale,
+  withFormerColumns,
+} from './shapes.ts'
 import type { TableStates } from './table-states.ts'
 
 /** Longer than Postgres' deadlock_timeout, after which an autovacuum gives way. */
@@ -71,6 +80,7 @@ export class TableWatch {
   readonly #context: Context
   readonly #states: TableStates
   readonly #drift: Drift
+  readonly #hidden: HiddenColumns
   #last!: Look
   #listed = new Map<number, ListedTable>()
   #dueMs = 0
@@ -81,11 +91,17 @@ export class TableWatch {
     this.#context = context
     this.#states = states
     this.#drift = drift
+    this.#hidden = new HiddenColumns(session, context, states)
   }
 
   /** Where the WAL ended at the last look. */
   get lsn(): number {
     return this.#last.lsn
+  }
+
+  /** The captured tables, as of the last look. */
+  get tables(): Iterable<ListedTable> {
+    return this.#listed.values()
   }
 
   /** The captured table, as of the last look. */
@@ -257,6 +273,7 @@ export class TableWatch {
 
   async #compare(look: Look): Promise<void> {
     const states = this.#states
+    await this.#hidden.look([...look.shapes.keys()].map(({ oid }) => oid))
     this.#last = look
     this.#listed = new Map(look.shapes.keys().map((table) => [table.oid, table]))
     for (const [listed, shape] of look.shapes) {
@@ -313,7 +330,7 @@ export class TableWatch {
 
   async #compareShapes(table: string, now: Shape, lsn: number): Promise<void> {
     const { settings, reportLoss } = this.#context
-    const { shape: stored, stale: wasStale } = this.#states.get(table)!
+    const { shape: stored, stale: wasStale, keyColumns } = this.#states.get(table)!
     const before = JSON.parse(stored) as Shape
     const shape = JSON.stringify(withFormerColumns(before, now, lsn))
     if (shape === stored) return
@@ -326,13 +343,16 @@ export class TableWatch {
     if (!now.membership) return
     const [stale, columns] = [whyStale(before, now), changedColumns(before, now)]
     if (stale) this.#drift.stale(table, stale, lsn)
+    // An earlier release has not stored the format of the keys, so the next record cannot show that it has changed.
+    else if (keyColumns === null && this.#states.isInherited(table) && hasOtherKeyFields(before, now))
+      this.#drift.stale(table, 'has another key now', lsn)
     // Any other publication keeps a table from becoming unlogged.
     const mayHaveBeenUnlogged =
       this.#last.publication.hasAll && columns.length === 0 && rewritten(before, now).length > 0
     if (mayHaveBeenUnlogged && settings[ON_DRIFT] === 'repair' && !stale && !wasStale)
       reportLoss(
         table,
-        `${table} was rewritten. VACUUM FULL does no harm. But if the table was UNLOGGED for a while, empty its copies, and ask for a snapshot.`,
+        `${table} was rewritten. VACUUM FULL does no harm. But if the table was UNLOGGED for a while, empty its copies, and ask for a snapshot with emptied=true.`,
       )
     if (before.membership !== now.membership)
       this.#readByItself(table, 'has changed while it was not published', lsn)

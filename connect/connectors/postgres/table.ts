@@ -1,7 +1,9 @@
 /** One version of a captured table: its topic, its schemas, and how its rows become keys and values. */
+import { isDeepStrictEqual } from 'node:util'
+
 import type { Fields, Schema, Value } from '../../plugin/data.ts'
 import type { Column, Description } from './catalog.ts'
-import { type ColumnField, fieldOf, withRules } from './column-field.ts'
+import { type ColumnField, fieldOf, hasLostMask, withRules } from './column-field.ts'
 import { columnRulesOf } from './column-rules.ts'
 import { adjusted, fullName, sqlName, topicOf } from './names.ts'
 import type { Row } from './pgoutput.ts'
@@ -34,19 +36,26 @@ export class Table {
     this.topic = topicOf(settings, this.schema, this.name)
 
     const key = keyColumnsOf(description, settings)
-    const isInValue = (name: string): boolean => isIncluded(settings, 'column', `${fullName(this)}.${name}`)
-    this.usedColumns = description.columns.map(({ name }) =>
-      key.includes(name) || isInValue(name) ? name : undefined,
+    const isInValue = ({ name, hiding }: Column): boolean =>
+      !hiding?.isExcluded && isIncluded(settings, 'column', `${fullName(this)}.${name}`)
+    this.usedColumns = description.columns.map((column) =>
+      key.includes(column.name) || isInValue(column) ? column.name : undefined,
     )
     const fields = this.usedColumns.flatMap(
       (name, at) => (name && fieldOf(description, at, key.includes(name), context)) || [],
     )
     const rules = columnRulesOf(properties)
-    this.#keys = key.flatMap((name) => fields.filter(({ column }) => column.name === name))
+    const ofKeys = {
+      ...description,
+      columns: description.columns.map((column) => ({ ...column, ...column.inKey })),
+    }
+    this.#keys = key
+      .flatMap((name) => fields.filter(({ column }) => column.name === name))
+      .map(({ at }) => fieldOf(ofKeys, at, true, context)!)
     this.#values = fields
-      .filter(({ column }) => isInValue(column.name))
+      .filter((field) => isInValue(field.column) && !hasLostMask(field, this, rules, context))
       .map((field) => withRules(field, this, rules, context))
-    this.#required = fields.filter(({ column }) => column.isRequired)
+    this.#required = [...fields, ...this.#keys].filter(({ column }) => column.isRequired)
 
     const prefix = this.topic
       .split('.')
@@ -71,7 +80,8 @@ export class Table {
     )
     if (!lacking) return this
     const columns = this.#description.columns.with(lacking.at, {
-      ...lacking.column,
+      ...this.columns[lacking.at]!,
+      inKey: undefined,
       isRequired: false,
       default: null,
     })
@@ -83,10 +93,14 @@ export class Table {
     return this.#description.columns
   }
 
-  /** Where its rows have a column of another version of the table, or -1 if the name or the type differs. */
-  indexOf({ name, type }: Column): number {
+  /** Where its rows have a column of another version of the table, or -1 if the name, the type or the mask differs. */
+  indexOf({ name, type, hiding }: Column): number {
     return this.columns.findIndex(
-      (own) => own.name === name && own.type.name === type.name && own.type.modifier === type.modifier,
+      (own) =>
+        own.name === name &&
+        own.type.name === type.name &&
+        own.type.modifier === type.modifier &&
+        isDeepStrictEqual(own.hiding, hiding),
     )
   }
 
@@ -110,7 +124,7 @@ export class Table {
   }
 }
 
-function keyColumnsOf(table: Description, settings: Settings): readonly string[] {
+export function keyColumnsOf(table: Description, settings: Settings): readonly string[] {
   const chosen = settings['message.key.columns']
     .flatMap(({ tables, columns }) => (tables(fullName(table)) ? columns : []))
     .flatMap((matches) => table.columns.map(({ name }) => name).filter(matches))

@@ -1,9 +1,7 @@
 /**
- * Reads from the table what a change lacks and no consumer can have: a generated column, a large value without a placeholder, or a
- * large value under a new key. Such a value may be newer than its event. The later events of the row then follow.
+ * Reads from the table what a change lacks: a generated column, a large value without a placeholder, and with `repair` each large value.
+ * Such a value may be newer than its event. The later events of the row then follow.
  */
-import { isDeepStrictEqual } from 'node:util'
-
 import { escapeIdentifier, escapeLiteral } from 'pg'
 
 import { Catalog } from './catalog.ts'
@@ -23,10 +21,10 @@ export class UnsentValues {
   readonly #repairs: boolean
   readonly #tried = new WeakSet<RowChange>()
 
-  constructor(session: Session, live: LiveTables, settings: Settings) {
+  constructor(session: Session, live: LiveTables, settings: Settings, catalog = new Catalog(session)) {
     this.#session = session
     this.#live = live
-    this.#catalog = new Catalog(session)
+    this.#catalog = catalog
     this.#repairs = settings[ON_DRIFT] === 'repair'
   }
 
@@ -34,6 +32,13 @@ export class UnsentValues {
     const { after } = change
     if (!after || (after.length === table.columns.length && !after.includes(undefined))) return false
     return !this.#tried.has(change) && this.#wanted(change, table).length > 0
+  }
+
+  /** Whether the change still lacks a large value after `complete`. */
+  isPartial(change: RowChange, table: Table): boolean {
+    return (
+      this.#tried.has(change) && table.unsent(newRowOf(change)!).some(({ column }) => !column.isGenerated)
+    )
   }
 
   /** Completes the first message, and the next changes of its table with it. Returns why that is not possible. */
@@ -81,12 +86,9 @@ export class UnsentValues {
 
   /** The indexes of the columns. */
   #wanted(change: RowChange, table: Table): number[] {
-    const row = newRowOf(change)!
-    const hasMoved =
-      this.#repairs && change.before && !isDeepStrictEqual(table.keyOf(change.before), table.keyOf(row))
     return table
-      .unsent(row)
-      .filter(({ column, hasPlaceholder }) => hasMoved || column.isGenerated || !hasPlaceholder)
+      .unsent(newRowOf(change)!)
+      .filter(({ column, hasPlaceholder }) => this.#repairs || column.isGenerated || !hasPlaceholder)
       .map(({ at }) => at)
   }
 }

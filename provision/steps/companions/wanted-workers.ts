@@ -17,7 +17,15 @@ import { clusterFolder } from '../../cluster-file/inventory.ts'
 import { CONNECT_STATE_FOLDER } from '../../commands/host-layout.ts'
 import { settingsOf, type HostsTarget } from '../../hosts/fleet.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
-import { needsOf, toConsumeAs, toRead, toWrite, workerGrants, type Grant } from '../../plan/connect-rights.ts'
+import {
+  needsOf,
+  toConsumeAs,
+  toDescribe,
+  toRead,
+  toWrite,
+  workerGrants,
+  type Grant,
+} from '../../plan/connect-rights.ts'
 import { groupSettingsOf } from '../../plan/workers.ts'
 import { secretName, secretsInFolder } from '../../secrets/service-secrets.ts'
 import { jsonText, wishedTrust } from '../companion.ts'
@@ -51,6 +59,7 @@ export async function wantedWorkers(target: HostsTarget, isSecure: boolean): Pro
       ...grants,
       ...write.flatMap(toWrite),
       ...read.flatMap(toRead),
+      ...[...read, ...write].flatMap(toDescribe),
       // For sinks that are made by hand.
       ...(read.length > 0 ? toConsumeAs('connect-*') : []),
     ],

@@ -1,5 +1,5 @@
 /** What a task gets from its worker, for tests of a connector without Kafka. */
-import { isDeepStrictEqual } from 'node:util'
+import { inspect, isDeepStrictEqual } from 'node:util'
 
 import type { Position, SinkRecord } from '../../../connect/plugin/data.ts'
 import type {
@@ -64,6 +64,12 @@ export function sourceContext<S extends Settings>(
     },
     filled,
     filledTopics: async (topics) => topics.filter((topic) => filled.includes(topic)),
+    topics: {
+      async create() {},
+      describe: async () => [],
+      empty: async () => 'done',
+      previewKey: async ({ topic, keySchema }) => ({ topic, format: inspect(keySchema, { depth: null }) }),
+    },
     onStored: (listener) => void listeners.push(listener),
     store: (position) => listeners.forEach((listener) => listener(position)),
     rejected,

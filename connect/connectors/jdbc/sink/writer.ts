@@ -91,6 +91,7 @@ export async function openWriter(context: Context): Promise<SinkWriter> {
     },
     write: writeWhatFits,
     needsWholeTopics: isCopy(context.settings),
+    appliesDeletes: context.settings['delete.enabled'],
     async tick() {
       if (performance.now() - pingedMs < PING_MS) return
       pingedMs = performance.now()

@@ -296,6 +296,92 @@ export function driftCases(serverOf: () => PostgresServer): void {
       await expect(task.take(9)).rejects.toThrow('public.v was missing from the publication')
     })
 
+    test.each([
+      ['ALTER TABLE t ALTER id SET DEFAULT 7', false],
+      [`ALTER TYPE mood ADD VALUE 'b'`, false],
+      ['ALTER TABLE t ALTER id TYPE bigint', true],
+      ['ALTER TABLE t RENAME id TO code', true],
+    ])('a key keeps its schema, or the task says that it is another key: %s', async (sql, isOther) => {
+      await db.query(
+        `CREATE TYPE mood AS ENUM ('a'); ALTER TABLE t ADD m mood; UPDATE t SET m = 'a';
+        ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, m)`,
+      )
+      const task = await after(`UPDATE t SET n = 6; ${sql}; UPDATE t SET n = 7`)
+      await task.take(2)
+      const schemas = tasks.flatMap(({ records }) =>
+        records.map(({ keySchema }) => JSON.stringify(keySchema)),
+      )
+      expect([new Set(schemas).size > 1, flagsOf(task).includes('has another key now')]).toEqual([
+        isOther,
+        isOther,
+      ])
+    })
+
+    describe('and hidden columns', () => {
+      const RULES = {
+        ...REPAIR,
+        'publication.autocreate.mode': 'all_tables',
+        'column.mask.with.3.chars': 'public.[tp].card',
+        'column.exclude.list': 'public.[tp].pin,public.t.never',
+      }
+      const COLUMNS = [`card text DEFAULT 'secret'`, `note text DEFAULT 'plain'`, `pin text DEFAULT 'secret'`]
+      const SWAP_NAMES =
+        'ALTER TABLE t RENAME card TO x; ALTER TABLE t RENAME note TO card; ALTER TABLE t RENAME x TO note'
+      const UPDATE = 'UPDATE t SET id = id'
+      beforeEach(() => db.query(`ALTER TABLE t ADD ${COLUMNS.join(', ADD ')}`))
+
+      test.each([
+        [
+          `ALTER TABLE t RENAME card TO a; ALTER TABLE t RENAME pin TO b; ${UPDATE}`,
+          ['u 1,5,***,plain', 'r 1,5,***,plain'],
+          true,
+        ],
+        ['ALTER TABLE t RENAME TO u', ['r 1,5,***,plain'], true],
+        ['ALTER SCHEMA public RENAME TO other', ['r 1,5,***,plain'], true],
+        [`${SWAP_NAMES}; ${UPDATE}`, ['u 1,5,***,***', 'r 1,5,***,***'], true],
+        [`${SWAP_NAMES}; ${UPDATE}; ${SWAP_NAMES}`, ['u 1,5,***,***'], false],
+        [
+          `ALTER TABLE t DROP n; ALTER TABLE t RENAME card TO old; ${UPDATE}; ALTER TABLE t DROP old`,
+          ['u 1,***,plain'],
+          false,
+        ],
+        [
+          `ALTER TABLE t DROP n; ALTER TABLE t RENAME card TO old; ${UPDATE}; DROP TABLE t`,
+          ['u 1,plain'],
+          false,
+        ],
+        [`ALTER TABLE t DROP card, DROP pin, ADD more text; ${UPDATE}`, ['u 1,5,plain,null'], false],
+        ['ALTER TABLE t ALTER card DROP DEFAULT, ALTER card TYPE int USING 4111', ['r 1,5,plain'], false],
+      ])('they stay hidden: %s', async (sql, events, warns) => {
+        const task = await after(sql, RULES)
+        expect((await task.take(events.length)).slice(0, events.length)).toEqual(events)
+        expect(flagsOf(task).includes('stays hidden only because')).toBe(warns)
+      })
+
+      test('a rule with only the new name covers the backlog, and a removed rule publishes its column', async () => {
+        const stored = await stop(await start(RULES).streaming())
+        await db.query(`${UPDATE}; ALTER TABLE t RENAME card TO pan`)
+        const task = start({ 'column.mask.with.3.chars': 'public.t.pan' }, stored)
+        expect(await task.take(1)).toEqual(['u 1,5,***,plain,secret'])
+        expect(flagsOf(task)).not.toContain('stays hidden')
+      })
+
+      test("a parent's rules cover its partitions, also detached and dropped ones", async () => {
+        await db.query(`DROP TABLE t; CREATE TABLE p (id int PRIMARY KEY, ${COLUMNS.join()}) PARTITION BY LIST (id);
+          CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1, 2); INSERT INTO p VALUES (1)`)
+        const task = await after(
+          `ALTER TABLE p DETACH PARTITION p1; INSERT INTO p1 VALUES (2);
+          CREATE TABLE p3 PARTITION OF p DEFAULT; INSERT INTO p VALUES (3); DROP TABLE p3`,
+          RULES,
+        )
+        expect([...tasks[0]!.events, ...(await task.take(2))]).toEqual([
+          'r 1,***,plain',
+          'c 2,***,plain',
+          'c 3,***,plain',
+        ])
+      })
+    })
+
     test('two tables with one topic fail the task', async () => {
       await db.query('CREATE TABLE 订单 (id int PRIMARY KEY); CREATE TABLE 客户 (id int PRIMARY KEY)')
       await expect(start().take(1)).rejects.toThrow(`would share the topic ${name}.public.__`)

@@ -1,0 +1,188 @@
+/**
+ * The rules that exclude, mask or truncate a column match its name, and a migration can change that name. So the task stores the names
+ * that have matched, by the table's oid and the column's number. A rule applies to a column for as long as it matches one of them.
+ */
+import type { Description, Hiding } from './catalog.ts'
+import { columnRulesOf } from './column-rules.ts'
+import type { NameList } from './name-list.ts'
+import { fullName, isCaptured, type TableName } from './names.ts'
+import type { Session } from './session.ts'
+import type { Context } from './settings.ts'
+import type { TableStates } from './table-states.ts'
+
+interface KnownColumn {
+  readonly number: number
+  /** Each name with the place in the WAL from which no change has it. Today's name has null. */
+  readonly names: readonly (readonly [name: string, until: number | null])[]
+  /** What the rules have matched, as schema.table.column. */
+  readonly paths: readonly string[]
+  readonly wasText: boolean
+  /** It has never been generated, or in a table with a column list. */
+  readonly isAlwaysSent: boolean
+}
+
+interface Found extends TableName {
+  readonly oid: number
+  /** The tables that it is a partition of, and its own partitions. */
+  readonly relatives: readonly string[]
+  readonly columns: readonly {
+    readonly number: number
+    readonly name: string
+    readonly isDropped: boolean
+    readonly isText: boolean
+    readonly isAlwaysSent: boolean
+  }[]
+}
+
+const tablesSql = (condition: string): string => `
+  SELECT c.oid, nspname AS schema, relname AS name,
+    ARRAY(WITH RECURSIVE parts(id) AS (SELECT c.oid UNION SELECT inhrelid FROM pg_inherits JOIN parts ON inhparent = id WHERE c.relkind = 'p')
+      SELECT s.nspname || '.' || r.relname FROM pg_class r JOIN pg_namespace s ON s.oid = r.relnamespace
+      WHERE r.oid <> c.oid AND r.oid = ANY(ARRAY(SELECT id FROM parts UNION SELECT relid::oid FROM pg_partition_ancestors(c.oid))) ORDER BY r.oid) AS relatives,
+    (SELECT coalesce(jsonb_agg(jsonb_build_object('number', attnum, 'name', attname, 'isDropped', attisdropped,
+        'isText', coalesce(typcategory IN ('S', 'E', 'I') OR typname IN ('json', 'jsonb', 'uuid', 'xml'), false),
+        'isAlwaysSent', attgenerated = '' AND NOT EXISTS (SELECT FROM pg_publication_rel p
+          WHERE prrelid = c.oid AND to_jsonb(p) ->> 'prattrs' IS NOT NULL)) ORDER BY attnum), '[]')
+      FROM pg_attribute LEFT JOIN pg_type t ON t.oid = atttypid WHERE attrelid = c.oid AND attnum > 0) AS columns
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE ${condition}`
+/** An asynchronous commit is visible before it is flushed. */
+const WAL_INSERTED = `SELECT (CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END - '0/0')::float8 AS lsn`
+
+export class HiddenColumns {
+  readonly #session: Session
+  readonly #context: Context
+  readonly #states: TableStates
+  readonly #excluded: NameList | undefined
+  readonly #masks: readonly NameList[]
+  readonly #rules: readonly NameList[]
+  #flagged = new Set<string>()
+
+  constructor(session: Session, context: Context, states: TableStates) {
+    this.#session = session
+    this.#context = context
+    this.#states = states
+    this.#excluded = context.settings['column.exclude.list']
+    this.#masks = columnRulesOf(context.properties).map(({ columns }) => columns)
+    this.#rules = this.#excluded ? [this.#excluded, ...this.#masks] : this.#masks
+  }
+
+  /** Stores today's names, and warns of each column that only a former name hides. */
+  async look(oids: readonly number[]): Promise<void> {
+    if (this.#rules.length === 0) return
+    const { flag, settings } = this.#context
+    const tables = (await this.#refresh(oids)).filter((table) => isCaptured(settings, table))
+    const texts = new Set(tables.flatMap((table) => this.#warningsOf(table)))
+    for (const text of this.#flagged.difference(texts)) flag(text, undefined)
+    for (const text of (this.#flagged = texts)) flag(text, text)
+  }
+
+  /** Gives the columns their rules. With `lsn`, the description is the slot's, from that place in the WAL. */
+  async mark(table: Description, oid: number, lsn?: number): Promise<Description> {
+    if (this.#rules.length === 0) return table
+    const [today] = await this.#refresh([oid])
+    const known = this.#knownOf(oid)
+    const names = table.columns.map(({ name }) => name)
+    const relatives = today?.relatives ?? (known.length > 0 ? [] : await this.#possibleParents(names))
+    const candidates =
+      lsn === undefined
+        ? names.map((name) => known.filter((column) => namesAt(column, Infinity).includes(name)))
+        : // Nothing shows which columns a dropped table had lost before.
+          candidatesOf(
+            names,
+            today ? known : known.map((column) => ({ ...column, isAlwaysSent: false })),
+            lsn,
+          )
+    const columns = table.columns.map((column, at) => {
+      const paths = [
+        ...pathsOf({ ...table, relatives }, column.name),
+        ...candidates[at]!.flatMap((one) => one.paths),
+      ]
+      const hiding: Hiding = {
+        isExcluded: paths.some((path) => this.#excluded?.(path)),
+        rule: this.#masks.findIndex((matches) => paths.some(matches)),
+      }
+      return { ...column, hiding, wasText: candidates[at]!.some(({ wasText }) => wasText) }
+    })
+    return { ...table, columns }
+  }
+
+  async #refresh(oids: readonly number[]): Promise<Found[]> {
+    const tables = await this.#session.query<Found>(tablesSql('c.oid = ANY($1)'), [oids])
+    const { lsn } = (await this.#session.query<{ lsn: number }>(WAL_INSERTED))[0]!
+    for (const table of tables) {
+      const known = new Map(this.#knownOf(table.oid).map((column) => [column.number, column]))
+      const columns = table.columns.map(({ number, name, isDropped, isText, isAlwaysSent }): KnownColumn => {
+        const former = known.get(number)
+        const names = new Map<string, number | null>(
+          former?.names.map(([one, until]) => [one, until ?? lsn]) ?? [[name, lsn]],
+        )
+        if (!isDropped) names.set(name, null)
+        const today = isDropped ? [] : pathsOf(table, name)
+        const paths = new Set([
+          ...(former?.paths ?? []).filter((path) => this.#rules.some((matches) => matches(path))),
+          ...this.#rules.flatMap((matches) => today.find(matches) ?? []),
+        ])
+        return {
+          number,
+          names: [...names],
+          paths: [...paths],
+          wasText: paths.size > 0 && (isText || (former?.wasText ?? false)),
+          isAlwaysSent: isAlwaysSent && (former?.isAlwaysSent ?? true),
+        }
+      })
+      if (known.size > 0 || columns.some(({ paths }) => paths.length > 0))
+        this.#states.setColumnNames(table.oid, JSON.stringify(columns))
+    }
+    return tables
+  }
+
+  #knownOf(oid: number): KnownColumn[] {
+    return JSON.parse(this.#states.columnNamesOf(oid) ?? '[]') as KnownColumn[]
+  }
+
+  /** A table that came and went between two looks may have been a partition of any table with the same columns. */
+  async #possibleParents(names: readonly string[]): Promise<string[]> {
+    return (await this.#session.query<Found>(tablesSql(`relkind = 'p'`)))
+      .filter(({ columns }) => names.every((name) => columns.some((column) => column.name === name)))
+      .map(fullName)
+  }
+
+  #warningsOf(table: Found): string[] {
+    return this.#knownOf(table.oid).flatMap((column) => {
+      const today = namesAt(column, Infinity).flatMap((name) => pathsOf(table, name))
+      // The first rule that matches is the one that counts.
+      const rule = this.#rules.find((matches) => column.paths.some(matches))
+      if (!rule || today.length === 0 || today.some(rule)) return []
+      const former = column.paths.find(rule)!
+      const key = rule === this.#excluded ? 'column.exclude.list' : 'its column.mask or column.truncate key'
+      return `${today[0]} stays hidden only because it had the name ${former}. A reset of the offsets would publish it. Add the new name to ${key}. To publish the column, make that key no longer match ${former}, and ask for a snapshot.`
+    })
+  }
+}
+
+function pathsOf(table: TableName & Pick<Found, 'relatives'>, column: string): string[] {
+  return [fullName(table), ...table.relatives].map((name) => `${name}.${column}`)
+}
+
+/** The names that a change at this place may have for the column. There are none after it was dropped. */
+function namesAt({ names }: KnownColumn, lsn: number): string[] {
+  return names.filter(([, until]) => until === null || lsn < until).map(([name]) => name)
+}
+
+/**
+ * Which columns each of the slot's names may stand for. The slot sends no numbers, but keeps their order. So the position decides, up to
+ * the first column that the change may lack. From there on, a known name decides, and an unknown name may be any column that fits there.
+ */
+function candidatesOf(names: readonly string[], known: readonly KnownColumn[], lsn: number): KnownColumn[][] {
+  const fitting = names.map((): KnownColumn[] => [])
+  let [first, last] = [0, 0]
+  for (const column of known.filter((one) => namesAt(one, lsn).length > 0)) {
+    for (const list of fitting.slice(first, last + 1)) list.push(column)
+    if (column.isAlwaysSent && namesAt(column, Infinity).length > 0) first += 1
+    last += 1
+  }
+  return fitting.map((columns, at) => {
+    const named = columns.filter((column) => namesAt(column, lsn).includes(names[at]!))
+    return named.length > 0 ? named : columns
+  })
+}

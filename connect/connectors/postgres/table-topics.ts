@@ -1,0 +1,211 @@
+/** Keeps each table's topic equal to the table for a reader that starts at its beginning, or says that it is not. */
+import type { Fields, Position, Schema, SourceRecord } from '../../plugin/data.ts'
+import type { SourceItem, TopicFacts } from '../../plugin/plugins.ts'
+import { CaptureError } from './advice.ts'
+import type { Catalog, ListedTable } from './catalog.ts'
+import type { Drift } from './drift.ts'
+import { Events } from './events.ts'
+import { fullName, type TableName, topicOf } from './names.ts'
+import { type Context, ON_DRIFT } from './settings.ts'
+import type { TableStates } from './table-states.ts'
+import { Table } from './table.ts'
+
+/** Kafka refuses DeleteRecords unless the policy has `delete`. */
+const COMPACTED = { 'cleanup.policy': 'compact,delete', 'retention.ms': '-1', 'retention.bytes': '-1' }
+const LEAST_INTERVAL_MS = 1000
+const MAX_NAMED_TOPICS = 10
+
+type Problem = 'permission' | 'cleanup' | 'rows'
+
+export class TableTopics {
+  readonly #context: Context
+  readonly #states: TableStates
+  readonly #drift: Drift
+  readonly #repairs: boolean
+  /** The compacted topics, with their tables. Only `repair` fills it. */
+  readonly #compacted = new Map<string, string>()
+  readonly #created = new Set<string>()
+  /** Each version of a table has its own schema object. */
+  readonly #checked = new WeakSet<Schema>()
+  readonly #partial = new WeakSet<SourceRecord>()
+  #dueMs = 0
+
+  constructor(context: Context, states: TableStates, drift: Drift) {
+    this.#context = context
+    this.#states = states
+    this.#drift = drift
+    this.#repairs = context.settings[ON_DRIFT] === 'repair'
+  }
+
+  /** Call it before the first record, once nothing keeps the task from reading the tables. */
+  async start(tables: readonly ListedTable[], catalog: Catalog): Promise<void> {
+    await this.#learnKeys(tables, catalog)
+    for (const table of tables)
+      if (this.#states.emptied.has(fullName(table))) await this.#empty(table).catch(failOfKafka)
+    await this.checkIfDue(tables)
+  }
+
+  /** The event has a placeholder, because the row is gone by now, or will be read again. */
+  markPartial(record: SourceRecord): void {
+    // A reader of the transactions' topic waits for each event that is counted there.
+    if (!this.#context.settings['provide.transaction.metadata']) this.#partial.add(record)
+  }
+
+  /** Checks the keys of a batch, and leaves out what a compacted topic must not get. */
+  async admit(batch: readonly SourceItem[]): Promise<SourceItem[]> {
+    const items: SourceItem[] = []
+    for (const item of batch) {
+      if ('topic' in item && item.keySchema && item.valueSchema && !this.#checked.has(item.valueSchema))
+        await this.#checkKey(item).catch(failOfKafka)
+      if (!('topic' in item) || this.#fits(item)) items.push(item)
+    }
+    // The worker must store what the checks have found together with the records.
+    const last = items.at(-1)
+    if (last && !('topic' in last) && this.#states.hasChanges)
+      items.push(...this.#states.positions((items.pop() as Position).offset))
+    return items
+  }
+
+  /** Compares the settings of the topics with what a copy needs. If Kafka is away, the next check does that. */
+  async checkIfDue(tables: Iterable<TableName>): Promise<void> {
+    const { topics, settings, flag } = this.#context
+    if (!this.#repairs || performance.now() < this.#dueMs) return
+    const own = [...tables].filter((table) => this.#states.get(fullName(table))?.hasOwnTopic)
+    const tableOf = new Map(own.map((table) => [this.#topicOf(table), fullName(table)]))
+    const found = await topics.describe([...tableOf.keys()]).catch(() => undefined)
+    this.#dueMs = performance.now() + Math.max(LEAST_INTERVAL_MS, settings['table.poll.interval.ms'])
+    if (!found) return
+    const problems = Map.groupBy(found, (facts) => this.#compare(tableOf.get(facts.name)!, facts))
+    for (const problem of ['permission', 'cleanup', 'rows'] as const) {
+      const names = problems.get(problem)?.map(({ name }) => name) ?? []
+      // A user mends these first, and then gets the next ones.
+      for (let at = 0; at < MAX_NAMED_TOPICS; at += 1) {
+        const topic = names[at]
+        flag(`topic ${problem} ${at}`, topic && this.#textOf(problem, topic, tableOf.get(topic)!))
+      }
+    }
+  }
+
+  /** Debezium or an earlier release has written the topic. The next migration may come before the table's next record. */
+  async #learnKeys(tables: readonly ListedTable[], catalog: Catalog): Promise<void> {
+    const context = this.#context
+    const unknown = tables.filter((table) => this.#states.get(fullName(table))?.keyColumns === null)
+    const filled = await context.filledTopics(unknown.map((table) => this.#topicOf(table))).catch(failOfKafka)
+    for (const listed of unknown) {
+      const description = await catalog.describe(listed)
+      if (!filled.includes(this.#topicOf(listed))) continue
+      const table = new Table(description, context)
+      const row = table.columns.map(() => null)
+      const change = { op: 'r', key: table.keyOf(row), before: null, after: table.valueOf(row) } as const
+      await this.#checkKey(new Events(context).change(table, { txId: null, lsn: 0, timeUs: 0 }, change))
+    }
+  }
+
+  async #checkKey(record: SourceRecord): Promise<void> {
+    const { topics } = this.#context
+    const source = (record.value as Fields)['source'] as { schema: string; table: string } | undefined
+    const table = source ? `${source.schema}.${source.table}` : ''
+    const state = this.#states.get(table)
+    const preview = state && (await topics.previewKey(record))
+    // A transform has dropped this record, but may keep the next one.
+    if (state && !preview) return
+    this.#checked.add(record.valueSchema!)
+    if (!state || !preview) return
+    const keyFormat = preview.format ?? state.keyFormat
+    const hasOwnTopic = preview.topic === record.topic && preview.format !== undefined
+    if (state.keyFormat && state.keyFormat !== keyFormat) this.#stale(table, 'has another key now')
+    if (state.keyFormat !== keyFormat || state.hasOwnTopic !== hasOwnTopic)
+      this.#states.update(table, { keyFormat, hasOwnTopic })
+    if (!this.#repairs || !hasOwnTopic || this.#created.has(record.topic)) return
+    this.#created.add(record.topic)
+    await topics.create(record.topic, this.#mayCompact(table) ? COMPACTED : {})
+    for (const facts of await topics.describe([record.topic])) this.#compare(table, facts)
+  }
+
+  #fits(record: SourceRecord): boolean {
+    const table = this.#compacted.get(record.topic)
+    if (table === undefined) return true
+    // Kafka would refuse the record each time.
+    if (record.key === null) this.#stale(table, 'has changes without a key (first give it a primary key)')
+    return record.key !== null && !this.#partial.has(record)
+  }
+
+  #compare(
+    table: string,
+    { name, id, partitions, cleanup, isCleanupChosen }: TopicFacts,
+  ): Problem | undefined {
+    const state = this.#states.get(table)!
+    if (cleanup?.isCompacted) this.#compacted.set(name, table)
+    else this.#compacted.delete(name)
+    const needsCompaction = !isCleanupChosen && this.#mayCompact(table)
+    if (!cleanup) return needsCompaction ? 'permission' : undefined
+    const isSameTopic = (state.topicId ?? id) === id
+    if (cleanup.isCompacted && isSameTopic && (state.partitions ?? partitions) < partitions)
+      this.#stale(table, 'has a topic that got more partitions, which moves its keys')
+    const isWhole = state.isWhole && isSameTopic && !cleanup.hasRetention
+    if (state.isWhole !== isWhole || state.topicId !== id || state.partitions !== partitions)
+      this.#states.update(table, { isWhole, topicId: id, partitions })
+    if (cleanup.hasRetention) return needsCompaction ? 'cleanup' : undefined
+    return isWhole || !(needsCompaction || cleanup.isCompacted) ? undefined : 'rows'
+  }
+
+  #textOf(problem: Problem, topic: string, table: string): string {
+    const snapshot = this.#drift.command([table])
+    return {
+      permission: `The task cannot check that the topic ${topic} keeps all rows of ${table}. ${grant(topic)}`,
+      cleanup: `Retention deletes old records of the topic ${topic}, so a reader that starts late lacks rows of ${table}. ${alter(topic)} Then ${snapshot} To keep the topics as logs of events, set topic.creation.default.cleanup.policy=delete.`,
+      rows: `The topic ${topic} may lack rows or large values of ${table}, so a reader that starts late may lack them too. To write them again, ${snapshot}`,
+    }[problem]
+  }
+
+  /** Only a compacted topic is a copy of its table. Any other topic is a history that somebody may need. */
+  async #empty(listed: TableName): Promise<void> {
+    const { topics, log, reportLoss } = this.#context
+    const [table, topic] = [fullName(listed), this.#topicOf(listed)]
+    const { hasOwnTopic } = this.#states.get(table)!
+    this.#states.update(table, { keyFormat: null, partitions: null })
+    const [facts] = hasOwnTopic ? await topics.describe([topic]) : []
+    // No topic has records of the table.
+    if (hasOwnTopic !== false && !facts) return
+    const isCopy = facts?.cleanup?.isCompacted
+    const outcome = isCopy ? await topics.empty(topic) : facts?.cleanup ? 'policy' : 'permission'
+    if (outcome === 'done') return log.info(`Deleted the older records of the topic ${topic}.`)
+    const cure =
+      !facts || !(isCopy || this.#mayCompact(table))
+        ? 'Delete them with kafka-delete-records. Then ask for a snapshot of each table in that topic.'
+        : `${outcome === 'policy' ? alter(topic) : grant(topic)} Then ${this.#drift.command([table], true)}`
+    const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. That is right for a log of events. For a copy of the table, they must go. ${cure}`
+    if (this.#repairs || isCopy) reportLoss(`records of ${table}`, text)
+    else log.warn(text)
+  }
+
+  /** A key that the user has chosen may not be unique, and the event of a TRUNCATE has no key. */
+  #mayCompact(table: string): boolean {
+    const { settings } = this.#context
+    return (
+      settings['skipped.operations'].includes('t') &&
+      !settings['message.key.columns'].some(({ tables }) => tables(table))
+    )
+  }
+
+  #stale(table: string, why: string): void {
+    if (this.#states.get(table)!.stale) return
+    this.#drift.stale(table, why, 0)
+    this.#drift.show()
+  }
+
+  #topicOf({ schema, name }: TableName): string {
+    return topicOf(this.#context.settings, schema, name)
+  }
+}
+
+const alter = (topic: string): string =>
+  `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1'.`
+
+const grant = (topic: string): string =>
+  `Grant the connector's Kafka user the permissions DescribeConfigs and Delete on the topic ${topic}.`
+
+/** Any other error would be reported as one of Postgres. */
+function failOfKafka(cause: Error): never {
+  throw Object.assign(new CaptureError(cause.message, { cause }), { isLasting: false })
+}

@@ -1,0 +1,106 @@
+/** Creates, describes and empties the topics of a source. */
+import { hash } from 'node:crypto'
+
+import { LATEST, listOffsets } from '../../client/admin/offsets.ts'
+import { deleteRecords } from '../../client/admin/records.ts'
+import type { Cluster } from '../../client/cluster.ts'
+import { newTopicOf } from '../config/topic-rules.ts'
+import type { ConnectRecord, TopicPartition } from '../plugin/data.ts'
+import type { KeyPreview, SourceTopics, TopicFacts } from '../plugin/plugins.ts'
+import type { Properties } from '../plugin/settings.ts'
+import { ensureTopic } from '../store/ensure-topic.ts'
+import { hasSample, sampleOf } from './sample-key.ts'
+import type { TaskParts } from './task-parts.ts'
+import { cleanupOf } from './topic-cleanup.ts'
+
+const CLEANUP_KEYS = ['cleanup.policy', 'retention.ms', 'retention.bytes']
+const HIGH_WATERMARK = -1
+
+export class TaskTopics implements SourceTopics {
+  readonly #parts: TaskParts
+  readonly #admin: Cluster
+  readonly #groups: readonly string[]
+
+  constructor(parts: TaskParts, admin: Cluster, groups: readonly string[]) {
+    this.#parts = parts
+    this.#admin = admin
+    this.#groups = groups
+  }
+
+  async create(name: string, cleanup: Properties = {}): Promise<void> {
+    const { worker, properties } = this.#parts.order
+    if (!worker['topic.creation.enable']) return
+    const topic = newTopicOf(name, this.#groups, properties)
+    await ensureTopic(
+      this.#admin,
+      this.#isCleanupChosen(name) ? topic : { ...topic, configs: { ...cleanup, ...topic.configs } },
+    )
+  }
+
+  async describe(names: readonly string[]): Promise<TopicFacts[]> {
+    const existing = await this.#existing(names)
+    const cleanups = await cleanupOf(
+      this.#admin,
+      existing.map(({ name }) => name!),
+    )
+    return existing
+      .filter(({ name }) => cleanups.has(name!))
+      .map(({ name, topicId, partitions }) => ({
+        name: name!,
+        id: topicId,
+        partitions: partitions.length,
+        cleanup: cleanups.get(name!),
+        isCleanupChosen: this.#isCleanupChosen(name!),
+      }))
+  }
+
+  async filled(names: readonly string[]): Promise<string[]> {
+    const queries = (await this.#partitionsOf(names)).map((one) => ({ ...one, timestamp: LATEST }))
+    const ends = await listOffsets(this.#admin, queries)
+    return names.filter((name) => ends.some((end) => end.topic === name && !end.error && end.offset > 0))
+  }
+
+  async empty(name: string): Promise<'done' | 'permission' | 'policy'> {
+    const partitions = (await this.#partitionsOf([name])).map((one) => ({ ...one, offset: HIGH_WATERMARK }))
+    const error = (await deleteRecords(this.#admin, partitions)).find((result) => result.error)?.error
+    if (error === undefined) return 'done'
+    if (error.error === 'TOPIC_AUTHORIZATION_FAILED') return 'permission'
+    if (error.error === 'POLICY_VIOLATION') return 'policy'
+    throw new Error(`The records of the topic ${name} cannot be deleted: ${error.message}`, { cause: error })
+  }
+
+  /** It reports no failure of a transform or a converter, because the real record meets that next. */
+  async previewKey(record: ConnectRecord): Promise<KeyPreview | undefined> {
+    const { pipeline } = this.#parts
+    if (!record.keySchema) return undefined
+    const sample = sampleOf(record.keySchema)
+    try {
+      const changed = pipeline.transformed({ ...record, key: sample })
+      if (changed === null) return undefined
+      const { topic, key = null, keySchema } = changed
+      if (!hasSample(key, sample)) return { topic, format: undefined }
+      // A transform may have added values of this record to the key.
+      const keyOnly = { topic, key: keySchema ? sampleOf(keySchema) : sample, keySchema, value: null }
+      await pipeline.prepareToKafka(keyOnly)
+      return { topic, format: hash('sha256', pipeline.toKafka(keyOnly).key ?? '').slice(0, 16) }
+    } catch {
+      return undefined
+    }
+  }
+
+  #isCleanupChosen(name: string): boolean {
+    const { configs = {} } = newTopicOf(name, this.#groups, this.#parts.order.properties)
+    return CLEANUP_KEYS.some((key) => key in configs)
+  }
+
+  async #existing(names: readonly string[]) {
+    if (names.length === 0) return []
+    return (await this.#admin.metadata(names)).topics.filter(({ partitions }) => partitions.length > 0)
+  }
+
+  async #partitionsOf(names: readonly string[]): Promise<TopicPartition[]> {
+    return (await this.#existing(names)).flatMap(({ name, partitions }) =>
+      partitions.map((_, partition) => ({ topic: name!, partition })),
+    )
+  }
+}

@@ -1,0 +1,65 @@
+import {
+  alterGroupOffsets,
+  createTopics,
+  deleteRecords,
+  listGroupOffsets,
+  Producer,
+} from '../../../client/api.ts'
+import { defineSink } from '../../../connect/api.ts'
+import { writeAborted } from '../../support/aborted-records.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+import { WorkerScene } from '../support/worker-scene.ts'
+
+const DAY_MS = 86_400_000
+const scene = new WorkerScene()
+
+test.each([true, false])(
+  'only a sink that applies deletes warns of what it may have missed (%s)',
+  async (appliesDeletes) => {
+    const name = `sink-${appliesDeletes}`
+    const compacted = { 'cleanup.policy': 'compact,delete', 'retention.ms': '-1' }
+    const cases = [
+      { kind: 'overdue', configs: compacted, days: 2, hasGap: true },
+      { kind: 'recent', configs: compacted, days: 0.5, hasGap: true },
+      { kind: 'complete', configs: compacted, days: 2 },
+      { kind: 'log', configs: {}, days: 2, hasGap: true },
+      { kind: 'emptied', configs: compacted },
+      { kind: 'expired', configs: {} },
+    ]
+    const producer = new Producer(scene.cluster)
+    for (const { kind, configs, days, hasGap } of cases) {
+      const place = { topic: `${name}.${kind}`, partition: 0 }
+      const record = { ...place, key: '1', value: '1' }
+      await createTopics(scene.cluster, [{ name: place.topic, configs }])
+      await producer.send(record)
+      // Like compaction, this leaves offsets without records.
+      if (hasGap) await writeAborted(scene.cluster, record)
+      await producer.send(record)
+      if (days === undefined) await deleteRecords(scene.cluster, [{ ...place, offset: 1 }])
+      else
+        await alterGroupOffsets(scene.cluster, `connect-${name}`, [
+          { ...place, offset: 1, metadata: `caught-up-ms=${Date.now() - days * DAY_MS}` },
+        ])
+    }
+    await producer.close()
+    const startedMs = Date.now()
+    const sink = defineSink({ name: 'Copy', open: () => ({ appliesDeletes, async write() {} }) })
+    const { rest, output } = await scene.worker('standalone', {}, [sink])
+    await rest.put(name, { 'connector.class': 'Copy', 'topics.regex': `${name}.*` })
+    const committed = async () =>
+      (await listGroupOffsets(scene.cluster, `connect-${name}`)).filter(({ offset }) => offset > 1)
+    await waitUntil(
+      async () => (await committed()).length === cases.length,
+      'the sink has read all topics',
+      60_000,
+    )
+    expect(output().match(/(?<=compacted topic \S+\.)\w+|\w+(?=-0 begins at)/g)).toEqual(
+      appliesDeletes ? ['expired', 'overdue'] : null,
+    )
+    const caughtUp = (await committed()).filter(
+      ({ metadata }) => Number(metadata?.split('=')[1]) >= startedMs,
+    )
+    expect(caughtUp).toHaveLength(appliesDeletes ? 4 : 0)
+  },
+  120_000,
+)
