@@ -1,5 +1,6 @@
 /** What applications get from `brokerkit/schemas`. After a change, run `npm run generate`. */
 export { DataError, SchemaError, type SchemaType } from './formats/format.ts'
+export { messageNameOf } from './serdes/message-names.ts'
 export {
   type Reference,
   RegistryAwayError,

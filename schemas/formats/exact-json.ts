@@ -1,4 +1,5 @@
 /** JSON that loses nothing. A number keeps its text. An object is a Map, so it keeps its order, and `__proto__` is a name like any other. */
+import { HIDDEN_MEMBERS, type Listed, visibleMembers } from './members.ts'
 
 export type Json = null | boolean | string | JsonNumber | Json[] | JsonObject
 export type JsonObject = Map<string, Json>
@@ -166,27 +167,47 @@ export function plainOf(json: Json): unknown {
   return Object.fromEntries(Array.from(json, ([name, member]) => [name, plainOf(member)]))
 }
 
-/** The reverse of `plainOf`. It leaves out members that are undefined, and throws a JsonError for what JSON cannot hold. */
-export function jsonOf(value: unknown, depth = 0): Json {
-  if (value === null || typeof value === 'boolean' || typeof value === 'string') return value
-  if (typeof value === 'bigint' || Number.isFinite(value)) return new JsonNumber(value as number | bigint)
-  if (value instanceof JsonNumber) return value
-  if (depth >= MAX_JSON_DEPTH)
-    throw new JsonError(`The value is nested more than ${MAX_JSON_DEPTH} levels deep.`)
-  if (Array.isArray(value)) return Array.from(value, (item) => jsonOf(item, depth + 1))
-  const kind = Object.prototype.toString.call(value).slice(8, -1)
-  if (kind !== 'Object' && kind !== 'Map')
-    throw new JsonError(
-      `JSON cannot hold ${typeof value === 'number' ? value : `a value of the type ${kind}`}.`,
-    )
-  const members: JsonObject = new Map()
-  for (const [name, member] of kind === 'Map'
-    ? (value as Map<unknown, unknown>)
-    : Object.entries(value as object)) {
-    if (typeof name !== 'string') throw new JsonError('JSON cannot hold a Map whose keys are not strings.')
-    if (member !== undefined) members.set(name, jsonOf(member, depth + 1))
+export type Path = readonly (string | number)[]
+
+/**
+ * The reverse of `plainOf`. It leaves out members that are undefined, and throws a JsonError for what JSON cannot hold.
+ * `listedAt` chooses the getters of a class's instance that count as members.
+ */
+export function jsonOf(root: unknown, listedAt?: (path: Path) => Listed | undefined): Json {
+  const path: Path[number][] = []
+  const listed = () => listedAt?.(path)
+
+  function inner(value: unknown, step: Path[number]): Json {
+    path.push(step)
+    const json = convert(value)
+    path.pop()
+    return json
   }
-  return members
+
+  function convert(value: unknown): Json {
+    if (value === null || typeof value === 'boolean' || typeof value === 'string') return value
+    if (typeof value === 'bigint' || Number.isFinite(value)) return new JsonNumber(value as number | bigint)
+    if (value instanceof JsonNumber) return value
+    if (path.length >= MAX_JSON_DEPTH)
+      throw new JsonError(`The value is nested more than ${MAX_JSON_DEPTH} levels deep.`)
+    if (Array.isArray(value)) return Array.from(value, inner)
+    const kind = Object.prototype.toString.call(value).slice(8, -1)
+    if (kind !== 'Object' && kind !== 'Map')
+      throw new JsonError(
+        `JSON cannot hold ${typeof value === 'number' ? value : `a value of the type ${kind}`}.`,
+      )
+    const entries = kind === 'Map' ? (value as Map<unknown, unknown>) : visibleMembers(value as object, listed)
+    if (entries === undefined)
+      throw new JsonError(`The ${path.length === 0 ? 'value' : `field ${path.join('.').slice(0, 200)}`} ${HIDDEN_MEMBERS}.`)
+    const members: JsonObject = new Map()
+    for (const [name, member] of entries) {
+      if (typeof name !== 'string') throw new JsonError('JSON cannot hold a Map whose keys are not strings.')
+      if (member !== undefined) members.set(name, inner(member, name))
+    }
+    return members
+  }
+
+  return convert(root)
 }
 
 /** Sets a member of a plain object, also if its name is `__proto__`. */

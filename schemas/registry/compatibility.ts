@@ -30,7 +30,7 @@ export async function incompatibilities(
   const groupOf = ({ metadata }: Definition): unknown => group && metadata?.properties?.[group]
   const earlier = (only ? [only] : state.versionsOf(subject)).filter((one) => groupOf(one) === groupOf(fresh))
   const source = sourceOf(state, fresh)
-  const isLenient = compatibilityPolicy === 'LENIENT'
+  const isLenient = compatibilityPolicy && compatibilityPolicy === 'LENIENT'
   for (const old of earlier.slice(level.endsWith('TRANSITIVE') ? 0 : -1).reverse()) {
     if (typeOf(old) !== source.type)
       return [
@@ -61,7 +61,7 @@ export async function incompatibilities(
 /** The changes from the version before that pass the rules, although Java's consumers then get wrong values. */
 export async function misreadings(state: State, judge: Judge, fresh: Version): Promise<string[]> {
   const old = state.versionsOf(fresh.subject).findLast(({ version }) => version < fresh.version)
-  if (old === undefined || typeOf(old) !== typeOf(fresh) || typeOf(fresh) === 'JSON') return []
+  if (old === undefined || typeOf(old) !== typeOf(fresh)) return []
   const found = await judge('misreadings', sourceOf(state, fresh), sourceOf(state, old))
   return found.slice(0, MAX_MESSAGES).map((text) => withVersions(text, old.version, fresh.version))
 }

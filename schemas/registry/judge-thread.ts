@@ -20,9 +20,9 @@ function parse({ type, text, references }: Source): Schema {
 const QUESTIONS = {
   print: (source: Source, normalize: boolean) => parse(source).print({ normalize }),
   serialized: (source: Source) => parse(source).serialized?.() ?? source.text,
-  problems: (reader: Source, writer: Source, isLenient: boolean) =>
+  problems: (reader: Source, writer: Source, isLenient: boolean | undefined) =>
     parse(reader).problemsReading(parse(writer), { isLenient }),
-  misreadings: (reader: Source, writer: Source) => parse(reader).misreadings?.(parse(writer)) ?? [],
+  misreadings: (reader: Source, writer: Source) => parse(reader).misreadings(parse(writer)),
 }
 
 export type Questions = typeof QUESTIONS

@@ -64,6 +64,25 @@ export function referencedTexts(state: State, definition: Definition): Map<strin
   return texts
 }
 
+/** A name stands for one text. Stored schemas may break this rule, and `referencedTexts` then takes the first text. */
+export function mustNameOneVersion(state: State, definition: Definition): void {
+  const named = new Map<string, Version>()
+  const users = new Set([definition])
+  for (const { references = [] } of users)
+    for (const { name, subject, version } of references) {
+      const found = state.version(subject, version)
+      if (found === undefined) continue
+      const other = named.get(name) ?? found
+      if (other.schema !== found.schema)
+        throw new Refusal(
+          'invalidSchema',
+          `The reference ${shown(name)} names both version ${other.version} of ${shown(other.subject)} and, through another reference, version ${version} of ${shown(subject)}. Use the same version in all references.`,
+        )
+      named.set(name, found)
+      users.add(found)
+    }
+}
+
 /** The subjects that have this id, and then the subjects that refer to it directly or indirectly. */
 export function subjectsThatUse(state: State, id: number): string[] {
   const users = new Set(state.withId(id))

@@ -3,7 +3,7 @@ import { MAX_SCHEMA_ID } from '../../common/schemas-topic.ts'
 import { mustBeWritable } from './changes.ts'
 import { incompatibilities, sourceOf } from './compatibility.ts'
 import type { Judge } from './judge.ts'
-import { configOf, modeOf } from './lookups.ts'
+import { configOf, modeOf, mustNameOneVersion } from './lookups.ts'
 import { type Definition, definitionOf, digestOf, schemaEntry, typeOf, type Version } from './records.ts'
 import { Refusal, shown } from './refusal.ts'
 import type { State } from './state.ts'
@@ -128,6 +128,7 @@ export async function register(
     )
   const digest = digestOf(fresh)
   const id = state.withText(fresh.schema).find((one) => digestOf(one) === digest)?.id ?? state.highestId + 1
+  if (id > state.highestId) mustNameOneVersion(state, fresh)
   if (Math.max(id, next) > MAX_SCHEMA_ID)
     throw new Refusal(
       'notPermitted',

@@ -225,7 +225,7 @@ async function registerSchema(call: Call, name: string): Promise<object> {
   if (risks.length > 0)
     call.logger.warn(
       { subject: version.subject, user: caller.name, risks },
-      "a new version is compatible, but Java's consumers that take it get wrong values from older records",
+      "a new version is compatible, but consumers that take it may get wrong values from older records",
     )
   // Older clients of Confluent refuse an answer with a field that they do not know.
   return version.metadata || version.ruleSet ? entityOf(version, version) : { id: version.id }

@@ -5,6 +5,7 @@
 import type { SchemaUse, SerdeSchemas } from '../../common/serde-schemas.ts'
 import { type Codec, DataError, SchemaError, type SchemaType } from '../formats/format.ts'
 import { hasCode, NO_SUCH_SCHEMA, NO_SUCH_SUBJECT, NO_SUCH_VERSION, RegistryError } from './errors.ts'
+import { rememberMessageName } from './message-names.ts'
 import { FIRST_OFFLINE_ID, OfflineRegistry } from './offline-registry.ts'
 import { readersOf, type Readers } from './reader.ts'
 import type { SchemaRegistry } from './registry-client.ts'
@@ -16,6 +17,7 @@ import { placed, type Writer, writerOf } from './writer.ts'
 /** So many versions of a store's subject are fetched at the start. An older one costs a return to the last commit. */
 const EARLY_VERSIONS = 20
 const MAX_MISSED_IDS = 1000
+const IF_MEANT = 'If you mean it, give the serde its schema also as the option reader.'
 
 export class InStreams implements SerdeSchemas {
   misses = 0
@@ -31,6 +33,8 @@ export class InStreams implements SerdeSchemas {
   #offlineWriter: Writer | undefined
   #offlineReaders: Readers | undefined
   #isOpen = false
+  /** The serde reads an input, and writes an output or a store. */
+  #passesOn = false
 
   constructor(
     registry: SchemaRegistry,
@@ -103,23 +107,24 @@ export class InStreams implements SerdeSchemas {
   decode(bytes: Buffer): unknown {
     const codec = this.#codecOf(bytes)
     const value = codec.decode(bytes, HEADER_BYTES)
-    if (this.#isOpen && this.#options.reader === undefined) this.#warnOfLoss(codec, bytes)
+    const name = codec.recordNameOf?.(bytes, HEADER_BYTES)
+    if (name !== undefined) rememberMessageName(value, name)
+    if (this.#options.reader === undefined) this.#checkLoss(codec, bytes, name)
     return value
   }
 
   /** An application that only filters seems to pass its records on as they were. But it writes them with its own schema. */
-  #warnOfLoss(codec: Codec, bytes: Buffer): void {
-    if (this.#warnedOf.has(codec)) return
-    const own = this.#writer?.codec.recordName
-    const name = own && codec.recordNameOf?.(bytes, HEADER_BYTES)
-    const loss = codec.dropped?.length
-      ? `The serde's schema lacks ${codec.dropped.join(', ')} of the schema ${schemaIdOf(bytes)}. The application loses that in each record that it writes again. Extend the serde's schema.`
-      : name !== undefined && name !== own
-        ? `A record is a ${name}, but its serde writes each value as a ${own}. Give each message its own serde.`
-        : undefined
-    if (loss === undefined) return
+  #checkLoss(codec: Codec, bytes: Buffer, name: string | undefined): void {
+    const own = (this.#writer ?? this.#offlineWriter)?.codec.recordName
+    if (this.#passesOn && name !== undefined && name !== own)
+      throw new DataError(
+        `The record is a ${name}, but its serde writes each value as a ${own}. Read the topic with protobuf(registry), split the stream by messageNameOf(value), and write each part with a serde that has the option message. ${IF_MEANT}`,
+      )
+    if (!this.#isOpen || !codec.dropped?.length || this.#warnedOf.has(codec)) return
     this.#warnedOf.add(codec)
-    this.#warnings.warn(`${loss} If you mean it, give the serde its schema also as the option reader.`)
+    this.#warnings.warn(
+      `The serde's schema lacks ${codec.dropped.join(', ')} of the schema ${schemaIdOf(bytes)}. The application loses that in each record that it writes again. Extend the serde's schema. ${IF_MEANT}`,
+    )
   }
 
   #codecOf(bytes: Buffer): Codec {
@@ -155,6 +160,7 @@ export class InStreams implements SerdeSchemas {
       uses.filter(({ role }) => roles.includes(role))
     const [outputs, internals, inputs] = [having('output'), having('internal'), having('input', 'table')]
     const [written] = [...outputs, ...internals]
+    this.#passesOn ||= inputs.length > 0 && written !== undefined
     const canWrite = options.schema !== undefined || options.id !== undefined || options.useLatest
     if (written === undefined) {
       const keys = inputs.find(({ part }) => part === 'key')

@@ -3,6 +3,7 @@ import { checkedOptions, kindOf, type OptionRules } from '../../client/option-ch
 import type { SerdeSchemas } from '../../common/serde-schemas.ts'
 import type { SchemaType } from '../formats/format.ts'
 import { InStreams } from './in-streams.ts'
+import { messageNameOf } from './message-names.ts'
 import { readersOf, type Readers } from './reader.ts'
 import { isReference, SchemaRegistry } from './registry-client.ts'
 import { Warnings } from './warnings.ts'
@@ -56,7 +57,7 @@ export class SchemaSerde<T = unknown> {
   encoderFor(topic: string): Promise<(value: T) => Buffer> {
     const known = this.#encoders.get(topic)
     if (known !== undefined) return known
-    const made = this.#writerFor(topic).then((writer) => (value: T) => encoded(writer, value))
+    const made = this.#writerFor(topic).then((writer) => (value: T) => this.#encode(writer, value))
     made.catch(() => this.#encoders.delete(topic))
     shorten(this.#encoders.set(topic, made), MAX_CACHED_TOPICS)
     return made
@@ -90,7 +91,17 @@ export class SchemaSerde<T = unknown> {
 
   /** Only for Streams, which tells the serde its topics. Other programs call `serialize` or `encoderFor`. */
   encode(value: T): Buffer {
-    return encoded(this.#inStreams.writer(), value)
+    return this.#encode(this.#inStreams.writer(), value)
+  }
+
+  #encode({ id, codec }: Writer, value: T): Buffer {
+    const { message, reader, onWarning } = this.#options
+    const name = codec.recordNames && (message ?? reader) === undefined ? messageNameOf(value) : undefined
+    if (name !== undefined && name !== codec.recordName && codec.recordNames!.includes(name))
+      onWarning!(
+        `A value was read as a ${name}, but is written as a ${codec.recordName}, the first message of the schema. Give the writing serde the option message.`,
+      )
+    return withSchemaId(id, codec.encode(value, HEADER_BYTES))
   }
 
   async #writerFor(topic: string): Promise<Writer> {
@@ -103,10 +114,6 @@ export class SchemaSerde<T = unknown> {
       )
     return writerOf(this.#registry, this.#type, this.#options, { topic, part })
   }
-}
-
-function encoded({ id, codec }: Writer, value: unknown): Buffer {
-  return withSchemaId(id, codec.encode(value, HEADER_BYTES))
 }
 
 function checked(bytes: Buffer): Buffer {

@@ -41,19 +41,30 @@ export async function parseWithReferences(
   registry: SchemaRegistry,
   { type, text, references }: TextWithReferences & { readonly type: SchemaType },
   signal?: AbortSignal,
+  warn?: (message: string) => void,
 ): Promise<Schema> {
   const texts = new Map<string, string>()
+  const names = new Set<string>()
   const seen = new Set<string>()
   const fetch = ({ subject, version }: Reference): Promise<SchemaText> =>
     registry.version(subject, version === -1 ? 'latest' : version, { deleted: version !== -1, signal })
   async function add(list: TextWithReferences['references']): Promise<void> {
     for (const reference of list) {
-      if (seen.has(reference.name)) continue
-      if (seen.add(reference.name).size > MAX_REFERENCES)
+      const { name } = reference
+      const key = JSON.stringify([name, 'text' in reference ? reference.text : [reference.subject, reference.version]])
+      if (seen.has(key)) continue
+      if (seen.add(key).size > MAX_REFERENCES)
         throw new SchemaError(`The schema has more than ${MAX_REFERENCES} references.`)
+      if (names.has(name)) {
+        warn?.(
+          `The schema's references name ${name} in two different ways, and only the first one counts. Use the same version in all references.`,
+        )
+        continue
+      }
+      names.add(name)
       const found = 'text' in reference ? reference : await fetch(reference)
       await add(found.references)
-      texts.set(reference.name, found.text)
+      texts.set(name, found.text)
     }
   }
   await add(references)

@@ -85,7 +85,7 @@ export async function writerOf(
       : { ...(await registry.schema(id, { signal })), id }
   if (type !== undefined && found.type !== type)
     throw new SchemaError(`The schema ${found.id} has the type ${found.type}, and not ${type}.`)
-  const schema = await parseWithReferences(registry, found, signal)
+  const schema = await parseWithReferences(registry, found, signal, warn)
   return { id: found.id, source: found, schema, codec: schema.codec({ message, warn }) }
 }
 
@@ -93,7 +93,7 @@ export async function writerOf(
 export function ownSchemaOf(
   registry: SchemaRegistry,
   type: SchemaType,
-  { schema, references = [] }: Pick<WriterOptions, 'schema' | 'references'>,
+  { schema, references = [], onWarning }: Pick<WriterOptions, 'schema' | 'references' | 'onWarning'>,
   signal?: AbortSignal,
 ): Promise<Schema> {
   const withText = (
@@ -109,7 +109,7 @@ export function ownSchemaOf(
       ),
     }
   }
-  return parseWithReferences(registry, { type, ...withText(schema!, references) }, signal)
+  return parseWithReferences(registry, { type, ...withText(schema!, references) }, signal, onWarning)
 }
 
 function textOf(schema: string | object): string {
@@ -162,7 +162,7 @@ export async function placed(
   } catch (error) {
     if (!hasCode(error, NO_SUCH_SUBJECT, NO_SUCH_SCHEMA)) throw error
     if (autoRegister) {
-      const isJudged = onWarning && source.type !== 'JSON' && hasCode(error, NO_SUCH_SCHEMA)
+      const isJudged = onWarning && hasCode(error, NO_SUCH_SCHEMA)
       const warnings = isJudged ? await misreadingsOf(registry, subject, source, signal) : []
       const id = await registry.register(subject, source, { normalize, signal })
       for (const warning of warnings) onWarning!(warning)
@@ -176,7 +176,7 @@ export async function placed(
   }
 }
 
-/** A registry accepts another scale or unit of time. The consumers that take the new schema then misread the older records. */
+/** A registry accepts another logical type or field number. The consumers that take the new schema then misread the older records. */
 async function misreadingsOf(
   registry: SchemaRegistry,
   subject: string,
@@ -186,10 +186,10 @@ async function misreadingsOf(
   try {
     const latest = await registry.version(subject, 'latest', { signal })
     const fresh = await parseWithReferences(registry, source, signal)
-    const found = fresh.misreadings?.(await parseWithReferences(registry, latest, signal)) ?? []
+    const found = fresh.misreadings(await parseWithReferences(registry, latest, signal))
     return found.map(
       (text) =>
-        `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Go back to the former type, unless each consumer reads a record with its writer's schema.`,
+        `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Undo that change, unless each consumer reads a record with its writer's schema.`,
     )
   } catch (error) {
     // The registration says what is wrong, if anything is.

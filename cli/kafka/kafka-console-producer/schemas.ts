@@ -50,6 +50,7 @@ export async function encodersOf(
   const plainKeys = key === undefined && keyClass ? plainKeysOf(keyClass) : undefined
   const registry = await registryOf(given, terminal, client, pairs, readerType !== undefined)
   const { warn: onWarning } = new Warnings((message) => terminal.log('WARN', message))
+  const style = readerType === undefined ? 'plain' : 'standard'
   async function encoderOf(part: Part, options: WriterOptions): Promise<Encoder> {
     const text = options.schema as string | undefined
     const type = readerType ?? (text === undefined ? undefined : typeOfText(text))
@@ -61,7 +62,7 @@ export async function encodersOf(
     )
     return (bytes) => {
       if (!isUtf8(bytes)) throw new TypeError('It is not UTF-8.')
-      return withSchemaId(id, codec.fromJson(bytes.toString().replace(/^\uFEFF/, ''), HEADER_BYTES))
+      return withSchemaId(id, codec.fromJson(bytes.toString().replace(/^\uFEFF/, ''), HEADER_BYTES, style))
     }
   }
   return {
@@ -128,11 +129,12 @@ function strategyOf(key: string, properties: ClientProperties): SubjectStrategy 
 }
 
 /** Files of Avro often end in .json, so the text decides. Only a JSON Schema has these keywords and types. */
-function typeOfText(text: string): SchemaType {
-  if (!/^\s*[[{"]/.test(text)) return 'PROTOBUF'
+function typeOfText(commented: string): SchemaType {
+  const text = commented.replaceAll(/\s+|\/\/.*|\/\*[^]*?\*\//gy, '')
+  if (!/^[[{"]/.test(text)) return 'PROTOBUF'
   try {
     const { type, $schema, items } = Object(JSON.parse(text)) as Record<string, unknown>
-    const isJson = ['object', 'integer', 'number', undefined].includes(type as string) && /^\s*\{/.test(text)
+    const isJson = ['object', 'integer', 'number', undefined].includes(type as string) && text.startsWith('{')
     return isJson ||
       $schema !== undefined ||
       (type === 'array' && items && typeOfText(JSON.stringify(items)) === 'JSON')

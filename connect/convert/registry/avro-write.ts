@@ -1,5 +1,5 @@
 /** Turns Connect's values into the values of an Avro type. That type is the connector's own, or one that somebody else has registered. */
-import { clockOf, decimalOf } from '../../../schemas/formats/avro/logical.ts'
+import { clockOf, decimalOf, meaningOfType } from '../../../schemas/formats/avro/logical.ts'
 import {
   branchName,
   describe,
@@ -15,7 +15,7 @@ import { decimalBytes, scaleOf } from '../decimal.ts'
 import { entriesOf, fieldOf, isFields, isList, isMap, mismatch, setField, TIME_UNITS_MS } from '../values.ts'
 import { fieldNameOf, PRIMITIVES, soleBranch, UNION } from './avro-schema.ts'
 import type { AvroOptions } from './converters.ts'
-import { countOf, lacksField, otherType, placeOf, same, withNulls } from './mapping.ts'
+import { checkUnit, countOf, lacksField, otherType, placeOf, same, withNulls } from './mapping.ts'
 
 type Write = (value: Value) => unknown
 
@@ -35,19 +35,6 @@ function kindsFor(schema: Schema): readonly Type['kind'][] {
   } as const
   return kinds[PRIMITIVES[schema.type]]
 }
-
-/** The nanoseconds of one count in Debezium's times, which are plain integers for Connect. */
-const DEBEZIUM_UNITS = new Map<string | undefined, bigint>(
-  Object.entries({
-    Date: 86_400_000_000_000n,
-    Time: 1_000_000n,
-    Timestamp: 1_000_000n,
-    MicroTime: 1000n,
-    MicroTimestamp: 1000n,
-    NanoTime: 1n,
-    NanoTimestamp: 1n,
-  }).map(([name, unit]) => [`io.debezium.time.${name}`, unit]),
-)
 
 export function avroWriter(root: Schema, rootType: Type, options: AvroOptions): Write {
   function writerOf(schema: Schema, type: Type, path: string): Write {
@@ -106,11 +93,10 @@ export function avroWriter(root: Schema, rootType: Type, options: AvroOptions): 
     }
     if (TIME_UNITS_MS.has(schema.name)) {
       const hasClock = clockOf(type) !== undefined
+      if (!hasClock) checkUnit(path, schema, meaningOfType(type))
       return (value) => (hasClock && value instanceof Date ? value : countOf(value, schema, path))
     }
-    const [unit, clock] = [DEBEZIUM_UNITS.get(schema.name), clockOf(type)]
-    if (unit !== undefined && clock !== undefined && unit !== clock.unit)
-      throw otherType(path, schema, `${type.properties.get('logicalType') as string}, which is another unit`)
+    checkUnit(path, schema, meaningOfType(type))
     if (schema.type === 'struct') return recordWriter(schema, schema.fields, type as RecordType, path)
     if (!('items' in type)) return same
     if (schema.type === 'array') {

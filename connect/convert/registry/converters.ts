@@ -107,7 +107,7 @@ const JSON_SCHEMA = {
   }),
   'object.additional.properties': setting.boolean({
     default: true,
-    doc: 'With `false`, objects are closed. Only then is a new field backward compatible.',
+    doc: 'With `false`, objects are closed. Other registries than ours need that for a new field.',
   }),
   'json.fail.invalid.schema': setting.boolean({
     default: false,

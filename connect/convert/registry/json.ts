@@ -4,6 +4,7 @@ import { isUtf8 } from 'node:buffer'
 import { JsonNumber, parseJson as parseExactly, printJson } from '../../../schemas/formats/exact-json.ts'
 import type { Schema as Stored } from '../../../schemas/formats/format.ts'
 import { valueOf } from '../../../schemas/formats/json/numbers.ts'
+import { meaningOf } from '../../../schemas/formats/meaning.ts'
 import { HEADER_BYTES } from '../../../schemas/serdes/wire.ts'
 import { LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
 import { scaleOf } from '../decimal.ts'
@@ -12,7 +13,7 @@ import { jsonWriter, parseJson } from '../json-text.ts'
 import { fieldOf, isFields, isList } from '../values.ts'
 import type { JsonOptions } from './converters.ts'
 import { connectSchemaOf, jsonSchemaOf } from './json-schemas.ts'
-import { isLogical, type Mapping, otherType, placeOf, unlessSchemaless, type Warn } from './mapping.ts'
+import { checkUnit, isLogical, type Mapping, otherType, placeOf, unlessSchemaless, type Warn } from './mapping.ts'
 
 /** A float64 holds each number of up to 15 digits. */
 const LONG_NUMBER = /(?:^|[:,[])\s*-?\d[\d.]{15}/
@@ -129,4 +130,5 @@ function checkMeaning(own: Schema, registered: Schema | undefined, isBase64: boo
         isBase64,
         `${path}.${name}`,
       )
+  else if (registered.name?.includes('.')) checkUnit(path, own, meaningOf(registered.name))
 }

@@ -1,5 +1,6 @@
 /** What a converter knows about its format, and the parts that the three formats share. */
 import type { Schema as Stored, SchemaType } from '../../../schemas/formats/format.ts'
+import { type Meaning, meaningOf } from '../../../schemas/formats/meaning.ts'
 import { type Data, LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
 import { jsonText } from '../json-text.ts'
 import { schemaText } from '../json-schema.ts'
@@ -133,4 +134,11 @@ export function lacksField(path: string, name: string): Error {
 export function otherType(path: string, schema: Schema, type: string): Error {
   const own = schema.type === 'struct' ? schema.type : (schema.name ?? schema.type)
   return new Error(`${placeOf(path)} has the type ${own}, but the registry's schema has ${type}.`)
+}
+
+/** Debezium's times are plain integers for Connect. The registry's schema must count in the same unit. */
+export function checkUnit(path: string, schema: Schema, registered: Meaning | undefined): void {
+  const own = meaningOf(schema.name)
+  if (own?.time !== undefined && registered?.time !== undefined && own.text !== registered.text)
+    throw otherType(path, schema, `${registered.text}, which is another unit`)
 }

@@ -5,6 +5,7 @@ import { scaledText, scaleOf, unscaledOf } from '../decimal.ts'
 import { entriesOf, fieldOf, isFields, isList, isMap, mismatch, setField } from '../values.ts'
 import type { ProtobufOptions } from './converters.ts'
 import {
+  checkUnit,
   countOf,
   isLogical,
   lacksField,
@@ -43,6 +44,7 @@ export function protobufWriter(
   }
 
   function slotWriter(schema: Schema, slot: Slot, path: string): Write {
+    checkUnit(path, schema.type === 'array' ? schema.items : schema, slot.meaning)
     if (slot.shape === 'single') return itemWriter(schema, slot.message, path)
     const each = (items: Schema): Write => {
       const write = nulls(items, `${path}[]`, itemWriter(items, slot.message, `${path}[]`))

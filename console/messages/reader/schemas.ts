@@ -65,7 +65,7 @@ export const encode = asking(
   async (registry, { schemaId, json, message, part }: WithSchema & { part: string }, signal) => {
     const codec = (await fetchSchema(registry, schemaId, signal)).codec({ message })
     try {
-      return withSchemaId(schemaId, codec.fromJson(json, HEADER_BYTES)).toString('base64')
+      return withSchemaId(schemaId, codec.fromJson(json, HEADER_BYTES, 'plain')).toString('base64')
     } catch (error) {
       if (error instanceof DataError)
         throw new DataError(`The ${part} does not fit the schema ${schemaId}. ${error.message}`)
@@ -123,7 +123,7 @@ async function compared(chosen: Parsed, other: Parsed): Promise<Comparison> {
       ? reader
           .problemsReading(writer)
           .map(({ path, what }) => (path && !what.includes(path) ? `${path}: ${what}` : what))
-          .concat(reader.misreadings?.(writer) ?? [])
+          .concat(reader.misreadings(writer))
           .slice(0, MAX_PROBLEMS)
       : ['The two versions have different formats.']
   return {

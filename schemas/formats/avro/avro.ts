@@ -79,7 +79,7 @@ function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec 
   const isRaw = writer.kind === 'bytes'
 
   function write(value: unknown, room: number): Buffer {
-    const bytes = encode(writer, value, room)
+    const bytes = encode(writer, value, room, warn)
     if (!isRaw) return bytes
     const input = new Input(bytes, room)
     input.int()
@@ -96,7 +96,7 @@ function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec 
     encode: naming(write),
     decode: naming(decode),
     toJson: naming((bytes, start, style) => printJson(jsonOfValue(reader, decode(bytes, start), style))),
-    fromJson: naming((text, room, style) => {
+    fromJson: naming((text, room, style = 'plain') => {
       // The standard style has an object for each union.
       const json = parseJson(text, { maxDepth: 2 * MAX_DEPTH + 1, refusesDuplicates: true })
       return write(valueOfJson(writer, json, style), room)

@@ -113,6 +113,8 @@ export class Input {
 const MAX_TRIES = 100_000
 
 export class Output {
+  /** Whether a float has rounded an integer. */
+  hasRounded = false
   bytes: Buffer
   at: number
   depth = 0

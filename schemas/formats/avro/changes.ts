@@ -1,6 +1,7 @@
 /** The differences between a reader and a writer that Avro's rules allow, although they lose or change data. */
+import { misreadingOf } from '../meaning.ts'
 import { Comparison, matches, sourcesOf } from './compare.ts'
-import { clockOf, decimalOf } from './logical.ts'
+import { meaningsOf } from './logical.ts'
 import { pathOf } from './misfit.ts'
 import type { CollectionType, EnumType, RecordType, Type } from './model.ts'
 
@@ -9,7 +10,7 @@ export interface Changes {
   readonly dropped: string[]
   /** The fields whose integers become a float or a double. */
   readonly rounded: string[]
-  /** A sentence for each field with another scale or another unit of time. */
+  /** A sentence for each field with another logical type. */
   readonly misreadings: string[]
 }
 
@@ -44,24 +45,11 @@ export function changesOf(readerRoot: Type, writerRoot: Type): Changes {
           pairs.push([field.type, source.type, [...path, field.name]])
         }
       for (const { name } of unread) note(changes.dropped, place(name))
-    } else if (['int', 'long'].includes(writer.kind) && ['float', 'double'].includes(reader.kind))
-      note(changes.rounded, place())
-    else if (unitOf(reader) && unitOf(writer) && unitOf(reader) !== unitOf(writer))
-      note(
-        changes.misreadings,
-        `T${place().slice(1)} has ${unitOf(writer)} for the writer, and ${unitOf(reader)} for the reader. Java's reader does not convert, so it gets wrong values.`,
-      )
+    } else {
+      if (['int', 'long'].includes(writer.kind) && ['float', 'double'].includes(reader.kind))
+        note(changes.rounded, place())
+      for (const text of misreadingOf(pathOf(path), ...meaningsOf(writer, reader))) note(changes.misreadings, text)
+    }
   }
   return changes
-}
-
-const UNITS = new Map([
-  [1n, 'nanoseconds'],
-  [1000n, 'microseconds'],
-  [1_000_000n, 'milliseconds'],
-])
-
-function unitOf(type: Type): string | undefined {
-  const [decimal, clock] = [decimalOf(type), clockOf(type)]
-  return decimal ? `the scale ${decimal.scale}` : clock && (UNITS.get(clock.unit) ?? 'days')
 }

@@ -1,10 +1,11 @@
 /** Reads the writer's bytes as values of the reader's type. Each pair of types becomes a function once, and no code is generated. */
 import { setMember } from '../exact-json.ts'
+import { meaningChange } from '../meaning.ts'
 import { Input } from './binary.ts'
 import { Comparison, matches, sourcesOf } from './compare.ts'
 import { encode } from './encode.ts'
 import { defaultOf } from './json.ts'
-import { clockOf, countOfNanos, decimalOf, digitsOf } from './logical.ts'
+import { bytesOfDigits, decimalOf, digitsOf, meaningsOf } from './logical.ts'
 import { checkDepth, Misfit, within } from './misfit.ts'
 import {
   branchName,
@@ -82,15 +83,15 @@ class Resolver {
         return readBoolean
       case 'int':
       case 'long':
-        return integerRead(writer, reader, this.#onRound)
+        return converting(integerRead(writer, reader, this.#onRound), writer, reader)
       case 'float':
-        return (input) => input.bytes.readFloatLE(input.skip(4))
+        return converting((input) => input.bytes.readFloatLE(input.skip(4)), writer, reader)
       case 'double':
-        return (input) => input.bytes.readDoubleLE(input.skip(8))
+        return converting((input) => input.bytes.readDoubleLE(input.skip(8)), writer, reader)
       case 'string':
       case 'bytes':
       case 'fixed':
-        return reader.kind === 'string' ? (input) => input.string() : bytesRead(writer, reader)
+        return bytesRead(writer, reader)
       case 'enum':
         return enumRead(writer, reader as EnumType)
       case 'array':
@@ -207,19 +208,27 @@ function integerRead(writer: Type, reader: Type, onRound: () => void): Read {
       if (number < exact || number > exact) onRound()
       return number
     }
-  const [from, to] = [clockOf(writer), clockOf(reader)]
-  // Java would hand over milliseconds as microseconds.
-  if (from === undefined || to === undefined || from.unit === to.unit) return read
-  return (input) => countOfNanos(BigInt(read(input)) * from.unit, to)
+  return read
+}
+
+/** Java would hand over milliseconds as microseconds. */
+function converting(read: Read, writer: Type, reader: Type): Read {
+  const change = meaningChange(...meaningsOf(writer, reader))
+  if (change === undefined) return read
+  const refuse = failing(change.refusal)
+  return (input) => change.convert(read(input)) ?? refuse(input)
 }
 
 function bytesRead(writer: Type, reader: Type): Read {
   if (writer.kind === 'fixed' && reader.kind === 'fixed' && writer.size !== reader.size)
     return failing(`was written with ${writer.size} bytes, but the reader expects ${reader.size}`)
   const read = (input: Input) => input.fixed(writer.kind === 'fixed' ? writer.size : input.int())
+  const [from, to] = [decimalOf(writer), decimalOf(reader)]
   // The writer's scale says where the point is. Java would move the point to the reader's scale.
-  const decimal = decimalOf(reader) && (decimalOf(writer) ?? decimalOf(reader))
-  return decimal === undefined ? read : (input) => digitsOf(read(input), decimal)
+  if (from && (to || reader.kind === 'string')) return (input) => digitsOf(read(input), from)
+  if (to && writer.kind === 'string') return (input) => digitsOf(bytesOfDigits(input.string(), to), to)
+  if (to) return converting((input) => digitsOf(read(input), to), writer, reader)
+  return converting(reader.kind === 'string' ? (input) => input.string() : read, writer, reader)
 }
 
 function enumRead(writer: EnumType, reader: EnumType): Read {

@@ -1,6 +1,8 @@
 /** Writes values. Each type becomes a function once, and no code is generated. */
 import { types } from 'node:util'
 
+import { FLOAT_ROUNDS, roundsInteger } from '../floats.ts'
+import { HIDDEN_MEMBERS, visibleMembers } from '../members.ts'
 import { Output } from './binary.ts'
 import { defaultOf } from './json.ts'
 import { bytesOfDigits, clockOf, countOfTime, decimalOf } from './logical.ts'
@@ -19,14 +21,20 @@ import { branchesOf, shapeOf } from './unions.ts'
 
 type Write = (output: Output, value: unknown) => void
 
-export function encode(type: Type, value: unknown, room: number): Buffer {
+export function encode(type: Type, value: unknown, room: number, warn?: (message: string) => void): Buffer {
   const output = new Output(room)
   writerOf(type)(output, value)
-  return output.finish()
+  const bytes = output.finish()
+  if (output.hasRounded) warn?.(FLOAT_ROUNDS)
+  return bytes
 }
 
 function refuse(value: unknown, type: Type): never {
   throw wrongType(value === undefined ? 'missing' : shapeOf(value), type)
+}
+
+function refuseHidden(): never {
+  throw new Misfit(HIDDEN_MEMBERS)
 }
 
 const writerOf: (type: Type) => Write = cached((type: Type): Write => {
@@ -86,6 +94,7 @@ function floatWriter(type: Type): Write {
       throw wrongType('a number that is too large', type)
     if (typeof value === 'bigint' && BigInt(stored) !== value)
       throw wrongType('a bigint with too many digits', type)
+    if (size === 4 && roundsInteger(Number(value))) output.hasRounded = true
     output.float(stored, size)
   }
 }
@@ -129,7 +138,7 @@ function collectionWriter(type: CollectionType): Write {
       ? (value as unknown[])
       : types.isMap(value)
         ? [...value]
-        : Object.entries(value as object)
+        : (visibleMembers(value as object) ?? refuseHidden())
     checkDepth(++output.depth)
     if (items.length > 0) output.long(items.length)
     try {
@@ -154,7 +163,9 @@ function recordWriter(type: RecordType): Write {
       write: writerOf(field.type),
       isInherited: field.name in {},
     }))
-    for (const name of Object.keys(value))
+    const names = Object.keys(value)
+    if (names.length === 0 && visibleMembers(value, () => known) === undefined) refuseHidden()
+    for (const name of names)
       if (!known.has(name) && value[name] !== undefined)
         throw within(name.slice(0, 80), new Misfit(`is not a field of ${type.name}`))
     checkDepth(++output.depth)
@@ -186,7 +197,7 @@ function unionWriter(type: UnionType): Write {
   )
 
   function writeFirstFit(output: Output, value: unknown): void {
-    const { at, depth } = output
+    const { at, depth, hasRounded } = output
     let deepest: Misfit | undefined
     for (const index of order) {
       try {
@@ -194,7 +205,7 @@ function unionWriter(type: UnionType): Write {
       } catch (error) {
         if (!(error instanceof Misfit) || error instanceof OverLimit) throw error
         if (error.steps.length > (deepest?.steps.length ?? 0)) deepest = error
-        Object.assign(output, { at, depth })
+        Object.assign(output, { at, depth, hasRounded })
         output.countTry()
       }
     }

@@ -20,8 +20,6 @@ import { branchesOf, unwrap, wrap } from './unions.ts'
 export type Style = 'standard' | 'plain'
 
 const NOT_FINITE = new Set(['NaN', 'Infinity', '-Infinity'])
-/** What a person may type for a decimal: 12.50, but also 12,50 or .5 or 1e3. */
-const DIGITS = /^(?=\D*\d)[ \d.,e+-]+$/i
 /** Unions inside unions, and defaults inside defaults, can multiply the work for a short text. */
 const MAX_DETOURS = 100_000
 
@@ -47,9 +45,7 @@ export function jsonOfValue(type: Type, value: unknown, style: Style): Json {
       if (decimal === undefined) return (value as Buffer).toString('latin1')
       if (style === 'plain') return new JsonNumber(value as string)
       // Some writers store more digits than the precision allows. Reading must not fail for that.
-      const text = bytesOfDigits(value as string, { ...decimal, precision: Infinity }).toString('latin1')
-      // A zero byte in front keeps the number, and nobody can take the bytes for digits.
-      return type.kind === 'bytes' && DIGITS.test(text) ? `\0${text}` : text
+      return bytesOfDigits(value as string, { ...decimal, precision: Infinity }).toString('latin1')
     }
     case 'array':
       return (value as unknown[]).map((item) => jsonOfValue(type.items, item, style))
@@ -122,7 +118,7 @@ function shapeOfJson(json: Json): string {
 }
 
 /** Takes both styles. Only a decimal in quotes needs `style`, because its text may be digits or bytes. */
-export function valueOfJson(type: Type, json: Json, style: Style | undefined): unknown {
+export function valueOfJson(type: Type, json: Json, style: Style): unknown {
   return new JsonReader(style).read(type, json, 0)
 }
 
@@ -137,10 +133,10 @@ export const defaultOf = cached((field: Field): unknown => {
 
 class JsonReader {
   /** A default has the standard style, but it never names the branch of a union. */
-  readonly #style: Style | 'default' | undefined
+  readonly #style: Style | 'default'
   #detours = 0
 
-  constructor(style: Style | 'default' | undefined) {
+  constructor(style: Style | 'default') {
     this.#style = style
   }
 
@@ -200,13 +196,7 @@ class JsonReader {
   #bytes(type: Type, json: string | JsonNumber): unknown {
     const decimal = decimalOf(type)
     if (json instanceof JsonNumber) return digitsOf(bytesOfDigits(json.text, decimal!), decimal!)
-    if (decimal !== undefined && DIGITS.test(json)) {
-      if (this.#style === 'plain') return digitsOf(bytesOfDigits(json, decimal), decimal)
-      if (this.#style === undefined)
-        throw new Misfit(
-          "is a decimal in quotes, which Avro's JSON would read as bytes. Write a number such as 12.50, without quotes",
-        )
-    }
+    if (decimal !== undefined && this.#style === 'plain') return digitsOf(bytesOfDigits(json, decimal), decimal)
     if (/[\u0100-\uffff]/.test(json))
       throw new Misfit('is bytes, so each character must be from \\u0000 to \\u00ff')
     if (type.kind === 'fixed' && json.length !== type.size)
@@ -248,9 +238,10 @@ class JsonReader {
 
   #union(type: UnionType, json: Json, depth: number): unknown {
     const tries = branchesTaking(type, json).map((branch): [Type, Json] => [branch, json])
-    // A float would round a number that another branch holds exactly. A default has the first branch, as in Java.
-    if (this.#style !== 'default')
-      tries.sort(([a], [b]) => Number(a.kind === 'float') - Number(b.kind === 'float'))
+    // A float would round a number that another branch holds exactly, and a decimal would make a number of a string.
+    const isLast = (branch: Type) => branch.kind === 'float' || (typeof json === 'string' && decimalOf(branch) !== undefined)
+    // A default has the first branch, as in Java.
+    if (this.#style !== 'default') tries.sort(([a], [b]) => Number(isLast(a)) - Number(isLast(b)))
     const named = this.#style === 'default' ? undefined : namedBranch(type, json)
     if (named !== undefined) tries.unshift([named, [...(json as JsonObject).values()][0]!])
     let first: Misfit | undefined

@@ -4,8 +4,9 @@
  */
 import { MAX_DIGITS, decimalText, unscaledBytes, unscaledOf } from '../decimal.ts'
 import { type Json, JsonNumber } from '../exact-json.ts'
+import { type Meaning, meaningOf } from '../meaning.ts'
 import { Misfit } from './misfit.ts'
-import { cached, type Type } from './model.ts'
+import { branchName, cached, type Type } from './model.ts'
 
 const MAX_SCALE = 1000
 const MAX_DECIMAL_BYTES = Math.ceil(MAX_DIGITS / Math.log10(256))
@@ -73,6 +74,29 @@ export const clockOf = cached(({ kind, properties }: Type): Clock | undefined =>
   return typeof name === 'string' ? CLOCKS.get(`${kind} ${name}`) : undefined
 })
 
+/** Text says by itself what it is, so a string has no meaning here. */
+export const meaningOfType = cached((type: Type): Meaning | undefined => {
+  const { kind, properties } = type
+  if (kind === 'string') return undefined
+  const [scale, parameters, name] = ['scale', 'connect.parameters', 'connect.name'].map((key) => properties.get(key))
+  const logical = meaningOf(properties.get('logicalType'), scale instanceof JsonNumber ? scale.text : undefined)
+  const isValid =
+    properties.get('logicalType') === 'decimal'
+      ? kind === 'bytes' || kind === 'fixed'
+      : logical?.time === undefined || clockOf(type) !== undefined
+  if (logical !== undefined && isValid) return logical
+  // Converters repeat the name of a fixed.
+  if (name === branchName(type)) return undefined
+  return meaningOf(name, parameters instanceof Map ? parameters.get('scale') : undefined)
+})
+
+/** The writer's and the reader's meaning. Avro lets a string and bytes read each other, which is right only for plain bytes. */
+export function meaningsOf(writer: Type, reader: Type): [Meaning | undefined, Meaning | undefined] {
+  const of = (type: Type, other: Type) =>
+    type.kind === 'string' && meaningOfType(other) ? meaningOf('string') : meaningOfType(type)
+  return [of(writer, reader), of(reader, writer)]
+}
+
 const EXAMPLES = {
   date: '2026-01-31',
   time: '23:59:58.123',
@@ -115,7 +139,7 @@ export function countOfTime(time: Date | string, clock: Clock): number | bigint 
   return countOfNanos(nanos, clock)
 }
 
-export function countOfNanos(nanos: bigint, { shows, unit }: Clock): number | bigint {
+function countOfNanos(nanos: bigint, { shows, unit }: Clock): number | bigint {
   if (nanos % unit !== 0n) throw new Misfit(`is more precise than its type of ${shows} can hold`)
   const count = nanos / unit
   return Number.isSafeInteger(Number(count)) ? Number(count) : count

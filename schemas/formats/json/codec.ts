@@ -1,17 +1,18 @@
 /** A record of JSON Schema is JSON in UTF-8. Writing checks the value. Reading does not, as in Confluent's clients. */
 import { isUtf8 } from 'node:buffer'
 
-import { JsonError, jsonOf, parseJson, printJson, type Json } from '../exact-json.ts'
+import { JsonError, jsonOf, parseJson, printJson, type Json, type Path } from '../exact-json.ts'
 import { DataError, type Codec } from '../format.ts'
-import { Defaults } from './defaults.ts'
-import type { Node } from './model.ts'
+import { itemsOf, membersOf } from './cases.ts'
+import type { Convert } from './connect.ts'
+import { besideOf, type Node } from './model.ts'
 import { valueOf } from './numbers.ts'
 import { faultOf, pathText } from './validate.ts'
 
 /** JSON.parse is exact for numbers of up to 15 digits, with an exponent of up to two digits. */
 const LONG_NUMBER = /\d[\d.]{15}|\d[eE][+-]?\d{3,}(?:[\s,\]}]|$)/
 
-export function jsonCodec(writer: Node, reader: Node | undefined, recordName: string | undefined): Codec {
+export function jsonCodec(writer: Node, convert: Convert | undefined, recordName: string | undefined): Codec {
   function write(json: Json, room: number): Buffer {
     const fault = faultOf(writer, json)
     if (fault !== undefined)
@@ -24,12 +25,9 @@ export function jsonCodec(writer: Node, reader: Node | undefined, recordName: st
     return bytes
   }
 
-  const defaults = reader && Defaults.of(reader)
-
   function decode(bytes: Buffer, start: number): unknown {
     const value = parseValue(textOf(bytes, start))
-    defaults?.addTo(value)
-    return value
+    return convert === undefined ? value : convert(value)
   }
 
   return {
@@ -37,7 +35,7 @@ export function jsonCodec(writer: Node, reader: Node | undefined, recordName: st
     decode,
     encode: (value, room) =>
       write(
-        orDataError(() => jsonOf(value)),
+        orDataError(() => jsonOf(value, (path) => propertiesAt(writer, path))),
         room,
       ),
     fromJson: (text, room) =>
@@ -47,9 +45,23 @@ export function jsonCodec(writer: Node, reader: Node | undefined, recordName: st
       ),
     toJson: (bytes, start) =>
       printJson(
-        orDataError(() => (defaults ? jsonOf(decode(bytes, start)) : parseJson(textOf(bytes, start)))),
+        orDataError(() => (convert ? jsonOf(decode(bytes, start)) : parseJson(textOf(bytes, start)))),
       ),
   }
+}
+
+/** The properties that any branch of the schema lists for the object at this path. */
+function propertiesAt(root: Node, path: Path): Set<string> | undefined {
+  let nodes = withBranches([root])
+  for (const step of path) nodes = withBranches(typeof step === 'number' ? itemsOf(nodes, step) : membersOf(nodes, step))
+  const lists = nodes.flatMap((node) => node.properties ?? [])
+  return lists.length === 0 ? undefined : new Set(lists.flatMap((list) => [...list.keys()]))
+}
+
+function withBranches(nodes: Node[]): Node[] {
+  const all = new Set(nodes)
+  for (const node of all) for (const branch of besideOf(node)) all.add(branch)
+  return [...all]
 }
 
 function parseValue(text: string): unknown {

@@ -1,4 +1,7 @@
-/** Gives each property that a record lacks the default of the reader's schema. */
+/**
+ * In JSON Schema a default is only an annotation, so an optional property stays missing. But the compatibility rules let a new version
+ * require a property that has a default. Older records fit that version only with the default, so they get it.
+ */
 import { JsonNumber, MAX_JSON_DEPTH, setMember, type Json } from '../exact-json.ts'
 import { DataError } from '../format.ts'
 import { itemsOf, membersOf } from './cases.ts'
@@ -28,8 +31,9 @@ export class Defaults {
     this.#forObjects = certainFor(nodes, 'object')
     this.#forArrays = certainFor(nodes, 'array')
     this.#tupleLength = Math.max(0, ...this.#forArrays.map((node) => node.prefixItems?.length ?? 0))
+    const required = new Set(this.#forObjects.flatMap((node) => node.required ?? []))
     for (const [name, property] of this.#forObjects.flatMap((node) => [...(node.properties ?? [])]))
-      if (this.#values.get(name) === undefined) this.#values.set(name, defaultOf(property))
+      if (this.#values.get(name) === undefined) this.#values.set(name, required.has(name) ? defaultOf(property) : undefined)
   }
 
   addTo(value: unknown, depth = 0): void {

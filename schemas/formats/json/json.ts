@@ -11,8 +11,11 @@ import {
 } from '../format.ts'
 import { jsonCodec } from './codec.ts'
 import { compareSchemas } from './compare.ts'
+import { changesOf, type Convert, isStruct } from './connect.ts'
+import { Defaults } from './defaults.ts'
 import type { Node } from './model.ts'
 import { parseSchema } from './parse.ts'
+import { Sameness } from './sameness.ts'
 
 export class JsonSchema implements Schema {
   readonly type = 'JSON'
@@ -34,18 +37,35 @@ export class JsonSchema implements Schema {
     return printJson(this.json, { indent: 2 })
   }
 
-  problemsReading(writer: Schema, { isLenient = false } = {}): Problem[] {
-    return compareSchemas(this.root, rootOf(writer), isLenient)
+  problemsReading(writer: Schema, options?: { readonly isLenient?: boolean | undefined }): Problem[] {
+    const written = checked(writer)
+    return compareSchemas(this.root, written.root, options?.isLenient ?? isStruct(written.json))
+  }
+
+  misreadings(writer: Schema): string[] {
+    return changesOf(this.json, checked(writer).json).misreadings
   }
 
   codec({ reader }: CodecOptions = {}): Codec {
     const title = this.json instanceof Map ? this.json.get('title') : undefined
-    return jsonCodec(this.root, reader && rootOf(reader), typeof title === 'string' ? title : undefined)
+    return jsonCodec(this.root, reader && conversionOf(checked(reader), this), typeof title === 'string' ? title : undefined)
   }
 }
 
-function rootOf(schema: Schema): Node {
-  if (schema instanceof JsonSchema) return schema.root
+/** Undefined if the reader takes each record as it is. */
+function conversionOf(reader: JsonSchema, writer: JsonSchema): Convert | undefined {
+  const { convert } = changesOf(reader.json, writer.json)
+  const defaults = Defaults.of(reader.root)
+  if (defaults === undefined || new Sameness().of(reader.root, writer.root)) return convert
+  return (written) => {
+    const value = convert === undefined ? written : convert(written)
+    defaults.addTo(value)
+    return value
+  }
+}
+
+function checked(schema: Schema): JsonSchema {
+  if (schema instanceof JsonSchema) return schema
   throw new SchemaError(`One schema has the type JSON, and the other has the type ${schema.type}.`)
 }
 

@@ -17,6 +17,7 @@ const BEFORE_MAPS =
 
 export class ProtobufCodec implements Codec {
   readonly recordName: string | undefined
+  readonly recordNames: readonly string[]
   readonly #writer: LinkedFile
   readonly #reader: LinkedFile
   /** The message that `encode` writes. A file of enums has none. */
@@ -34,6 +35,7 @@ export class ProtobufCodec implements Codec {
     for (const [fullName, proto] of messagesOf(writer.proto))
       this.#messages.set(proto, writer.registry.getMessage(fullName))
     const messages = [...this.#messages.values()].filter((message) => message !== undefined)
+    this.recordNames = messages.map(({ typeName }) => typeName)
     const wanted = name?.replace(/^\./, '')
     const byShortName = messages.filter((message) => message.name === wanted)
     this.message =
@@ -44,10 +46,7 @@ export class ProtobufCodec implements Codec {
           ) ?? (byShortName.length === 1 ? byShortName[0] : undefined))
     if (wanted !== undefined && this.message === undefined)
       throw new SchemaError(
-        `The schema has no message ${wanted}. It has: ${messages
-          .slice(0, 20)
-          .map(({ typeName }) => typeName)
-          .join(', ')}.`,
+        `The schema has no message ${wanted}. It has: ${this.recordNames.slice(0, 20).join(', ')}.`,
       )
     this.recordName = this.message?.typeName
     const indexes = indexesOf(this.message)
@@ -111,7 +110,7 @@ export class ProtobufCodec implements Codec {
         `Confluent's JavaScript client takes each ${this.message.typeName} for a ${this.#withoutMaps.typeName}, and its Java client may do so too. ${BEFORE_MAPS}`,
       )
     try {
-      const body = new Encoder(this.#writer.registry, isJson).write(this.message, value)
+      const body = new Encoder(this.#writer.registry, isJson, this.#warn).write(this.message, value)
       return Buffer.concat([Buffer.alloc(room), this.#indexes, body])
     } catch (error) {
       throw asDataError(error, this.message)

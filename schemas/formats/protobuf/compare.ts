@@ -6,6 +6,8 @@ import {
 } from '@bufbuild/protobuf/wkt'
 
 import type { Problem } from '../format.ts'
+import { misreadingOf } from '../meaning.ts'
+import { meaningOfField, numbersText, renumbered } from './changes.ts'
 import { limitsOf, typeWord, within } from './source.ts'
 
 /** The types of one row have the same bytes. */
@@ -16,6 +18,8 @@ const ALIKE = [
   [Type.FIXED64, Type.SFIXED64],
   [Type.STRING, Type.BYTES],
 ]
+
+const BY_NUMBER = "Protobuf's libraries read by number, so they get wrong values."
 
 const isAlike = (a: Type, b: Type): boolean =>
   a === b || ALIKE.some((row) => row.includes(a) && row.includes(b))
@@ -85,6 +89,8 @@ export function compareFiles(
     compared.add(written)
     const [readFields, writtenFields] = [byNumber(read), byNumber(written)]
     const pathOf = ({ name }: { name: string }): string => within(nameOf(written), name)
+    for (const moved of renumbered(read, written))
+      misreadings.push(`The field ${pathOf(moved)} has ${numbersText(moved)}. ${BY_NUMBER}`)
     for (const field of written.fields) {
       const other = readFields.get(field.number)
       if (other !== undefined) compareFields(other, field, pathOf(field))
@@ -109,15 +115,22 @@ export function compareFiles(
         )
     }
 
-    const readOneofs = new Set(read.oneofs.map(({ name }) => name))
-    for (const field of written.oneofs.flatMap(({ fields }) => fields)) {
-      const { name } = field.oneof!
-      if (readOneofs.has(name) && readFields.get(field.number)?.oneof?.name !== name)
+    compareOneofs(read, written)
+  }
+
+  function compareOneofs(read: DescMessage, written: DescMessage): void {
+    const [readFields, writtenFields] = [byNumber(read), byNumber(written)]
+    const pathOf = ({ name }: { name: string }): string => within(nameOf(written), name)
+    for (const { name, fields } of written.oneofs) {
+      const homes = fields.map(({ number }) => readFields.get(number)?.oneof)
+      // A renamed oneof is found by its fields.
+      const same = read.oneofs.find((oneof) => oneof.name === name) ?? homes.find(Boolean)
+      for (const field of fields.filter((_, index) => homes[index] !== same))
         report(
           'ONEOF_FIELD_REMOVED',
           pathOf(field),
           `The writer has the field ${field.name} in the oneof ${name}. For the reader, that oneof would seem empty.`,
-          `Keep the field ${field.name} in the oneof ${name}.`,
+          `Keep the field ${field.name} in the oneof ${same!.name}.`,
           `Put the field ${field.name} outside of the oneof ${name}.`,
         )
     }
@@ -153,7 +166,13 @@ export function compareFiles(
         remedy(written),
         remedy(read),
       )
-    } else if (read.message !== undefined) used.push([read.message, written.message!])
+      return
+    }
+    misreadings.push(...misreadingOf(path, meaningOfField(written), meaningOfField(read)))
+    if (read.message !== undefined) used.push([read.message, written.message!])
+    else if (read.enum !== undefined && written.enum !== undefined)
+      for (const moved of renumbered(read.enum, written.enum))
+        misreadings.push(`The value ${moved.name} of the field ${path} has ${numbersText(moved)}. ${BY_NUMBER}`)
     else if (isNarrower(read, written))
       misreadings.push(
         `The field ${path} is ${typeOf(written)} for the writer, and ${typeOf(read)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`,

@@ -89,6 +89,7 @@ export class Decoder {
     } catch (error) {
       throw inField(error, slot)
     }
+    if (layout.enumClashes.length > 0) checkEnums(layout, fields)
     return fields
   }
 
@@ -258,9 +259,20 @@ export class Decoder {
 const tooWide = (type: Type): Misfit =>
   new Misfit(`has a number that does not fit the type ${typeWord(type)}.`)
 
+/** It looks at the decoded fields, because a record leaves out the value with the number 0. */
+function checkEnums({ enumClashes }: Layout, fields: Fields): void {
+  for (const [slot, clashes] of enumClashes) {
+    const member = memberOf(fields, slot)
+    for (const value of slot.shape === 'single' ? [member] : Object.values(member as Fields))
+      if (clashes.has(value)) throw inField(new Misfit(clashes.get(value)), slot)
+  }
+}
+
 /** The writer's integer as a value of the reader's type. */
-function converted(value: number | bigint | boolean, { type, limits, enum: enumType }: Item): unknown {
-  const integer = typeof value === 'boolean' ? Number(value) : value
+function converted(value: number | bigint | boolean, { type, limits, enum: enumType, change }: Item): unknown {
+  const given = typeof value === 'boolean' ? Number(value) : value
+  const integer = change === undefined ? given : change.convert(given)
+  if (integer === undefined) throw new Misfit(`${change!.refusal}.`)
   const [least, most] = limits ?? [0, 1]
   if (integer < least || integer > most) throw tooWide(type)
   return type === Type.BOOL ? integer === 1 : (enumType?.value[integer as number]?.name ?? integer)

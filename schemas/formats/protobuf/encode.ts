@@ -6,6 +6,9 @@ import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 import { nearestKey } from '../../../common/properties/nearest-key.ts'
 import { unscaledOf } from '../decimal.ts'
 import { JsonNumber } from '../exact-json.ts'
+import { FLOAT_ROUNDS, roundsInteger } from '../floats.ts'
+import type { CodecOptions } from '../format.ts'
+import { HIDDEN_MEMBERS, visibleMembers } from '../members.ts'
 import { MAX_DEPTH, Misfit, UNKNOWN, inField, layoutOf } from './layout.ts'
 import type { Fields, Item, Layout, Slot } from './layout.ts'
 import { typeWord } from './source.ts'
@@ -21,8 +24,10 @@ export class Encoder {
   readonly #registry: Registry
   /** JSON has bytes in base64. Elsewhere, a string for bytes is a mistake. */
   readonly #isJson: boolean
+  readonly #warn: CodecOptions['warn']
 
-  constructor(registry: Registry, isJson: boolean) {
+  constructor(registry: Registry, isJson: boolean, warn: CodecOptions['warn']) {
+    this.#warn = warn
     this.#registry = registry
     this.#isJson = isJson
   }
@@ -63,7 +68,7 @@ export class Encoder {
       throw new Misfit('must have the members @type and value.')
     return {
       type_url: url,
-      value: new Encoder(this.#registry, this.#isJson).write(
+      value: new Encoder(this.#registry, this.#isJson, this.#warn).write(
         type,
         isWrapped ? rest['value'] : rest,
         depth + 1,
@@ -77,7 +82,7 @@ export class Encoder {
     if (slot.shape === 'map') {
       const isMap = Object.prototype.toString.call(value) === '[object Map]'
       if (!isMap && !isObject(value)) throw new Misfit('must be an object or a Map.')
-      for (const [key, item] of isMap ? (value as Map<unknown, unknown>) : Object.entries(value as Fields)) {
+      for (const [key, item] of isMap ? (value as Map<unknown, unknown>) : entriesOf(value as Fields)) {
         if (item === undefined) continue
         writer.tag(slot.number, WireType.LengthDelimited).fork()
         const isBool = slot.key!.type === Type.BOOL && (key === 'true' || key === 'false')
@@ -132,7 +137,11 @@ export class Encoder {
       if (typeof value !== 'boolean') throw new Misfit('must be true or false.')
       return value
     }
-    if (item.type !== Type.STRING) return floatOf(item, value)
+    if (item.type !== Type.STRING) {
+      const float = floatOf(item, value)
+      if (item.type === Type.FLOAT && roundsInteger(Number(value))) this.#warn?.(FLOAT_ROUNDS)
+      return float
+    }
     if (typeof value !== 'string') throw new Misfit('must be a string.')
     if (!value.isWellFormed()) throw new Misfit('has half of a surrogate pair, which UTF-8 cannot hold.')
     return value
@@ -151,11 +160,22 @@ export class Encoder {
   }
 }
 
+/** A getter does not count if the object has its field under the other name, as `userId` beside `user_id`. */
+function entriesOf(fields: Fields, layout?: Layout): [string, unknown][] {
+  const has = (name: string): boolean => {
+    const slot = layout!.byName.get(name)
+    return slot !== undefined && !Object.hasOwn(fields, slot.name) && !Object.hasOwn(fields, slot.jsonName)
+  }
+  const entries = visibleMembers(fields, () => layout && { has })
+  if (entries === undefined) throw new Misfit(`${HIDDEN_MEMBERS}.`)
+  return entries
+}
+
 /** The members that are set. As in Protobuf's JSON, null means that a field is not set. */
 function membersOf(layout: Layout, fields: Fields): Map<Slot, unknown> {
   const given = new Map<Slot, unknown>()
   const taken = new Map<object, string>()
-  for (const [name, value] of Object.entries(fields)) {
+  for (const [name, value] of entriesOf(fields, layout)) {
     if (value === undefined || name === UNKNOWN) continue
     const slot = layout.byName.get(name)
     if (slot === undefined) {

@@ -12,7 +12,7 @@ import { Names } from './names.ts'
 import { applyOption, isCustom } from './options.ts'
 import { parseText } from './parse.ts'
 import { checkRules } from './rules.ts'
-import { Source, syntaxOf } from './source.ts'
+import { Source, isConfluentOption, syntaxOf } from './source.ts'
 
 /** Text has no name for its own file. Confluent's registry gives it this one. */
 const OWN_NAME = 'default'
@@ -34,13 +34,16 @@ export const isBase64 = (text: string): boolean => /^[\w+/\r\n-]+={0,2}$/.test(t
 export function readFile(text: string, references: References): LinkedFile {
   const names = new Names()
   const done = new Map<string, FileDescriptorProto>()
+  const exists = (name: string) => [references, WELL_KNOWN_FILES, BUILT_IN_TEXTS].some((files) => files.has(name))
 
   function add(source: Source, importers: string[]): void {
     const { proto } = source
     const chain = [...importers, proto.name]
-    for (const [index, name] of proto.dependency.entries()) {
+    // A client may send no reference for a file that has only options.
+    const imports = [...proto.dependency, ...proto.optionDependency.filter(exists)]
+    for (const [index, name] of imports.entries()) {
       const fail = (sentences: string): never => source.fail(source.importPlaces[index], sentences)
-      if (proto.dependency.indexOf(name) < index) fail(`The schema imports ${name} twice.`)
+      if (imports.indexOf(name) < index) fail(`The schema imports ${name} twice.`)
       if (chain.includes(name))
         fail(`The imports form a circle: ${[...chain.slice(chain.indexOf(name)), name].join(', ')}.`)
       if (chain.length > MAX_IMPORT_DEPTH) fail(`The imports are more than ${MAX_IMPORT_DEPTH} files deep.`)
@@ -83,10 +86,9 @@ function sourceOf(name: string, text: string, isImported: boolean): Source {
   if (isBase64(text)) return descriptorSource(name, text, isImported, what)
 
   const source = parseText(name, text.replace(/^\ufeff/, ''), isImported)
-  // Confluent's registry knows its own options without an import, and its converters write schemas that rely on that.
-  const { dependency, package: packageName } = source.proto
-  const usesMeta = source.options.some(({ path }) => /^\.?confluent\.\w+_meta$/.test(path[0]!.name))
-  if (usesMeta && packageName !== 'confluent' && !dependency.some((file) => file.endsWith(CONFLUENT_META)))
+  const { dependency, optionDependency, package: packageName } = source.proto
+  const usesMeta = source.options.some(({ path }) => isConfluentOption(path[0]!.name))
+  if (usesMeta && packageName !== 'confluent' && ![...dependency, ...optionDependency].some((file) => file.endsWith(CONFLUENT_META)))
     dependency.push(CONFLUENT_META)
   return source
 }
@@ -109,7 +111,7 @@ function descriptorSource(name: string, text: string, isImported: boolean, what:
   if (syntaxOf(proto) === undefined)
     source.fail(
       undefined,
-      'The syntax of the descriptor is not supported. Use proto2, proto3 or edition 2023.',
+      'The syntax of the descriptor is not supported. Use proto2, proto3, edition 2023 or edition 2024.',
     )
   if (proto.publicDependency.some((index) => proto.dependency[index] === undefined))
     source.fail(undefined, 'The descriptor has a public import that is not among its imports.')

@@ -7,6 +7,8 @@ import {
 } from '@bufbuild/protobuf/wkt'
 
 import { DataError } from '../format.ts'
+import type { Meaning, MeaningChange } from '../meaning.ts'
+import { meaningOfField } from './changes.ts'
 import { limitsOf } from './source.ts'
 
 /** The member of a value that has the bytes of the fields that the schema lacks. No field can have this name. */
@@ -24,8 +26,9 @@ export interface Item {
   readonly limits: readonly [bigint, bigint] | undefined
   readonly enum: DescEnum | undefined
   readonly message: DescMessage | undefined
-  /** What the writer has in this place. Only resolve.ts sets it. */
+  /** What the writer has in this place. Only resolve.ts sets it and `change`. */
   readonly written: Item | undefined
+  readonly change: MeaningChange | undefined
 }
 
 export interface Slot extends Item {
@@ -40,6 +43,7 @@ export interface Slot extends Item {
   readonly isImplicit: boolean
   /** Each object inherits a member of this name, such as `constructor`. */
   readonly isInherited: boolean
+  readonly meaning: Meaning | undefined
   readonly oneof: object | undefined
   /** Why the writer's field of this number cannot be read. */
   readonly clash: string | undefined
@@ -54,6 +58,8 @@ export interface Layout {
   readonly byName: ReadonlyMap<string, Slot>
   readonly withMessages: readonly Slot[]
   readonly required: readonly Slot[]
+  /** The fields whose enum has other numbers for the writer, with the reason to refuse each affected value. */
+  readonly enumClashes: readonly (readonly [Slot, ReadonlyMap<unknown, string>])[]
 }
 
 const layouts = new WeakMap<DescMessage, Layout>()
@@ -71,6 +77,7 @@ export function layoutOf(message: DescMessage): Layout {
       ]),
       withMessages: slots.filter((slot) => slot.message !== undefined),
       required: slots.filter((slot) => slot.isRequired),
+      enumClashes: [],
     }
     layouts.set(message, layout)
   }
@@ -95,6 +102,7 @@ function slotOf(field: DescField): Slot {
     isRequired: field.presence === Presence.LEGACY_REQUIRED,
     isImplicit: shape === 'single' && field.presence === Presence.IMPLICIT,
     isInherited: field.name in {},
+    meaning: meaningOfField(field),
     oneof: field.oneof,
     clash: undefined,
     mayCollide: false,
@@ -103,7 +111,7 @@ function slotOf(field: DescField): Slot {
 
 function itemOf(type: Type): Item {
   const limits = limitsOf(type === Type.ENUM ? Type.INT32 : type)
-  return { type, wireType: wireTypeOf(type), limits, enum: undefined, message: undefined, written: undefined }
+  return { type, wireType: wireTypeOf(type), limits, enum: undefined, message: undefined, written: undefined, change: undefined }
 }
 
 function wireTypeOf(type: Type): WireType {

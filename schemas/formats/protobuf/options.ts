@@ -11,7 +11,7 @@ import {
 import { nearestKey } from '../../../common/properties/nearest-key.ts'
 import { SchemaError } from '../format.ts'
 import type { Names } from './names.ts'
-import { syntaxOf, type Owner, type Source, type WrittenOption } from './source.ts'
+import { isConfluentOption, syntaxOf, type Owner, type Source, type WrittenOption } from './source.ts'
 
 type Field = DescField | DescExtension
 
@@ -43,7 +43,8 @@ export function applyOption(option: WrittenOption, source: Source, names: Names,
       fail(`cannot name a field inside ${outer.name}.`)
     const type = outer?.message ?? optionsType
     if (isExtension) {
-      const extension = registry!.getExtension(names.lookUp(name, owner, source.proto, false)?.fullName ?? '')
+      const found = names.lookUp(name, owner, source.proto, false)?.fullName
+      const extension = registry!.getExtension(found ?? (isConfluentOption(name) ? name : ''))
       if (extension === undefined) return fail('is unknown. Import the file that defines it.')
       if (extension.extendee.typeName !== type.typeName)
         fail(`belongs to ${extension.extendee.name}, not to ${type.name}.`)

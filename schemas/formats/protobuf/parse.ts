@@ -3,6 +3,7 @@ import { create, type DescMessage, type MessageInitShape, type MessageShape } fr
 import * as pb from '@bufbuild/protobuf/wkt'
 
 import {
+  EDITIONS,
   MAX_FIELD_NUMBER,
   MAX_INT32,
   SCALARS,
@@ -21,6 +22,10 @@ const LABELS = new Map([
   ['optional', Label.OPTIONAL],
   ['required', Label.REQUIRED],
   ['repeated', Label.REPEATED],
+])
+const VISIBILITIES = new Map([
+  ['export', pb.SymbolVisibility.VISIBILITY_EXPORT],
+  ['local', pb.SymbolVisibility.VISIBILITY_LOCAL],
 ])
 /** The limit of protoc. */
 const MAX_NESTING = 31
@@ -47,25 +52,47 @@ class Parser {
     this.#syntax()
     while (tokens.next.kind !== 'end') {
       const { at } = tokens.next
-      if (tokens.takes(';')) continue
+      if (tokens.takes(';') || this.#takesType(file.messageType, file.enumType)) continue
       if (tokens.takes('package')) {
         if (file.package !== '') this.#source.fail(at, 'The schema has a second package. Remove one.')
         this.#source.places.set(file, at)
         file.package = tokens.name('the name of the package')
         tokens.expect(';')
-      } else if (tokens.takes('import')) {
-        if (tokens.takes('public')) file.publicDependency.push(file.dependency.length)
-        else if (tokens.takes('weak')) file.weakDependency.push(file.dependency.length)
-        this.#source.importPlaces.push(at)
-        file.dependency.push(tokens.string('the name of a file in quotes'))
-        tokens.expect(';')
-      } else if (tokens.takes('option')) this.#optionStatement(file)
-      else if (tokens.takes('message')) file.messageType.push(this.#message())
-      else if (tokens.takes('enum')) file.enumType.push(this.#enum())
+      } else if (tokens.takes('import')) this.#import(at)
+      else if (tokens.takes('option')) this.#optionStatement(file)
       else if (tokens.takes('service')) file.service.push(this.#service())
       else if (tokens.takes('extend')) this.#extend(file.extension, file.messageType)
       else tokens.expected('message, enum, import, package, option, extend or service')
     }
+  }
+
+  get #isEdition2024(): boolean {
+    return this.#source.proto.edition === pb.Edition.EDITION_2024
+  }
+
+  #import(at: number): void {
+    const tokens = this.#tokens
+    const file = this.#source.proto
+    const what = 'the name of a file in quotes'
+    if (this.#isEdition2024 && tokens.takes('option')) file.optionDependency.push(tokens.string(what))
+    else {
+      if (tokens.takes('public')) file.publicDependency.push(file.dependency.length)
+      else if (tokens.takes('weak')) file.weakDependency.push(file.dependency.length)
+      this.#source.importPlaces.push(at)
+      file.dependency.push(tokens.string(what))
+    }
+    tokens.expect(';')
+  }
+
+  /** Reads a message or an enum, if one comes next. */
+  #takesType(messages: pb.DescriptorProto[], enums: pb.EnumDescriptorProto[]): boolean {
+    const tokens = this.#tokens
+    const isMarked = this.#isEdition2024 && VISIBILITIES.has(tokens.next.text) && ['message', 'enum'].includes(tokens.second.text)
+    const mark = isMarked ? { visibility: VISIBILITIES.get(tokens.take().text)! } : {}
+    if (tokens.takes('message')) messages.push(Object.assign(this.#message(), mark))
+    else if (tokens.takes('enum')) enums.push(Object.assign(this.#enum(), mark))
+    else return false
+    return true
   }
 
   #syntax(): void {
@@ -77,14 +104,15 @@ class Parser {
     const { at } = tokens.next
     const value = tokens.string('a string')
     tokens.expect(';')
-    if (keyword === 'edition' && value === '2023') {
+    const [edition] = [...EDITIONS].find(([, year]) => year === value) ?? []
+    if (keyword === 'edition' && edition !== undefined) {
       file.syntax = 'editions'
-      file.edition = pb.Edition.EDITION_2023
+      file.edition = edition
     } else if (keyword === 'syntax' && value === 'proto3') file.syntax = value
     else if (keyword !== 'syntax' || value !== 'proto2')
       this.#source.fail(
         at,
-        `The ${keyword} "${value.slice(0, 40)}" is not supported. Use syntax "proto2", syntax "proto3" or edition "2023".`,
+        `The ${keyword} "${value.slice(0, 40)}" is not supported. Use syntax "proto2", syntax "proto3", edition "2023" or edition "2024".`,
       )
   }
 
@@ -116,9 +144,8 @@ class Parser {
     if (++this.#nesting > MAX_NESTING)
       this.#source.fail(message, `Messages are nested more than ${MAX_NESTING} levels deep.`)
     this.#block(() => {
-      if (tokens.takes('message')) message.nestedType.push(this.#message())
-      else if (tokens.takes('enum')) message.enumType.push(this.#enum())
-      else if (tokens.takes('extend')) this.#extend(message.extension, message.nestedType)
+      if (this.#takesType(message.nestedType, message.enumType)) return
+      if (tokens.takes('extend')) this.#extend(message.extension, message.nestedType)
       else if (tokens.takes('option')) this.#optionStatement(message)
       else if (tokens.takes('oneof')) this.#oneof(message)
       else if (tokens.takes('extensions')) this.#extensionRanges(message)

@@ -3,9 +3,10 @@ import type { DescMessage, Registry } from '@bufbuild/protobuf'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 
 import { setMember } from '../exact-json.ts'
+import { shortFloat } from '../floats.ts'
 import type { Decoder } from './decode.ts'
 import { Misfit, UNKNOWN, inField, isZero, layoutOf, memberOf, type Fields, type Slot } from './layout.ts'
-import { shortFloat, typeWord } from './source.ts'
+import { typeWord } from './source.ts'
 import { ANY, DECIMAL, WELL_KNOWN, hasOwnForm, typeNameOf } from './well-known.ts'
 
 /** `standard` is Protobuf's JSON. `plain` has the schema's names, fields that are zero, and integers as numbers. */

@@ -1,16 +1,17 @@
 /** The .proto text of a descriptor. Text and base64 of one file give the same print. */
 import * as pb from '@bufbuild/protobuf/wkt'
 
+import { shortFloat } from '../floats.ts'
 import type { LinkedFile } from './files.ts'
 import { printOptions } from './options.ts'
 import {
+  EDITIONS,
   MAX_FIELD_NUMBER,
   MAX_INT32,
   isInOneof,
   isSet,
   jsonNameOf,
   messagesOf,
-  shortFloat,
   syntaxOf,
   typeWord,
   type Owner,
@@ -126,7 +127,7 @@ export function printFile(
         printed.push(list[index]!.lines)
     }
     const printWaiting = (): void => {
-      for (const message of waiting) printed.push(block(`message ${message.name}`, messageBody(message)))
+      for (const message of waiting) printed.push(block(`${visibilityOf(message)}message ${message.name}`, messageBody(message)))
       waiting = []
     }
     for (const message of messages) {
@@ -169,7 +170,7 @@ export function printFile(
     )
     // The first value is the default, so it stays the first.
     const values = sorted(type.value, (value) => (value === type.value[0] ? -Infinity : value.number))
-    return block(`enum ${type.name}`, [
+    return block(`${visibilityOf(type)}enum ${type.name}`, [
       ...optionLines(type),
       ...reservedLines(ranges, type.reservedName),
       ...values.map((value) => `${value.name} = ${value.number}${brackets(optionsOf(value))};`),
@@ -194,10 +195,11 @@ export function printFile(
   })
   const sections = [
     [
-      syntax === 'editions' ? 'edition = "2023";' : `syntax = "${syntax}";`,
+      syntax === 'editions' ? `edition = "${EDITIONS.get(file.edition)}";` : `syntax = "${syntax}";`,
       ...(file.package === '' ? [] : [`package ${file.package};`]),
     ],
     sorted(imports, (line) => line),
+    sorted(file.optionDependency, (name) => name).map((name) => `import option ${quote(name)};`),
     optionLines(file),
     ...inOrder(file.messageType, [], extendStatements(file.extension)),
     ...file.enumType.map(enumLines),
@@ -209,6 +211,11 @@ export function printFile(
     .filter((lines) => lines.length > 0)
     .map((lines) => `${lines.join('\n')}\n`)
     .join('\n')
+}
+
+function visibilityOf({ visibility }: pb.DescriptorProto | pb.EnumDescriptorProto): string {
+  if (visibility === pb.SymbolVisibility.VISIBILITY_EXPORT) return 'export '
+  return visibility === pb.SymbolVisibility.VISIBILITY_LOCAL ? 'local ' : ''
 }
 
 function rangeText(first: number, last: number, most: number): string {

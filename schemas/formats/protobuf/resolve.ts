@@ -6,8 +6,13 @@ import type { DescMessage } from '@bufbuild/protobuf'
 import { WireType } from '@bufbuild/protobuf/wire'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 
+import { meaningChange, type MeaningChange } from '../meaning.ts'
+import { numbersText, renumbered } from './changes.ts'
 import { layoutOf, type Item, type Layout, type Slot } from './layout.ts'
 import { typeWord } from './source.ts'
+
+const IF_RENUMBERED =
+  "Restore the number, or read with the writer's schema. If the name was reused on purpose, mark its former number as reserved or deprecated."
 
 const resolved = new WeakMap<DescMessage, WeakMap<DescMessage, Layout>>()
 
@@ -15,10 +20,11 @@ const resolved = new WeakMap<DescMessage, WeakMap<DescMessage, Layout>>()
 export function layoutReading(read: DescMessage, written: DescMessage | undefined): Layout {
   if (written === undefined || written === read) return layoutOf(read)
   const known = resolved.get(read) ?? resolved.set(read, new WeakMap()).get(read)!
-  return known.get(written) ?? known.set(written, resolve(layoutOf(read), layoutOf(written))).get(written)!
+  return known.get(written) ?? known.set(written, resolve(read, written)).get(written)!
 }
 
-function resolve(reader: Layout, writer: Layout): Layout {
+function resolve(readMessage: DescMessage, writtenMessage: DescMessage): Layout {
+  const [reader, writer] = [layoutOf(readMessage), layoutOf(writtenMessage)]
   function slotReading(slot: Slot, written: Slot | undefined): Slot {
     if (written === undefined) return slot
     const hasRival = reader.slots.some((other) => {
@@ -26,26 +32,49 @@ function resolve(reader: Layout, writer: Layout): Layout {
       const rival = isRival ? writer.byNumber.get(other.number) : undefined
       return rival !== undefined && (rival.oneof === undefined || rival.oneof !== written.oneof)
     })
+    const change = meaningChange(written.meaning, slot.meaning)
+    const refusal = change && !isInteger(slot) ? `${change.refusal}.` : undefined
     return {
-      ...itemReading(slot, written),
+      ...itemReading(slot, written, change),
       key: slot.key && written.key ? itemReading(slot.key, written.key) : slot.key,
       clash: canRead(slot, written)
-        ? undefined
+        ? refusal
         : `was written as ${describe(written)}, but the reader expects ${describe(slot)}.`,
       mayCollide: hasRival || (slot.shape === 'single' && written.shape !== 'single'),
     }
   }
   const slots = reader.slots.map((slot) => slotReading(slot, writer.byNumber.get(slot.number)))
-  return { ...reader, byNumber: new Map(slots.map((slot) => [slot.number, slot])) }
+  const byNumber = new Map(slots.map((slot) => [slot.number, slot]))
+  for (const moved of renumbered(readMessage, writtenMessage)) {
+    const slot = { ...reader.byNumber.get(moved.read)!, clash: `has ${numbersText(moved)}. ${IF_RENUMBERED}` }
+    for (const number of [moved.written, moved.read]) if (writer.byNumber.has(number)) byNumber.set(number, slot)
+  }
+  const enumClashes = slots
+    .map((slot) => [slot, enumClashesOf(slot, writer.byNumber.get(slot.number))] as const)
+    .filter(([, clashes]) => clashes.size > 0)
+  return { ...reader, byNumber, enumClashes }
+}
+
+/** The keys are the values as the reader decodes them. */
+function enumClashesOf({ enum: read }: Slot, written: Slot | undefined): Map<unknown, string> {
+  if (read === undefined || written?.enum === undefined) return new Map()
+  return new Map(
+    renumbered(read, written.enum).flatMap((moved) =>
+      [moved.written, moved.read].map((number) => [
+        read.value[number]?.name ?? number,
+        `has an enum in which ${moved.name} has ${numbersText(moved)}. ${IF_RENUMBERED}`,
+      ] as const),
+    ),
+  )
 }
 
 const isInteger = ({ type, limits }: Item): boolean => limits !== undefined || type === Type.BOOL
 
 /** An integer of another type has the writer's bytes. An enum gives its number then. */
-function itemReading<T extends Item>(item: T, written: Item): T {
+function itemReading<T extends Item>(item: T, written: Item, change?: MeaningChange): T {
   if (item.message !== undefined) return { ...item, written }
-  if (item.type === written.type || !isInteger(item) || !isInteger(written)) return item
-  return { ...item, wireType: written.wireType, written: { ...written, enum: undefined } }
+  if ((item.type === written.type && change === undefined) || !isInteger(item) || !isInteger(written)) return item
+  return { ...item, change, wireType: written.wireType, written: { ...written, enum: undefined } }
 }
 
 function canRead(read: Slot, written: Slot): boolean {

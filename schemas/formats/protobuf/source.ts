@@ -24,17 +24,6 @@ export function limitsOf(type: number): readonly [bigint, bigint] | undefined {
   return kind === 'uint' || kind === 'fixed' ? [0n, count - 1n] : [-count / 2n, count / 2n - 1n]
 }
 
-/** The number with the fewest digits that is the same float of 32 bits. */
-export function shortFloat(value: number): number {
-  const float = Math.fround(value)
-  if (float === 0) return float
-  for (let digits = 6; digits < 9; digits++) {
-    const short = Number(float.toPrecision(digits))
-    if (Math.fround(short) === float) return short
-  }
-  return Number(float.toPrecision(9))
-}
-
 /** A part of a descriptor that can have options. */
 export interface Owner {
   readonly $typeName: string
@@ -75,9 +64,17 @@ export class Source {
   }
 }
 
+export const EDITIONS: ReadonlyMap<Edition, string> = new Map([
+  [Edition.EDITION_2023, '2023'],
+  [Edition.EDITION_2024, '2024'],
+])
+
+/** Confluent's registry knows its own options in every package, and without an import. */
+export const isConfluentOption = (name: string): boolean => /^\.?confluent\.\w+_meta$/.test(name)
+
 export function syntaxOf(proto: FileDescriptorProto): 'proto2' | 'proto3' | 'editions' | undefined {
   if (proto.syntax === '' || proto.syntax === 'proto2') return 'proto2'
-  if (proto.syntax === 'editions') return proto.edition === Edition.EDITION_2023 ? 'editions' : undefined
+  if (proto.syntax === 'editions') return EDITIONS.has(proto.edition) ? 'editions' : undefined
   return proto.syntax === 'proto3' ? 'proto3' : undefined
 }
 

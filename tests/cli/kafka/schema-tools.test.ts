@@ -100,6 +100,16 @@ test('a line that does not fit ends the producer, and the lines before it are wr
   expect((await consume(words)).stdout).toBe(`${LINE}${LINE}plain\n`)
 })
 
+test("a decimal in quotes is digits, and only for Confluent's tool bytes; a schema may begin with comments", async () => {
+  const price = { name: 'price', type: { type: 'bytes', logicalType: 'decimal', precision: 18, scale: 2 } }
+  const file = fileWith(`// A\n/* B */ ${JSON.stringify({ type: 'record', name: 'R', fields: [price] })}`)
+  const words = `--topic prices --property schema.registry.url=${server.url}`
+  const { code, stderr } = await produce(`${words} --schema ${file}`, '{"price":"12.50"}\n{"price":"N/A"}\n')
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/line number 2 .*price must be a decimal/)])
+  await run('kafka-avro-console-producer', `${words} --property value.schema.file=${file}`, { stdin: '{"price":"1"}\n' })
+  expect((await consume(`${words} --schemas`)).stdout).toBe('{"price":12.50}\n{"price":0.49}\n')
+})
+
 test('a group commits no record that the registry has kept from being printed', async () => {
   await produce(`--topic held --schema-registry ${server.url} --schema ${fileWith(avroOrder())}`, LINE)
   const words = `--topic held --group g --from-beginning --skip-message-on-error --schema-registry ${gate.url}`

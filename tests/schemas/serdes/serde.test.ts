@@ -7,6 +7,7 @@ import {
   avro,
   DataError,
   jsonSchema,
+  messageNameOf,
   protobuf,
   RegistryAwayError,
   RegistryError,
@@ -14,6 +15,7 @@ import {
   schemaIdOf,
   SchemaRegistry,
 } from '../../../schemas/api.ts'
+import { StreamsBuilder, TestDriver } from '../../../streams/api.ts'
 import { testAuthority } from '../../support/certificates.ts'
 import { useRegistry } from '../../support/registry.ts'
 import { avroOrder, FORMATS, LARGE_ID, NOTE, useGate } from './samples.ts'
@@ -108,6 +110,39 @@ describe('serdes', () => {
       await protobuf(direct(), { schema, references, message: 'Trip' }).serialize('trips', trip),
     ).toEqual(written)
     expect(await protobuf(direct()).deserialize(written)).toEqual(trip)
+  })
+
+  test('two versions of one reference are refused, and a stored schema with them is used with a warning', async () => {
+    const money = (version: number) => ({ name: 'shop.Order', subject: 'twice', version })
+    for (const schema of [avroOrder(), avroOrder(NOTE)]) await server.register('twice', schema)
+    await server.register('list', { type: 'array', items: 'shop.Order' }, { references: [money(1)] })
+    const both = { schema: '["shop.Order"]', references: [{ name: 'list', subject: 'list', version: 1 }, money(2)] }
+    const warnings: string[] = []
+    const serde = avro(direct(), { ...both, onWarning: (text) => void warnings.push(text) })
+    await expect(serde.encoderFor('both')).rejects.toThrow('names both version 2 of "twice" and')
+    await server.ask('POST /import', { versions: [{ ...both, subject: 'both-value', version: 1, id: 900 }] })
+    expect(await serde.deserialize(await serde.serialize('both', ORDER))).toEqual(ORDER)
+    expect(warnings).toEqual([expect.stringContaining('only the first one counts')])
+  })
+
+  test('Streams does not turn one Protobuf message into another', async () => {
+    const schema = 'syntax = "proto3"; message Created { int32 id = 1; } message Cancelled { int32 id = 1; }'
+    const serdeOf = (options = {}) => protobuf(direct(), { schema, ...options })
+    async function passedOn(input: ReturnType<typeof serdeOf>, output = input): Promise<unknown> {
+      const builder = new StreamsBuilder()
+      builder.stream('in', { value: input }).to('out', { value: output })
+      const topics = { in: { value: serdeOf({ message: 'Cancelled' }) } }
+      const driver = await TestDriver.open(builder.build(), { topics })
+      try {
+        driver.input('in').pipe({ id: 1 })
+        return messageNameOf(driver.output('out').readAll()[0]!.value)
+      } finally {
+        driver.close()
+      }
+    }
+    await expect(passedOn(serdeOf())).rejects.toThrow('is a Cancelled, but its serde writes each value as a Created')
+    expect(await passedOn(serdeOf(), serdeOf({ message: 'Cancelled' }))).toBe('Cancelled')
+    expect(await passedOn(serdeOf({ reader: schema }))).toBe('Created')
   })
 
   test('a bad record fails alone, and with a DataError', async () => {

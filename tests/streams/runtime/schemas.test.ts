@@ -172,12 +172,12 @@ test('an application says once what its serdes lose of the records that it passe
   const topology = built((builder) => {
     const [narrow, single] = [orders(), protobuf<Order>(direct(), { schema })]
     builder.stream(wide!, { value: narrow }).to(out!, { value: narrow })
-    builder.stream(mixed!, { value: single }).to(other!, { value: single })
+    builder.stream(mixed!, { value: protobuf<Order>(direct()) }).to(other!, { value: single })
   })
   await scene.start({}, topology)
   await Promise.all([scene.read(out!, 2), scene.read(other!, 1)])
   expect(scene.warnings.toSorted()).toEqual([
-    expect.stringContaining('is a shop.Refund, but its serde writes each value as a shop.Order'),
+    expect.stringContaining('read as a shop.Refund, but is written as a shop.Order'),
     expect.stringContaining('lacks the field note'),
   ])
 })

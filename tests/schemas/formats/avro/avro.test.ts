@@ -105,7 +105,7 @@ test('each example breaks its reader, and a reader without problems reads any re
     const own = writer.codec()
     expect(own.fromJson(own.toJson(bytes, 0, 'plain'), 0, 'plain')).toEqual(bytes)
     try {
-      if (problems.length === 0) codec.decode(bytes, 0)
+      if (problems.length + reader.misreadings(writer).length === 0) codec.decode(bytes, 0)
     } catch (error) {
       // Java lets a string read bytes, and not all bytes are text.
       expect((error as Error).message).toContain('not UTF-8')

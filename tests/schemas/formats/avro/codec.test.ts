@@ -24,7 +24,7 @@ test.each<[unknown, unknown, string, string?]>([
   ['string', 'é😀\ufffd', '"é😀\ufffd"'],
   [record('R', { a: money }), { a: '-0.01' }, '{"a":-0.01}', '{"a":"ÿ"}'],
   [{ ...money, type: 'fixed', name: 'F', size: 2, precision: 4 }, '-0.01', '-0.01', '"ÿÿ"'],
-  [money, '0.49', '0.49', '"\\u00001"'],
+  [money, '0.49', '0.49', '"1"'],
   [logical('int', 'date'), -1, '"1969-12-31"', '-1'],
   [logical('long', 'time-micros'), 1, '"00:00:00.000001"', '1'],
   [logical('long', 'timestamp-micros'), -1, '"1969-12-31T23:59:59.999999Z"', '-1'],
@@ -46,7 +46,7 @@ test.each<[unknown, unknown, string, string?]>([
   const bytes = codec.encode(value, 5)
   expect(codec.decode(bytes, 5)).toEqual(value)
   expect([codec.toJson(bytes, 5, 'plain'), codec.toJson(bytes, 5, 'standard')]).toEqual([plain, standard])
-  expect([codec.fromJson(plain, 5), codec.fromJson(standard, 5)]).toEqual([bytes, bytes])
+  expect([codec.fromJson(plain, 5), codec.fromJson(standard, 5, 'standard')]).toEqual([bytes, bytes])
 })
 
 test('a value that is only bytes has no length, as with Confluent', () => {
@@ -95,7 +95,6 @@ test('nothing is dropped or guessed', () => {
   const codec = codecOf(record('R', { a: money }))
   expect(() => codec.encode({ a: 1, b: 1 }, 0)).toThrow('The field b is not a field of R.')
   expect(() => codec.fromJson('{"a":1,"b":1}', 0)).toThrow('The field b is not a field of R.')
-  expect(() => codec.fromJson('{"a":"12.50"}', 0)).toThrow('without quotes')
   expect(codec.decode(codec.fromJson('{"a":"12.5"}', 0, 'plain'), 0)).toEqual({ a: '12.50' })
   expect(codec.decode(codec.fromJson('{"a":"1"}', 0, 'standard'), 0)).toEqual({ a: '0.49' })
   expect(() => codec.fromJson('{"a":', 0)).toThrow(DataError)
@@ -148,8 +147,13 @@ test("a reader's schema renames, promotes, skips and adds fields, and keeps the 
   expect(JSON.stringify(codec.decode(bytes, 0))).toBe('{"tags":[1],"count":7,"at":3000,"sum":"1.25"}')
 })
 
-test.each(['12,50', '.5', '+5', '1e3', ' 12'])('the decimal %j is not taken for bytes', (text) => {
-  expect(() => codecOf(money).fromJson(JSON.stringify(text), 0)).toThrow('without quotes')
+test.each(['12,50', ' 12', 'N/A', '', '-', '$5'])('the decimal %j is not taken for bytes', (text) => {
+  expect(() => codecOf(money).fromJson(JSON.stringify(text), 0)).toThrow('must be a decimal number')
+})
+
+test.each(['12.50', 'N/A'])('the text %j stays a string in a union with a decimal', (text) => {
+  const codec = codecOf([money, 'string'])
+  expect(codec.decode(codec.fromJson(JSON.stringify(text), 0), 0)).toEqual({ string: text })
 })
 
 test('a reader says so when it rounds an integer', () => {

@@ -107,6 +107,8 @@ await describeWith(apacheAvro, 'Apache Avro', ({ java, classPath, mainClass }) =
       if (String(ours).includes('not UTF-8') || (resolved.startsWith('fails') && typeof ours === 'object'))
         continue
       if (movesRenamedField(rootOf(reader), rootOf(writer))) continue
+      // Java takes the characters of a string for the bytes of a decimal.
+      if (reader.misreadings(writer).some((text) => text.includes('the type string'))) continue
       counts.resolved++
       compare(
         'resolved',

@@ -25,6 +25,16 @@ describe('a schema', () => {
     for (const form of [schema.print(), schema.serialized()]) expect(parse(form).print()).toBe(schema.print())
   })
 
+  test.each([
+    ['edition = "2024"; export message M { local enum E { A = 0; } E e = 1; }', /"2024"[^]*export message[^]*local enum/],
+    ['edition = "2024"; import option "confluent/meta.proto"; option (confluent.file_meta).doc = "a";', /import option/],
+    [three('package io.confluent.a; message M { int32 a = 1 [(confluent.field_meta).doc = "a"]; }'), /field_meta/],
+    [three('message M { option (confluent.message_meta) = { rules: [{ name: "a", expr: "b" }] }; }'), /expr: "b"/],
+  ])('takes %s', (text, printed) => {
+    expect(parse(text).print()).toMatch(printed)
+    expect(parse(parse(text).serialized()).print()).toBe(parse(text).print())
+  })
+
   test('is normalized by sorting, unless that moves a message index', () => {
     const normalized = (body: string): string =>
       parse(three(`message M { ${body} }`)).print({ normalize: true })
@@ -61,7 +71,7 @@ describe('a schema', () => {
     ['', 'is empty'],
     ['nonsense', 'neither .proto text nor'],
     ['message M { int32 a = 1; }', 'Line 1, column 13: A field of proto2 begins with optional'],
-    ['edition = "2024";', 'is not supported'],
+    ['edition = "2031";', 'is not supported'],
     [three('message M {\n  int32 a = 1\n}'), 'Line 4, column 1: Expected ";", but the schema has "}".'],
     [three('message M { strng a = 1; }'), 'Did you mean string?'],
     [three('message M { int32 a = 0; }'), 'from 1 to 536870911'],
@@ -123,6 +133,7 @@ describe('the comparison', () => {
     ['N a = 1;', 'bytes a = 1;', 'FIELD_KIND_CHANGED M.a'],
     ['N a = 1;', 'O a = 1;', 'FIELD_NAMED_TYPE_CHANGED M.a'],
     ['repeated int32 a = 1;', 'int32 a = 1;', 'FIELD_NUMERIC_LABEL_CHANGED M.a'],
+    ['oneof o { int32 a = 1; int32 b = 2; }', 'oneof renamed { int32 a = 1; }', 'ONEOF_FIELD_REMOVED M.b'],
     ['message Inner {}', '', 'MESSAGE_REMOVED M.Inner'],
     ['oneof o { int32 a = 1; int32 b = 2; }', 'oneof o { int32 a = 1; }', 'ONEOF_FIELD_REMOVED M.b'],
     [

@@ -1,0 +1,55 @@
+/** The differences between a reader and a writer that Protobuf's rules allow, although a value then means something else. */
+import { type DescEnum, type DescEnumValue, type DescField, type DescMessage, getOption, ScalarType } from '@bufbuild/protobuf'
+
+import { type Meaning, meaningOf } from '../meaning.ts'
+
+/** A field or an enum value whose name has another number for the reader. A new name for the same number is only a rename. */
+export interface Renumbered {
+  readonly name: string
+  readonly written: number
+  readonly read: number
+}
+
+type Member = DescField | DescEnumValue
+
+const membersOf = (type: DescMessage | DescEnum): Member[] => (type.kind === 'enum' ? type.values : type.fields)
+
+/** A new member may take over the name of an old one. It then has another type, or the old number is reserved or deprecated. */
+export function renumbered<Type extends DescMessage | DescEnum>(reader: Type, writer: Type): Renumbered[] {
+  const byName = new Map(membersOf(reader).map((member) => [member.name, member]))
+  return membersOf(writer).flatMap((written) => {
+    const read = byName.get(written.name)
+    if (read === undefined || read.number === written.number) return []
+    const isReplaced = typeOf(read) !== typeOf(written) || retires(reader, written.number) || retires(writer, read.number)
+    return isReplaced ? [] : { name: read.name, written: written.number, read: read.number }
+  })
+}
+
+function typeOf(member: Member): string {
+  if (member.kind !== 'field') return ''
+  return `${member.fieldKind} ${member.scalar ?? (member.message ?? member.enum).name}`
+}
+
+function retires(type: DescMessage | DescEnum, number: number): boolean {
+  // Only the range of an enum includes its end.
+  const isReserved = type.proto.reservedRange.some(
+    ({ start, end }) => start <= number && (type.kind === 'enum' ? number <= end : number < end),
+  )
+  return isReserved || membersOf(type).some((member) => member.number === number && member.deprecated)
+}
+
+export function numbersText({ written, read }: Renumbered): string {
+  return `the number ${written} for the writer, and ${read} for the reader`
+}
+
+/** Converters put Connect's name into Confluent's option. Text and messages say by themselves what they are. */
+export function meaningOfField(field: DescField): Meaning | undefined {
+  const isWrapper = /^google\.protobuf\.Int\d+Value$/.test(field.message?.typeName ?? '')
+  if (field.proto.options === undefined || (!isWrapper && (field.scalar ?? ScalarType.STRING) === ScalarType.STRING))
+    return undefined
+  const meta = field.parent.file.dependencies
+    .flatMap(({ extensions }) => extensions)
+    .find(({ typeName, extendee }) => typeName === 'confluent.field_meta' && extendee.name === 'FieldOptions')
+  const { params } = (meta ? getOption(field, meta) : {}) as { params?: Record<string, string> }
+  return meaningOf(params?.['connect.name'])
+}
