@@ -16,6 +16,8 @@ interface Options {
 }
 
 const SHOWN_LINES = 20
+const IF_INVALID =
+  "The import keeps these versions, and other clients go on using them. brokerkit's serdes, tools and connectors cannot read their records. To register a corrected version, first set the subject's compatibility to NONE."
 
 export const schemas = verb<Options>({
   name: 'schemas',
@@ -90,7 +92,7 @@ async function list(ours: Registry): Promise<Outcome> {
 async function importFrom(source: Registry, ours: Registry, isTrial: boolean): Promise<Outcome> {
   const { importSchemas } = await import('../../schemas/registry/import.ts')
   const { clashes, ...result } = await importSchemas(source, ours, isTrial)
-  const { added, present, subjects, leftOut, differences, reusedIds } = result
+  const { added, present, subjects, leftOut, invalid, differences, reusedIds } = result
   if (clashes.length > 0)
     throw new ProvisionError(
       [
@@ -102,6 +104,8 @@ async function importFrom(source: Registry, ours: Registry, isTrial: boolean): P
   const text = [
     `${isTrial ? 'An import would add' : 'Added'} ${added} versions. The source has ${subjects} subjects, and ${present} of their versions were here already.`,
     ...listed('LEFT OUT, because this registry has no such thing', leftOut),
+    ...listed('NOT VALID HERE, because this registry cannot parse them', invalid),
+    ...(invalid.length === 0 ? [] : [IF_INVALID]),
     ...listed('NOT TAKEN OVER, because an import changes nothing that is here already', differences),
     ...(reusedIds.length === 0
       ? []

@@ -196,9 +196,12 @@ export function jsonOf(root: unknown, listedAt?: (path: Path) => Listed | undefi
       throw new JsonError(
         `JSON cannot hold ${typeof value === 'number' ? value : `a value of the type ${kind}`}.`,
       )
-    const entries = kind === 'Map' ? (value as Map<unknown, unknown>) : visibleMembers(value as object, listed)
+    const entries =
+      kind === 'Map' ? (value as Map<unknown, unknown>) : visibleMembers(value as object, listed)
     if (entries === undefined)
-      throw new JsonError(`The ${path.length === 0 ? 'value' : `field ${path.join('.').slice(0, 200)}`} ${HIDDEN_MEMBERS}.`)
+      throw new JsonError(
+        `The ${path.length === 0 ? 'value' : `field ${path.join('.').slice(0, 200)}`} ${HIDDEN_MEMBERS}.`,
+      )
     const members: JsonObject = new Map()
     for (const [name, member] of entries) {
       if (typeof name !== 'string') throw new JsonError('JSON cannot hold a Map whose keys are not strings.')

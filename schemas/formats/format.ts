@@ -24,8 +24,11 @@ export interface Format {
 
 export interface Schema {
   readonly type: SchemaType
-  /** The registry stores this text. Two texts with equal prints are the same schema. */
+  /** The registry stores this text. */
   print(options?: { readonly normalize?: boolean }): string
+  identity(): Identity
+  /** Avro only: the print with all referenced types written inside. */
+  resolved?(): string
   /** For people, with a line for each field. */
   pretty(): string
   /** Protobuf only: the file's descriptor in base64. */
@@ -35,6 +38,18 @@ export interface Schema {
   /** The changes that are no problem by the rules, although other libraries then get wrong values. They speak of "the reader" and "the writer". */
   misreadings(writer: Schema): string[]
   codec(options?: CodecOptions): Codec
+}
+
+export interface Identity {
+  /** Equal for all spellings of a schema. For Avro, it includes the referenced types. */
+  readonly text: string
+  /** Each spelling has these words, so a search need not parse a text that lacks one. */
+  readonly words: readonly string[]
+}
+
+/** A word after a backslash is left out, because an escape has several spellings. */
+export function wordsOfJson(text: string): string[] {
+  return text.match(/(?<![\\\w])\w+/g) ?? []
 }
 
 export interface Problem {

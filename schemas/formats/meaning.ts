@@ -26,8 +26,20 @@ const TIMES = new Map([
   ...times('timestamp', 'days', 'date', `${CONNECT}Date`, `${DEBEZIUM}Date`),
   ...times('timestamp', 'milliseconds', `${CONNECT}Timestamp`, `${DEBEZIUM}Timestamp`),
   ...times('timestamp', 'milliseconds', 'timestamp-millis', 'local-timestamp-millis'),
-  ...times('timestamp', 'microseconds', 'timestamp-micros', 'local-timestamp-micros', `${DEBEZIUM}MicroTimestamp`),
-  ...times('timestamp', 'nanoseconds', 'timestamp-nanos', 'local-timestamp-nanos', `${DEBEZIUM}NanoTimestamp`),
+  ...times(
+    'timestamp',
+    'microseconds',
+    'timestamp-micros',
+    'local-timestamp-micros',
+    `${DEBEZIUM}MicroTimestamp`,
+  ),
+  ...times(
+    'timestamp',
+    'nanoseconds',
+    'timestamp-nanos',
+    'local-timestamp-nanos',
+    `${DEBEZIUM}NanoTimestamp`,
+  ),
   ...times('time of day', 'milliseconds', 'time-millis', `${CONNECT}Time`, `${DEBEZIUM}Time`),
   ...times('time of day', 'microseconds', 'time-micros', `${DEBEZIUM}MicroTime`),
   ...times('time of day', 'nanoseconds', `${DEBEZIUM}NanoTime`),
@@ -50,7 +62,10 @@ export interface MeaningChange {
 }
 
 /** Undefined if the value stays as it is. It also stays if only one side has a meaning: a schema may leave out annotations, or add them later. */
-export function meaningChange(written: Meaning | undefined, read: Meaning | undefined): MeaningChange | undefined {
+export function meaningChange(
+  written: Meaning | undefined,
+  read: Meaning | undefined,
+): MeaningChange | undefined {
   if (written === undefined || read === undefined || written.text === read.text) return undefined
   const [from, to] = [written.time, read.time]
   return {
@@ -67,12 +82,18 @@ export function meaningChange(written: Meaning | undefined, read: Meaning | unde
 }
 
 /** The sentence for `Schema.misreadings`, if the two meanings differ. `path` is empty for the whole value. */
-export function misreadingOf(path: string, written: Meaning | undefined, read: Meaning | undefined): string[] {
+export function misreadingOf(
+  path: string,
+  written: Meaning | undefined,
+  read: Meaning | undefined,
+): string[] {
   if (written?.text === read?.text) return []
   const [from, to] = [written, read].map((meaning) => meaning?.text ?? 'no logical type')
   const result =
     written && read
       ? "Java's reader does not convert, so it gets wrong values."
       : 'No reader can convert that, so the values are right only if both mean the same.'
-  return [`The ${path === '' ? 'value' : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`]
+  return [
+    `The ${path === '' ? 'value' : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`,
+  ]
 }

@@ -11,10 +11,15 @@ export interface Listed {
  * The object's own members, and the getters that the schema lists. `listed` gives undefined where the schema takes any name.
  * Returns undefined if that would be nothing, although the object has data.
  */
-export function visibleMembers(object: object, listed?: () => Listed | undefined): [string, unknown][] | undefined {
+export function visibleMembers(
+  object: object,
+  listed?: () => Listed | undefined,
+): [string, unknown][] | undefined {
   const members: [string, unknown][] = Object.entries(object)
   if (!isInstance(object)) return members
-  const getters = gettersOf(Object.getPrototypeOf(object) as object).filter((name) => !Object.hasOwn(object, name))
+  const getters = gettersOf(Object.getPrototypeOf(object) as object).filter(
+    (name) => !Object.hasOwn(object, name),
+  )
   const names = getters.length > 0 ? listed?.() : undefined
   for (const name of getters) if (names?.has(name)) members.push([name, Reflect.get(object, name)])
   if (members.length > 0) return members

@@ -59,11 +59,15 @@ export function topicOf(subject: string): string {
 
 export async function demand(caller: Caller, right: Right, subject: string | null): Promise<void> {
   if (subject === null ? caller.altersCluster : (await caller.permitted(right, [subject])).length > 0) return
+  throw lacksRight(caller, right, subject)
+}
+
+export function lacksRight(caller: Caller, right: Right, subject: string | null, advice = ''): Refusal {
   const needed =
     subject === null
       ? 'Alter on the cluster'
       : `${{ read: 'Read or Write', write: 'Write', alter: 'Alter' }[right]} on the topic ${topicOf(subject)}, for the subject ${subject}`
-  throw new Refusal('forbidden', `The user ${caller.name} needs the right ${needed}.`)
+  return new Refusal('forbidden', `The user ${caller.name} needs the right ${needed}. ${advice}`.trimEnd())
 }
 
 export class Logins {

@@ -4,7 +4,7 @@ import type { Judge } from './judge.ts'
 import type { Source } from './judge-thread.ts'
 import { configOf, referencedTexts } from './lookups.ts'
 import { type Definition, typeOf, type Version } from './records.ts'
-import { Refusal } from './refusal.ts'
+import { isInvalidSchema, Refusal } from './refusal.ts'
 import type { State } from './state.ts'
 
 const MAX_MESSAGES = 10
@@ -46,7 +46,7 @@ export async function incompatibilities(
         for (const problem of await judge('problems', stored, source, isLenient))
           messages.push(messageOf(problem, 'writer', old.version))
     } catch (error) {
-      if (!(error instanceof Refusal && error.kind === 'invalidSchema')) throw error
+      if (!isInvalidSchema(error)) throw error
       throw new Refusal(
         'invalidSchema',
         `The comparison with version ${old.version} failed. ${error.message}`,

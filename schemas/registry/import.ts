@@ -2,8 +2,12 @@
 import { hasCode, NO_SUCH_SUBJECT, RegistryError } from '../serdes/errors.ts'
 import type { SchemaRegistry } from '../serdes/registry-client.ts'
 import type { Adopted } from './adoption.ts'
-import { digestOf, isInContext, type Version } from './records.ts'
+import { sourceOf } from './compatibility.ts'
+import { JudgeThread } from './judge.ts'
+import { digestOf, isInContext, recordOf, schemaEntry, type Version } from './records.ts'
+import { isInvalidSchema } from './refusal.ts'
 import { NOT_APPLIED } from './requests.ts'
+import { State } from './state.ts'
 
 export type Registry = Pick<SchemaRegistry, 'request'>
 
@@ -11,6 +15,8 @@ export interface Imported extends Adopted {
   readonly subjects: number
   /** What this registry cannot take, in words. */
   readonly leftOut: readonly string[]
+  /** The versions that we cannot parse, each with the reason. They are imported too. */
+  readonly invalid: readonly string[]
 }
 
 interface Parcel {
@@ -71,8 +77,30 @@ export async function importSchemas(source: Registry, ours: Registry, isTrial = 
   }
   const trial = await send('?trial=true')
   const clashes = [...new Set([...clashesWithin(whole.versions), ...trial.clashes])]
+  const invalid = await invalidAmong(whole.versions)
   const adopted = isTrial || clashes.length > 0 ? { ...trial, clashes } : await send('')
-  return { ...adopted, subjects: subjects.length, leftOut }
+  return { ...adopted, subjects: subjects.length, leftOut, invalid }
+}
+
+/** This runs here, because a trial stores nothing, and a reference may be in another part of the import. */
+async function invalidAmong(versions: readonly Version[]): Promise<string[]> {
+  const [state, judge] = [new State(), new JudgeThread()]
+  for (const version of versions) state.take(recordOf(schemaEntry(version)), 0)
+  const invalid: string[] = []
+  try {
+    for (const one of state.schemasWhere(() => true)) {
+      try {
+        await judge.ask('print', sourceOf(state, one), false)
+      } catch (error) {
+        if (!isInvalidSchema(error)) throw error
+        for (const { version, subject, id } of state.withId(one.id))
+          invalid.push(`Version ${version} of ${subject}, id ${id}: ${error.message}`)
+      }
+    }
+    return invalid
+  } finally {
+    judge.close()
+  }
 }
 
 /** A registry may cut a long list without a word. One that does not know `offset` sends the same list again. */

@@ -1,6 +1,8 @@
 /** The thread of judge.ts. Only this file of the registry loads the formats. */
+import { hash } from 'node:crypto'
 import { parentPort } from 'node:worker_threads'
 
+import { JsonError, parseJson, printJson } from '../formats/exact-json.ts'
 import type { Format, References, Schema, SchemaType } from '../formats/format.ts'
 import { SchemaError } from '../formats/format.ts'
 import { loadFormat } from '../formats/load.ts'
@@ -11,13 +13,42 @@ export interface Source {
   readonly references: References
 }
 
+/** Of a schema's words, a search gets this many from each end. */
+const WORDS = 10
+const PROTOBUF_TOKEN = /\/\/.*|\/\*[^]*?\*\/|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\w+|\S/g
+
 const formats = new Map<SchemaType, Format>()
 
 function parse({ type, text, references }: Source): Schema {
   return formats.get(type)!.parse(text, references)
 }
 
+function identity(source: Source): { digest: string; words: string[] } {
+  const { text, words } = parse(source).identity()
+  const referenced = source.type === 'AVRO' ? [] : [...source.references].sort(([a], [b]) => (a < b ? -1 : 1))
+  const distinct = [...new Set(words)]
+  return {
+    digest: hash('sha256', JSON.stringify([text, referenced]), 'base64url'),
+    words: [...distinct.splice(-WORDS).reverse(), ...distinct.slice(0, WORDS)],
+  }
+}
+
+/** For a schema that is not valid: its text without spaces and comments, and with sorted attributes. */
+function compact({ type, text }: Source): string {
+  if (type === 'PROTOBUF')
+    return (text.match(PROTOBUF_TOKEN) ?? []).filter((token) => !/^\/[/*]/.test(token)).join(' ')
+  try {
+    return printJson(parseJson(text, { allowsComments: true }), { sortsNames: true })
+  } catch (error) {
+    if (error instanceof JsonError) return text
+    throw error
+  }
+}
+
 const QUESTIONS = {
+  identity,
+  compact,
+  resolved: (source: Source) => parse(source).resolved?.() ?? source.text,
   print: (source: Source, normalize: boolean) => parse(source).print({ normalize }),
   serialized: (source: Source) => parse(source).serialized?.() ?? source.text,
   problems: (reader: Source, writer: Source, isLenient: boolean | undefined) =>

@@ -58,6 +58,8 @@ export interface Config {
 export interface UsedId {
   readonly id: number
   readonly digest?: string
+  /** Equal for all spellings of that schema. Release 0.4 did not write it. */
+  readonly identity?: string | undefined
 }
 
 /** The subject null stands for all subjects. The value null is a tombstone. */

@@ -59,3 +59,7 @@ export function shown(value: unknown): string {
   const text = JSON.stringify(value) ?? 'missing'
   return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text
 }
+
+export function isInvalidSchema(error: unknown): error is Refusal {
+  return error instanceof Refusal && error.kind === 'invalidSchema'
+}

@@ -2,10 +2,28 @@
 import { MAX_SCHEMA_ID } from '../../common/schemas-topic.ts'
 import { mustBeWritable } from './changes.ts'
 import { incompatibilities, sourceOf } from './compatibility.ts'
+import {
+  byName,
+  formerIdOf,
+  hasSameExtras,
+  hasSameReferences,
+  isSameSchema,
+  sameSchemas,
+  unlessInvalid,
+  withStoredText,
+} from './identity.ts'
 import type { Judge } from './judge.ts'
 import { configOf, modeOf, mustNameOneVersion } from './lookups.ts'
-import { type Definition, definitionOf, digestOf, schemaEntry, typeOf, type Version } from './records.ts'
-import { Refusal, shown } from './refusal.ts'
+import {
+  type Definition,
+  definitionOf,
+  digestOf,
+  type Reference,
+  schemaEntry,
+  typeOf,
+  type Version,
+} from './records.ts'
+import { isInvalidSchema, Refusal, shown } from './refusal.ts'
 import type { State } from './state.ts'
 import type { Decision } from './store.ts'
 
@@ -31,8 +49,49 @@ export async function printed(state: State, judge: Judge, offer: Offer): Promise
   return { ...offer, references, normalize, schema }
 }
 
-/** Finds the newest version that has the printed offer. An offer without metadata or rules matches any. */
-export async function findVersion(
+/** Returns the printed offer, and the subject's version that has it. Throws for a schema that is neither valid nor stored. */
+export async function lookUp(
+  state: State,
+  judge: Judge,
+  given: Offer,
+  withDeleted = false,
+): Promise<{ offer: Offer; version: Version | undefined }> {
+  try {
+    const offer = await printed(state, judge, given)
+    return { offer, version: await findVersion(state, judge, offer, withDeleted) }
+  } catch (error) {
+    if (!isInvalidSchema(error)) throw error
+    // Another registry may have accepted this schema, and its producers must keep their id.
+    const compact = ({ schema: text }: Definition) =>
+      judge('compact', { type: typeOf(given), text, references: new Map() })
+    let wanted: string | undefined
+    for (const version of candidatesFor(state, given, withDeleted))
+      if (
+        hasNumbersOf(given, version) &&
+        hasSameReferences(given, version) &&
+        (await compact(version)) === (wanted ??= await compact(given))
+      )
+        return { offer: given, version }
+    throw error
+  }
+}
+
+/** The newest version comes first. An offer without metadata or rules matches any. */
+function candidatesFor(state: State, { subject, ...offer }: Offer, withDeleted: boolean): Version[] {
+  const hasExtras = (one: Version): boolean =>
+    hasSameExtras(one, {
+      schema: '',
+      metadata: offer.metadata ?? one.metadata,
+      ruleSet: offer.ruleSet ?? one.ruleSet,
+    })
+  return state
+    .versionsOf(subject, withDeleted)
+    .filter((one) => typeOf(one) === typeOf(offer) && hasExtras(one))
+    .reverse()
+}
+
+/** A subject may have one schema under several ids, from an import or from release 0.4. So the closest spelling wins, and each producer keeps its id. */
+async function findVersion(
   state: State,
   judge: Judge,
   offer: Offer,
@@ -43,56 +102,38 @@ export async function findVersion(
   const digest = (one: Definition, schema: string): string =>
     digestOf({ schema, references: normalize ? one.references?.toSorted(byName) : one.references })
   const wanted = digest(offer, offer.schema)
-  const candidates = state
-    .versionsOf(offer.subject, withDeleted)
-    .filter((one) => typeOf(one) === typeOf(offer) && hasExtrasOf(offer, one))
-    .reverse()
+  const candidates = candidatesFor(state, offer, withDeleted)
   const exact = candidates.find((one) => one.schema === offer.schema && digest(one, one.schema) === wanted)
   if (exact !== undefined) return exact
   for (const one of candidates) {
-    if (!known.has(one)) known.set(one, digest(one, await printOrText(state, judge, one, normalize)))
+    const print = () => judge('print', sourceOf(state, one), normalize)
+    if (!known.has(one)) known.set(one, digest(one, (await unlessInvalid(print)) ?? one.schema))
     if (known.get(one) === wanted) return one
   }
+  for (const one of candidates.toReversed()) if (await isSameSchema(state, judge, offer, one)) return one
   return undefined
 }
 
-function byName(a: { name: string }, b: { name: string }): number {
-  return a.name < b.name ? -1 : 1
+/** An offer may ask for an id and a version. */
+export function hasNumbersOf(offer: Offer, { id, version }: Version): boolean {
+  return (offer.id ?? id) === id && (offer.version ?? version) === version
 }
 
-function hasExtrasOf({ metadata, ruleSet }: Definition, stored: Definition): boolean {
-  if (metadata === undefined && ruleSet === undefined) return true
-  const asked = { schema: '', metadata: metadata ?? stored.metadata, ruleSet: ruleSet ?? stored.ruleSet }
-  return digestOf(asked) === digestOf({ schema: '', metadata: stored.metadata, ruleSet: stored.ruleSet })
+export interface Sender {
+  /** The schema as the caller has sent it. An import keeps it. */
+  readonly text: string
+  readonly mayRead: (reference: Reference) => Promise<boolean>
 }
 
-/** A stored schema that we cannot parse must not stop lookups of the subject's other versions. */
-async function printOrText(state: State, judge: Judge, one: Version, normalize: boolean): Promise<string> {
-  try {
-    return await judge('print', sourceOf(state, one), normalize)
-  } catch (error) {
-    if (error instanceof Refusal && error.kind === 'invalidSchema') return one.schema
-    throw error
-  }
-}
-
-/** Returns the version that makes a registration of the printed offer needless. */
-export async function registered(state: State, judge: Judge, offer: Offer): Promise<Version | undefined> {
-  const found = await findVersion(state, judge, offer)
-  const fits = (offer.id ?? found?.id) === found?.id && (offer.version ?? found?.version) === found?.version
-  return fits ? found : undefined
-}
-
-/** `text` is the schema as the caller has sent it. An import keeps it. */
 export async function register(
   state: State,
   judge: Judge,
   offer: Offer,
-  text: string,
+  sender: Sender,
 ): Promise<Decision<Version>> {
   const { subject } = offer
-  const known = await registered(state, judge, offer)
-  if (known !== undefined) return { answer: known }
+  const known = await findVersion(state, judge, offer)
+  if (known !== undefined && hasNumbersOf(offer, known)) return { answer: known }
   mustBeWritable(state, subject)
   const isImport = modeOf(state, subject) === 'IMPORT'
   if (isImport !== (offer.id !== undefined))
@@ -105,8 +146,14 @@ export async function register(
   const next = (state.versionsOf(subject, true).at(-1)?.version ?? 0) + 1
   if (offer.id !== undefined) {
     const isOurs = state.withId(offer.id)[0]?.schema === offer.schema
-    const definition = definitionOf(isOurs ? offer : { ...offer, schema: text })
-    const version = { subject, version: offer.version ?? next, id: offer.id, ...definition, deleted: false }
+    const definition = definitionOf(isOurs ? offer : { ...offer, schema: sender.text })
+    const version = await withStoredText(state, judge, {
+      subject,
+      version: offer.version ?? next,
+      id: offer.id,
+      ...definition,
+      deleted: false,
+    })
     const clash = clashOf(state, version)
     if (clash !== undefined) throw new Refusal('notPermitted', clash)
     return { answer: version, entries: [schemaEntry(version)] }
@@ -126,22 +173,52 @@ export async function register(
       'incompatible',
       `Schema being registered is incompatible with an earlier schema for subject ${shown(subject)}, whose compatibility is ${configOf(state, subject).compatibilityLevel}. ${problems.join(' ')}`,
     )
-  const digest = digestOf(fresh)
-  const id = state.withText(fresh.schema).find((one) => digestOf(one) === digest)?.id ?? state.highestId + 1
+  const spellings = [fresh, offer.normalize ? fresh : { ...fresh, schema: sender.text }] as const
+  const stored = await storedElsewhere(state, judge, subject, spellings, sender)
+  const id = stored?.id ?? (await formerIdOf(state, judge, spellings)) ?? state.highestId + 1
   if (id > state.highestId) mustNameOneVersion(state, fresh)
   if (Math.max(id, next) > MAX_SCHEMA_ID)
     throw new Refusal(
       'notPermitted',
       `Ids and versions end at ${MAX_SCHEMA_ID}, and an import has used that number.`,
     )
-  const version = { subject, version: next, id, ...fresh, deleted: false }
+  const version = { subject, version: next, id, ...definitionOf(stored ?? fresh), deleted: false }
   return { answer: version, entries: [schemaEntry(version)] }
 }
 
+/** The version whose id and text a new version shares. Of several ids, the closest spelling wins. */
+async function storedElsewhere(
+  state: State,
+  judge: Judge,
+  subject: string,
+  [fresh, sent]: readonly [Definition, Definition],
+  { mayRead }: Sender,
+): Promise<Version | undefined> {
+  const exact = [sent, fresh].flatMap(({ schema }) => state.withText(schema))
+  const digests = [sent, fresh].map(digestOf)
+  const isExact = (one: Version): boolean => digests.includes(digestOf(one))
+  // A subject that was soft-deleted gets its former id back.
+  const closest = exact.findLast((one) => one.subject === subject && isExact(one)) ?? exact.find(isExact)
+  if (closest !== undefined) return closest
+  for await (const one of sameSchemas(state, judge, fresh)) {
+    const { references = [] } = one
+    // The new version would let the caller read what it refers to.
+    if (
+      references.every((to) => isLive(state, to)) &&
+      (await Promise.all(references.map(mayRead))).every(Boolean)
+    )
+      return one
+  }
+  return undefined
+}
+
+function isLive(state: State, { subject, version }: Reference): boolean {
+  const found = state.version(subject, version)
+  return found !== undefined && !found.deleted
+}
+
 function mustReferToLiveVersions(state: State, { references = [] }: Definition): void {
-  const gone = references.find(
-    ({ subject, version }) => (state.version(subject, version) ?? { deleted: true }).deleted,
-  )
+  const gone = references.find((reference) => !isLive(state, reference))
   if (gone !== undefined)
     throw new Refusal(
       'invalidSchema',

@@ -1,7 +1,7 @@
 /** The paths of Confluent's API, each with the right that it needs. `/import` and `/unreadable` are our own. */
 import type { Logger } from '../../common/runtime/logger.ts'
 import { SCHEMA_TYPES } from '../formats/load.ts'
-import { type Caller, demand } from './access.ts'
+import { type Caller, demand, lacksRight } from './access.ts'
 import { adopt } from './adoption.ts'
 import {
   deleteConfig,
@@ -13,11 +13,12 @@ import {
   setMode,
 } from './changes.ts'
 import { incompatibilities, misreadings, sourceOf } from './compatibility.ts'
+import { keepingIdentities, withStoredText } from './identity.ts'
 import type { Judge } from './judge.ts'
-import { configOf, modeOf, subjectsThatUse, versionOf, versionsOf, versionsWithId } from './lookups.ts'
+import { configOf, modeOf, versionOf, versionsOf } from './lookups.ts'
 import { type Definition, definitionOf, typeOf, type Version } from './records.ts'
 import { Refusal } from './refusal.ts'
-import { findVersion, type Offer, printed, register, registered } from './registration.ts'
+import { hasNumbersOf, lookUp, type Offer, printed, register } from './registration.ts'
 import {
   type Body,
   configIn,
@@ -29,6 +30,7 @@ import {
   subjectIn,
   versionIn,
 } from './requests.ts'
+import { demandVersion, hasRight, mayReadVersion, permittedSearch, readableVersion } from './rights.ts'
 import type { State } from './state.ts'
 import type { Store } from './store.ts'
 
@@ -39,6 +41,8 @@ export interface Call {
   readonly caller: Caller
   readonly query: URLSearchParams
   readonly body: () => Body
+  /** Adds the header Warning to the response. The text must be ASCII without quotes. */
+  readonly warn: (text: string) => void
   clusterId(): Promise<string | null>
 }
 
@@ -111,27 +115,31 @@ export const ROUTES: Readonly<Record<string, Route>> = {
       return entityOf(found, await formatted(call, state, found))
     }),
   'POST /subjects/*': (call, name) =>
-    readSubject(call, name, async (state, subject) => {
-      const offer = await offerOf(call, subject)
-      versionsOf(state, subject, flag(call, 'deleted'))
-      const found = await findVersion(
-        state,
-        call.judge,
-        await printed(state, call.judge, offer),
-        flag(call, 'deleted'),
-      )
+    call.store.read(async (state) => {
+      const subject = resolved(state, name)
+      const { version: found } = await permittedSearch(call.caller, state, ['read', subject], async () => {
+        const offer = await offerOf(call, subject)
+        versionsOf(state, subject, flag(call, 'deleted'))
+        return lookUp(state, call.judge, offer, flag(call, 'deleted'))
+      })
       if (found === undefined) throw new Refusal('noSchema', 'Schema not found')
       return entityOf(found, await formatted(call, state, found))
     }),
   'POST /subjects/*/versions': registerSchema,
   'DELETE /subjects/*': async (call, name) => {
     const subject = await altered(call, subjectIn(name))
-    return call.store.change((state) => deleteSubject(state, subject, flag(call, 'permanent')))
+    return call.store.change((state) =>
+      keepingIdentities(state, call.judge, deleteSubject(state, subject, flag(call, 'permanent'))),
+    )
   },
   'DELETE /subjects/*/versions/*': async (call, name, version) => {
     const subject = await altered(call, subjectIn(name))
     return call.store.change((state) =>
-      deleteVersion(state, subject, versionIn(version), flag(call, 'permanent')),
+      keepingIdentities(
+        state,
+        call.judge,
+        deleteVersion(state, subject, versionIn(version), flag(call, 'permanent')),
+      ),
     )
   },
 
@@ -150,6 +158,8 @@ export const ROUTES: Readonly<Record<string, Route>> = {
     })
   }),
   ...forAllAndEach('PUT /config', async (call, subject) => {
+    if (subject !== null && !(await hasRight(call.caller, 'alter', [subject])))
+      return confirmLevel(call, subject)
     await altered(call, subject)
     const config = configIn(call.body())
     if (config.alias && subject === null)
@@ -183,7 +193,11 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   'POST /import': async (call) => {
     await altered(call, null)
     const parcel = parcelIn(call.body())
-    return call.store.change((state) => adopt(state, parcel, flag(call, 'trial')))
+    return call.store.change(async (state) => {
+      const versions: Version[] = []
+      for (const version of parcel.versions) versions.push(await withStoredText(state, call.judge, version))
+      return adopt(state, { ...parcel, versions }, flag(call, 'trial'))
+    })
   },
   'DELETE /unreadable/*': async (call, offset) => {
     await altered(call, null)
@@ -198,17 +212,37 @@ function forAllAndEach(
   return { [path]: (call) => route(call, null), [`${path}/*`]: (call, name) => route(call, subjectIn(name)) }
 }
 
+/** Some clients set the level with each registration. A writer may name the level in force. Nothing is stored, so the subject still follows the global level. */
+async function confirmLevel({ caller, store, body }: Call, subject: string): Promise<object> {
+  if (!(await hasRight(caller, 'write', [subject]))) throw lacksRight(caller, 'alter', subject)
+  const { compatibilityLevel: asked, ...others } = configIn(body())
+  const compatibility = await store.read((state) => configOf(state, subject).compatibilityLevel)
+  if (asked === compatibility && Object.keys(others).length === 0) return { compatibility }
+  throw lacksRight(
+    caller,
+    'alter',
+    subject,
+    `Without it, a client may only name the compatibility in force, which is ${compatibility}.`,
+  )
+}
+
 /** Producers register their schema at each start. That needs no write, so it also works while the brokers are away. */
 async function registerSchema(call: Call, name: string): Promise<object> {
   const { store, judge, caller } = call
-  const known = await store.read(async (state) => {
+  const known = await store.read((state) => {
     const subject = resolved(state, name)
-    await demand(caller, 'write', subject)
-    const given = await offerOf(call, subject)
-    const offer = await printed(state, judge, given)
-    return { offer, text: given.schema, version: await registered(state, judge, offer) }
+    return permittedSearch(caller, state, ['write', subject], async () => {
+      const given = await offerOf(call, subject)
+      const { offer, version } = await lookUp(state, judge, given)
+      return {
+        offer,
+        text: given.schema,
+        version: version && hasNumbersOf(offer, version) ? version : undefined,
+      }
+    })
   })
   const { offer, text } = known
+  let mayReuseId = false
   const version =
     known.version ??
     (await store.change((state) => {
@@ -218,14 +252,21 @@ async function registerSchema(call: Call, name: string): Promise<object> {
           'forbidden',
           `The user ${caller.name} needs the right Alter on the cluster to choose an id.`,
         )
-      return register(state, judge, offer, text)
+      mayReuseId =
+        offer.id !== undefined && offer.id <= state.highestId && state.digestOfId(offer.id) === undefined
+      return register(state, judge, offer, { text, mayRead: (to) => mayReadVersion(caller, state, to) })
     }))
+  if (mayReuseId) {
+    const warning = `The id ${version.id} is not above the ids that this cluster has used. If a deletion or a restore took its schemas, old records with this id now get the imported schema. Import only from the registry that gave the id.`
+    call.logger.warn({ subject: version.subject, user: caller.name }, warning)
+    call.warn(warning)
+  }
   // The schema is stored, so a failure of this check must not fail the call.
   const risks = known.version ? [] : await misreadings(store.state, judge, version).catch(() => [])
   if (risks.length > 0)
     call.logger.warn(
       { subject: version.subject, user: caller.name, risks },
-      "a new version is compatible, but consumers that take it may get wrong values from older records",
+      'a new version is compatible, but consumers that take it may get wrong values from older records',
     )
   // Older clients of Confluent refuse an answer with a field that they do not know.
   return version.metadata || version.ruleSet ? entityOf(version, version) : { id: version.id }
@@ -250,7 +291,7 @@ async function offerOf(call: Call, subject: string): Promise<Offer> {
   const body = call.body()
   const definition = definitionIn(body)
   for (const reference of definition.references ?? [])
-    await demandVersion(call, call.store.state, reference.subject, reference.version)
+    await demandVersion(call.caller, call.store.state, reference)
   const [id, version] = [numberIn(body, 'id'), numberIn(body, 'version')]
   return { ...definition, subject, id, version, normalize: flag(call, 'normalize') }
 }
@@ -286,37 +327,13 @@ function readVersion(
   const asked = versionIn(version)
   return call.store.read(async (state) => {
     const subject = resolved(state, name)
-    await demandVersion(call, state, subject, asked === 'latest' ? -1 : asked)
+    await demandVersion(call.caller, state, { subject, version: asked === 'latest' ? -1 : asked })
     return look(state, versionOf(state, subject, asked, flag(call, 'deleted')))
   })
 }
 
-/** A consumer of `orders` must also read the versions to which the schemas of `orders` refer. */
-async function demandVersion(
-  { caller }: Call,
-  state: State,
-  subject: string,
-  version: number,
-): Promise<void> {
-  const found = state.version(subject, version)
-  const isReferenced = found !== undefined && state.referrersOf(found).length > 0
-  if (!isReferenced || (await caller.permitted('read', subjectsThatUse(state, found.id))).length === 0)
-    await demand(caller, 'read', subject)
-}
-
-async function readableId({ caller, query }: Call, state: State, text: string): Promise<Version> {
-  const id = idIn(text)
-  const versions = versionsWithId(state, id)
-  const subjects = subjectsThatUse(state, id)
-  // The brokers log each refusal. So the subject that the caller names is tried first.
-  const named = subjects.filter((subject) => subject === query.get('subject'))
-  for (const tried of [named, subjects])
-    if ((await caller.permitted('read', tried)).length > 0)
-      return versions.find(({ deleted }) => !deleted) ?? versions[0]!
-  throw new Refusal(
-    'forbidden',
-    `The user ${caller.name} needs the right Read or Write on a topic that uses the schema ${id}.`,
-  )
+function readableId({ caller, query }: Call, state: State, id: string): Promise<Version> {
+  return readableVersion(caller, state, idIn(id), query.get('subject'))
 }
 
 function usesOf(call: Call, id: string): Promise<Version[]> {
@@ -348,6 +365,12 @@ function listedVersions(call: Call, state: State, subject: string): Version[] {
 }
 
 async function formatted({ judge, query }: Call, state: State, version: Version): Promise<Definition> {
+  if (query.get('format') === 'resolved' && typeOf(version) === 'AVRO' && version.references?.length)
+    return definitionOf({
+      ...version,
+      references: [],
+      schema: await judge('resolved', sourceOf(state, version)),
+    })
   const isSerialized = query.get('format') === 'serialized' && typeOf(version) === 'PROTOBUF'
   const schema = isSerialized ? await judge('serialized', sourceOf(state, version)) : version.schema
   return definitionOf({ ...version, schema })

@@ -36,7 +36,7 @@ export class RestServer {
   api(isLoopback: boolean): RequestListener {
     return (request, response) => {
       if (this.#report(request, response)) return
-      this.#answer(request, isLoopback).then(
+      this.#answer(request, response, isLoopback).then(
         (answer) => this.#send(request, response, 200, answer),
         (error: unknown) => this.#refuse(request, response, error),
       )
@@ -60,7 +60,7 @@ export class RestServer {
     return response.headersSent
   }
 
-  async #answer(request: IncomingMessage, isLoopback: boolean): Promise<unknown> {
+  async #answer(request: IncomingMessage, response: ServerResponse, isLoopback: boolean): Promise<unknown> {
     const { headers, method, url = '/' } = request
     if (
       headers.origin !== undefined ||
@@ -89,6 +89,7 @@ export class RestServer {
         caller,
         query: new URLSearchParams(search.join('?')),
         body: () => (body ??= bodyIn(bytes)),
+        warn: (text: string) => void response.setHeader('Warning', `299 - "${text}"`),
       }
       const answer = await route(call, ...named)
       if (method === 'PUT' || method === 'DELETE' || path === '/import')

@@ -10,6 +10,7 @@ import {
   type Mode,
   type RawRecord,
   recordOf,
+  type UsedId,
   type Version,
 } from './records.ts'
 
@@ -28,8 +29,8 @@ export class State {
   highestId = 0
   readonly configs = new Map<string | null, Config>()
   readonly modes = new Map<string | null, Mode>()
-  /** The digest of the schema that each id had before it was deleted for good. */
-  readonly formerIds = new Map<number, string>()
+  /** The digests of the schema that each id had before it was deleted for good. */
+  readonly formerIds = new Map<number, UsedId>()
   readonly #subjects = new Map<string, Version[]>()
   readonly #byId = new Index<number>()
   readonly #byText = new Index<string>()
@@ -76,6 +77,13 @@ export class State {
 
   withText(schema: string): readonly Version[] {
     return this.#byText.get(schema)
+  }
+
+  /** One version for each id whose schema passes the test, by ascending id. */
+  schemasWhere(test: (version: Version) => boolean): Version[] {
+    const found: Version[] = []
+    for (const versions of this.#byId.values()) if (test(versions[0]!)) found.push(versions[0]!)
+    return found.sort((a, b) => a.id - b.id)
   }
 
   referrersOf({ subject, version }: Pick<Version, 'subject' | 'version'>): readonly Version[] {
@@ -137,7 +145,7 @@ export class State {
         return
       case 'NOOP':
         this.highestId = Math.max(this.highestId, entry.value?.id ?? 0)
-        if (entry.value?.digest !== undefined) this.formerIds.set(entry.value.id, entry.value.digest)
+        if (entry.value?.digest !== undefined) this.formerIds.set(entry.value.id, entry.value)
     }
   }
 
@@ -173,7 +181,7 @@ export class State {
   /** The digest of the schema that has or had this id. */
   digestOfId(id: number): string | undefined {
     const [present] = this.withId(id)
-    return present === undefined ? this.formerIds.get(id) : digestOf(present)
+    return present === undefined ? this.formerIds.get(id)?.digest : digestOf(present)
   }
 }
 
@@ -186,6 +194,10 @@ class Index<Key> {
 
   keys(): Iterable<Key> {
     return this.#lists.keys()
+  }
+
+  values(): Iterable<readonly Version[]> {
+    return this.#lists.values()
   }
 
   get(key: Key): readonly Version[] {

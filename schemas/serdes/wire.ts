@@ -51,7 +51,10 @@ export async function parseWithReferences(
   async function add(list: TextWithReferences['references']): Promise<void> {
     for (const reference of list) {
       const { name } = reference
-      const key = JSON.stringify([name, 'text' in reference ? reference.text : [reference.subject, reference.version]])
+      const key = JSON.stringify([
+        name,
+        'text' in reference ? reference.text : [reference.subject, reference.version],
+      ])
       if (seen.has(key)) continue
       if (seen.add(key).size > MAX_REFERENCES)
         throw new SchemaError(`The schema has more than ${MAX_REFERENCES} references.`)

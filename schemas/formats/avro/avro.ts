@@ -5,10 +5,12 @@ import {
   type CodecOptions,
   DataError,
   type Format,
+  type Identity,
   type Problem,
   type References,
   type Schema,
   SchemaError,
+  wordsOfJson,
 } from '../format.ts'
 import { Input } from './binary.ts'
 import { changesOf } from './changes.ts'
@@ -21,6 +23,9 @@ import { dataError, MAX_DEPTH, pathOf } from './misfit.ts'
 import { isNamed, type Type } from './model.ts'
 import { parseSchema } from './parse.ts'
 import { jsonOfType, prettyText } from './print.ts'
+
+/** A print may have these words although the text does not. */
+const ADDED_WORDS = new Set(['namespace', 'descending', 'ignore'])
 
 export const avro: Format = { parse: (text, references) => new AvroSchema(text, references) }
 
@@ -43,6 +48,15 @@ export class AvroSchema implements Schema {
 
   print(options?: { readonly normalize?: boolean }): string {
     return printJson(this.#json(options?.normalize))
+  }
+
+  resolved(isNormalized = false): string {
+    return printJson(jsonOfType(this.root, { isImported: () => false, isNormalized }))
+  }
+
+  identity(): Identity {
+    const text = this.resolved(true)
+    return { text, words: wordsOfJson(text).filter((word) => !ADDED_WORDS.has(word)) }
   }
 
   pretty(): string {

@@ -48,7 +48,8 @@ export function changesOf(readerRoot: Type, writerRoot: Type): Changes {
     } else {
       if (['int', 'long'].includes(writer.kind) && ['float', 'double'].includes(reader.kind))
         note(changes.rounded, place())
-      for (const text of misreadingOf(pathOf(path), ...meaningsOf(writer, reader))) note(changes.misreadings, text)
+      for (const text of misreadingOf(pathOf(path), ...meaningsOf(writer, reader)))
+        note(changes.misreadings, text)
     }
   }
   return changes

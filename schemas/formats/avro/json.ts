@@ -196,7 +196,8 @@ class JsonReader {
   #bytes(type: Type, json: string | JsonNumber): unknown {
     const decimal = decimalOf(type)
     if (json instanceof JsonNumber) return digitsOf(bytesOfDigits(json.text, decimal!), decimal!)
-    if (decimal !== undefined && this.#style === 'plain') return digitsOf(bytesOfDigits(json, decimal), decimal)
+    if (decimal !== undefined && this.#style === 'plain')
+      return digitsOf(bytesOfDigits(json, decimal), decimal)
     if (/[\u0100-\uffff]/.test(json))
       throw new Misfit('is bytes, so each character must be from \\u0000 to \\u00ff')
     if (type.kind === 'fixed' && json.length !== type.size)
@@ -239,7 +240,8 @@ class JsonReader {
   #union(type: UnionType, json: Json, depth: number): unknown {
     const tries = branchesTaking(type, json).map((branch): [Type, Json] => [branch, json])
     // A float would round a number that another branch holds exactly, and a decimal would make a number of a string.
-    const isLast = (branch: Type) => branch.kind === 'float' || (typeof json === 'string' && decimalOf(branch) !== undefined)
+    const isLast = (branch: Type) =>
+      branch.kind === 'float' || (typeof json === 'string' && decimalOf(branch) !== undefined)
     // A default has the first branch, as in Java.
     if (this.#style !== 'default') tries.sort(([a], [b]) => Number(isLast(a)) - Number(isLast(b)))
     const named = this.#style === 'default' ? undefined : namedBranch(type, json)

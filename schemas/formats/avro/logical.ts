@@ -78,8 +78,13 @@ export const clockOf = cached(({ kind, properties }: Type): Clock | undefined =>
 export const meaningOfType = cached((type: Type): Meaning | undefined => {
   const { kind, properties } = type
   if (kind === 'string') return undefined
-  const [scale, parameters, name] = ['scale', 'connect.parameters', 'connect.name'].map((key) => properties.get(key))
-  const logical = meaningOf(properties.get('logicalType'), scale instanceof JsonNumber ? scale.text : undefined)
+  const [scale, parameters, name] = ['scale', 'connect.parameters', 'connect.name'].map((key) =>
+    properties.get(key),
+  )
+  const logical = meaningOf(
+    properties.get('logicalType'),
+    scale instanceof JsonNumber ? scale.text : undefined,
+  )
   const isValid =
     properties.get('logicalType') === 'decimal'
       ? kind === 'bytes' || kind === 'fixed'

@@ -53,7 +53,8 @@ export function jsonCodec(writer: Node, convert: Convert | undefined, recordName
 /** The properties that any branch of the schema lists for the object at this path. */
 function propertiesAt(root: Node, path: Path): Set<string> | undefined {
   let nodes = withBranches([root])
-  for (const step of path) nodes = withBranches(typeof step === 'number' ? itemsOf(nodes, step) : membersOf(nodes, step))
+  for (const step of path)
+    nodes = withBranches(typeof step === 'number' ? itemsOf(nodes, step) : membersOf(nodes, step))
   const lists = nodes.flatMap((node) => node.properties ?? [])
   return lists.length === 0 ? undefined : new Set(lists.flatMap((list) => [...list.keys()]))
 }

@@ -22,17 +22,25 @@ export function isStruct(schema: Json): boolean {
 
 /** The title is Connect's name. Text, and a decimal that is a number, say by themselves what they are. */
 function meaningIn(schema: JsonObject): Meaning | undefined {
-  if (!schema.has('connect.type') || !['integer', 'string'].includes(schema.get('type') as string)) return undefined
+  if (!schema.has('connect.type') || !['integer', 'string'].includes(schema.get('type') as string))
+    return undefined
   return meaningOf(schema.get('title'), objectOf(schema.get('connect.parameters')).get('scale'))
 }
 
 export type Convert = (value: unknown) => unknown
 
 /** `convert` changes a decoded value in place, and returns it. It is undefined if all values stay as they are. */
-export function changesOf(reader: Json, writer: Json): { misreadings: string[]; convert: Convert | undefined } {
+export function changesOf(
+  reader: Json,
+  writer: Json,
+): { misreadings: string[]; convert: Convert | undefined } {
   const misreadings: string[] = []
 
-  function compare(readJson: Json | undefined, writtenJson: Json | undefined, path: string): Convert | undefined {
+  function compare(
+    readJson: Json | undefined,
+    writtenJson: Json | undefined,
+    path: string,
+  ): Convert | undefined {
     const [read, written] = [withoutNull(readJson), withoutNull(writtenJson)]
     if (read === NOTHING || written === NOTHING) return undefined
     const [from, to] = [meaningIn(written), meaningIn(read)]

@@ -33,7 +33,8 @@ export class Defaults {
     this.#tupleLength = Math.max(0, ...this.#forArrays.map((node) => node.prefixItems?.length ?? 0))
     const required = new Set(this.#forObjects.flatMap((node) => node.required ?? []))
     for (const [name, property] of this.#forObjects.flatMap((node) => [...(node.properties ?? [])]))
-      if (this.#values.get(name) === undefined) this.#values.set(name, required.has(name) ? defaultOf(property) : undefined)
+      if (this.#values.get(name) === undefined)
+        this.#values.set(name, required.has(name) ? defaultOf(property) : undefined)
   }
 
   addTo(value: unknown, depth = 0): void {

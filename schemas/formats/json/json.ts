@@ -5,9 +5,11 @@ import {
   type Codec,
   type CodecOptions,
   type Format,
+  type Identity,
   type Problem,
   type References,
   type Schema,
+  wordsOfJson,
 } from '../format.ts'
 import { jsonCodec } from './codec.ts'
 import { compareSchemas } from './compare.ts'
@@ -33,6 +35,11 @@ export class JsonSchema implements Schema {
     return printJson(this.json, { sortsNames: normalize })
   }
 
+  identity(): Identity {
+    const text = this.print({ normalize: true })
+    return { text, words: wordsOfJson(text) }
+  }
+
   pretty(): string {
     return printJson(this.json, { indent: 2 })
   }
@@ -48,7 +55,11 @@ export class JsonSchema implements Schema {
 
   codec({ reader }: CodecOptions = {}): Codec {
     const title = this.json instanceof Map ? this.json.get('title') : undefined
-    return jsonCodec(this.root, reader && conversionOf(checked(reader), this), typeof title === 'string' ? title : undefined)
+    return jsonCodec(
+      this.root,
+      reader && conversionOf(checked(reader), this),
+      typeof title === 'string' ? title : undefined,
+    )
   }
 }
 

@@ -1,5 +1,12 @@
 /** The differences between a reader and a writer that Protobuf's rules allow, although a value then means something else. */
-import { type DescEnum, type DescEnumValue, type DescField, type DescMessage, getOption, ScalarType } from '@bufbuild/protobuf'
+import {
+  type DescEnum,
+  type DescEnumValue,
+  type DescField,
+  type DescMessage,
+  getOption,
+  ScalarType,
+} from '@bufbuild/protobuf'
 
 import { type Meaning, meaningOf } from '../meaning.ts'
 
@@ -12,7 +19,8 @@ export interface Renumbered {
 
 type Member = DescField | DescEnumValue
 
-const membersOf = (type: DescMessage | DescEnum): Member[] => (type.kind === 'enum' ? type.values : type.fields)
+const membersOf = (type: DescMessage | DescEnum): Member[] =>
+  type.kind === 'enum' ? type.values : type.fields
 
 /** A new member may take over the name of an old one. It then has another type, or the old number is reserved or deprecated. */
 export function renumbered<Type extends DescMessage | DescEnum>(reader: Type, writer: Type): Renumbered[] {
@@ -20,7 +28,8 @@ export function renumbered<Type extends DescMessage | DescEnum>(reader: Type, wr
   return membersOf(writer).flatMap((written) => {
     const read = byName.get(written.name)
     if (read === undefined || read.number === written.number) return []
-    const isReplaced = typeOf(read) !== typeOf(written) || retires(reader, written.number) || retires(writer, read.number)
+    const isReplaced =
+      typeOf(read) !== typeOf(written) || retires(reader, written.number) || retires(writer, read.number)
     return isReplaced ? [] : { name: read.name, written: written.number, read: read.number }
   })
 }
@@ -45,7 +54,10 @@ export function numbersText({ written, read }: Renumbered): string {
 /** Converters put Connect's name into Confluent's option. Text and messages say by themselves what they are. */
 export function meaningOfField(field: DescField): Meaning | undefined {
   const isWrapper = /^google\.protobuf\.Int\d+Value$/.test(field.message?.typeName ?? '')
-  if (field.proto.options === undefined || (!isWrapper && (field.scalar ?? ScalarType.STRING) === ScalarType.STRING))
+  if (
+    field.proto.options === undefined ||
+    (!isWrapper && (field.scalar ?? ScalarType.STRING) === ScalarType.STRING)
+  )
     return undefined
   const meta = field.parent.file.dependencies
     .flatMap(({ extensions }) => extensions)

@@ -172,7 +172,9 @@ export function compareFiles(
     if (read.message !== undefined) used.push([read.message, written.message!])
     else if (read.enum !== undefined && written.enum !== undefined)
       for (const moved of renumbered(read.enum, written.enum))
-        misreadings.push(`The value ${moved.name} of the field ${path} has ${numbersText(moved)}. ${BY_NUMBER}`)
+        misreadings.push(
+          `The value ${moved.name} of the field ${path} has ${numbersText(moved)}. ${BY_NUMBER}`,
+        )
     else if (isNarrower(read, written))
       misreadings.push(
         `The field ${path} is ${typeOf(written)} for the writer, and ${typeOf(read)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`,

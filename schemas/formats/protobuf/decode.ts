@@ -269,7 +269,10 @@ function checkEnums({ enumClashes }: Layout, fields: Fields): void {
 }
 
 /** The writer's integer as a value of the reader's type. */
-function converted(value: number | bigint | boolean, { type, limits, enum: enumType, change }: Item): unknown {
+function converted(
+  value: number | bigint | boolean,
+  { type, limits, enum: enumType, change }: Item,
+): unknown {
   const given = typeof value === 'boolean' ? Number(value) : value
   const integer = change === undefined ? given : change.convert(given)
   if (integer === undefined) throw new Misfit(`${change!.refusal}.`)

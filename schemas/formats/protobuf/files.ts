@@ -34,7 +34,8 @@ export const isBase64 = (text: string): boolean => /^[\w+/\r\n-]+={0,2}$/.test(t
 export function readFile(text: string, references: References): LinkedFile {
   const names = new Names()
   const done = new Map<string, FileDescriptorProto>()
-  const exists = (name: string) => [references, WELL_KNOWN_FILES, BUILT_IN_TEXTS].some((files) => files.has(name))
+  const exists = (name: string) =>
+    [references, WELL_KNOWN_FILES, BUILT_IN_TEXTS].some((files) => files.has(name))
 
   function add(source: Source, importers: string[]): void {
     const { proto } = source
@@ -88,7 +89,11 @@ function sourceOf(name: string, text: string, isImported: boolean): Source {
   const source = parseText(name, text.replace(/^\ufeff/, ''), isImported)
   const { dependency, optionDependency, package: packageName } = source.proto
   const usesMeta = source.options.some(({ path }) => isConfluentOption(path[0]!.name))
-  if (usesMeta && packageName !== 'confluent' && ![...dependency, ...optionDependency].some((file) => file.endsWith(CONFLUENT_META)))
+  if (
+    usesMeta &&
+    packageName !== 'confluent' &&
+    ![...dependency, ...optionDependency].some((file) => file.endsWith(CONFLUENT_META))
+  )
     dependency.push(CONFLUENT_META)
   return source
 }

@@ -111,7 +111,15 @@ function slotOf(field: DescField): Slot {
 
 function itemOf(type: Type): Item {
   const limits = limitsOf(type === Type.ENUM ? Type.INT32 : type)
-  return { type, wireType: wireTypeOf(type), limits, enum: undefined, message: undefined, written: undefined, change: undefined }
+  return {
+    type,
+    wireType: wireTypeOf(type),
+    limits,
+    enum: undefined,
+    message: undefined,
+    written: undefined,
+    change: undefined,
+  }
 }
 
 function wireTypeOf(type: Type): WireType {

@@ -44,7 +44,10 @@ export class Names {
   define(source: Source): void {
     const file = source.proto
     const offeredBy = (names: string[]) => [file, ...names.flatMap((name) => [...this.#offered.get(name)!])]
-    const visible = offeredBy([...file.dependency, ...file.optionDependency.filter((name) => this.#offered.has(name))])
+    const visible = offeredBy([
+      ...file.dependency,
+      ...file.optionDependency.filter((name) => this.#offered.has(name)),
+    ])
     this.#offered.set(file.name, new Set(offeredBy(file.publicDependency.map((at) => file.dependency[at]!))))
 
     const add = (kind: Kind, scope: string, part: { name: string }, place: object = part): string => {

@@ -87,7 +87,10 @@ class Parser {
   /** Reads a message or an enum, if one comes next. */
   #takesType(messages: pb.DescriptorProto[], enums: pb.EnumDescriptorProto[]): boolean {
     const tokens = this.#tokens
-    const isMarked = this.#isEdition2024 && VISIBILITIES.has(tokens.next.text) && ['message', 'enum'].includes(tokens.second.text)
+    const isMarked =
+      this.#isEdition2024 &&
+      VISIBILITIES.has(tokens.next.text) &&
+      ['message', 'enum'].includes(tokens.second.text)
     const mark = isMarked ? { visibility: VISIBILITIES.get(tokens.take().text)! } : {}
     if (tokens.takes('message')) messages.push(Object.assign(this.#message(), mark))
     else if (tokens.takes('enum')) enums.push(Object.assign(this.#enum(), mark))

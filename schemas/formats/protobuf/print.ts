@@ -127,7 +127,8 @@ export function printFile(
         printed.push(list[index]!.lines)
     }
     const printWaiting = (): void => {
-      for (const message of waiting) printed.push(block(`${visibilityOf(message)}message ${message.name}`, messageBody(message)))
+      for (const message of waiting)
+        printed.push(block(`${visibilityOf(message)}message ${message.name}`, messageBody(message)))
       waiting = []
     }
     for (const message of messages) {

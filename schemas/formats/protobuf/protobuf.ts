@@ -6,6 +6,7 @@ import {
   SchemaError,
   type CodecOptions,
   type Format,
+  type Identity,
   type Problem,
   type References,
   type Schema,
@@ -26,6 +27,12 @@ export class ProtobufSchema implements Schema {
 
   print({ normalize = false } = {}): string {
     return printFile(this.linked, normalize)
+  }
+
+  /** The order of fields counts, because our writer puts them into a key's bytes in that order. */
+  identity(): Identity {
+    const { package: name, messageType } = this.linked.proto
+    return { text: this.print(), words: [...name.split('.'), ...messageType.map((message) => message.name)] }
   }
 
   pretty(): string {

@@ -47,7 +47,8 @@ function resolve(readMessage: DescMessage, writtenMessage: DescMessage): Layout 
   const byNumber = new Map(slots.map((slot) => [slot.number, slot]))
   for (const moved of renumbered(readMessage, writtenMessage)) {
     const slot = { ...reader.byNumber.get(moved.read)!, clash: `has ${numbersText(moved)}. ${IF_RENUMBERED}` }
-    for (const number of [moved.written, moved.read]) if (writer.byNumber.has(number)) byNumber.set(number, slot)
+    for (const number of [moved.written, moved.read])
+      if (writer.byNumber.has(number)) byNumber.set(number, slot)
   }
   const enumClashes = slots
     .map((slot) => [slot, enumClashesOf(slot, writer.byNumber.get(slot.number))] as const)
@@ -60,10 +61,13 @@ function enumClashesOf({ enum: read }: Slot, written: Slot | undefined): Map<unk
   if (read === undefined || written?.enum === undefined) return new Map()
   return new Map(
     renumbered(read, written.enum).flatMap((moved) =>
-      [moved.written, moved.read].map((number) => [
-        read.value[number]?.name ?? number,
-        `has an enum in which ${moved.name} has ${numbersText(moved)}. ${IF_RENUMBERED}`,
-      ] as const),
+      [moved.written, moved.read].map(
+        (number) =>
+          [
+            read.value[number]?.name ?? number,
+            `has an enum in which ${moved.name} has ${numbersText(moved)}. ${IF_RENUMBERED}`,
+          ] as const,
+      ),
     ),
   )
 }
@@ -73,7 +77,8 @@ const isInteger = ({ type, limits }: Item): boolean => limits !== undefined || t
 /** An integer of another type has the writer's bytes. An enum gives its number then. */
 function itemReading<T extends Item>(item: T, written: Item, change?: MeaningChange): T {
   if (item.message !== undefined) return { ...item, written }
-  if ((item.type === written.type && change === undefined) || !isInteger(item) || !isInteger(written)) return item
+  if ((item.type === written.type && change === undefined) || !isInteger(item) || !isInteger(written))
+    return item
   return { ...item, change, wireType: written.wireType, written: { ...written, enum: undefined } }
 }
 

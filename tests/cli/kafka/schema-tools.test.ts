@@ -106,7 +106,9 @@ test("a decimal in quotes is digits, and only for Confluent's tool bytes; a sche
   const words = `--topic prices --property schema.registry.url=${server.url}`
   const { code, stderr } = await produce(`${words} --schema ${file}`, '{"price":"12.50"}\n{"price":"N/A"}\n')
   expect([code, stderr]).toEqual([1, expect.stringMatching(/line number 2 .*price must be a decimal/)])
-  await run('kafka-avro-console-producer', `${words} --property value.schema.file=${file}`, { stdin: '{"price":"1"}\n' })
+  await run('kafka-avro-console-producer', `${words} --property value.schema.file=${file}`, {
+    stdin: '{"price":"1"}\n',
+  })
   expect((await consume(`${words} --schemas`)).stdout).toBe('{"price":12.50}\n{"price":0.49}\n')
 })
 

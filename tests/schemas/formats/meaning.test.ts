@@ -17,8 +17,17 @@ function outcome(writer: Schema, reader: Schema, value: unknown): { value: unkno
 
 describe.each<[string, (name: string | undefined) => Schema]>([
   ['Avro', (name) => avroWith(['null', { type: 'long', 'connect.name': name }])],
-  ['JSON Schema', (title) => jsonWith({ oneOf: [{ type: 'null' }, { type: 'integer', 'connect.type': 'int64', title }] })],
-  ['Protobuf', (name) => protobufWith(`int64 a = 1 ${name ? `[(confluent.field_meta) = { params: { key: "connect.name", value: "${name}" } }]` : ''};`)],
+  [
+    'JSON Schema',
+    (title) => jsonWith({ oneOf: [{ type: 'null' }, { type: 'integer', 'connect.type': 'int64', title }] }),
+  ],
+  [
+    'Protobuf',
+    (name) =>
+      protobufWith(
+        `int64 a = 1 ${name ? `[(confluent.field_meta) = { params: { key: "connect.name", value: "${name}" } }]` : ''};`,
+      ),
+  ],
 ])('%s', (_, schemaOf) => {
   test.each([
     ['Date', 'MicroTimestamp', 20_000, { a: Date.parse('2024-10-04') * 1000 }],
@@ -48,16 +57,30 @@ test.each<[unknown, unknown, unknown, unknown, boolean]>([
   [bits, 'string', Buffer.of(1), REFUSED, true],
   [{ type: 'long', logicalType: 'date' }, millis, 5, { a: 5 }, true],
   [{ type: 'long', 'connect.name': 'io.debezium.time.Timestamp' }, millis, 5, { a: 5 }, false],
-  [{ type: 'string', 'connect.name': 'io.debezium.data.Uuid' }, { type: 'string', logicalType: 'uuid' }, 'x', { a: 'x' }, false],
+  [
+    { type: 'string', 'connect.name': 'io.debezium.data.Uuid' },
+    { type: 'string', logicalType: 'uuid' },
+    'x',
+    { a: 'x' },
+    false,
+  ],
 ])('Avro: from %j to %j, %j is %j', (from, to, a, value, isListed) => {
   expect(outcome(avroWith(from), avroWith(to), { a })).toEqual({ value, isListed })
 })
 
 const states = (names: string, label = '') =>
-  `${label} E e = 1; enum E { ${names.split(' ').map((name, number) => `${name} = ${number};`).join(' ')} }`
+  `${label} E e = 1; enum E { ${names
+    .split(' ')
+    .map((name, number) => `${name} = ${number};`)
+    .join(' ')} }`
 
 test.each<[string, string, object, unknown]>([
-  ['string from = 1; string to = 2;', 'string id = 1; string from = 2; string to = 3;', { from: 'a' }, REFUSED],
+  [
+    'string from = 1; string to = 2;',
+    'string id = 1; string from = 2; string to = 3;',
+    { from: 'a' },
+    REFUSED,
+  ],
   ['string a = 1; string b = 2;', 'string b = 1;', { a: 'a' }, REFUSED],
   ['string a = 1;', 'string a = 2;', { a: 'a' }, REFUSED],
   [states('PAID CANCELLED'), states('PAID SHIPPED CANCELLED'), { e: 'CANCELLED' }, REFUSED],

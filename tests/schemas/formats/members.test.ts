@@ -26,9 +26,10 @@ test.each<Schema>([avroWith(['null', 'int']), protobufWith('int32 a = 1;'), json
   },
 )
 
-test.each<Schema>([avroWith({ type: 'map', values: 'int' }), protobufWith('map<string, int32> a = 1;'), jsonWith({})])(
-  '$type does not write an object with getters as an empty map',
-  (schema) => {
-    expect(() => schema.codec().encode({ a: new WithGetters() }, 0)).toThrow(/field a .*Pass a plain object/)
-  },
-)
+test.each<Schema>([
+  avroWith({ type: 'map', values: 'int' }),
+  protobufWith('map<string, int32> a = 1;'),
+  jsonWith({}),
+])('$type does not write an object with getters as an empty map', (schema) => {
+  expect(() => schema.codec().encode({ a: new WithGetters() }, 0)).toThrow(/field a .*Pass a plain object/)
+})

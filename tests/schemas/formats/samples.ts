@@ -9,4 +9,5 @@ export const avroWith = (type: unknown) =>
 
 export const jsonWith = (a: object) => json.parse(JSON.stringify({ properties: { a } }), new Map())
 
-export const protobufWith = (body: string) => protobuf.parse(`syntax = "proto3"; message M { ${body} }`, new Map())
+export const protobufWith = (body: string) =>
+  protobuf.parse(`syntax = "proto3"; message M { ${body} }`, new Map())

@@ -17,6 +17,7 @@ import { InProcessCluster } from '../../support/in-process-cluster.ts'
 import { ADMIN, saslSettings } from '../../support/logins.ts'
 import { askRegistry, fixed } from '../../support/registry.ts'
 import { tempFolder } from '../../support/temp-folder.ts'
+import { waitUntil } from '../../support/wait-until.ts'
 
 const newPath = tempFolder()
 const USERS = ['own', 'shop', 'reader', 'owner', 'stranger']
@@ -84,10 +85,11 @@ test('a call needs the login of a user, but health and metrics do not', async ()
 test('Write registers, Read reads, and Alter configures the subjects of a topic', async () => {
   const forbidden = { shop: 403, reader: 403, owner: 403, stranger: 403 }
   const ofTopic = { shop: 200, reader: 200, owner: 200, stranger: 403 }
-  expect(await statuses('POST /subjects/orders-key/versions', { schema: fixed(1) })).toEqual({
-    ...forbidden,
-    shop: 200,
-  })
+  const registration = ['POST /subjects/orders-key/versions', { schema: fixed(1) }] as const
+  for (const user of ['reader', 'owner']) expect((await as(user, ...registration)).status).toBe(403)
+  // Once shop has registered the schema, the same call only reads.
+  expect(await statuses(...registration)).toEqual(ofTopic)
+  expect((await as('reader', registration[0], { schema: `["null",${fixed(1)}]` })).status).toBe(403)
   expect(await statuses('GET /schemas/ids/1')).toEqual(ofTopic)
   expect(await statuses('GET /subjects/orders-key/versions/1')).toEqual(ofTopic)
   expect(await statuses('PUT /mode/orders-key', { mode: 'IMPORT' })).toEqual({ ...forbidden, owner: 422 })
@@ -113,6 +115,47 @@ test('a referenced schema is readable through the subject that refers to it', as
   expect((await as('stranger', 'POST /subjects/other-value/versions', user)).status).toBe(403)
   await as('admin', 'POST /subjects/orders-value/versions', user)
   expect(await statuses('GET /subjects/shared%2Ff/versions/1')).toMatchObject({ reader: 200, stranger: 403 })
+})
+
+test('a producer finds a referenced version that was registered for it, and no other version', async () => {
+  const [hidden, fresh] = ['null', 'int'].map((type) => ({ schema: `["${type}",${fixed(2)}]` }))
+  expect((await as('admin', 'POST /subjects/shared%2Ff/versions', hidden)).status).toBe(200)
+  for (const request of ['POST /subjects/shared%2Ff', 'POST /subjects/shared%2Ff/versions']) {
+    expect(await statuses(request, { schema: fixed(2) })).toMatchObject({ shop: 200, stranger: 403 })
+    for (const body of [hidden, fresh, { schema: '{' }])
+      expect((await as('shop', request, body)).status).toBe(403)
+  }
+})
+
+test('the same schema in one piece gives no right to the references of another subject', async () => {
+  const { status } = await as('stranger', 'POST /subjects/other-value/versions', {
+    schema: `["null",${fixed(2)}]`,
+  })
+  expect([status, (await as('stranger', 'GET /subjects/shared%2Ff/versions/1')).status]).toEqual([200, 403])
+})
+
+test("a writer may name the level in force, as kafkajs' client does, and changes nothing", async () => {
+  const put = (user: string, body: object) => as(user, 'PUT /config/orders-key', body)
+  const level = { compatibility: 'BACKWARD' }
+  expect(await put('shop', level)).toEqual({ status: 200, body: level })
+  expect((await put('shop', { compatibility: 'NONE' })).body.message).toContain('which is BACKWARD')
+  expect([(await put('shop', { ...level, alias: 'a' })).status, (await put('reader', level)).status]).toEqual(
+    [403, 403],
+  )
+  expect((await as('shop', 'GET /config/orders-key')).status).toBe(404)
+})
+
+test('the reader of a copied record is told the least right that shows its schema', async () => {
+  expect((await as('stranger', 'GET /schemas/ids/1')).body.message).toContain('DescribeConfigs on that topic')
+  const admin = new Cluster({ bootstrap: brokers.address(1), login: ADMIN })
+  await createAcls(
+    admin,
+    aclsOf('stranger', [
+      ['describe', 'Topic', 'orders'],
+      ['describeConfigs', 'Topic', 'orders'],
+    ]),
+  ).finally(() => admin.close())
+  await waitUntil(async () => (await as('stranger', 'GET /schemas/ids/1')).status === 200, 'the right counts')
 })
 
 test('while a cluster is being secured, one port takes TLS and plain text, with and without a login', async () => {

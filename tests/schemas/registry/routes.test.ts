@@ -74,7 +74,7 @@ test.each([
   expect([await fits(record(id!, ZIP)), await fits(record(zip!))]).toEqual([mayAdd, mayDrop])
 })
 
-test('deletes softly and then for good, and never gives the id again', async () => {
+test('deletes softly and then for good, and never gives the id to another schema', async () => {
   const id = await registry.register('gone', fixed('Gone'))
   await registry.ask('PUT /config/gone', { compatibility: 'FULL' })
   expect(await codeOf('DELETE /subjects/gone?permanent=true')).toBe(40405)

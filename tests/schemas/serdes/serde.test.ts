@@ -116,7 +116,10 @@ describe('serdes', () => {
     const money = (version: number) => ({ name: 'shop.Order', subject: 'twice', version })
     for (const schema of [avroOrder(), avroOrder(NOTE)]) await server.register('twice', schema)
     await server.register('list', { type: 'array', items: 'shop.Order' }, { references: [money(1)] })
-    const both = { schema: '["shop.Order"]', references: [{ name: 'list', subject: 'list', version: 1 }, money(2)] }
+    const both = {
+      schema: '["shop.Order"]',
+      references: [{ name: 'list', subject: 'list', version: 1 }, money(2)],
+    }
     const warnings: string[] = []
     const serde = avro(direct(), { ...both, onWarning: (text) => void warnings.push(text) })
     await expect(serde.encoderFor('both')).rejects.toThrow('names both version 2 of "twice" and')
@@ -140,7 +143,9 @@ describe('serdes', () => {
         driver.close()
       }
     }
-    await expect(passedOn(serdeOf())).rejects.toThrow('is a Cancelled, but its serde writes each value as a Created')
+    await expect(passedOn(serdeOf())).rejects.toThrow(
+      'is a Cancelled, but its serde writes each value as a Created',
+    )
     expect(await passedOn(serdeOf(), serdeOf({ message: 'Cancelled' }))).toBe('Cancelled')
     expect(await passedOn(serdeOf({ reader: schema }))).toBe('Created')
   })

@@ -159,7 +159,10 @@ test('JSON Schema goes on after a column is added or dropped, and its objects st
   const rowOf = (names: string[]): Omit<SourceRecord, 'topic'> => {
     const fields = names.map((name) => ({ name, schema: { type: 'string', optional: true } as const }))
     const after: Schema = { type: 'struct', optional: true, fields }
-    return { value: { after: null }, valueSchema: { type: 'struct', fields: [{ name: 'after', schema: after }] } }
+    return {
+      value: { after: null },
+      valueSchema: { type: 'struct', fields: [{ name: 'after', schema: after }] },
+    }
   }
   const { source } = await start('columns', 'JsonSchemaConverter', [['a'], ['a', 'b'], ['b']].map(rowOf))
   await source()
@@ -167,23 +170,35 @@ test('JSON Schema goes on after a column is added or dropped, and its objects st
   const { schema } = (await registry.ask('GET /subjects/columns-value/versions/2')).body
   expect(schema).not.toContain('additionalProperties')
   await registry.ask('PUT /config/columns-value', { compatibilityPolicy: 'STRICT' })
-  const strict = await registry.ask('POST /compatibility/subjects/columns-value/versions/1', { schema, schemaType: 'JSON' })
+  const strict = await registry.ask('POST /compatibility/subjects/columns-value/versions/1', {
+    schema,
+    schemaType: 'JSON',
+  })
   expect(strict.body).toEqual({ is_compatible: false })
 })
 
-test.each(['Avro', 'Protobuf', 'JsonSchema'])('%s does not write a time with a version in another unit', async (format) => {
-  const rowOf = (unit: string): Omit<SourceRecord, 'topic'> => ({
-    value: { at: 1 },
-    valueSchema: { type: 'struct', fields: [{ name: 'at', schema: { type: 'int64', name: `io.debezium.time.${unit}` } }] },
-  })
-  const records = [rowOf('Timestamp')]
-  const { source, says } = await start(`unit${format}`, `${format}Converter`, records)
-  await source()
-  await scene.values(`unit${format}`, 1)
-  records.push(rowOf('MicroTimestamp'))
-  await source({ 'value.converter.auto.register.schemas': 'false', 'value.converter.use.latest.version': 'true' })
-  await says(`to-unit${format}`, 'milliseconds, which is another unit')
-})
+test.each(['Avro', 'Protobuf', 'JsonSchema'])(
+  '%s does not write a time with a version in another unit',
+  async (format) => {
+    const rowOf = (unit: string): Omit<SourceRecord, 'topic'> => ({
+      value: { at: 1 },
+      valueSchema: {
+        type: 'struct',
+        fields: [{ name: 'at', schema: { type: 'int64', name: `io.debezium.time.${unit}` } }],
+      },
+    })
+    const records = [rowOf('Timestamp')]
+    const { source, says } = await start(`unit${format}`, `${format}Converter`, records)
+    await source()
+    expect(await scene.values(`unit${format}`, 1)).toHaveLength(1)
+    records.push(rowOf('MicroTimestamp'))
+    await source({
+      'value.converter.auto.register.schemas': 'false',
+      'value.converter.use.latest.version': 'true',
+    })
+    await says(`to-unit${format}`, 'milliseconds, which is another unit')
+  },
+)
 
 test("a source may write with the latest version of its record's subject", async () => {
   const fields = [

@@ -113,14 +113,18 @@ describe('the codec', () => {
     expect(() => codec.encode({ a: NaN }, 0)).toThrow(DataError)
   })
 
-  test("adds a default only where another version requires the property", () => {
+  test('adds a default only where another version requires the property', () => {
     const line = { type: 'object', properties: { count: { default: 1 } }, required: ['count'] }
     const reader = parse({
       properties: { note: { default: null }, lines: { items: { oneOf: [{ type: 'null' }, line] } } },
     })
     const value = parse({}).codec({ reader }).decode(Buffer.from('{"lines":[{},{"count":2}]}'), 0)
     expect(value).toEqual({ lines: [{ count: 1 }, { count: 2 }] })
-    expect(parse(line).codec({ reader: parse(line) }).decode(Buffer.from('{}'), 0)).toEqual({})
+    expect(
+      parse(line)
+        .codec({ reader: parse(line) })
+        .decode(Buffer.from('{}'), 0),
+    ).toEqual({})
   })
 })
 

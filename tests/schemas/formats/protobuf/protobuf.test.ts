@@ -26,10 +26,22 @@ describe('a schema', () => {
   })
 
   test.each([
-    ['edition = "2024"; export message M { local enum E { A = 0; } E e = 1; }', /"2024"[^]*export message[^]*local enum/],
-    ['edition = "2024"; import option "confluent/meta.proto"; option (confluent.file_meta).doc = "a";', /import option/],
-    [three('package io.confluent.a; message M { int32 a = 1 [(confluent.field_meta).doc = "a"]; }'), /field_meta/],
-    [three('message M { option (confluent.message_meta) = { rules: [{ name: "a", expr: "b" }] }; }'), /expr: "b"/],
+    [
+      'edition = "2024"; export message M { local enum E { A = 0; } E e = 1; }',
+      /"2024"[^]*export message[^]*local enum/,
+    ],
+    [
+      'edition = "2024"; import option "confluent/meta.proto"; option (confluent.file_meta).doc = "a";',
+      /import option/,
+    ],
+    [
+      three('package io.confluent.a; message M { int32 a = 1 [(confluent.field_meta).doc = "a"]; }'),
+      /field_meta/,
+    ],
+    [
+      three('message M { option (confluent.message_meta) = { rules: [{ name: "a", expr: "b" }] }; }'),
+      /expr: "b"/,
+    ],
   ])('takes %s', (text, printed) => {
     expect(parse(text).print()).toMatch(printed)
     expect(parse(parse(text).serialized()).print()).toBe(parse(text).print())
