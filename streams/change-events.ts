@@ -1,7 +1,7 @@
 /** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
 import { Buffer } from 'node:buffer'
 
-import { refillAdvice, ResetNeeded } from './reset-advice.ts'
+import { refillAdvice } from './reset-advice.ts'
 import { ExactJson, exactNumber, type Serde, shown, text } from './serdes.ts'
 
 type Fields = Record<string, unknown>
@@ -61,7 +61,7 @@ export function rowDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
     const { op, after, source } = Object(payload) as Fields
     if (payload === null || op === 'd') return null
     if (op === 't')
-      throw new ResetNeeded(`The table was truncated, and its rows got no deletes. ${refillOf(source)}`)
+      throw new Error(`The table was truncated, and its rows got no deletes. ${refillOf(source)}`)
     if (typeof op !== 'string' || !isFields(after))
       throw new TypeError(
         `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`,
@@ -69,7 +69,7 @@ export function rowDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
     const row = plain(after, fieldOf(schema, 'after')) as Fields
     const missing = Object.keys(row).find((column) => isUnavailable(row[column]))
     if (missing === undefined) return row
-    throw new ResetNeeded(
+    throw new Error(
       `Column ${missing} has ${UNAVAILABLE} instead of its value. Give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`,
     )
   }
@@ -77,7 +77,7 @@ export function rowDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
 
 function refillOf(source: unknown): string {
   const { schema, table } = Object(source) as Record<string, string | undefined>
-  return refillAdvice(schema && table && `${schema}.${table}`)
+  return `${refillAdvice(schema && table && `${schema}.${table}`)} Then reset the application.`
 }
 
 function readerOf(serde: Serde<unknown> | undefined): (bytes: Buffer) => Message {

@@ -1,13 +1,15 @@
 /** What the application and the reset tool say when state must be computed again. */
 
-/** If it is among the causes of a failure, the runtime adds the command for the reset to the message. */
-export class ResetNeeded extends Error {}
-
-export function needsReset(error: unknown): boolean {
-  return error instanceof ResetNeeded || (error instanceof Error && error.cause instanceof ResetNeeded)
-}
-
 /** How a captured topic becomes equal to its table again. */
 export function refillAdvice(table = 'SCHEMA.TABLE'): string {
   return `To fill the topic again, empty the copies, and call POST /connectors/NAME/snapshot?table=${table}&emptied=true on a Connect worker.`
+}
+
+/** Debezium's topics have the name PREFIX.SCHEMA.TABLE, unless a transform renames them. */
+export function tableOfTopic(topic: string): string | undefined {
+  return /\.([^.]+\.[^.]+)$/.exec(topic)?.[1]
+}
+
+export function keepAdvice(bootstrap: string, topic: string): string {
+  return `To keep all rows of a table from now on, type: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1'`
 }

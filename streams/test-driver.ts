@@ -154,7 +154,7 @@ export class TestDriver {
     return { ...this.#host.badRecords.counts }
   }
 
-  /** The records that inner joins have left out, because the table had no row for them. */
+  /** The records of streams that have found no row in a joined table, in inner and in left joins. */
   get unmatched(): number {
     return this.#host.badRecords.unmatched
   }
@@ -273,8 +273,10 @@ export class TestDriver {
       first?.()
       for (let count = 0; count < MAX_RECORDS_IN_A_ROW; count++) {
         this.#commit()
+        const busy = this.#tasks.find(({ hasDeferred }) => hasDeferred)
         const next = this.#nextTask()
-        if (next !== undefined) next.processNext()
+        if (busy !== undefined) busy.runDeferred()
+        else if (next !== undefined) next.processNext()
         else if (!this.#closeWindows()) return this.#commit()
       }
       throw new RangeError(

@@ -9,6 +9,7 @@ import { inHashOrder, stringHash } from '../text/hash-order.ts'
 import { defineTool, type Terminal } from '../tool.ts'
 import { carried, checkConsumerGroup } from './kafka-consumer-groups/session.ts'
 import { deleteInternalTopics, topicsToDelete } from './kafka-streams-application-reset/internal-topics.ts'
+import { checkInputs } from './kafka-streams-application-reset/lost-input.ts'
 import { resetOffsets } from './kafka-streams-application-reset/offsets.ts'
 import {
   listText,
@@ -43,6 +44,7 @@ export const tool = defineTool({
 
     // A wrong --internal-topics must not leave new offsets beside old state.
     const internalTopics = await topicsToDelete(session)
+    await checkInputs(session, internalTopics)
     await emptyGroup(session)
     if (given.has('dry-run'))
       terminal.out(
@@ -50,6 +52,10 @@ export const tool = defineTool({
       )
     const foundAll = await resetOffsets(session)
     await deleteInternalTopics(session, internalTopics)
+    terminal.log(
+      'WARN',
+      'A reset does not change the output topics, and a replay does not delete former results. Before you start the application, empty its output topics and the tables of their sinks.',
+    )
     return foundAll ? 0 : 1
   },
   report: (error, terminal) => terminal.err(`ERROR: ${javaClassOf(error)}: ${messageWithAdvice(error)}`),

@@ -1,11 +1,11 @@
 /** Where a topology starts: the topics that it reads. */
-import { type Flow, read, repartition, type Settings } from '../operators/flow.ts'
+import { type Flow, read, repartition, type Settings, withTraits } from '../operators/flow.ts'
 import { type Table, tableOf } from '../operators/tables.ts'
 import { synchronous } from '../operators/user-functions.ts'
 import { around, capturedKey, type Serde } from '../serdes.ts'
 import { checkTime } from '../stores/typed-stores.ts'
 import { checkName, Graph } from '../topology/graph.ts'
-import type { StreamRecord, Topology } from '../topology/plan.ts'
+import { rowsTopicOf, type StreamRecord, type Topology } from '../topology/plan.ts'
 import { capturedRow, isCaptured } from './captured.ts'
 import { type Named, SERDES, settingsOf } from './options.ts'
 import { KStream, makeStream } from './stream.ts'
@@ -103,7 +103,12 @@ export class StreamsBuilder {
     })
     if (!hasEvents) return flow
     // The converter's bytes have chosen the partitions. They include the key's schema, so no other step could find a key there.
-    const rows = { ...flow, key: capturedKey, value: capturedRow, placedBy: [] }
-    return table === undefined ? rows : repartition(rows, `${topics[0]}-rows`)
+    const rows = {
+      ...withTraits(flow, { operation: 'CAPTURED' }),
+      key: capturedKey,
+      value: capturedRow,
+      placedBy: [],
+    }
+    return table === undefined ? rows : repartition(rows, rowsTopicOf(topics[0]!).name)
   }
 }

@@ -171,7 +171,7 @@ export class KStream<K, V> {
       },
       [this.#flow.node],
     )
-    return new KStream({ ...this.#flow, ...NEW_VALUE, node })
+    return new KStream(withTraits({ ...this.#flow, ...NEW_VALUE, node }, { operation: 'MAPVALUES' }))
   }
 
   peek<R>(look: Action<K, V, R>, options?: Named): KStream<K, V> {
@@ -221,7 +221,10 @@ export class KStream<K, V> {
     }))
     const flow = step(this.#flow, parent, stateless.branch(branches))
     return Object.fromEntries(
-      branches.map(({ label, child }) => [label, new KStream(step(flow, child, passOn))]),
+      branches.map(({ label, child }) => [
+        label,
+        new KStream(withTraits(step(flow, child, passOn), { operation: 'FILTER' })),
+      ]),
     )
   }
 
@@ -362,10 +365,8 @@ export class KStream<K, V> {
     operator: Operator,
     changes?: Partial<Flow>,
   ): KStream<G, R> {
-    return new KStream({
-      ...step(this.#flow, this.#flow.graph.name(`KSTREAM-${kind}`, name), operator),
-      ...changes,
-    })
+    const flow = step(this.#flow, this.#flow.graph.name(`KSTREAM-${kind}`, name), operator)
+    return new KStream({ ...withTraits(flow, kind === 'PEEK' ? {} : { operation: kind }), ...changes })
   }
 
   #join<G, R>(kind: JoinKind, other: unknown, given: unknown, options: object | undefined): KStream<G, R> {
@@ -420,7 +421,12 @@ export class KStream<K, V> {
     )
     return withTraits(
       { ...this.#flow, node: added },
-      { isProcessor: true, ...(stores.length > 0 && { needsOrder: true }), ...(hasClock && { hasClock }) },
+      {
+        operation: 'PROCESS',
+        isProcessor: true,
+        ...(stores.length > 0 && { needsOrder: true }),
+        ...(hasClock && { hasClock }),
+      },
     )
   }
 }

@@ -1,7 +1,7 @@
 /** Tables as users see them. */
 import type { Fold, Grouping } from '../operators/aggregations.ts'
 import { finalResults } from '../operators/final-results.ts'
-import type { Flow } from '../operators/flow.ts'
+import { type Flow, withTraits } from '../operators/flow.ts'
 import type { Joiner, JoinKind } from '../operators/join-sides.ts'
 import { aggregateChanges, regroup } from '../operators/regrouping.ts'
 import { joinTables } from '../operators/table-joins.ts'
@@ -68,6 +68,7 @@ export class KTable<K, V, Deleted extends null = null> {
   filter(given: unknown, options?: unknown): unknown {
     const test = synchronous('filter', given)
     return this.#next(
+      'FILTER',
       derive(
         this.#table,
         'FILTER',
@@ -83,6 +84,7 @@ export class KTable<K, V, Deleted extends null = null> {
     options?: NoInfer<Stored<K, R>>,
   ): TableOf<K, R, Deleted> {
     return this.#next(
+      'MAPVALUES',
       derive(this.#table, 'MAPVALUES', returning('mapValues', to), {
         value: internal,
         ...storeSettingsOf('mapValues', options),
@@ -97,7 +99,7 @@ export class KTable<K, V, Deleted extends null = null> {
 
   /** Gives one result for each window, when a later record closes it. It is Java's `suppress(untilWindowCloses(unbounded()))`. */
   final<W extends Windowed<unknown>>(this: KTable<W, V>, options?: Named): KTable<W, V, never> {
-    return this.#next(finalResults(this.#table, nameOf('final', options)))
+    return this.#next('FINAL', finalResults(this.#table, nameOf('final', options)))
   }
 
   /** A row whose new key is null is in no group. `select` chooses the value that goes to the group. */
@@ -186,13 +188,15 @@ export class KTable<K, V, Deleted extends null = null> {
     )
     const join = joinerOf(kind, joiner)
     return this.#next(
+      kind,
       by === undefined
         ? joinTables(this.#table, other.#table, kind, join, settings)
         : joinByForeignKey(this.#table, other.#table, kind, returning('by', by), join, settings),
     )
   }
 
-  #next<Key, R, D extends null>(table: Table): KTable<Key, R, D> {
+  #next<Key, R, D extends null>(operation: string, table: Table): KTable<Key, R, D> {
+    withTraits(table.flow, { operation })
     return new KTable(table, this.#makeStream)
   }
 }

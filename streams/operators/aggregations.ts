@@ -73,8 +73,9 @@ export function aggregate(
 }
 
 export function traitsOf({ windows }: Slicing, { commutes }: Fold): Traits {
-  if (windows !== undefined) return { needsOrder: true, hasClock: true }
-  return commutes ? { counts: true } : { needsOrder: true }
+  const operation = 'AGGREGATE'
+  if (windows !== undefined) return { operation, needsOrder: true, hasClock: true }
+  return commutes ? { operation, counts: true } : { operation, needsOrder: true }
 }
 
 export function tableOfSums(

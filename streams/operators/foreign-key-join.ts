@@ -4,9 +4,12 @@
  *
  * Each change gets an answer, also in an inner join. Java saves some of them, and can then keep a result whose deletion it has ignored.
  */
-import { capturedKey, internal } from '../serdes.ts'
+import type { Packed } from '../packed.ts'
+import { capturedKey, internal, shown } from '../serdes.ts'
 import { Codec, withLength } from '../stores/fields.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
+import type { NodeContext, StreamRecord } from '../topology/plan.ts'
+import { attempt, attemptAgain } from './failed-rows.ts'
 import {
   type Mapper,
   type Operator,
@@ -33,9 +36,15 @@ interface Side {
   readonly view: View
   readonly keys: Codec
   readonly values: Codec
+  /** The first foreign key that this side has shown. */
+  sampleKey?: unknown
 }
 
 const PREFIX = 'KTABLE-FK-JOIN-SUBSCRIPTION'
+/** One call writes about so many bytes of answers. Each also counts for its overhead. */
+const [PORTION_BYTES, ANSWER_BYTES] = [1024 * 1024, 1024]
+/** Begins the key of a row that says where the answers for a foreign key go on. No subscription begins so, and Java ignores the row. */
+const UNFINISHED = withLength(null)
 
 export function joinByForeignKey(
   left: Table,
@@ -110,7 +119,7 @@ export function joinByForeignKey(
     { ...answers, key: left.flow.key, value: { ...answerSerde, schemas: right.flow.value.schemas } },
     {
       ...passage(nameOf(`${PREFIX}-RESPONSE`, '-subscription-response'), '-subscription-response', left),
-      alsoFrom: news.node,
+      alsoFrom: withTraits(news, { refreshes: true }).node,
     },
   )
   const sources = [...left.flow.sources, ...returned.sources]
@@ -148,21 +157,36 @@ function formerName(name: string | undefined, prefix: string, suffix: string): s
 function sideOf(table: Table, name: string): Side {
   table.sendFormer(true)
   table.sendAtOnce()
+  const view = table.view()
   return {
-    view: table.view(),
+    view: {
+      stores: view.stores,
+      open(context) {
+        const find = view.open(context)
+        return (key) => attemptAgain(context, () => find(key)) ?? NOT_FOUND
+      },
+    },
     keys: new Codec(name, table.flow.key),
     values: new Codec(name, table.flow.value),
   }
 }
 
 function subscribing(own: Side, foreign: Side, keyOf: Mapper): Operator {
-  return ({ taskId, forward }) => {
+  return (context) => {
+    const { taskId, forward } = context
     const partition = Number(taskId.split('_')[1])
     return ({ key, value: change, timestamp, headers }) => {
       const { value, former } = change as Change
       if (value === null && former === null) return
       const subscriber = { hash: hashOf(own.values.packNullable(value)), key: own.keys.pack(key), partition }
-      const [to, from] = [value, former].map((row) => (row === null ? null : keyOf(row, key)))
+      function foreignKeyOf(row: unknown): unknown {
+        const foreignKey = row === null ? null : keyOf(row, key)
+        // A key that its serde refuses is a failure of this row too.
+        if (context.skipsFailures) foreign.keys.packNullable(foreignKey)
+        return foreignKey
+      }
+      const to = attempt(context, () => foreignKeyOf(value)) ?? null
+      const from = attemptAgain(context, () => foreignKeyOf(former)) ?? null
       if (from !== null && foreign.keys.pack(from) !== foreign.keys.packNullable(to))
         forward(recordOf(from, { ...subscriber, instruction: LEAVE }, timestamp, headers))
       forward(recordOf(to, { ...subscriber, instruction: JOIN }, timestamp, headers))
@@ -193,6 +217,7 @@ function answering(own: Side, foreign: Side): Operator {
     return (record) => {
       const { instruction, hash, key } = record.value as Subscription
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key)
+      compareKeys(context, own, foreign, own, record.key)
       const answer: Answer = { hash, value: foreign.values.packNullable(found.value) }
       context.forward(
         recordOf(own.keys.unpack(key), answer, Math.max(record.timestamp, found.timestamp), record.headers),
@@ -201,20 +226,75 @@ function answering(own: Side, foreign: Side): Operator {
   }
 }
 
+/** The string '7' never finds the row 7, nor the row whose key is the text of a JSON object. */
+function compareKeys(context: NodeContext, own: Side, foreign: Side, from: Side, key: unknown): void {
+  if (from.sampleKey !== undefined || key === null) return
+  from.sampleKey = key
+  const [wanted, present] = [own, foreign].map(({ sampleKey }) =>
+    typeof sampleKey === 'string' && sampleKey.startsWith('{"')
+      ? 'JSON'
+      : (typeof sampleKey).replace('bigint', 'number'),
+  )
+  if (wanted !== present && ![wanted, present].includes('undefined'))
+    context.warn(
+      `looks for the foreign key ${shown(own.sampleKey)} in a table with keys such as ${shown(foreign.sampleKey)}. Keys of different types never match, so let the function by return the table's type. Read Debezium's events with captured().`,
+    )
+}
+
+/** Any number of rows may name one foreign row. So their answers come in portions, between which the task commits. */
 function announcing(own: Side, foreign: Side, store: Layout): Operator {
   return (context) => {
     const rows = context.rows(store.name)
-    return (record) => {
-      const prefix = withLength(store.keys.pack(record.key))
-      const value = foreign.values.packNullable((record.value as Change).value)
-      const next = prefix.replace(/([^\xff])\xff*$/, (_, byte: string) =>
+    const find = foreign.view.open(context)
+    let headers: StreamRecord['headers'] = []
+
+    function announce(
+      foreignKey: Packed,
+      value: Packed | null,
+      timestamp: number,
+      from = withLength(foreignKey),
+    ): void {
+      const next = withLength(foreignKey).replace(/([^\xff])\xff*$/, (_, byte: string) =>
         String.fromCharCode(byte.charCodeAt(0) + 1),
       )
-      for (const row of rows.range(prefix, next)) {
-        if (row.key === next) break
+      let bytes = 0
+      for (const row of rows.range(from, next)) {
+        if (row.key === next) return
+        if (bytes >= PORTION_BYTES) {
+          rows.put(UNFINISHED + foreignKey, row.key, timestamp)
+          context.defer(resume)
+          return
+        }
+        bytes += ANSWER_BYTES + (value?.length ?? 0)
         const { hash, key } = store.values.unpack(row.value) as Subscription
-        context.forward(recordOf(own.keys.unpack(key), { hash, value }, record.timestamp, record.headers))
+        context.forward(recordOf(own.keys.unpack(key), { hash, value }, timestamp, headers))
       }
+    }
+
+    function resume(): boolean {
+      const [row] = rows.range(UNFINISHED)
+      if (row === undefined) return false
+      const foreignKey = row.key.slice(UNFINISHED.length)
+      rows.put(row.key, null, row.timestamp)
+      announce(
+        foreignKey,
+        foreign.values.packNullable(find(store.keys.unpack(foreignKey)).value),
+        row.timestamp,
+        row.value,
+      )
+      return true
+    }
+
+    const [unfinished] = rows.range(UNFINISHED)
+    if (unfinished !== undefined) context.defer(resume)
+    return (record) => {
+      compareKeys(context, own, foreign, foreign, record.key)
+      headers = record.headers
+      announce(
+        store.keys.pack(record.key),
+        foreign.values.packNullable((record.value as Change).value),
+        record.timestamp,
+      )
     }
   }
 }

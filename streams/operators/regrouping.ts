@@ -1,8 +1,10 @@
 /** Groups the rows of a table by a new key. A change takes its former value out of one group, and adds its new value to another. */
-import { pack, unpack } from '../packed.ts'
+import { pack, type Packed, unpack } from '../packed.ts'
 import { forState, internalKey, type Serde } from '../serdes.ts'
 import { keyValueLayout } from '../stores/layouts.ts'
+import type { NodeContext } from '../topology/plan.ts'
 import type { Fold, Grouping } from './aggregations.ts'
+import { attempt, attemptAgain } from './failed-rows.ts'
 import {
   type Mapper,
   type Operator,
@@ -28,24 +30,31 @@ export function regroup(
       'groupBy() would count rows twice, because both sides of a join before it come from one table. Give that join the option store.',
     )
   table.sendFormer(true)
-  function memberOf(row: unknown, rowKey: unknown): { key: unknown; value: unknown } {
-    const member = row === null ? NO_GROUP : { key: keyOf(row, rowKey), value: valueOf(row, rowKey) }
-    return member.key === null || member.value === null ? NO_GROUP : member
-  }
+  const values = forState(value)
   const flow = step(table.flow, table.flow.graph.name('KTABLE-SELECT', name), (context) => (record) => {
+    function memberOf(row: unknown): { key: unknown; value: unknown } {
+      const member =
+        row === null ? NO_GROUP : { key: keyOf(row, record.key), value: valueOf(row, record.key) }
+      if (member.key === null || member.value === null) return NO_GROUP
+      // In the repartition topic, a bad value would fail together with the good one that shares its record.
+      if (context.skipsFailures) values.encode(member.value)
+      return member
+    }
     const change = record.value as Change
-    const [joins, leaves] = [memberOf(change.value, record.key), memberOf(change.former, record.key)]
+    const member = attempt(context, () => memberOf(change.value))
+    const joins = member ?? NO_GROUP
+    const leaves = attemptAgain(context, () => memberOf(change.former)) ?? NO_GROUP
     const send = (group: unknown, value: unknown, former: unknown) =>
       context.forward(recordOf(group, { value, former }, record.timestamp, record.headers))
     const stays =
       joins !== NO_GROUP &&
       leaves !== NO_GROUP &&
-      pack(key.encode(joins.key)) === pack(key.encode(leaves.key))
+      attemptAgain(context, () => pack(key.encode(joins.key)) === pack(key.encode(leaves.key)))
     if (leaves !== NO_GROUP && !stays) send(leaves.key, null, leaves.value)
     if (joins !== NO_GROUP) send(joins.key, joins.value, stays ? leaves.value : null)
-    else if (change.value !== null) context.drop('null')
+    else if (change.value !== null && member !== undefined) context.drop('null')
   })
-  return { flow: { ...flow, key, value }, name }
+  return { flow: { ...withTraits(flow, { operation: 'REGROUP' }), key, value }, name }
 }
 
 export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold, settings: Settings): Table {
@@ -68,23 +77,45 @@ export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold
       const change = record.value as Change
       const rowKey = layout.keys.pack(record.key)
       const row = writer.rows.get(rowKey)
-      let sum = layout.values.unpackNullable(row?.value)
-      if (change.former !== null && sum !== null) sum = fold.subtract!(sum, change.former, record.key)
-      if (change.value !== null) sum = fold.add(sum ?? fold.initial(), change.value, record.key)
-      writer.put(
-        rowKey,
-        layout.values.packNullable(sum),
-        Math.max(record.timestamp, row?.timestamp ?? 0),
-        record,
-      )
+      function sumWith(added: unknown, subtracted: unknown): Packed | null {
+        let sum = layout.values.unpackNullable(row?.value)
+        if (subtracted !== null && sum !== null) sum = fold.subtract!(sum, subtracted, record.key)
+        if (added !== null) sum = fold.add(sum ?? fold.initial(), added, record.key)
+        return layout.values.packNullable(sum)
+      }
+      const sum = sumAfter(context, change, sumWith)
+      if (sum !== undefined) writer.put(rowKey, sum, Math.max(record.timestamp, row?.timestamp ?? 0), record)
     }
   }
   const sums = step(placed, graph.name(`KTABLE-${fold.kind}`, settings.name), operator, [layout])
   return store.tableOf({
-    ...withTraits(sums, { subtracts: true, ...(!fold.commutes && { prefersOrder: true }) }),
+    ...withTraits(sums, {
+      operation: 'AGGREGATE',
+      subtracts: true,
+      ...(!fold.commutes && { prefersOrder: true }),
+    }),
     key,
     value,
   })
+}
+
+/** If one value of a change fails, the other still counts. Returns undefined if the sum stays as it is. */
+function sumAfter(
+  context: NodeContext,
+  { value, former }: Change,
+  sumWith: (added: unknown, subtracted: unknown) => Packed | null,
+): Packed | null | undefined {
+  try {
+    return sumWith(value, former)
+  } catch (error) {
+    if (former === null || !context.skipsFailures) throw error
+    const rest = attemptAgain(context, () => sumWith(null, former))
+    const wasNeverAdded =
+      rest === undefined && attemptAgain(context, () => sumWith(former, null)) === undefined
+    if (wasNeverAdded) return value === null ? undefined : sumWith(value, null)
+    context.fail(error)
+    return rest
+  }
 }
 
 /** The last byte says what comes before it. 0: the former value. 1: the new value. 2: the new value's length as a varint, and both. */

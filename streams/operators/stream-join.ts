@@ -129,7 +129,12 @@ export function joinStreams(
   for (const flow of [keptLeft, keptRight, ...sides]) withTraits(flow, { clockOf: merged.node })
   const holdsMs = Math.max(beforeMs, afterMs) + graceMs + 1
   return {
-    ...withTraits(merged, { needsOrder: true, hasClock: true, ...(keepsLeft && { holdsMs }) }),
+    ...withTraits(merged, {
+      operation: kind,
+      needsOrder: true,
+      hasClock: true,
+      ...(keepsLeft && { holdsMs }),
+    }),
     value: internal,
   }
 }

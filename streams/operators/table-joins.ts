@@ -1,5 +1,6 @@
 /** Joins that look up the current row of a table: for a record of a stream, or for a change of another table. */
 import { internal } from '../serdes.ts'
+import { attempt, attemptAgain } from './failed-rows.ts'
 import {
   type Flow,
   type Mapper,
@@ -12,7 +13,7 @@ import {
   withValue,
 } from './flow.ts'
 import { copartition, type Joiner, type JoinKind, keepNullKeys, placeBeside } from './join-sides.ts'
-import { type Change, EXPIRED, foundOf, storedTable, type Table, type View } from './tables.ts'
+import { type Change, EXPIRED, foundOf, NOT_FOUND, storedTable, type Table, type View } from './tables.ts'
 
 function lookUp(view: View, kind: JoinKind, keyOf: Mapper, joiner: Joiner): Operator {
   return (context) => {
@@ -23,9 +24,11 @@ function lookUp(view: View, kind: JoinKind, keyOf: Mapper, joiner: Joiner): Oper
       const row = found?.value ?? null
       if (record.value === null || (key === null && kind === 'join')) context.drop('null')
       else if (found === EXPIRED) context.drop('expired')
-      else if (row !== null || kind !== 'join')
+      else if (row === null && kind === 'join') context.drop('unmatched')
+      else {
+        if (row === null && key !== null) context.countUnmatched()
         context.forward(withValue(record, joiner(record.value, row, record.key)))
-      else context.drop('unmatched')
+      }
     }
   }
 }
@@ -48,7 +51,7 @@ export function joinTable(
   const name = stream.graph.name(kind === 'join' ? 'KSTREAM-JOIN' : 'KSTREAM-LEFTJOIN', settings.name)
   const joined = step(placed, name, lookUp(view, kind, keyOf, joiner), view.stores)
   return {
-    ...withTraits(joined, { needsOrder: true, looksUp: true, table: table.flow.node }),
+    ...withTraits(joined, { operation: kind, needsOrder: true, looksUp: true, table: table.flow.node }),
     value: internal,
   }
 }
@@ -64,10 +67,12 @@ export function joinGlobalTable(
   stream.graph.checkOwn(table.flow.node)
   if (kind !== 'join') keepNullKeys(stream)
   // Java gives this name to the inner join too.
-  return {
-    ...step(stream, stream.graph.name('KSTREAM-LEFTJOIN', name), lookUp(table.view(), kind, keyOf, joiner)),
-    value: internal,
-  }
+  const joined = step(
+    stream,
+    stream.graph.name('KSTREAM-LEFTJOIN', name),
+    lookUp(table.view(), kind, keyOf, joiner),
+  )
+  return { ...withTraits(joined, { operation: kind }), value: internal }
 }
 
 export function joinTables(
@@ -91,7 +96,8 @@ export function joinTables(
     (a === null ? b !== null && keepsRight : b !== null || keepsLeft) ? joiner(a, b, key) : null
   function side(own: Table, name: string, other: View, standsAlone: boolean, join: Joiner): Flow {
     const operator: Operator = (context) => {
-      const find = other.open(context)
+      const findOrThrow = other.open(context)
+      const find = (key: unknown) => attemptAgain(context, () => findOrThrow(key)) ?? NOT_FOUND
       return ({ key, value: change, timestamp, headers }) => {
         checkKey(key)
         const { value, former } = change as Change
@@ -100,11 +106,15 @@ export function joinTables(
         const mayHaveResult = standsAlone && (value !== null || former !== null || own.isSelfJoined)
         // If both sides lose the key at once, neither finds the other, but the result still needs its tombstone.
         if (found.value === null && !mayHaveResult && !sharesStore) return
-        // The joiner may change the row in place, so its second call gets a new copy.
+        const result = attempt(context, () => join(value, found.value, key))
         const joined = {
-          value: join(value, found.value, key),
-          former: sendsFormer ? join(former, find(key).value, key) : null,
+          value: result ?? null,
+          // The joiner may change the row in place, so its second call gets a new copy.
+          former: sendsFormer
+            ? (attemptAgain(context, () => join(former, find(key).value, key)) ?? null)
+            : null,
         }
+        if (result === undefined && joined.former === null) return
         context.forward(recordOf(key, joined, Math.max(timestamp, found.timestamp), headers))
       }
     }

@@ -5,6 +5,7 @@
 import type { Packed } from '../packed.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
 import type { Header, NodeContext, Rows, StorePlan, StreamRecord } from '../topology/plan.ts'
+import { attempt, attemptAgain } from './failed-rows.ts'
 import {
   type Flow,
   type Mapper,
@@ -222,12 +223,15 @@ export function derive(parent: Table, kind: 'FILTER' | 'MAPVALUES', to: Mapper, 
   return {
     ...parent,
     isComputed: parent.isComputed || kind === 'MAPVALUES',
-    flow: step(from, name, ({ forward }) => (record) => {
+    flow: step(from, name, (context) => (record) => {
       const change = record.value as Change
-      const value = valueOf(change.value, record.key)
-      const former = sendsFormer ? valueOf(change.former, record.key) : null
-      if (savesTombstones && sendsFormer && value === null && former === null) return
-      forward(withValue(record, { value, former }))
+      const value = attempt(context, () => valueOf(change.value, record.key))
+      const former = sendsFormer
+        ? (attemptAgain(context, () => valueOf(change.former, record.key)) ?? null)
+        : null
+      if (former === null && (value === undefined || (savesTombstones && sendsFormer && value === null)))
+        return
+      context.forward(withValue(record, { value: value ?? null, former }))
     }),
     sendFormer: (mayAddStore) => (sendsFormer ||= parent.sendFormer(mayAddStore)),
     view() {

@@ -2,7 +2,6 @@
 import { type ErrorName, KafkaError, NoPositionError } from '../../client/api.ts'
 import { FENCED, LOST_TRANSACTION, REBALANCE } from '../../client/passing-errors.ts'
 import { reasonOf, StreamsError } from '../errors.ts'
-import { needsReset } from '../reset-advice.ts'
 import { DamagedStateError } from '../state/sqlite.ts'
 
 const PASSING: readonly ErrorName[] = [...REBALANCE, ...LOST_TRANSACTION, ...FENCED]
@@ -18,9 +17,9 @@ export function explained(error: unknown, applicationId: string): unknown {
   return message === undefined ? error : new StreamsError(message, { cause: error })
 }
 
-/** Stores and serdes do not know the command for a reset. */
+/** Stores and serdes, also those of `brokerkit/schemas`, advise a reset without knowing its command. */
 export function withResetAdvice(error: unknown, advice: string): unknown {
-  if (!(error instanceof StreamsError && needsReset(error))) return error
+  if (!(error instanceof StreamsError && error.message.includes('reset the application'))) return error
   return new StreamsError(`${error.message} ${advice}`, { cause: error.cause, place: error.place })
 }
 

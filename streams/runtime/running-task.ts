@@ -6,9 +6,11 @@ import { decoded, earliestOf, type Input, MAX_WAITING_RECORDS } from '../tasks/i
 import { decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
 import { unstamped } from '../tasks/stamp.ts'
 import type { Task } from '../tasks/task.ts'
+import type { CapturedInput } from './captured-input.ts'
 import { OrderedInput } from './ordered-input.ts'
 import { nameOf } from './restorer.ts'
 import { Sorter } from './sorter.ts'
+import type { HistoryMarks, StoreHistory } from './store-history.ts'
 import { WaitingRows } from './waiting-rows.ts'
 import { DUE, type Floor, LOW, type Snapshot } from './watermarks.ts'
 import type { Place } from '../errors.ts'
@@ -19,6 +21,8 @@ const [STRIDE_RECORDS, MAX_STRIDES] = [10_000, 20]
 const TURN = '@turn'
 /** A busy table without lag holds a stream for so many times max.task.idle.ms. */
 const BUSY_FACTOR = 10
+/** The brokers' default of offset.metadata.max.bytes. */
+const MAX_METADATA_CHARS = 4096
 
 /** The partition whose time keeps a task's next record waiting. */
 export interface Delay {
@@ -32,6 +36,7 @@ export interface Delay {
 
 export class RunningTask {
   readonly task: Task
+  readonly captured: readonly CapturedInput[]
   /** Its offsets in Kafka. */
   committed: readonly PartitionOffset[]
   /** The last record that came after records that a replay would process later. */
@@ -41,6 +46,7 @@ export class RunningTask {
   readonly #consumer: Consumer
   readonly #maxIdleMs: number
   readonly #paused: Set<Input>
+  readonly #historyMarks: ReadonlyMap<string, HistoryMarks | undefined>
   readonly #sorters = new Map<Input, Sorter>()
   readonly #waitingRows = new Map<Input, WaitingRows>()
   /** The joined tables among `#main`. */
@@ -70,7 +76,11 @@ export class RunningTask {
     maxIdleMs: number,
     room?: SpoolRoom,
     starts: readonly PartitionOffset[] = [],
+    history?: StoreHistory,
+    captured: readonly CapturedInput[] = [],
   ) {
+    this.captured = captured
+    this.#historyMarks = new Map(starts.map((start) => [start.topic, history?.marksFrom(start)]))
     this.task = task
     this.committed = starts
     this.#consumer = consumer
@@ -147,10 +157,12 @@ export class RunningTask {
   receiverOf(topic: string): (record: InputRecord) => void {
     const input = this.task.inputs.find((one) => one.topic === topic)!
     const sorter = this.#sorters.get(input)
-    const receive = (record: InputRecord): void =>
-      sorter
-        ? sorter.add(record)
-        : input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record)
+    const captured = this.captured.find((one) => one.topic === topic)
+    function receive(record: InputRecord): void {
+      captured?.receive(record)
+      if (sorter) sorter.add(record)
+      else input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record)
+    }
     const rows = this.#waitingRows.get(input)
     if (rows === undefined) return receive
     const positions = this.#consumer.positions().filter(({ partition }) => partition === input.partition)
@@ -210,7 +222,7 @@ export class RunningTask {
 
   /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
   offsets(positions: ReadonlyMap<string, number>, more: OffsetMetadata['marks'] = []): PartitionOffset[] {
-    const dueMs = this.task.closesAtMs(true)
+    const dueMs = Math.min(this.task.closesAtMs(true), this.task.deferredTurnMs)
     return this.task.inputs.flatMap((input) => {
       const position = input.first?.offset ?? positions.get(nameOf(input))
       if (position === undefined) return []
@@ -219,14 +231,20 @@ export class RunningTask {
         marks: [],
       }
       const lowMs = this.#groups.flat().find((one) => one.input === input)?.lowMs ?? -1
-      const metadata = this.task.metadataOf(input, [
+      const captured = this.captured.find(({ topic }) => topic === input.topic)
+      const needed: OffsetMetadata['marks'] = [
+        ...(captured?.marksAt(offset, input.first, this.#consumer.lag(input)) ?? []),
         ...marks,
         ...more,
         ...(this.#waitingRows.get(input)?.marksAt(offset) ?? []),
         [LOW, lowMs],
         [TURN, this.needsWatermarks ? this.#latestTurnMs : -1],
         [DUE, dueMs < Infinity ? dueMs : -1],
-      ])
+      ]
+      const history = this.#historyMarks.get(input.topic)?.(offset, input.hasProcessed) ?? []
+      const full = this.task.metadataOf(input, [...needed, ...history])
+      // A task whose other marks just fit must still be able to commit.
+      const metadata = full.length <= MAX_METADATA_CHARS ? full : this.task.metadataOf(input, needed)
       return { topic: input.topic, partition: input.partition, offset, metadata }
     })
   }

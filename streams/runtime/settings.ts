@@ -40,6 +40,8 @@ export interface StreamsConfig {
   readonly 'late.records.topic'?: string
   /** A record whose time is further in the future goes to `onError`. Default: 15 minutes. */
   readonly 'max.timestamp.ahead.ms'?: Whole
+  /** The token from a refusal of a changed topology. With it, the stores go on with the state that they have. */
+  readonly 'accept.topology.change'?: string
   /** HOST:PORT at which this process answers queries over HTTP. */
   readonly 'query.listener'?: string
   /** The bearer token of queries. A listener beyond loopback needs one. */
@@ -148,6 +150,7 @@ export async function settingsOf(config: StreamsConfig, topology: Topology) {
     maxIdleMs: own.integer('max.task.idle.ms', -1) ?? 1000,
     isIdleSet: own.integer('max.task.idle.ms', -1) !== undefined,
     keepsFormerDefault: false,
+    acceptedChange: own.text('accept.topology.change'),
     quietMs: own.integer('window.quiet.ms'),
     lateTopic: own.text('late.records.topic') || undefined,
     maxAheadMs: own.integer('max.timestamp.ahead.ms') ?? 15 * 60_000,

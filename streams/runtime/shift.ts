@@ -121,7 +121,7 @@ export class Shift {
   #waitMs(): number {
     const { running, globals } = this.tasks
     if (globals === undefined || this.#isSettling) return MAX_WAIT_MS
-    if (running.some(({ isReady }) => isReady)) return 0
+    if (running.some(({ isReady, task }) => isReady || task.hasDeferred)) return 0
     const dueMs = Math.min(...running.map(({ task }) => task.dueMs)) - Date.now()
     return Math.min(MAX_WAIT_MS, dueMs, Math.max(TURN_MS, this.#commitAtMs - performance.now()))
   }
@@ -149,6 +149,7 @@ export class Shift {
     const endMs = performance.now() + TURN_MS
     for (const { task } of running) {
       task.takeResults()
+      task.runDeferred()
       if (task.dueMs <= Date.now()) task.runWallClock()
     }
     for (const one of running) one.closeWindows()

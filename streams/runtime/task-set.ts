@@ -17,9 +17,12 @@ import type { InputRecord, TaskHost } from '../tasks/host.ts'
 import { Task } from '../tasks/task.ts'
 import { changelogName, sourcesOf, type Subtopology, topicName } from '../topology/plan.ts'
 import type { Copy } from './assignment.ts'
+import type { CapturedInput } from './captured-input.ts'
+import { passes } from './failures.ts'
 import { Feed, nameOf, Restorer } from './restorer.ts'
 import { type Delay, RunningTask } from './running-task.ts'
 import type { Alarm, Surroundings } from './surroundings.ts'
+import { TableInputs } from './table-inputs.ts'
 import { SpoolRoom } from '../state/spool.ts'
 import type { Writer } from './writer.ts'
 import type { RowStore } from '../state/row-store.ts'
@@ -48,6 +51,7 @@ interface Duty {
   readonly partitions: readonly TopicPartition[]
   /** Set once the feeds have their goals. */
   starts?: readonly PartitionOffset[]
+  captured?: readonly CapturedInput[]
   running?: RunningTask
 }
 
@@ -57,6 +61,7 @@ const DAY_MS = 86_400_000
 
 export class TaskSet {
   running: RunningTask[] = []
+  readonly tableInputs: TableInputs
   readonly #around: Surroundings
   readonly #consumer: Consumer
   readonly #alarm: Alarm
@@ -66,10 +71,12 @@ export class TaskSet {
   readonly #plans: ReadonlyMap<string, Subtopology>
   readonly #replicas = new Map<string, Replica>()
   readonly #globalFeeds = new Map<string, Feed>()
+  #isChecking = false
 
   constructor(around: Surroundings, consumer: Consumer, writer: Writer, alarm: Alarm) {
     const { settings, topology, topics, folder, memory, badRecords } = around
     const { applicationId, holdsUpdates } = settings
+    this.tableInputs = new TableInputs(around)
     this.#around = around
     this.#consumer = consumer
     this.#alarm = alarm
@@ -145,7 +152,7 @@ export class TaskSet {
       const lags = duty?.running?.task.inputs.map(
         (input) => duty.running!.waitingIn(input) + (this.#consumer.lag(input) ?? Infinity),
       )
-      const lag = sum(lags ?? feeds.map((feed) => feed.lag))
+      const lag = sum(lags ?? feeds.map((feed) => feed.lag)) + (duty?.running?.task.hasDeferred ? 1 : 0)
       const waitsFor = duty?.running?.delay
       return {
         id,
@@ -182,6 +189,16 @@ export class TaskSet {
     for (const feed of feeds) this.#globalFeeds.set(nameOf(feed), feed)
     this.#restorer.follow(feeds)
     this.#restorer.aim(feeds).then(this.#alarm.wake, this.#alarm.fail)
+  }
+
+  /** Looks in the background whether the topic of a captured table was emptied. */
+  checkCaptured(): void {
+    if (this.#isChecking) return
+    this.#isChecking = true
+    void this.tableInputs
+      .check(this.running.flatMap(({ captured }) => captured))
+      .catch((error: unknown) => passes(error) || this.#alarm.fail(error))
+      .finally(() => (this.#isChecking = false))
   }
 
   /** Makes standbys of the tasks with these partitions. Commit first. */
@@ -242,6 +259,8 @@ export class TaskSet {
           this.#around.settings.maxIdleMs,
           this.#room,
           duty.starts,
+          this.#around.topics.history,
+          duty.captured,
         )),
       )
     }
@@ -300,7 +319,12 @@ export class TaskSet {
     const starts = new Map<string, PartitionOffset>(committed.map((one) => [nameOf(one), one]))
     const firsts = await this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf(one))))
     for (const first of firsts) starts.set(nameOf(first), first)
-    for (const duty of duties) duty.starts = duty.partitions.map((one) => starts.get(nameOf(one))!)
+    const startsOf = (duty: Duty) => duty.partitions.map((one) => starts.get(nameOf(one))!)
+    const captured = await Promise.all(duties.map((duty) => this.tableInputs.open(startsOf(duty))))
+    for (const [index, duty] of duties.entries()) {
+      duty.captured = captured[index]!
+      duty.starts = startsOf(duty)
+    }
   }
 
   /** Where partitions without a committed offset begin. */

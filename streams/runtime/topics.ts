@@ -17,6 +17,7 @@ import { StreamsError } from '../errors.ts'
 import { decodeMetadata, formatMark, type OffsetMetadata, shapeMark } from '../tasks/offset-metadata.ts'
 import {
   changelogName,
+  rowsTopicOf,
   sinksOf,
   sourcesOf,
   type StorePlan,
@@ -25,6 +26,7 @@ import {
 } from '../topology/plan.ts'
 import { partitionCounts } from './partition-counts.ts'
 import type { Settings } from './settings.ts'
+import { StoreHistory } from './store-history.ts'
 import { FORMATS } from '../serdes.ts'
 import type { Feed } from './restorer.ts'
 
@@ -38,6 +40,9 @@ export class Topics {
   readonly sources: readonly string[]
   readonly repartitions: readonly string[]
   readonly changelogs: ReadonlyMap<string, StorePlan>
+  /** The topics that `builder.table` reads. */
+  readonly tables: ReadonlyMap<string, 'plain' | 'captured'>
+  readonly history: StoreHistory
   /** When a broker last answered. `check` asks each second. */
   heardAtMs = performance.now()
   readonly #globals: readonly string[]
@@ -65,6 +70,14 @@ export class Topics {
         stores.map((store) => [changelogName(applicationId, store), store]),
       ),
     )
+    this.tables = new Map(
+      subtopologies
+        .flatMap(({ nodes }) => nodes)
+        .flatMap((node) =>
+          node.kind === 'source' && node.table ? [[node.topics[0]!.name, node.table]] : [],
+        ),
+    )
+    this.history = new StoreHistory(topology, settings, this.#ids)
     this.#globals = globalTables.map(({ source }) => source.topics[0]!.name)
     const outputs = subtopologies
       .flatMap(sinksOf)
@@ -75,9 +88,13 @@ export class Topics {
   }
 
   get resetAdvice(): string {
+    return `To compute the state again, stop all processes and type: ${this.resetCommand}`
+  }
+
+  get resetCommand(): string {
     const { applicationId, cluster } = this.#settings
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic))
-    return `To compute the state again, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`
+    return `kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`
   }
 
   idOf(topic: string): string {
@@ -111,6 +128,7 @@ export class Topics {
     const offsets = await listGroupOffsets(this.#cluster, this.#settings.applicationId)
     const missing = await this.#look(internal)
     this.#checkShapes(offsets, missing)
+    this.#checkCaptured(offsets)
     await this.#checkOffsets(offsets, missing)
     const counts = partitionCounts(
       this.#topology,
@@ -118,10 +136,19 @@ export class Topics {
       this.#counts,
       this.resetAdvice,
     )
-    if (missing.length > 0) {
-      await this.#checkHistory(offsets, missing, formerChangelogs)
-      await this.#create(missing, counts)
-    }
+    const addsTopics = missing.length > 0 && this.#historyOf(offsets).length > 0
+    if (addsTopics) await this.#checkFormerTopics(offsets, missing, formerChangelogs)
+    this.history.check(
+      offsets.filter(({ topic }) => this.sources.includes(topic)),
+      missing,
+      this.resetAdvice,
+    )
+    if (addsTopics)
+      for (const { name } of missing.flatMap((topic) => this.changelogs.get(topic) ?? []))
+        this.#settings.warn(
+          `Store ${name} is new and starts empty. It gets only the records that the application has not read yet.`,
+        )
+    if (missing.length > 0) await this.#create(missing, counts)
     const compacted = [...this.changelogs.keys(), ...this.#globals]
     for (const { name, entries } of await describeConfigs(
       this.#cluster,
@@ -226,6 +253,18 @@ export class Topics {
     }
   }
 
+  /** A topic loses its offsets when it is deleted. The rows that it had get no deletes. */
+  #checkCaptured(offsets: readonly GroupOffset[]): void {
+    const offsetsOf = (name: string) => offsets.filter(({ topic }) => topic === name)
+    for (const topic of this.tables.keys()) {
+      const rows = topicName(this.#settings.applicationId, rowsTopicOf(topic))
+      if (offsetsOf(topic).length === 0 && this.#historyOf(offsetsOf(rows)).length > 0)
+        throw new StreamsError(
+          `Topic ${topic} was created again, and its table still has the former rows. ${this.resetAdvice}`,
+        )
+    }
+  }
+
   /** Kafka forgets the offsets of a group that has been away for seven days. The stores would then count their inputs twice. */
   async #checkOffsets(offsets: readonly GroupOffset[], missing: readonly string[]): Promise<void> {
     const { applicationId, warn, cluster } = this.#settings
@@ -305,13 +344,11 @@ export class Topics {
   }
 
   /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
-  async #checkHistory(
+  async #checkFormerTopics(
     offsets: readonly GroupOffset[],
     missing: readonly string[],
     formerChangelogs: readonly string[],
   ): Promise<void> {
-    const { warn } = this.#settings
-    if (this.#historyOf(offsets).length === 0) return
     const again = this.resetAdvice
     const lost = missing.find((topic) => formerChangelogs.includes(topic))
     if (lost !== undefined)
@@ -325,10 +362,6 @@ export class Topics {
     if (unused.length > 0)
       throw new StreamsError(
         `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(', ')}` : `Topic ${missing.join(', ')}`} would start empty, and nothing would read ${unused.join(', ')}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`,
-      )
-    for (const store of stores)
-      warn(
-        `Store ${store} is new and starts empty. It gets only the records that the application has not read yet.`,
       )
   }
 

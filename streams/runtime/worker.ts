@@ -6,6 +6,7 @@ import {
   Consumer,
   fenceProducer,
   KafkaError,
+  NoPositionError,
   removeGroupMembers,
   type TopicPartition,
 } from '../../client/api.ts'
@@ -139,6 +140,8 @@ export class Worker {
       try {
         this.processed += await shift.step()
       } catch (error) {
+        if (error instanceof NoPositionError && this.#around.topics.tables.get(error.topic) === 'captured')
+          throw await shift.tasks.tableInputs.lossIn(error.topic)
         if (!this.#waitsForTakeOver(error)) throw error
       }
       if (performance.now() >= this.#choresAtMs) this.#doChores(shift)
@@ -225,6 +228,7 @@ export class Worker {
     }
     if (this.state === 'running') this.#idleFiles.sweep(copies)
     shift.tasks.followGlobals()
+    shift.tasks.checkCaptured()
     this.#reportLoad(shift)
     this.#reportDelay(shift)
     this.#reportStraggler(shift)

@@ -1,7 +1,6 @@
 /** The fields of rows, as Java writes them: big-endian numbers, and bytes behind their length. */
 import { lacksSchema, reasonOf, StreamsError } from '../errors.ts'
 import { pack, type Packed, unpack } from '../packed.ts'
-import { ResetNeeded } from '../reset-advice.ts'
 import { forState, long, type Serde, shown } from '../serdes.ts'
 
 export const LAST_MS = Number.MAX_SAFE_INTEGER
@@ -56,7 +55,7 @@ export function timeAt(store: string, bytes: Packed, at: number): number {
 function unreadable(store: string, cause: unknown): StreamsError {
   return new StreamsError(
     `A row of the store ${store} does not decode. ${reasonOf(cause)} If the topology or a serde has changed, undo that, rename the store, or reset the application.`,
-    { cause: new ResetNeeded(reasonOf(cause), { cause }) },
+    { cause },
   )
 }
 

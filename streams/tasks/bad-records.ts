@@ -42,7 +42,7 @@ export class BadRecords {
   /** By step. These records are not bad, because a join may serve as a filter. */
   readonly #unmatched = new Map<string, number>()
   readonly #onError: OnError
-  readonly #warn: (message: string) => void
+  readonly warn: (message: string) => void
   readonly #warnings = new Map<keyof BadRecordCounts, number>()
   readonly #lateTopic: string | undefined
   #minuteEndsMs = 0
@@ -57,7 +57,7 @@ export class BadRecords {
         `onError is ${inspect(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`,
       )
     this.#onError = onError
-    this.#warn = warn
+    this.warn = warn
     this.#lateTopic = lateTopic
   }
 
@@ -65,12 +65,22 @@ export class BadRecords {
     return [...this.#unmatched.values()].reduce((sum, count) => sum + count, 0)
   }
 
-  /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
-  noPartner(node: string, place: Place | undefined): void {
+  get skipsFailures(): boolean {
+    return this.#onError !== 'stop'
+  }
+
+  /** Returns the step's count. */
+  countUnmatched(node: string): number {
     const count = (this.#unmatched.get(node) ?? 0) + 1
     this.#unmatched.set(node, count)
+    return count
+  }
+
+  /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
+  noPartner(node: string, place: Place | undefined): void {
+    const count = this.countUnmatched(node)
     if (Number.isInteger(Math.log10(count)))
-      this.#warn(
+      this.warn(
         `Step ${node} leaves out a record ${whereText(place)}, because the table has no row for its key at its time. Records without a partner so far: ${count}. If the row exists, compare the keys and timestamps of both. To keep such records, use leftJoin().`,
       )
   }
@@ -137,9 +147,9 @@ export class BadRecords {
     }
     const warnings = (this.#warnings.get(kind) ?? 0) + 1
     this.#warnings.set(kind, warnings)
-    if (warnings < WARNINGS_A_MINUTE) this.#warn(message())
+    if (warnings < WARNINGS_A_MINUTE) this.warn(message())
     else if (warnings === WARNINGS_A_MINUTE)
-      this.#warn(
+      this.warn(
         `${message()} That makes ${this.counts[kind]} such records. For a minute, further ones are only counted.`,
       )
   }

@@ -17,6 +17,8 @@ export class Input {
   readonly isRepartition: boolean
   /** The latest timestamp among the processed records. */
   timeMs = -1
+  /** Whether the task has taken a record since its start. */
+  hasProcessed = false
   /** The offset behind the last record that it has got. */
   receivedUpTo = 0
   /** Undefined if its records need not wait for their turn. */
@@ -76,6 +78,7 @@ export class Input {
 
   shift(): InputRecord {
     const record = this.#records[this.#first++]!
+    this.hasProcessed = true
     this.#forgetHead()
     if (this.#first > 4 * this.length) {
       this.#records = this.#records.slice(this.#first)

@@ -16,6 +16,9 @@ export interface OffsetMetadata {
 
 const VERSION = 2
 
+/** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
+export const NO_LASTING_STATE = '@transient'
+
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export function shapeMark({ name, shape }: StorePlan): [name: string, value: number] {
   const hashOf = (text: string): Buffer => createHash('sha256').update(text).digest()

@@ -93,6 +93,8 @@ export class Task implements StoreOwner {
   /** The queue behind each stage except the last. */
   readonly #passing: readonly Passing[][]
   readonly #wallSchedules = new Schedules()
+  /** The work that steps have deferred, each with the turn of the record that has caused it. */
+  readonly #deferred = new Map<() => boolean, number>()
   readonly #marks = new Map<string, { value: number }>()
   readonly #clockStages = new Map<string, Stage>()
   /** Java or a tool has committed the offsets. */
@@ -157,13 +159,23 @@ export class Task implements StoreOwner {
     }
   }
 
-  /** False while `mapAsync` has as many calls as it may have. */
+  /** False while `mapAsync` has as many calls as it may have, or a step has deferred work. */
   get hasRoom(): boolean {
+    if (this.hasDeferred) return false
     if (this.#asyncCalls.length === 0) return true
     return (
       !this.#asyncCalls.some(({ isFull }) => isFull) &&
       this.#passing.every(({ length }) => length < MAX_PASSING)
     )
+  }
+
+  get hasDeferred(): boolean {
+    return this.#deferred.size > 0
+  }
+
+  /** The earliest turn that deferred work may still write. */
+  get deferredTurnMs(): number {
+    return Math.max(0, Math.min(...this.#deferred.values()))
   }
 
   /** Whether all results of the processed records have gone to the host. Only then may the host commit. */
@@ -250,6 +262,19 @@ export class Task implements StoreOwner {
       this.#stages[0]!.advance(toMs, this.#close)
       this.#passTime(0)
     })
+  }
+
+  /** Does one portion of each step's deferred work. */
+  runDeferred(): void {
+    for (const [portion, turnMs] of this.#deferred)
+      this.#work(() => {
+        this.#turnMs = turnMs
+        try {
+          if (!portion()) this.#deferred.delete(portion)
+        } catch (error) {
+          this.#fail(`A step of task ${this.id}`, error)
+        }
+      })
   }
 
   runWallClock(): void {
@@ -503,6 +528,11 @@ export class Task implements StoreOwner {
         else if (why === 'unmatched') host.badRecords.noPartner(name, this.#place)
         else this.#dropLate(why, name)
       },
+      countUnmatched: () => void host.badRecords.countUnmatched(name),
+      warn: (message) => host.badRecords.warn(`Step ${name} ${message}`),
+      skipsFailures: host.badRecords.skipsFailures,
+      fail: (error) => this.#fail(`Step ${name}`, error),
+      defer: (portion) => void this.#deferred.set(portion, this.#turnMs),
       schedule: (intervalMs, clock, call) =>
         (clock === 'stream' ? stage.schedules : this.#wallSchedules).add(
           clock === 'stream' ? firstCallMs(intervalMs) : host.nowMs() + intervalMs,

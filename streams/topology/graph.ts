@@ -2,8 +2,10 @@
 import { pack } from '../packed.ts'
 import { around, placementOf, type Serde, shown, text } from '../serdes.ts'
 import { describe } from './describe.ts'
+import { lineagesOf } from './lineage.ts'
 import type {
   AsyncNode,
+  Lineage,
   ProcessorNode,
   SinkNode,
   SourceNode,
@@ -116,10 +118,11 @@ export class Graph {
       isGlobal: this.#globalSources.has(nodes[0]!),
     }))
     const orders = ordersOf(groups.map(({ nodes }) => nodes))
+    const lineageOf = lineagesOf([...this.#nodes.values()])
     return {
       subtopologies: groups
         .filter(({ isGlobal }) => !isGlobal)
-        .map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id]!)),
+        .map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id]!, lineageOf)),
       globalTables: groups
         .filter(({ isGlobal }) => isGlobal)
         .map(({ nodes }) => {
@@ -130,7 +133,12 @@ export class Graph {
     }
   }
 
-  #subtopology(id: number, nodes: readonly GraphNode[], order: Order): Subtopology {
+  #subtopology(
+    id: number,
+    nodes: readonly GraphNode[],
+    order: Order,
+    lineageOf: (store: StorePlan) => Lineage,
+  ): Subtopology {
     const topicsOf = (sources: readonly GraphNode[]) =>
       sources.flatMap(({ plan }) => (plan as SourceNode).topics)
     const hasRepartition = (sources: readonly GraphNode[]) =>
@@ -153,6 +161,7 @@ export class Graph {
       stores: storesOf(nodes),
       copartitioned: joins.map(topicsOf),
       order,
+      lineages: new Map(storesOf(nodes).map((store) => [store, lineageOf(store)])),
     }
   }
 }

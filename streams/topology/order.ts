@@ -4,6 +4,10 @@ import type { SourceNode, StorePlan, TopicPlan } from './plan.ts'
 
 /** What an operator says of its node. */
 export interface Traits {
+  /** How it changes or selects records. Committed fingerprints contain this text, so it must stay the same in each release. */
+  operation?: string
+  /** It only updates results that another path has created. */
+  refreshes?: true
   /** Another order of its records may give other final results. */
   needsOrder?: true
   /** The same, but only for unusual functions, such as a table's sum that is a list. Behind a loop, it does without order. */
@@ -70,12 +74,8 @@ type Links = (node: GraphNode) => readonly GraphNode[]
 /** Returns the order of each group of nodes. */
 export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
   const all = groups.flat()
-  const writers = new Map(all.flatMap((node) => (node.plan.kind === 'sink' ? [[node.plan.topic, node]] : [])))
   const parents: Links = (node) => node.parents
-  const feeding: Links = (node) => [
-    ...node.parents,
-    ...topicsOf(node).flatMap((topic) => writers.get(topic) ?? []),
-  ]
+  const feeding = feedingOf(all)
   const before = new Map(all.map((node) => [node, reached([node], feeding)]))
   const upstream = (nodes: readonly GraphNode[]) => new Set(nodes.flatMap((node) => [...before.get(node)!]))
   const having = (trait: keyof Traits) => all.filter(({ traits }) => traits[trait] !== undefined)
@@ -132,9 +132,9 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
     having('looksUp')
       .flatMap(({ stores }) => [...stores])
       .filter((store) => all.some((one) => one.stores.has(store) && reached([one], parents).has(source)))
-  const outputs = [...writers.keys()].flatMap((topic) =>
-    typeof topic === 'function' || topic.isRepartition ? [] : topic.name,
-  )
+  const outputs = all
+    .flatMap(({ plan }) => (plan.kind === 'sink' ? [plan.topic] : []))
+    .flatMap((topic) => (typeof topic === 'function' || topic.isRepartition ? [] : topic.name))
 
   return groups.map((group) => {
     const exact = stagesOf(group, (node) => sharingWith(node, group))
@@ -212,7 +212,13 @@ export function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[] {
   })
 }
 
-function topicsOf({ plan }: GraphNode): SourceNode['topics'] {
+/** Links a node to its parents, and the source of a repartition topic to its sink. */
+export function feedingOf(all: readonly GraphNode[]): Links {
+  const writers = new Map(all.flatMap((node) => (node.plan.kind === 'sink' ? [[node.plan.topic, node]] : [])))
+  return (node) => [...node.parents, ...topicsOf(node).flatMap((topic) => writers.get(topic) ?? [])]
+}
+
+export function topicsOf({ plan }: GraphNode): SourceNode['topics'] {
   return plan.kind === 'source' ? plan.topics : []
 }
 
@@ -221,7 +227,7 @@ function sharingWith({ stores }: GraphNode, nodes: readonly GraphNode[]): GraphN
 }
 
 /** The nodes that one or more links lead to. */
-function reached(starts: readonly GraphNode[], links: Links): Set<GraphNode> {
+export function reached(starts: readonly GraphNode[], links: Links): Set<GraphNode> {
   const found = new Set(starts.flatMap(links))
   for (const node of found) for (const next of links(node)) found.add(next)
   return found

@@ -33,6 +33,7 @@ export const OPTIONS = {
     value: 'FILE',
     help: 'Reset to the offsets in a file with lines of topic,partition,offset.',
   },
+  'accept-data-loss': { help: 'Delete the state although an input has lost records that it was built from.' },
   force: { help: "Remove the group's members at once. Stop all instances of the application first." },
   'dry-run': { help: 'Show what the tool would do, and change nothing.' },
 } as const satisfies OptionTable

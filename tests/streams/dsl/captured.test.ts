@@ -93,3 +93,16 @@ test('Avro gives the same rows, with serdes that only read', async () => {
   expect(driver.store('rows').get(1)).toBeUndefined()
   driver.close()
 })
+
+test('a foreign key of another type than the keys of its table causes one warning', () => {
+  const warnings: string[] = []
+  const driver = drive(
+    (b) => b.table('orders').join(b.table('customers', captured()), String, { by: String }),
+    {
+      onWarning: (message) => warnings.push(message),
+    },
+  )
+  driver.input('customers').pipe({}, { key: 7 })
+  for (const id of ['a', 'b']) driver.input('orders').pipe('7', { key: id })
+  expect(warnings).toEqual([expect.stringContaining("foreign key '7' in a table with keys such as 7.")])
+})

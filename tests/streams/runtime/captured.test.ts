@@ -1,5 +1,7 @@
 /** A captured table equals its topic, or the application says that it does not. */
-import { captured } from '../../../streams/api.ts'
+import { alterConfigs, createPartitions, deleteRecords, deleteTopics, Producer } from '../../../client/api.ts'
+import { captured, type KafkaStreams } from '../../../streams/api.ts'
+import { runOurs } from '../../cli/harness/in-process.ts'
 import { waitUntil } from '../../support/wait-until.ts'
 import { built, numbers, Scene } from './scene.ts'
 
@@ -64,4 +66,119 @@ test('a row that lacks a value stops the application, with the command for the r
   const topic = await scene.topic('in', 1, WHOLE)
   await scene.write(topic, [change(1, { text: '__debezium_unavailable_value' })])
   expect(await scene.failureOf({}, copyOf(topic))).toMatch(new RegExp(`Column text .*${resetOf(topic)}$`))
+})
+
+const insert = (topic: string, ...ids: number[]) =>
+  scene.write(
+    topic,
+    ids.map((id) => change(id, { id })),
+  )
+const cut = (topic: string, offset: number) => deleteRecords(scene.cluster, [{ topic, partition: 0, offset }])
+
+/** Starts a copy, and waits until it has exactly these rows. */
+async function copied(topic: string, ...ids: number[]): Promise<KafkaStreams> {
+  const streams = await scene.start({}, copyOf(topic))
+  const keys = () => Array.from(streams.store<number>('rows').all(), ({ key }) => key)
+  await waitUntil(() => keys().join() === ids.join(), `the table has the rows ${ids.join()}`)
+  return streams
+}
+
+test('an emptied topic stops its table, also at the next start, until a reset', async () => {
+  const topic = await scene.topic('in', 1, WHOLE)
+  await insert(topic, 1, 2)
+  const failure = (await copied(topic, 1, 2)).ended.catch(String)
+  await cut(topic, 2)
+  await insert(topic, 3)
+  const advice = new RegExp(`was emptied.*${resetOf(topic)}$`)
+  expect(await failure).toMatch(advice)
+  expect(await scene.failureOf({}, copyOf(topic))).toMatch(advice)
+  expect(await runOurs(resetOf(topic))).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('empty its output topics'),
+  })
+  scene.stateDir = scene.newPath('state')
+  await copied(topic, 3)
+  expect(scene.warnings).toEqual([])
+})
+
+test('retention does not harm a table that exists, but a reset and a new table are refused', async () => {
+  const topic = await scene.topic('in')
+  await insert(topic, 1, 2)
+  await (await copied(topic, 1, 2)).close()
+  await cut(topic, 1)
+  const { code, stderr } = await runOurs(resetOf(topic))
+  expect([code, stderr]).toEqual([
+    1,
+    expect.stringMatching(/\.in has lost its beginning.*emptied=true.*--accept-data-loss/s),
+  ])
+  await (await copied(topic, 1, 2)).close()
+  expect(scene.warnings).toEqual([])
+  expect(await scene.failureOf({ 'application.id': 'late' }, copyOf(topic))).toMatch('has lost its beginning')
+
+  await scene.start(
+    { 'application.id': 'plain' },
+    built((b) => b.table(topic, { store: 'rows' })),
+  )
+  expect((await runOurs(`${resetOf(topic)} --accept-data-loss`)).code).toBe(0)
+  await (await copied(topic, 2)).close()
+  expect(scene.warnings.filter((one) => one.includes('has lost its beginning'))).toHaveLength(2)
+
+  await insert(topic, 3, 4)
+  await cut(topic, 3)
+  expect(await scene.failureOf({}, copyOf(topic))).toMatch(
+    'has lost changes that the application had not read',
+  )
+  expect((await runOurs(/kafka-configs .*/.exec(stderr)![0])).code).toBe(0)
+  expect((await runOurs(resetOf(topic))).code).toBe(0)
+})
+
+test('a reset allows the retention of a stream that only looks up a table', async () => {
+  const [stream, table, out] = [await scene.topic('in'), await scene.topic('rows'), await scene.topic('out')]
+  for (const topic of [table, stream]) await scene.write(topic, [{ key: 'k', value: 'v' }])
+  const topology = built((b) =>
+    b
+      .stream(stream)
+      .join(b.table(table, { store: 'rows' }))
+      .to(out),
+  )
+  const streams = await scene.start({ 'max.task.idle.ms': 0 }, topology)
+  await scene.read(out, 1)
+  await streams.close()
+  await cut(stream, 1)
+  expect(await runOurs(resetOf(`${stream},${table}`))).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('will lack'),
+  })
+})
+
+test('a table that was away for longer than its tombstones last stops at a gap in the offsets', async () => {
+  const topic = await scene.topic('in', 1, WHOLE)
+  await insert(topic, 1)
+  await (await copied(topic, 1)).close()
+  const changes = [{ name: 'delete.retention.ms', operation: 'set', value: '0' }] as const
+  await alterConfigs(scene.cluster, [{ type: 'topic', name: topic, changes }])
+  await insert(topic, 2)
+  await (await copied(topic, 1, 2)).close()
+  // To a reader, an aborted record looks like one that compaction has removed.
+  const producer = new Producer(scene.cluster, { transactionalId: 'gap' })
+  await producer.begin()
+  await producer.sendAll([{ topic, ...change(1, null) }])
+  await producer.abort()
+  await producer.close()
+  await insert(topic, 3)
+  const failure = await scene.failureOf({}, copyOf(topic))
+  expect(failure).toMatch(new RegExp(`may have missed deletes.*${resetOf(topic)}\n`))
+  await runOurs(/kafka-configs .*/.exec(failure)![0])
+  await copied(topic, 1, 2, 3)
+})
+
+test('a topic with more partitions, and one that was created again, stop their table', async () => {
+  const topic = await scene.topic('in', 1, WHOLE)
+  await insert(topic, 1)
+  await (await copied(topic, 1)).close()
+  await createPartitions(scene.cluster, [{ name: topic, count: 2 }])
+  expect(await scene.failureOf({}, copyOf(topic))).toMatch('has got more partitions')
+  await deleteTopics(scene.cluster, [topic])
+  await scene.topic('in', 1, WHOLE)
+  expect(await scene.failureOf({}, copyOf(topic))).toMatch('was created again')
 })

@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
+import { LATEST, listOffsets } from '../../../client/api.ts'
 import * as today from '../../../streams/api.ts'
 import { unpackFormerRelease } from '../../support/former-release.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -198,4 +199,46 @@ test('a join that serves as a filter warns ever more rarely', () => {
   for (const key of numbers(999).map(String)) driver.input('in').pipe('v', { key })
   expect([driver.unmatched, scene.warnings.length]).toEqual([999, 3])
   driver.close()
+})
+
+test('a left join counts records without a partner, and does not warn', () => {
+  const driver = new today.TestDriver(
+    built((b) => b.stream('in').leftJoin(b.table('rows'), String).to('out')),
+    { onWarning: (message) => scene.warnings.push(message) },
+  )
+  driver.input('rows').pipe('row', { key: 'a' })
+  for (const key of ['a', 'b', null]) driver.input('in').pipe('v', { key })
+  expect([driver.unmatched, scene.warnings]).toEqual([1, []])
+  driver.close()
+})
+
+test('the answers for one foreign row span commits, and go on after a restart', async () => {
+  const [orders, products, out] = [
+    await scene.topic('orders'),
+    await scene.topic('products'),
+    await scene.topic('out'),
+  ]
+  let streams: today.KafkaStreams
+  const topology = built((b) => {
+    const table = b.table(products, { store: 'products' })
+    table.toStream().forEach(() => void streams.close())
+    b.table(orders, { store: 'orders' })
+      .leftJoin(table, (_, product) => product?.length ?? 0, { by: String, name: 'join' })
+      .toStream()
+      .to(out)
+  })
+  await scene.write(
+    orders,
+    numbers(300).map((key) => ({ key: String(key), value: 'p' })),
+  )
+  streams = await scene.start({}, topology)
+  await scene.read(out, 300)
+  await scene.write(products, [{ key: 'p', value: 'x'.repeat(10_000) }])
+  await streams.ended
+  const topic = `${scene.name}-join-subscription-response-topic`
+  const [end] = await listOffsets(scene.cluster, [{ topic, partition: 0, timestamp: LATEST }])
+  expect(end!.error ?? end!.offset).toBeLessThan(600)
+  await scene.start({ 'state.dir': scene.newPath('empty') }, topology)
+  const results = (await scene.read(out, 600)).slice(300).filter(({ value }) => String(value) === '10000')
+  expect(new Set(results.map(({ key }) => String(key))).size).toBe(300)
 })

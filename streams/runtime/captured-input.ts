@@ -1,0 +1,83 @@
+/** One partition of a captured table's topic. Its marks say from which state of the topic the table was built. */
+import type { PartitionOffset, TopicPartition } from '../../client/api.ts'
+import { StreamsError, timeText } from '../errors.ts'
+import { refillAdvice, tableOfTopic } from '../reset-advice.ts'
+import type { InputRecord } from '../tasks/host.ts'
+import { decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
+import type { Surroundings } from './surroundings.ts'
+
+const [FIRST, CURRENT, PARTITIONS] = ['@first', '@current', '@partitions']
+const MINUTE_MS = 60_000
+
+export class CapturedInput implements TopicPartition {
+  readonly topic: string
+  readonly partition: number
+  /** The partition's first offset when the table began, or since then by retention. */
+  firstOffset: number
+  readonly #around: Surroundings
+  readonly #tombstonesMs: number
+  readonly #partitions: number
+  readonly #startedMs = Date.now()
+  #nextOffset: number
+  /** It has received all tombstones that were written before this time, or has never seen their rows. */
+  #currentMs: number
+  /** The same for the committed offset. */
+  #markedMs: number
+
+  constructor(around: Surroundings, start: PartitionOffset, firstOffset: number, tombstonesMs: number) {
+    const marks = new Map(decodeMetadata(start.metadata ?? '')?.marks)
+    this.topic = start.topic
+    this.partition = start.partition
+    this.firstOffset = marks.get(FIRST) ?? firstOffset
+    this.#around = around
+    this.#tombstonesMs = tombstonesMs
+    this.#partitions = marks.get(PARTITIONS) ?? around.topics.countOf(start.topic)
+    this.#nextOffset = start.offset
+    this.#currentMs = this.#markedMs = marks.get(CURRENT) ?? this.#startedMs
+  }
+
+  receive({ offset, timestamp }: InputRecord): void {
+    this.#skipTo(offset)
+    this.#nextOffset = offset + 1
+    this.#currentMs = Math.max(this.#currentMs, Math.min(timestamp, Date.now()))
+  }
+
+  /** `waiting` is the first record that is not processed. Throws if this offset must not be committed. */
+  marksAt(
+    offset: number,
+    waiting: InputRecord | undefined,
+    lag: number | undefined,
+  ): OffsetMetadata['marks'] {
+    const { topics } = this.#around
+    if (topics.countOf(this.topic) !== this.#partitions)
+      throw new StreamsError(
+        `Topic ${this.topic} has got more partitions, so the changes of a row are no longer in order. ${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`,
+      )
+    this.#skipTo(offset)
+    if (waiting === undefined && lag === 0) this.#currentMs = Date.now()
+    const currentMs = Math.min(this.#currentMs, waiting?.timestamp ?? Infinity)
+    // Each new value costs an idle application a commit.
+    if (currentMs > this.#markedMs + Math.max(1000, Math.min(MINUTE_MS, this.#tombstonesMs / 10)))
+      this.#markedMs = currentMs
+    return [
+      [FIRST, this.firstOffset],
+      [CURRENT, this.#markedMs],
+      [PARTITIONS, this.#partitions],
+    ]
+  }
+
+  /** A skipped offset may have been a tombstone. That does no harm before the table's first record. */
+  #skipTo(offset: number): void {
+    if (offset <= this.#nextOffset) return
+    const behindMs = Date.now() - this.#currentMs
+    // With a tiny delete.retention.ms, even a task that keeps up would never get through.
+    const limitMs = Math.max(this.#tombstonesMs, this.#currentMs < this.#startedMs ? 0 : MINUTE_MS)
+    if (behindMs > limitMs && this.#nextOffset > this.firstOffset) {
+      const { settings, topics } = this.#around
+      throw new StreamsError(
+        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. ${topics.resetAdvice}\nTo go on instead, and perhaps keep deleted rows: kafka-configs --bootstrap-server ${settings.cluster.bootstrap[0]} --alter --topic ${this.topic} --add-config delete.retention.ms=${2 * behindMs + 1440 * MINUTE_MS}`,
+      )
+    }
+    this.#nextOffset = offset
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * Notices a redeploy that would leave a store wrong. The offset of each input has a mark that lists the stores behind it:
+ *
+ *   a hash of the changelog's name and id (5 characters) | the fingerprint of the store's steps, or MISSED (4 characters)
+ *
+ * A topology without a listed store keeps its entry, and makes it MISSED with the first record.
+ */
+import type { GroupOffset, PartitionOffset } from '../../client/api.ts'
+import { StreamsError } from '../errors.ts'
+import { decodeMetadata, NO_LASTING_STATE, type OffsetMetadata } from '../tasks/offset-metadata.ts'
+import { hashOf } from '../topology/lineage.ts'
+import { changelogName, type StorePlan, topicName, type TopicPlan, type Topology } from '../topology/plan.ts'
+import type { Settings } from './settings.ts'
+
+/** Begins the name of the mark. Its value is the offset, because Java carries marks on to later offsets. */
+const STEPS = '@steps:'
+const MISSED = '....'
+const ID_CHARS = 5
+const MAX_ABSENT_STORES = 16
+
+interface Store {
+  readonly plan: StorePlan
+  readonly changelog: string
+  readonly topics: readonly string[]
+  readonly wholeTopics: readonly string[]
+  readonly fingerprint: string
+}
+
+export type HistoryMarks = (offset: number, hasProcessed: boolean) => OffsetMetadata['marks']
+
+export class StoreHistory {
+  readonly #stores: readonly Store[]
+  readonly #settings: Settings
+  readonly #topicIds: ReadonlyMap<string, string>
+
+  constructor({ subtopologies }: Topology, settings: Settings, topicIds: ReadonlyMap<string, string>) {
+    const nameOf = (topic: TopicPlan) => topicName(settings.applicationId, topic)
+    this.#settings = settings
+    this.#topicIds = topicIds
+    this.#stores = subtopologies
+      .flatMap(({ lineages }) => [...lineages])
+      .map(([plan, { topics, wholeTopics, fingerprint }]) => ({
+        plan,
+        changelog: changelogName(settings.applicationId, plan),
+        topics: topics.map(nameOf),
+        wholeTopics: wholeTopics.map(nameOf),
+        fingerprint: fingerprint.slice(0, MISSED.length),
+      }))
+  }
+
+  /** Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. */
+  check(offsets: readonly GroupOffset[], missing: readonly string[], resetAdvice: string): void {
+    const used = offsets.filter(({ metadata }) => (decodeMetadata(metadata)?.timeMs ?? -1) >= 0)
+    const problems = this.#stores.flatMap(
+      (store) =>
+        (missing.includes(store.changelog) ? lackOf(store, used) : this.#changeOf(store, used)) ?? [],
+    )
+    if (problems.length === 0) return
+    // The token belongs to this topology, so a forgotten setting does not accept the next one.
+    const token = hashOf(this.#stores.map(({ plan, fingerprint }) => plan.name + fingerprint).sort())
+      .replaceAll(/[^a-z]/g, '')
+      .slice(0, 8)
+    if (this.#settings.acceptedChange !== token)
+      throw new StreamsError(
+        `The topology has changed. ${problems.join(' ')} Undo the change, or set accept.topology.change=${token} to go on with the state as it is. ${resetAdvice}`,
+      )
+    this.#settings.warn(
+      `${problems.join(' ')} The application goes on because of accept.topology.change. Remove that setting once all processes run this topology.`,
+    )
+  }
+
+  /** The marks of an input that starts at this offset. */
+  marksFrom(start: PartitionOffset): HistoryMarks {
+    const fed = this.#stores.filter(({ topics }) => topics.includes(start.topic))
+    const own = fed.map((store) => this.#idOf(store) + store.fingerprint).join('')
+    const present = new Set(this.#stores.map((store) => this.#idOf(store)))
+    const absent = [...entriesOf(start)].filter(([id]) => !present.has(id)).slice(0, MAX_ABSENT_STORES)
+    const isTransient = this.#stores.length > 0 && fed.every(({ plan }) => plan.timeOf !== undefined)
+    return (offset, hasProcessed) => {
+      const entries = own + absent.map(([id, steps]) => id + (hasProcessed ? MISSED : steps)).join('')
+      return [
+        [STEPS + entries, entries === '' ? -1 : offset],
+        [NO_LASTING_STATE, isTransient ? offset : -1],
+      ]
+    }
+  }
+
+  #changeOf(store: Store, offsets: readonly GroupOffset[]): string | undefined {
+    const id = this.#idOf(store)
+    for (const offset of offsets) {
+      const steps = entriesOf(offset).get(id)
+      if (steps === MISSED)
+        return `Store ${store.plan.name} has missed records of topic ${offset.topic}, because a topology without this store has read them.`
+      if (steps !== undefined && (steps !== store.fingerprint || !store.topics.includes(offset.topic)))
+        return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`
+    }
+    return undefined
+  }
+
+  #idOf({ changelog }: Store): string {
+    return hashOf([changelog, this.#topicIds.get(changelog)]).slice(0, ID_CHARS)
+  }
+}
+
+function lackOf({ plan, wholeTopics }: Store, offsets: readonly GroupOffset[]): string | undefined {
+  const read = offsets.find(({ topic }) => wholeTopics.includes(topic))
+  return (
+    read &&
+    `Store ${plan.name} is new, and would lack the rows that the application has already read from topic ${read.topic}, so its results would be wrong.`
+  )
+}
+
+function entriesOf({ offset, metadata = '' }: PartitionOffset | GroupOffset): Map<string, string> {
+  const [name = ''] =
+    decodeMetadata(metadata)?.marks.find(([one, value]) => one.startsWith(STEPS) && value === offset) ?? []
+  const entries = name.slice(STEPS.length).match(/.{9}/g) ?? []
+  return new Map(entries.map((entry) => [entry.slice(0, ID_CHARS), entry.slice(ID_CHARS)]))
+}

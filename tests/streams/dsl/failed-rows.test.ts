@@ -1,0 +1,43 @@
+/** A row that becomes a dead letter leaves its group, and does not harm the sums of other rows. */
+import type { KTable } from '../../../streams/api.ts'
+import { drive } from './drive.ts'
+
+type Table = KTable<string, string>
+
+function checked(country: string): string {
+  if (country === 'bad') throw new Error('No country.')
+  return country
+}
+
+const counted = (table: Table) => table.groupBy((country) => country).count('counts')
+const groupOf = (country: string) => (country === 'bad' ? 'fr' : country)
+const weightOf = (country: string) => (country === 'bad' ? NaN : 1)
+
+test.each<[string, (rows: Table, other: Table) => unknown]>([
+  ['groupBy', (rows) => rows.groupBy(checked).count('counts')],
+  ['the serde of a group', (rows) => rows.groupBy(groupOf, { select: weightOf }).count('counts')],
+  ['mapValues', (rows) => counted(rows.mapValues(checked))],
+  ['filter', (rows) => counted(rows.filter((country) => checked(country) !== ''))],
+  ['a joiner', (rows, other) => counted(rows.leftJoin(other, checked))],
+  ['a foreign key', (rows, other) => counted(rows.join(other, (country) => country, { by: checked }))],
+  [
+    'a sum',
+    (rows) =>
+      rows.groupBy(groupOf).aggregate(
+        () => 0,
+        (sum, one) => sum + weightOf(one),
+        (sum, one) => sum - weightOf(one),
+        'counts',
+      ),
+  ],
+])('%s fails', (_, define) => {
+  const driver = drive((b) => define(b.table('rows'), b.table('other')), { onError: { deadLetter: 'dead' } })
+  for (const key of ['de', 'fr']) driver.input('other').pipe('', { key })
+  driver.input('rows').pipe('de', { key: 'b' })
+  const counts = ['fr', 'bad', 'fr', 'bad', 'de', null].map((country) => {
+    driver.input('rows').pipe(country, { key: 'a' })
+    return ['de', 'fr'].map((key) => driver.store<string, number>('counts').get(key)).join()
+  })
+  expect(counts).toEqual(['1,1', '1,0', '1,1', '1,0', '2,0', '1,0'])
+  expect(driver.badRecords).toMatchObject({ deadLetters: 2, null: 0 })
+})

@@ -1,0 +1,101 @@
+/** A redeploy keeps the stores right, or is refused. */
+import { captured, type KStream, type StreamsBuilder, type Topology } from '../../../streams/api.ts'
+import { runOurs } from '../../cli/harness/in-process.ts'
+import { waitUntil } from '../../support/wait-until.ts'
+import { built, Scene } from './scene.ts'
+
+const scene = new Scene()
+let input: string
+beforeEach(async () => void (input = await scene.topic('in')))
+
+/** Runs the topology until it has processed a new record. */
+async function deploy(topology: Topology, config = {}): Promise<void> {
+  await scene.write(input, [{ key: 'k', value: 'v' }])
+  const streams = await scene.start(config, topology)
+  await waitUntil(() => streams.status().processed > 0, 'a record is processed')
+  await streams.close()
+}
+
+const ofStream = (add: (stream: KStream<string | null, string>) => unknown) =>
+  built((b) => add(b.stream(input)))
+const count = (stream: KStream<string | null, string>, store = 'counts') => stream.groupByKey().count(store)
+const accepting = (refusal: string) => ({ 'accept.topology.change': /change=(\w+)/.exec(refusal)![1]! })
+
+test('a store that has missed records is refused until a reset', async () => {
+  const [v1, v2] = [ofStream(() => {}), ofStream(count)]
+  await deploy(v2)
+  await (await scene.start({}, v1)).close()
+  await deploy(v2)
+  await deploy(v1)
+  const refusal = await scene.failureOf({}, v2)
+  expect(refusal).toMatch(`Store counts has missed records of topic ${input}`)
+  await runOurs(/kafka-streams-application-reset .*/.exec(refusal)![0])
+  const streams = await scene.start({}, v2)
+  await waitUntil(() => streams.store('counts').get('k') === 3, 'all records are counted')
+})
+
+test('a new step before a store needs its own token once, and other steps need none', async () => {
+  await deploy(ofStream(count))
+  await deploy(
+    ofStream((stream) => {
+      count(stream.mapValues(String), 'beside')
+      count(stream.peek(() => {})).filter(Boolean, 'after')
+    }),
+  )
+  const filtered = ofStream((stream) => count(stream.filter(Boolean)))
+  const refusal = await scene.failureOf({}, filtered)
+  expect(refusal).toMatch('Store counts was filled by other steps')
+  await deploy(filtered, accepting(refusal))
+  expect(scene.warnings.at(-1)).toMatch('goes on because of accept.topology.change')
+  await deploy(filtered)
+  expect(await scene.failureOf(accepting(refusal), ofStream(count))).toMatch('other steps')
+})
+
+test('a new sum over a table that has rows is refused, and so is a new filter before it', async () => {
+  const rows = (b: StreamsBuilder) => b.table(input, { store: 'rows' })
+  await deploy(built(rows))
+  const summed = built((b) => rows(b).groupBy(String).count('sums'))
+  const refusal = await scene.failureOf({}, summed)
+  expect(refusal).toMatch('Store sums is new, and would lack the rows')
+  await deploy(summed, accepting(refusal))
+  const filtered = built((b) => rows(b).filter(Boolean).groupBy(String).count('sums'))
+  expect(await scene.failureOf({}, filtered)).toMatch('changed. Store sums was filled by other steps')
+})
+
+test('a join by foreign key keeps its numbered store with the advised name', async () => {
+  const other = await scene.topic('other')
+  const joined = (name?: string, hasStep = true) =>
+    built((b) => {
+      const rows = b.table(input, { store: 'rows' })
+      if (hasStep) rows.toStream()
+      rows.leftJoin(b.table(other, { store: 'other' }), String, {
+        by: String,
+        store: 'joined',
+        ...(name && { name }),
+      })
+    })
+  await scene.write(input, [{ key: 'k', value: 'v' }])
+  const first = await scene.start({}, joined(undefined, false))
+  await waitUntil(() => first.store('joined').get('k') === 'v', 'the row is joined')
+  await first.close()
+  const [, name] = /name: '(.+?)'/.exec(await scene.failureOf({}, joined()))!
+  await deploy(joined(name))
+  expect(scene.warnings).toEqual([expect.stringContaining(name!)])
+})
+
+test('the fingerprint stays the same in each release, because offsets keep it', () => {
+  const { subtopologies } = built((b) => {
+    const table = b.table('a', captured()).filter(Boolean).leftJoin(b.table('b'), String, { by: String })
+    const sums = table.mapValues(String).groupBy(String).count()
+    b.stream('c')
+      .flatMapValues(() => [''])
+      .selectKey(String)
+      .join(sums)
+      .groupByKey()
+      .count('last')
+  })
+  const [, lineage] = subtopologies
+    .flatMap(({ lineages }) => [...lineages])
+    .find(([{ name }]) => name === 'last')!
+  expect(lineage.fingerprint).toBe('uiBJyH0Sl7Y9iv2zN2g79z5_EciFOzSXsU-lF0xUUOw')
+})
