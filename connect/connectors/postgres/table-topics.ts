@@ -112,7 +112,7 @@ export class TableTopics {
     this.#checked.add(record.valueSchema!)
     if (!state || !preview) return
     const keyFormat = preview.format ?? state.keyFormat
-    const hasOwnTopic = preview.topic === record.topic && preview.format !== undefined
+    const hasOwnTopic = preview.topic === record.topic && preview.format !== undefined && !mayBeNull(record)
     if (state.keyFormat && state.keyFormat !== keyFormat) this.#stale(table, 'has another key now')
     if (state.keyFormat !== keyFormat || state.hasOwnTopic !== hasOwnTopic)
       this.#states.update(table, { keyFormat, hasOwnTopic })
@@ -198,6 +198,10 @@ export class TableTopics {
     return topicOf(this.#context.settings, schema, name)
   }
 }
+
+/** A unique index allows many rows with a null. */
+const mayBeNull = ({ keySchema }: SourceRecord): boolean =>
+  keySchema?.type === 'struct' && keySchema.fields.some(({ schema }) => schema.optional)
 
 const alter = (topic: string): string =>
   `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1'.`

@@ -317,6 +317,21 @@ export function driftCases(serverOf: () => PostgresServer): void {
       ])
     })
 
+    test.each(['before', 'after'])('a key that changes %s an upgrade is another key', async (when) => {
+      const stored = (await stop(await start(REPAIR).streaming())).map(({ partition, offset }) => ({
+        partition,
+        offset: Object.fromEntries(
+          Object.entries(offset).filter(([key]) => !/^(key|hasOwnTopic|isWhole)/.test(key)),
+        ),
+      }))
+      const migrate = () => db.query('ALTER TABLE t ALTER id TYPE bigint')
+      if (when === 'before') await migrate()
+      const task = start(REPAIR, stored)
+      task.context.filled.push(`${name}.public.t`)
+      if (when === 'after') await task.streaming().then(migrate)
+      await expect(task.take(9)).rejects.toThrow('public.t has another key now')
+    })
+
     describe('and hidden columns', () => {
       const RULES = {
         ...REPAIR,

@@ -174,6 +174,12 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     120_000,
   )
 
+  test('it is not compacted if its key can be null', async () => {
+    await db.query('ALTER TABLE t DROP CONSTRAINT t_pkey, ADD UNIQUE (n)')
+    await start()
+    expect((await cleanupOf(scene.cluster, [topic])).get(topic)?.isCompacted).toBe(false)
+  }, 120_000)
+
   test('the task names missing permissions, and those of provisioning are enough', async () => {
     await using stack = new AsyncDisposableStack()
     const brokers = new InProcessCluster(`${scene.folder}/secure`, {
