@@ -13,6 +13,7 @@ import type {
   TopicPartition,
   Value,
 } from './data.ts'
+import type { Cleanup } from '../../client/admin/cleanup.ts'
 import type { Configurable, Problem, Properties, Settings, ValuesOf } from './settings.ts'
 
 interface Named {
@@ -47,14 +48,6 @@ export interface TaskContext<S extends Settings> {
   readonly reportLoss: (subject: string, text: string) => void
   /** Marks a wait until the result is disposed. A task that waits for long counts as stalled. `what` follows "waits for". */
   readonly waitsFor: (what: string) => Disposable
-}
-
-/** What a topic keeps of its records. */
-export interface Cleanup {
-  readonly isCompacted: boolean
-  /** It deletes old records by time or by size. */
-  readonly hasRetention: boolean
-  readonly deleteRetentionMs: number
 }
 
 export interface TopicFacts {

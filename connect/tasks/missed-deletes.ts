@@ -2,12 +2,12 @@
  * Compaction removes a tombstone after `delete.retention.ms`. A sink that is further behind never sees that delete. The timestamps of
  * records cannot show how far behind it is, because producers choose them. So the task notes where each partition ended at which time.
  */
+import type { Cleanup } from '../../client/admin/cleanup.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import type { Cluster } from '../../client/cluster.ts'
 import type { PartitionOffset } from '../../client/consumer/consumer.ts'
 import type { TopicPartition } from '../plugin/data.ts'
-import type { Cleanup } from '../plugin/plugins.ts'
 import type { Health } from './health.ts'
 import { cleanupOf } from './topic-cleanup.ts'
 

@@ -1,7 +1,7 @@
 /** Asks Kafka what topics keep of their records. */
+import { type Cleanup, cleanupIn } from '../../client/admin/cleanup.ts'
 import { describeConfigs } from '../../client/admin/configs.ts'
 import type { Cluster } from '../../client/cluster.ts'
-import type { Cleanup } from '../plugin/plugins.ts'
 
 /** A topic is left out if it does not exist. It has `undefined` if the login lacks the permission DescribeConfigs. */
 export async function cleanupOf(
@@ -14,15 +14,7 @@ export async function cleanupOf(
     ? await describeConfigs(cluster, resources)
     : []) {
     if (error?.error === 'TOPIC_AUTHORIZATION_FAILED') found.set(name, undefined)
-    if (error) continue
-    const valueOf = (key: string): string => entries.find((entry) => entry.name === key)?.value ?? ''
-    found.set(name, {
-      isCompacted: valueOf('cleanup.policy').includes('compact'),
-      hasRetention:
-        valueOf('cleanup.policy').includes('delete') &&
-        ['retention.ms', 'retention.bytes'].some((key) => Number(valueOf(key)) >= 0),
-      deleteRetentionMs: Number(valueOf('delete.retention.ms')),
-    })
+    if (!error) found.set(name, cleanupIn(entries))
   }
   return found
 }

@@ -53,6 +53,8 @@ export function wantedAcls(name: string, user: UserSettings): Acl[] {
         resourceType,
         patternType === 'prefixed' ? `${resourceName}*` : resourceName,
       ]),
+    // An application checks whether its inputs keep all rows of a table.
+    ...(user.streams?.length ? (user.read ?? []).flatMap(toDescribe) : []),
     ...grantsForWorkers(user),
     ...(user.monitor ? TO_MONITOR : []),
   ])

@@ -1,10 +1,11 @@
 /** Notices when the topic of a table has lost its beginning, or was emptied. */
+import type { Cleanup } from '../../client/admin/cleanup.ts'
 import { EARLIEST, listOffsets, type PartitionOffset, type TopicPartition } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
 import { keepAdvice, refillAdvice, tableOfTopic } from '../reset-advice.ts'
 import { decodeMetadata } from '../tasks/offset-metadata.ts'
 import { CapturedInput } from './captured-input.ts'
-import { type Cleanup, cleanupOf } from './cleanup.ts'
+import { cleanupOf } from './cleanup.ts'
 import type { Surroundings } from './surroundings.ts'
 
 export class TableInputs {
@@ -36,7 +37,7 @@ export class TableInputs {
         this.#warn(
           `The application may not read the settings of topic ${topic}, so it cannot tell whether its table has missed deletes. Allow that: kafka-acls --bootstrap-server ${settings.cluster.bootstrap[0]} --add --allow-principal User:NAME --operation DescribeConfigs --topic ${topic}`,
         )
-      const input = new CapturedInput(this.#around, start, first, cleanup?.tombstonesMs ?? Infinity)
+      const input = new CapturedInput(this.#around, start, first, cleanup?.deleteRetentionMs ?? Infinity)
       await this.#follow(input, first)
       if (offset < first) throw await this.lossIn(topic)
       inputs.push(input)

@@ -10,8 +10,13 @@ import { type Context, ON_DRIFT } from './settings.ts'
 import type { TableStates } from './table-states.ts'
 import { Table } from './table.ts'
 
-/** Kafka refuses DeleteRecords unless the policy has `delete`. */
-const COMPACTED = { 'cleanup.policy': 'compact,delete', 'retention.ms': '-1', 'retention.bytes': '-1' }
+/** Kafka refuses DeleteRecords unless the policy has `delete`. Tombstones stay for a week, as the offsets of a stopped reader do. */
+const COMPACTED = {
+  'cleanup.policy': 'compact,delete',
+  'retention.ms': '-1',
+  'retention.bytes': '-1',
+  'delete.retention.ms': '604800000',
+}
 const LEAST_INTERVAL_MS = 1000
 const MAX_NAMED_TOPICS = 10
 

@@ -49,7 +49,7 @@ test('the file decides what its users are allowed, and leaves all other rules', 
 test('streams grants each right of an application once', () => {
   const file = fileOf('users: { shop: { read: [orders], streams: [shop] } }')
   expect(differencesFrom(file, undefined, true).map(({ after }) => after)).toEqual([
-    'read Topic:orders, read Group:shop, write TransactionalId:shop-*, read Topic:shop-*, write Topic:shop-*, create Topic:shop-*, delete Topic:shop-*, describeConfigs Topic:shop-*',
+    'read Topic:orders, read Group:shop, write TransactionalId:shop-*, read Topic:shop-*, write Topic:shop-*, create Topic:shop-*, delete Topic:shop-*, describeConfigs Topic:shop-*, describeConfigs Topic:orders',
   ])
 })
 
