@@ -113,7 +113,7 @@ function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec 
     fromJson: naming((text, room, style = 'plain') => {
       // The standard style has an object for each union.
       const json = parseJson(text, { maxDepth: 2 * MAX_DEPTH + 1, refusesDuplicates: true })
-      return write(valueOfJson(writer, json, style), room)
+      return write(valueOfJson(writer, json, style, warn), room)
     }),
   }
 }

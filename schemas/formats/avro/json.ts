@@ -18,6 +18,7 @@ import {
 import { branchesOf, unwrap, wrap } from './unions.ts'
 
 export type Style = 'standard' | 'plain'
+type Warn = (message: string) => void
 
 const NOT_FINITE = new Set(['NaN', 'Infinity', '-Infinity'])
 /** Unions inside unions, and defaults inside defaults, can multiply the work for a short text. */
@@ -118,8 +119,8 @@ function shapeOfJson(json: Json): string {
 }
 
 /** Takes both styles. Only a decimal in quotes needs `style`, because its text may be digits or bytes. */
-export function valueOfJson(type: Type, json: Json, style: Style): unknown {
-  return new JsonReader(style).read(type, json, 0)
+export function valueOfJson(type: Type, json: Json, style: Style, warn?: Warn): unknown {
+  return new JsonReader(style, warn).read(type, json, 0)
 }
 
 /** All callers get the same object. Throws a Misfit if the default does not fit the field's type. */
@@ -134,10 +135,12 @@ export const defaultOf = cached((field: Field): unknown => {
 class JsonReader {
   /** A default has the standard style, but it never names the branch of a union. */
   readonly #style: Style | 'default'
+  readonly #warn: Warn | undefined
   #detours = 0
 
-  constructor(style: Style | 'default') {
+  constructor(style: Style | 'default', warn?: Warn) {
     this.#style = style
+    this.#warn = warn
   }
 
   read(type: Type, json: Json, depth: number): unknown {
@@ -198,6 +201,10 @@ class JsonReader {
     if (json instanceof JsonNumber) return digitsOf(bytesOfDigits(json.text, decimal!), decimal!)
     if (decimal !== undefined && this.#style === 'plain')
       return digitsOf(bytesOfDigits(json, decimal), decimal)
+    if (decimal !== undefined && /^-?\d+(\.\d+)?$/.test(json))
+      this.#warn?.(
+        "A decimal in quotes was read as bytes, as Avro's JSON encoding demands. If you mean its digits, write 12.50 without quotes.",
+      )
     if (/[\u0100-\uffff]/.test(json))
       throw new Misfit('is bytes, so each character must be from \\u0000 to \\u00ff')
     if (type.kind === 'fixed' && json.length !== type.size)

@@ -163,3 +163,10 @@ test('a reader says so when it rounds an integer', () => {
   for (const a of [2n ** 60n, 2n ** 60n + 1n]) codec.decode(codec.encode({ a }, 0), 0)
   expect(warnings).toEqual([expect.stringContaining('a double for the field a')])
 })
+
+test('the standard style warns when the bytes of a decimal look like digits', () => {
+  const warnings: string[] = []
+  const codec = parse(money).codec({ warn: (text) => warnings.push(text) })
+  for (const text of ['12.50', '"\\u0004â"', '"12.50"']) codec.fromJson(text, 0, 'standard')
+  expect(warnings).toEqual([expect.stringContaining('read as bytes')])
+})
