@@ -66,6 +66,9 @@ var init_node_20 = __esm({
 });
 
 // schemas/formats/format.ts
+function wordsOfJson(text) {
+  return text.match(/(?<![\\\w])\w+/g) ?? [];
+}
 function withVersions(misreading, writer, reader) {
   return misreading.replace("for the writer", `in version ${writer}`).replace("for the reader", reader === void 0 ? "in the new one" : `in version ${reader}`);
 }
@@ -81,6 +84,46 @@ var init_format = __esm({
     DataError = class extends Error {
       name = "DataError";
     };
+  }
+});
+
+// schemas/formats/members.ts
+function visibleMembers(object, listed) {
+  const members = Object.entries(object);
+  if (!isInstance(object)) return members;
+  const getters = gettersOf(Object.getPrototypeOf(object)).filter(
+    (name) => !Object.hasOwn(object, name)
+  );
+  const names2 = getters.length > 0 ? listed?.() : void 0;
+  for (const name of getters) if (names2?.has(name)) members.push([name, Reflect.get(object, name)]);
+  if (members.length > 0) return members;
+  const hasData = "toJSON" in object && typeof object.toJSON === "function" ? hasContent(object.toJSON()) : getters.length > 0 && names2 === void 0;
+  return hasData ? void 0 : members;
+}
+function isInstance(object) {
+  const prototype = Object.getPrototypeOf(object);
+  return prototype !== Object.prototype && prototype !== null && Object.getPrototypeOf(prototype) !== null;
+}
+function hasContent(json2) {
+  return typeof json2 !== "object" || Object.values(json2 ?? {}).some((member) => member !== void 0);
+}
+function gettersOf(prototype) {
+  if (!knownGetters.has(prototype)) {
+    const own = Object.entries(Object.getOwnPropertyDescriptors(prototype)).flatMap(
+      ([name, property]) => "get" in property ? name : []
+    );
+    const inherited = isInstance(prototype) ? gettersOf(Object.getPrototypeOf(prototype)) : [];
+    knownGetters.set(prototype, [.../* @__PURE__ */ new Set([...own, ...inherited])]);
+  }
+  return knownGetters.get(prototype);
+}
+var HIDDEN_MEMBERS, knownGetters;
+var init_members = __esm({
+  "schemas/formats/members.ts"() {
+    "use strict";
+    init_node_20();
+    HIDDEN_MEMBERS = "is an instance of a class whose fields are not visible. Pass a plain object, such as the result of toJSON()";
+    knownGetters = /* @__PURE__ */ new WeakMap();
   }
 });
 
@@ -173,29 +216,45 @@ function printJson(json2, { indent = 0, sortsNames = false } = {}) {
     const inner = margin + step;
     const join = (parts) => parts.length === 0 ? "" : `${inner}${parts.join(`,${inner}`)}${margin}`;
     if (Array.isArray(json3)) return `[${join(json3.map((item) => print(item, inner)))}]`;
-    const names = sortsNames ? [...json3.keys()].sort() : [...json3.keys()];
-    return `{${join(names.map((name) => JSON.stringify(name) + colon + print(json3.get(name), inner)))}}`;
+    const names2 = sortsNames ? [...json3.keys()].sort() : [...json3.keys()];
+    return `{${join(names2.map((name) => JSON.stringify(name) + colon + print(json3.get(name), inner)))}}`;
   }
   return print(json2, indent > 0 ? "\n" : "");
 }
-function jsonOf(value, depth = 0) {
-  if (value === null || typeof value === "boolean" || typeof value === "string") return value;
-  if (typeof value === "bigint" || Number.isFinite(value)) return new JsonNumber(value);
-  if (value instanceof JsonNumber) return value;
-  if (depth >= MAX_JSON_DEPTH)
-    throw new JsonError(`The value is nested more than ${MAX_JSON_DEPTH} levels deep.`);
-  if (Array.isArray(value)) return Array.from(value, (item) => jsonOf(item, depth + 1));
-  const kind = Object.prototype.toString.call(value).slice(8, -1);
-  if (kind !== "Object" && kind !== "Map")
-    throw new JsonError(
-      `JSON cannot hold ${typeof value === "number" ? value : `a value of the type ${kind}`}.`
-    );
-  const members = /* @__PURE__ */ new Map();
-  for (const [name, member] of kind === "Map" ? value : Object.entries(value)) {
-    if (typeof name !== "string") throw new JsonError("JSON cannot hold a Map whose keys are not strings.");
-    if (member !== void 0) members.set(name, jsonOf(member, depth + 1));
+function jsonOf(root, listedAt) {
+  const path = [];
+  const listed = () => listedAt?.(path);
+  function inner(value, step) {
+    path.push(step);
+    const json2 = convert(value);
+    path.pop();
+    return json2;
   }
-  return members;
+  function convert(value) {
+    if (value === null || typeof value === "boolean" || typeof value === "string") return value;
+    if (typeof value === "bigint" || Number.isFinite(value)) return new JsonNumber(value);
+    if (value instanceof JsonNumber) return value;
+    if (path.length >= MAX_JSON_DEPTH)
+      throw new JsonError(`The value is nested more than ${MAX_JSON_DEPTH} levels deep.`);
+    if (Array.isArray(value)) return Array.from(value, inner);
+    const kind = Object.prototype.toString.call(value).slice(8, -1);
+    if (kind !== "Object" && kind !== "Map")
+      throw new JsonError(
+        `JSON cannot hold ${typeof value === "number" ? value : `a value of the type ${kind}`}.`
+      );
+    const entries = kind === "Map" ? value : visibleMembers(value, listed);
+    if (entries === void 0)
+      throw new JsonError(
+        `The ${path.length === 0 ? "value" : `field ${path.join(".").slice(0, 200)}`} ${HIDDEN_MEMBERS}.`
+      );
+    const members = /* @__PURE__ */ new Map();
+    for (const [name, member] of entries) {
+      if (typeof name !== "string") throw new JsonError("JSON cannot hold a Map whose keys are not strings.");
+      if (member !== void 0) members.set(name, inner(member, name));
+    }
+    return members;
+  }
+  return convert(root);
 }
 function setMember(object, name, value) {
   if (name !== "__proto__") object[name] = value;
@@ -206,6 +265,7 @@ var init_exact_json = __esm({
   "schemas/formats/exact-json.ts"() {
     "use strict";
     init_node_20();
+    init_members();
     MAX_JSON_DEPTH = 500;
     MAX_NUMBER_CHARS = 1e3;
     JsonNumber = class {
@@ -420,6 +480,8 @@ var init_binary = __esm({
     };
     MAX_TRIES = 1e5;
     Output = class {
+      /** Whether a float has rounded an integer. */
+      hasRounded = false;
       bytes;
       at;
       depth = 0;
@@ -493,6 +555,74 @@ var init_binary = __esm({
   }
 });
 
+// schemas/formats/meaning.ts
+function times(kind, unit, ...names2) {
+  const text = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
+  return names2.map((name) => [name, { text, time: { kind, unit: UNITS[unit] } }]);
+}
+function meaningOf(name, scale = "0") {
+  if (typeof name !== "string") return void 0;
+  if (name === "decimal" || name === `${CONNECT}Decimal`) return { text: `the scale ${String(scale)}` };
+  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
+}
+function meaningChange(written, read2) {
+  if (written === void 0 || read2 === void 0 || written.text === read2.text) return void 0;
+  const [from, to] = [written.time, read2.time];
+  return {
+    refusal: `was written with ${written.text}, but the reader expects ${read2.text}, and the value cannot be converted. Read it with the writer's schema`,
+    convert(value) {
+      if (from === void 0 || from.kind !== to?.kind) return void 0;
+      if (typeof value !== "bigint" && !Number.isInteger(value)) return void 0;
+      const nanos = BigInt(value) * from.unit;
+      const count2 = nanos / to.unit;
+      if (nanos % to.unit !== 0n || BigInt.asIntN(64, count2) !== count2) return void 0;
+      return Number.isSafeInteger(Number(count2)) ? Number(count2) : count2;
+    }
+  };
+}
+function misreadingOf(path, written, read2) {
+  if (written?.text === read2?.text) return [];
+  const [from, to] = [written, read2].map((meaning) => meaning?.text ?? "no logical type");
+  const result = written && read2 ? "Java's reader does not convert, so it gets wrong values." : "No reader can convert that, so the values are right only if both mean the same.";
+  return [
+    `The ${path === "" ? "value" : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`
+  ];
+}
+var UNITS, CONNECT, DEBEZIUM, TIMES;
+var init_meaning = __esm({
+  "schemas/formats/meaning.ts"() {
+    "use strict";
+    init_node_20();
+    UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
+    CONNECT = "org.apache.kafka.connect.data.";
+    DEBEZIUM = "io.debezium.time.";
+    TIMES = new Map([
+      ...times("timestamp", "days", "date", `${CONNECT}Date`, `${DEBEZIUM}Date`),
+      ...times("timestamp", "milliseconds", `${CONNECT}Timestamp`, `${DEBEZIUM}Timestamp`),
+      ...times("timestamp", "milliseconds", "timestamp-millis", "local-timestamp-millis"),
+      ...times(
+        "timestamp",
+        "microseconds",
+        "timestamp-micros",
+        "local-timestamp-micros",
+        `${DEBEZIUM}MicroTimestamp`
+      ),
+      ...times(
+        "timestamp",
+        "nanoseconds",
+        "timestamp-nanos",
+        "local-timestamp-nanos",
+        `${DEBEZIUM}NanoTimestamp`
+      ),
+      ...times("time of day", "milliseconds", "time-millis", `${CONNECT}Time`, `${DEBEZIUM}Time`),
+      ...times("time of day", "microseconds", "time-micros", `${DEBEZIUM}MicroTime`),
+      ...times("time of day", "nanoseconds", `${DEBEZIUM}NanoTime`),
+      ...times("duration", "microseconds", `${DEBEZIUM}MicroDuration`),
+      ...times("duration", "nanoseconds", `${DEBEZIUM}NanoDuration`)
+    ]);
+  }
+});
+
 // schemas/formats/decimal.ts
 function unscaledOf(text, scale) {
   const [, whole, fraction = "", exponent = 0] = /^([+-]?(?=\.?\d)\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text) ?? [];
@@ -540,6 +670,10 @@ function bytesOfDigits(digits, { precision, scale, size }) {
   const bytes = unscaledBytes(unscaled);
   return size === void 0 ? bytes : Buffer.concat([Buffer.alloc(size - bytes.length, unscaled < 0n ? 255 : 0), bytes]);
 }
+function meaningsOf(writer, reader) {
+  const of = (type2, other) => type2.kind === "string" && meaningOfType(other) ? meaningOf("string") : meaningOfType(type2);
+  return [of(writer, reader), of(reader, writer)];
+}
 function timeText(count2, { shows, unit }) {
   const nanos = BigInt(count2) * unit;
   if (shows === "time" && (nanos < 0n || nanos >= DAY)) return void 0;
@@ -572,13 +706,14 @@ function countOfNanos(nanos, { shows, unit }) {
   const count2 = nanos / unit;
   return Number.isSafeInteger(Number(count2)) ? Number(count2) : count2;
 }
-var MAX_SCALE, MAX_DECIMAL_BYTES, decimalOf, MILLISECOND, SECOND, DAY, CLOCKS, clockOf, EXAMPLES, TIMESTAMP;
+var MAX_SCALE, MAX_DECIMAL_BYTES, decimalOf, MILLISECOND, SECOND, DAY, CLOCKS, clockOf, meaningOfType, EXAMPLES, TIMESTAMP;
 var init_logical = __esm({
   "schemas/formats/avro/logical.ts"() {
     "use strict";
     init_node_20();
     init_decimal();
     init_exact_json();
+    init_meaning();
     init_misfit();
     init_model();
     MAX_SCALE = 1e3;
@@ -610,6 +745,21 @@ var init_logical = __esm({
     clockOf = cached(({ kind, properties }) => {
       const name = properties.get("logicalType");
       return typeof name === "string" ? CLOCKS.get(`${kind} ${name}`) : void 0;
+    });
+    meaningOfType = cached((type2) => {
+      const { kind, properties } = type2;
+      if (kind === "string") return void 0;
+      const [scale, parameters, name] = ["scale", "connect.parameters", "connect.name"].map(
+        (key) => properties.get(key)
+      );
+      const logical = meaningOf(
+        properties.get("logicalType"),
+        scale instanceof JsonNumber ? scale.text : void 0
+      );
+      const isValid = properties.get("logicalType") === "decimal" ? kind === "bytes" || kind === "fixed" : logical?.time === void 0 || clockOf(type2) !== void 0;
+      if (logical !== void 0 && isValid) return logical;
+      if (name === branchName(type2)) return void 0;
+      return meaningOf(name, parameters instanceof Map ? parameters.get("scale") : void 0);
     });
     EXAMPLES = {
       date: "2026-01-31",
@@ -706,8 +856,7 @@ function jsonOfValue(type2, value, style) {
       const decimal2 = decimalOf(type2);
       if (decimal2 === void 0) return value.toString("latin1");
       if (style === "plain") return new JsonNumber(value);
-      const text = bytesOfDigits(value, { ...decimal2, precision: Infinity }).toString("latin1");
-      return type2.kind === "bytes" && DIGITS.test(text) ? `\0${text}` : text;
+      return bytesOfDigits(value, { ...decimal2, precision: Infinity }).toString("latin1");
     }
     case "array":
       return value.map((item) => jsonOfValue(type2.items, item, style));
@@ -767,8 +916,8 @@ function shapeOfJson(json2) {
   if (json2 instanceof JsonNumber) return "a number";
   return Array.isArray(json2) ? "an array" : json2 instanceof Map ? "an object" : `a ${typeof json2}`;
 }
-function valueOfJson(type2, json2, style) {
-  return new JsonReader(style).read(type2, json2, 0);
+function valueOfJson(type2, json2, style, warn) {
+  return new JsonReader(style, warn).read(type2, json2, 0);
 }
 function checkRange(value, type2) {
   if (value === void 0) throw wrongType("not a whole number", type2);
@@ -776,7 +925,7 @@ function checkRange(value, type2) {
   if (value < -limit || value >= limit) throw wrongType("a number that is too large", type2);
   return Number.isSafeInteger(Number(value)) ? Number(value) : value;
 }
-var NOT_FINITE, DIGITS, MAX_DETOURS, defaultOf, JsonReader;
+var NOT_FINITE, MAX_DETOURS, defaultOf, JsonReader;
 var init_json = __esm({
   "schemas/formats/avro/json.ts"() {
     "use strict";
@@ -788,7 +937,6 @@ var init_json = __esm({
     init_model();
     init_unions();
     NOT_FINITE = /* @__PURE__ */ new Set(["NaN", "Infinity", "-Infinity"]);
-    DIGITS = /^(?=\D*\d)[ \d.,e+-]+$/i;
     MAX_DETOURS = 1e5;
     defaultOf = cached((field) => {
       try {
@@ -800,9 +948,11 @@ var init_json = __esm({
     JsonReader = class {
       /** A default has the standard style, but it never names the branch of a union. */
       #style;
+      #warn;
       #detours = 0;
-      constructor(style) {
+      constructor(style, warn) {
         this.#style = style;
+        this.#warn = warn;
       }
       read(type2, json2, depth) {
         if (type2.kind === "union") return this.#union(type2, json2, depth);
@@ -857,13 +1007,12 @@ var init_json = __esm({
       #bytes(type2, json2) {
         const decimal2 = decimalOf(type2);
         if (json2 instanceof JsonNumber) return digitsOf(bytesOfDigits(json2.text, decimal2), decimal2);
-        if (decimal2 !== void 0 && DIGITS.test(json2)) {
-          if (this.#style === "plain") return digitsOf(bytesOfDigits(json2, decimal2), decimal2);
-          if (this.#style === void 0)
-            throw new Misfit(
-              "is a decimal in quotes, which Avro's JSON would read as bytes. Write a number such as 12.50, without quotes"
-            );
-        }
+        if (decimal2 !== void 0 && this.#style === "plain")
+          return digitsOf(bytesOfDigits(json2, decimal2), decimal2);
+        if (decimal2 !== void 0 && /^-?\d+(\.\d+)?$/.test(json2))
+          this.#warn?.(
+            "A decimal in quotes was read as bytes, as Avro's JSON encoding demands. If you mean its digits, write 12.50 without quotes."
+          );
         if (/[\u0100-\uffff]/.test(json2))
           throw new Misfit("is bytes, so each character must be from \\u0000 to \\u00ff");
         if (type2.kind === "fixed" && json2.length !== type2.size)
@@ -902,8 +1051,8 @@ var init_json = __esm({
       }
       #union(type2, json2, depth) {
         const tries = branchesTaking(type2, json2).map((branch) => [branch, json2]);
-        if (this.#style !== "default")
-          tries.sort(([a], [b]) => Number(a.kind === "float") - Number(b.kind === "float"));
+        const isLast = (branch) => branch.kind === "float" || typeof json2 === "string" && decimalOf(branch) !== void 0;
+        if (this.#style !== "default") tries.sort(([a], [b]) => Number(isLast(a)) - Number(isLast(b)));
         const named = this.#style === "default" ? void 0 : namedBranch(type2, json2);
         if (named !== void 0) tries.unshift([named, [...json2.values()][0]]);
         let first;
@@ -1115,45 +1264,63 @@ function changesOf(readerRoot, writerRoot) {
           pairs.push([field.type, source.type, [...path, field.name]]);
         }
       for (const { name } of unread) note2(changes.dropped, place(name));
-    } else if (["int", "long"].includes(writer.kind) && ["float", "double"].includes(reader.kind))
-      note2(changes.rounded, place());
-    else if (unitOf(reader) && unitOf(writer) && unitOf(reader) !== unitOf(writer))
-      note2(
-        changes.misreadings,
-        `T${place().slice(1)} has ${unitOf(writer)} for the writer, and ${unitOf(reader)} for the reader. Java's reader does not convert, so it gets wrong values.`
-      );
+    } else {
+      if (["int", "long"].includes(writer.kind) && ["float", "double"].includes(reader.kind))
+        note2(changes.rounded, place());
+      for (const text of misreadingOf(pathOf(path), ...meaningsOf(writer, reader)))
+        note2(changes.misreadings, text);
+    }
   }
   return changes;
 }
-function unitOf(type2) {
-  const [decimal2, clock] = [decimalOf(type2), clockOf(type2)];
-  return decimal2 ? `the scale ${decimal2.scale}` : clock && (UNITS.get(clock.unit) ?? "days");
-}
-var MAX_LISTED, UNITS;
+var MAX_LISTED;
 var init_changes = __esm({
   "schemas/formats/avro/changes.ts"() {
     "use strict";
     init_node_20();
+    init_meaning();
     init_compare();
     init_logical();
     init_misfit();
     MAX_LISTED = 20;
-    UNITS = /* @__PURE__ */ new Map([
-      [1n, "nanoseconds"],
-      [1000n, "microseconds"],
-      [1000000n, "milliseconds"]
-    ]);
+  }
+});
+
+// schemas/formats/floats.ts
+function shortFloat(value) {
+  const float = Math.fround(value);
+  if (float === 0) return float;
+  for (let digits = 6; digits < 9; digits++) {
+    const short = Number(float.toPrecision(digits));
+    if (Math.fround(short) === float) return short;
+  }
+  return Number(float.toPrecision(9));
+}
+function roundsInteger(value) {
+  return Number.isInteger(value) && Math.fround(value) !== value && shortFloat(value) !== value;
+}
+var FLOAT_ROUNDS;
+var init_floats = __esm({
+  "schemas/formats/floats.ts"() {
+    "use strict";
+    init_node_20();
+    FLOAT_ROUNDS = "An integer was rounded, because its field is a float, which holds about 7 digits. Change the field to a double or an integer type.";
   }
 });
 
 // schemas/formats/avro/encode.ts
-function encode(type2, value, room) {
+function encode(type2, value, room, warn) {
   const output = new Output(room);
   writerOf(type2)(output, value);
-  return output.finish();
+  const bytes = output.finish();
+  if (output.hasRounded) warn?.(FLOAT_ROUNDS);
+  return bytes;
 }
 function refuse(value, type2) {
   throw wrongType(value === void 0 ? "missing" : shapeOf(value), type2);
+}
+function refuseHidden() {
+  throw new Misfit(HIDDEN_MEMBERS);
 }
 function integerWriter(type2) {
   const clock = clockOf(type2);
@@ -1177,6 +1344,7 @@ function floatWriter(type2) {
       throw wrongType("a number that is too large", type2);
     if (typeof value === "bigint" && BigInt(stored) !== value)
       throw wrongType("a bigint with too many digits", type2);
+    if (size === 4 && roundsInteger(Number(value))) output.hasRounded = true;
     output.float(stored, size);
   };
 }
@@ -1213,7 +1381,7 @@ function collectionWriter(type2) {
   };
   return (output, value) => {
     if (shapeOf(value) !== (isArray ? "an array" : "an object")) refuse(value, type2);
-    const items = isArray ? value : import_node_util2.types.isMap(value) ? [...value] : Object.entries(value);
+    const items = isArray ? value : import_node_util2.types.isMap(value) ? [...value] : visibleMembers(value) ?? refuseHidden();
     checkDepth(++output.depth);
     if (items.length > 0) output.long(items.length);
     try {
@@ -1236,7 +1404,9 @@ function recordWriter(type2) {
       write: writerOf(field.type),
       isInherited: field.name in {}
     }));
-    for (const name of Object.keys(value))
+    const names2 = Object.keys(value);
+    if (names2.length === 0 && visibleMembers(value, () => known) === void 0) refuseHidden();
+    for (const name of names2)
       if (!known.has(name) && value[name] !== void 0)
         throw within(name.slice(0, 80), new Misfit(`is not a field of ${type2.name}`));
     checkDepth(++output.depth);
@@ -1263,7 +1433,7 @@ function unionWriter(type2) {
     (a, b) => Number(type2.branches[a].kind === "float") - Number(type2.branches[b].kind === "float")
   );
   function writeFirstFit(output, value) {
-    const { at, depth } = output;
+    const { at, depth, hasRounded } = output;
     let deepest;
     for (const index of order) {
       try {
@@ -1271,7 +1441,7 @@ function unionWriter(type2) {
       } catch (error) {
         if (!(error instanceof Misfit) || error instanceof OverLimit) throw error;
         if (error.steps.length > (deepest?.steps.length ?? 0)) deepest = error;
-        Object.assign(output, { at, depth });
+        Object.assign(output, { at, depth, hasRounded });
         output.countTry();
       }
     }
@@ -1298,6 +1468,8 @@ var init_encode = __esm({
     "use strict";
     init_node_20();
     import_node_util2 = __toESM(require_node_util(), 1);
+    init_floats();
+    init_members();
     init_binary();
     init_json();
     init_logical();
@@ -1376,16 +1548,23 @@ function integerRead(writer, reader, onRound) {
       if (number2 < exact || number2 > exact) onRound();
       return number2;
     };
-  const [from, to] = [clockOf(writer), clockOf(reader)];
-  if (from === void 0 || to === void 0 || from.unit === to.unit) return read2;
-  return (input) => countOfNanos(BigInt(read2(input)) * from.unit, to);
+  return read2;
+}
+function converting(read2, writer, reader) {
+  const change = meaningChange(...meaningsOf(writer, reader));
+  if (change === void 0) return read2;
+  const refuse2 = failing(change.refusal);
+  return (input) => change.convert(read2(input)) ?? refuse2(input);
 }
 function bytesRead(writer, reader) {
   if (writer.kind === "fixed" && reader.kind === "fixed" && writer.size !== reader.size)
     return failing(`was written with ${writer.size} bytes, but the reader expects ${reader.size}`);
   const read2 = (input) => input.fixed(writer.kind === "fixed" ? writer.size : input.int());
-  const decimal2 = decimalOf(reader) && (decimalOf(writer) ?? decimalOf(reader));
-  return decimal2 === void 0 ? read2 : (input) => digitsOf(read2(input), decimal2);
+  const [from, to] = [decimalOf(writer), decimalOf(reader)];
+  if (from && (to || reader.kind === "string")) return (input) => digitsOf(read2(input), from);
+  if (to && writer.kind === "string") return (input) => digitsOf(bytesOfDigits(input.string(), to), to);
+  if (to) return converting((input) => digitsOf(read2(input), to), writer, reader);
+  return converting(reader.kind === "string" ? (input) => input.string() : read2, writer, reader);
 }
 function enumRead(writer, reader) {
   const known = new Set(reader.symbols);
@@ -1430,6 +1609,7 @@ var init_decode = __esm({
     "use strict";
     init_node_20();
     init_exact_json();
+    init_meaning();
     init_binary();
     init_compare();
     init_encode();
@@ -1466,15 +1646,15 @@ var init_decode = __esm({
             return readBoolean;
           case "int":
           case "long":
-            return integerRead(writer, reader, this.#onRound);
+            return converting(integerRead(writer, reader, this.#onRound), writer, reader);
           case "float":
-            return (input) => input.bytes.readFloatLE(input.skip(4));
+            return converting((input) => input.bytes.readFloatLE(input.skip(4)), writer, reader);
           case "double":
-            return (input) => input.bytes.readDoubleLE(input.skip(8));
+            return converting((input) => input.bytes.readDoubleLE(input.skip(8)), writer, reader);
           case "string":
           case "bytes":
           case "fixed":
-            return reader.kind === "string" ? (input) => input.string() : bytesRead(writer, reader);
+            return bytesRead(writer, reader);
           case "enum":
             return enumRead(writer, reader);
           case "array":
@@ -1643,8 +1823,8 @@ function jsonOfType(root, { isImported, isNormalized = false }) {
   function propertiesOf({ properties }) {
     return [...isNormalized ? sorted(properties) : properties];
   }
-  function aliases(names) {
-    return names.length === 0 ? [] : [["aliases", isNormalized ? names.toSorted() : [...names]]];
+  function aliases(names2) {
+    return names2.length === 0 ? [] : [["aliases", isNormalized ? names2.toSorted() : [...names2]]];
   }
   function field(field2, namespace, depth) {
     return object([
@@ -1733,17 +1913,17 @@ var init_print = __esm({
 
 // schemas/formats/avro/parse.ts
 function parseSchema(text, references) {
-  const names = /* @__PURE__ */ new Map();
+  const names2 = /* @__PURE__ */ new Map();
   for (const [name, referenced] of references) {
     try {
-      new Parser(names).parse(referenced);
+      new Parser(names2).parse(referenced);
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       throw new SchemaError(`The reference ${quoted(name)} is not valid. ${error.message}`);
     }
   }
-  const imported = new Set(names.keys());
-  return { root: new Parser(names).parse(text), imported };
+  const imported = new Set(names2.keys());
+  return { root: new Parser(names2).parse(text), imported };
 }
 function jsonOfText(text) {
   const size = Buffer.byteLength(text);
@@ -1802,9 +1982,9 @@ function checkName(name, what, place) {
     `the ${what} ${quoted(name)} is not valid. Use letters, digits and _, and no digit at the start`
   );
 }
-function checkUnique(names, what, place) {
+function checkUnique(names2, what, place) {
   const seen = /* @__PURE__ */ new Set();
-  for (const name of names) {
+  for (const name of names2) {
     if (seen.has(name)) fail(place, `${what} ${quoted(name)} twice. Remove one of them`);
     seen.add(name);
   }
@@ -1846,8 +2026,8 @@ var init_parse = __esm({
       /** Names that were used before their definition, with the place of the first use. */
       #awaited = /* @__PURE__ */ new Map();
       #repeated = [];
-      constructor(names) {
-        this.#names = names;
+      constructor(names2) {
+        this.#names = names2;
       }
       parse(text) {
         const root = this.#type(jsonOfText(text), { namespace: "", path: "" });
@@ -1968,7 +2148,7 @@ function codecOf(writer, reader, warn) {
   const read2 = decoderOf(writer, reader, () => warn?.(rounding));
   const isRaw = writer.kind === "bytes";
   function write(value, room) {
-    const bytes = encode(writer, value, room);
+    const bytes = encode(writer, value, room, warn);
     if (!isRaw) return bytes;
     const input = new Input(bytes, room);
     input.int();
@@ -1981,9 +2161,9 @@ function codecOf(writer, reader, warn) {
     encode: naming(write),
     decode: naming(decode2),
     toJson: naming((bytes, start, style) => printJson(jsonOfValue(reader, decode2(bytes, start), style))),
-    fromJson: naming((text, room, style) => {
+    fromJson: naming((text, room, style = "plain") => {
       const json2 = parseJson(text, { maxDepth: 2 * MAX_DEPTH + 1, refusesDuplicates: true });
-      return write(valueOfJson(writer, json2, style), room);
+      return write(valueOfJson(writer, json2, style, warn), room);
     })
   };
 }
@@ -1996,7 +2176,7 @@ function naming(work) {
     }
   };
 }
-var avro, AvroSchema;
+var ADDED_WORDS, avro, AvroSchema;
 var init_avro = __esm({
   "schemas/formats/avro/avro.ts"() {
     "use strict";
@@ -2014,6 +2194,7 @@ var init_avro = __esm({
     init_model();
     init_parse();
     init_print();
+    ADDED_WORDS = /* @__PURE__ */ new Set(["namespace", "descending", "ignore"]);
     avro = { parse: (text, references) => new AvroSchema(text, references) };
     AvroSchema = class {
       type = "AVRO";
@@ -2030,6 +2211,13 @@ var init_avro = __esm({
       }
       print(options) {
         return printJson(this.#json(options?.normalize));
+      }
+      resolved(isNormalized = false) {
+        return printJson(jsonOfType(this.root, { isImported: () => false, isNormalized }));
+      }
+      identity() {
+        const text = this.resolved(true);
+        return { text, words: wordsOfJson(text).filter((word) => !ADDED_WORDS.has(word)) };
       }
       pretty() {
         return prettyText(this.#json());
@@ -2051,6 +2239,48 @@ var init_avro = __esm({
   }
 });
 
+// schemas/formats/protobuf/changes.ts
+function renumbered(reader, writer) {
+  const byName = new Map(membersOf(reader).map((member) => [member.name, member]));
+  return membersOf(writer).flatMap((written) => {
+    const read2 = byName.get(written.name);
+    if (read2 === void 0 || read2.number === written.number) return [];
+    const isReplaced = typeOf(read2) !== typeOf(written) || retires(reader, written.number) || retires(writer, read2.number);
+    return isReplaced ? [] : { name: read2.name, written: written.number, read: read2.number };
+  });
+}
+function typeOf(member) {
+  if (member.kind !== "field") return "";
+  return `${member.fieldKind} ${member.scalar ?? (member.message ?? member.enum).name}`;
+}
+function retires(type2, number2) {
+  const isReserved = type2.proto.reservedRange.some(
+    ({ start, end }) => start <= number2 && (type2.kind === "enum" ? number2 <= end : number2 < end)
+  );
+  return isReserved || membersOf(type2).some((member) => member.number === number2 && member.deprecated);
+}
+function numbersText({ written, read: read2 }) {
+  return `the number ${written} for the writer, and ${read2} for the reader`;
+}
+function meaningOfField(field) {
+  const isWrapper = /^google\.protobuf\.Int\d+Value$/.test(field.message?.typeName ?? "");
+  if (field.proto.options === void 0 || !isWrapper && (field.scalar ?? import_protobuf.ScalarType.STRING) === import_protobuf.ScalarType.STRING)
+    return void 0;
+  const meta = field.parent.file.dependencies.flatMap(({ extensions }) => extensions).find(({ typeName, extendee }) => typeName === "confluent.field_meta" && extendee.name === "FieldOptions");
+  const { params } = meta ? (0, import_protobuf.getOption)(field, meta) : {};
+  return meaningOf(params?.["connect.name"]);
+}
+var import_protobuf, membersOf;
+var init_changes2 = __esm({
+  "schemas/formats/protobuf/changes.ts"() {
+    "use strict";
+    init_node_20();
+    import_protobuf = require("@bufbuild/protobuf");
+    init_meaning();
+    membersOf = (type2) => type2.kind === "enum" ? type2.values : type2.fields;
+  }
+});
+
 // schemas/formats/protobuf/source.ts
 function limitsOf(type2) {
   const [, kind, bits] = /^(\w+?)(32|64)$/.exec(typeWord(type2)) ?? [];
@@ -2058,18 +2288,9 @@ function limitsOf(type2) {
   const count2 = 2n ** BigInt(bits);
   return kind === "uint" || kind === "fixed" ? [0n, count2 - 1n] : [-count2 / 2n, count2 / 2n - 1n];
 }
-function shortFloat(value) {
-  const float = Math.fround(value);
-  if (float === 0) return float;
-  for (let digits = 6; digits < 9; digits++) {
-    const short = Number(float.toPrecision(digits));
-    if (Math.fround(short) === float) return short;
-  }
-  return Number(float.toPrecision(9));
-}
 function syntaxOf(proto) {
   if (proto.syntax === "" || proto.syntax === "proto2") return "proto2";
-  if (proto.syntax === "editions") return proto.edition === import_wkt.Edition.EDITION_2023 ? "editions" : void 0;
+  if (proto.syntax === "editions") return EDITIONS.has(proto.edition) ? "editions" : void 0;
   return proto.syntax === "proto3" ? "proto3" : void 0;
 }
 function* messagesOf(proto) {
@@ -2081,7 +2302,7 @@ function* messagesOf(proto) {
   }
   yield* walk(proto.package, proto.messageType);
 }
-var import_wkt, MAX_FIELD_NUMBER, MAX_INT32, SCALARS, typeWord, Source, within2, outerOf, isSet, isInOneof, jsonNameOf, entryNameOf;
+var import_wkt, MAX_FIELD_NUMBER, MAX_INT32, SCALARS, typeWord, Source, EDITIONS, isConfluentOption, within2, outerOf, isSet, isInOneof, jsonNameOf, entryNameOf;
 var init_source = __esm({
   "schemas/formats/protobuf/source.ts"() {
     "use strict";
@@ -2117,6 +2338,11 @@ var init_source = __esm({
         throw new SchemaError(where.length === 0 ? sentences : `${where.join(", ")}: ${sentences}`);
       }
     };
+    EDITIONS = /* @__PURE__ */ new Map([
+      [import_wkt.Edition.EDITION_2023, "2023"],
+      [import_wkt.Edition.EDITION_2024, "2024"]
+    ]);
+    isConfluentOption = (name) => /^\.?confluent\.\w+_meta$/.test(name);
     within2 = (scope, name) => scope === "" ? name : `${scope}.${name}`;
     outerOf = (name) => name.slice(0, Math.max(0, name.lastIndexOf(".")));
     isSet = (part, name) => Object.hasOwn(part, name);
@@ -2139,7 +2365,8 @@ function layoutOf(message) {
         ...slots.map((slot) => [slot.name, slot])
       ]),
       withMessages: slots.filter((slot) => slot.message !== void 0),
-      required: slots.filter((slot) => slot.isRequired)
+      required: slots.filter((slot) => slot.isRequired),
+      enumClashes: []
     };
     layouts.set(message, layout);
   }
@@ -2162,6 +2389,7 @@ function slotOf(field) {
     isRequired: field.presence === import_wkt2.FeatureSet_FieldPresence.LEGACY_REQUIRED,
     isImplicit: shape === "single" && field.presence === import_wkt2.FeatureSet_FieldPresence.IMPLICIT,
     isInherited: field.name in {},
+    meaning: meaningOfField(field),
     oneof: field.oneof,
     clash: void 0,
     mayCollide: false
@@ -2169,7 +2397,15 @@ function slotOf(field) {
 }
 function itemOf(type2) {
   const limits = limitsOf(type2 === import_wkt2.FieldDescriptorProto_Type.ENUM ? import_wkt2.FieldDescriptorProto_Type.INT32 : type2);
-  return { type: type2, wireType: wireTypeOf(type2), limits, enum: void 0, message: void 0, written: void 0 };
+  return {
+    type: type2,
+    wireType: wireTypeOf(type2),
+    limits,
+    enum: void 0,
+    message: void 0,
+    written: void 0,
+    change: void 0
+  };
 }
 function wireTypeOf(type2) {
   if ([import_wkt2.FieldDescriptorProto_Type.DOUBLE, import_wkt2.FieldDescriptorProto_Type.FIXED64, import_wkt2.FieldDescriptorProto_Type.SFIXED64].includes(type2)) return import_wire.WireType.Bit64;
@@ -2209,6 +2445,7 @@ var init_layout = __esm({
     import_wire = require("@bufbuild/protobuf/wire");
     import_wkt2 = require("@bufbuild/protobuf/wkt");
     init_format();
+    init_changes2();
     init_source();
     UNKNOWN = "$unknown";
     MAX_DEPTH3 = 100;
@@ -2224,9 +2461,10 @@ var init_layout = __esm({
 function layoutReading(read2, written) {
   if (written === void 0 || written === read2) return layoutOf(read2);
   const known = resolved.get(read2) ?? resolved.set(read2, /* @__PURE__ */ new WeakMap()).get(read2);
-  return known.get(written) ?? known.set(written, resolve(layoutOf(read2), layoutOf(written))).get(written);
+  return known.get(written) ?? known.set(written, resolve(read2, written)).get(written);
 }
-function resolve(reader, writer) {
+function resolve(readMessage, writtenMessage) {
+  const [reader, writer] = [layoutOf(readMessage), layoutOf(writtenMessage)];
   function slotReading(slot, written) {
     if (written === void 0) return slot;
     const hasRival = reader.slots.some((other) => {
@@ -2234,20 +2472,43 @@ function resolve(reader, writer) {
       const rival = isRival ? writer.byNumber.get(other.number) : void 0;
       return rival !== void 0 && (rival.oneof === void 0 || rival.oneof !== written.oneof);
     });
+    const change = meaningChange(written.meaning, slot.meaning);
+    const refusal = change && !isInteger(slot) ? `${change.refusal}.` : void 0;
     return {
-      ...itemReading(slot, written),
+      ...itemReading(slot, written, change),
       key: slot.key && written.key ? itemReading(slot.key, written.key) : slot.key,
-      clash: canRead(slot, written) ? void 0 : `was written as ${describe2(written)}, but the reader expects ${describe2(slot)}.`,
+      clash: canRead(slot, written) ? refusal : `was written as ${describe2(written)}, but the reader expects ${describe2(slot)}.`,
       mayCollide: hasRival || slot.shape === "single" && written.shape !== "single"
     };
   }
   const slots = reader.slots.map((slot) => slotReading(slot, writer.byNumber.get(slot.number)));
-  return { ...reader, byNumber: new Map(slots.map((slot) => [slot.number, slot])) };
+  const byNumber2 = new Map(slots.map((slot) => [slot.number, slot]));
+  for (const moved of renumbered(readMessage, writtenMessage)) {
+    const slot = { ...reader.byNumber.get(moved.read), clash: `has ${numbersText(moved)}. ${IF_RENUMBERED}` };
+    for (const number2 of [moved.written, moved.read])
+      if (writer.byNumber.has(number2)) byNumber2.set(number2, slot);
+  }
+  const enumClashes = slots.map((slot) => [slot, enumClashesOf(slot, writer.byNumber.get(slot.number))]).filter(([, clashes]) => clashes.size > 0);
+  return { ...reader, byNumber: byNumber2, enumClashes };
 }
-function itemReading(item, written) {
+function enumClashesOf({ enum: read2 }, written) {
+  if (read2 === void 0 || written?.enum === void 0) return /* @__PURE__ */ new Map();
+  return new Map(
+    renumbered(read2, written.enum).flatMap(
+      (moved) => [moved.written, moved.read].map(
+        (number2) => [
+          read2.value[number2]?.name ?? number2,
+          `has an enum in which ${moved.name} has ${numbersText(moved)}. ${IF_RENUMBERED}`
+        ]
+      )
+    )
+  );
+}
+function itemReading(item, written, change) {
   if (item.message !== void 0) return { ...item, written };
-  if (item.type === written.type || !isInteger(item) || !isInteger(written)) return item;
-  return { ...item, wireType: written.wireType, written: { ...written, enum: void 0 } };
+  if (item.type === written.type && change === void 0 || !isInteger(item) || !isInteger(written))
+    return item;
+  return { ...item, change, wireType: written.wireType, written: { ...written, enum: void 0 } };
 }
 function canRead(read2, written) {
   if (read2.key !== void 0 && written.key !== void 0)
@@ -2265,15 +2526,18 @@ function describe2({ type: type2, key, shape }) {
   if (key !== void 0) return `map<${typeWord(key.type)}, ${typeWord(type2)}>`;
   return `${shape === "list" ? "repeated " : ""}${typeWord(type2)}`;
 }
-var import_wire2, import_wkt3, resolved, isInteger, isNumber;
+var import_wire2, import_wkt3, IF_RENUMBERED, resolved, isInteger, isNumber;
 var init_resolve = __esm({
   "schemas/formats/protobuf/resolve.ts"() {
     "use strict";
     init_node_20();
     import_wire2 = require("@bufbuild/protobuf/wire");
     import_wkt3 = require("@bufbuild/protobuf/wkt");
+    init_meaning();
+    init_changes2();
     init_layout();
     init_source();
+    IF_RENUMBERED = "Restore the number, or read with the writer's schema. If the name was reused on purpose, mark its former number as reserved or deprecated.";
     resolved = /* @__PURE__ */ new WeakMap();
     isInteger = ({ type: type2, limits }) => limits !== void 0 || type2 === import_wkt3.FieldDescriptorProto_Type.BOOL;
     isNumber = ({ wireType }) => wireType !== import_wire2.WireType.LengthDelimited && wireType !== import_wire2.WireType.StartGroup;
@@ -2281,8 +2545,17 @@ var init_resolve = __esm({
 });
 
 // schemas/formats/protobuf/decode.ts
-function converted(value, { type: type2, limits, enum: enumType }) {
-  const integer = typeof value === "boolean" ? Number(value) : value;
+function checkEnums({ enumClashes }, fields) {
+  for (const [slot, clashes] of enumClashes) {
+    const member = memberOf(fields, slot);
+    for (const value of slot.shape === "single" ? [member] : Object.values(member))
+      if (clashes.has(value)) throw inField(new Misfit2(clashes.get(value)), slot);
+  }
+}
+function converted(value, { type: type2, limits, enum: enumType, change }) {
+  const given = typeof value === "boolean" ? Number(value) : value;
+  const integer = change === void 0 ? given : change.convert(given);
+  if (integer === void 0) throw new Misfit2(`${change.refusal}.`);
   const [least, most] = limits ?? [0, 1];
   if (integer < least || integer > most) throw tooWide(type2);
   return type2 === import_wkt4.FieldDescriptorProto_Type.BOOL ? integer === 1 : enumType?.value[integer]?.name ?? integer;
@@ -2373,6 +2646,7 @@ var init_decode2 = __esm({
         } catch (error) {
           throw inField(error, slot);
         }
+        if (layout.enumClashes.length > 0) checkEnums(layout, fields);
         return fields;
       }
       #empty({ slots }) {
@@ -2711,10 +2985,19 @@ var init_well_known = __esm({
 });
 
 // schemas/formats/protobuf/encode.ts
-function membersOf(layout, fields) {
+function entriesOf(fields, layout) {
+  const has = (name) => {
+    const slot = layout.byName.get(name);
+    return slot !== void 0 && !Object.hasOwn(fields, slot.name) && !Object.hasOwn(fields, slot.jsonName);
+  };
+  const entries = visibleMembers(fields, () => layout && { has });
+  if (entries === void 0) throw new Misfit2(`${HIDDEN_MEMBERS}.`);
+  return entries;
+}
+function membersOf2(layout, fields) {
   const given = /* @__PURE__ */ new Map();
   const taken = /* @__PURE__ */ new Map();
-  for (const [name, value] of Object.entries(fields)) {
+  for (const [name, value] of entriesOf(fields, layout)) {
     if (value === void 0 || name === UNKNOWN) continue;
     const slot = layout.byName.get(name);
     if (slot === void 0) {
@@ -2748,8 +3031,8 @@ function enumNumberOf(item, value) {
     return integerOf2(item, value);
   const named = values2.find(({ name }) => name === value);
   if (named !== void 0) return named.number;
-  const names = values2.slice(0, 20).map(({ name }) => name);
-  throw new Misfit2(`must be one of ${names.join(", ")}${values2.length > names.length ? " and so on" : ""}.`);
+  const names2 = values2.slice(0, 20).map(({ name }) => name);
+  throw new Misfit2(`must be one of ${names2.join(", ")}${values2.length > names2.length ? " and so on" : ""}.`);
 }
 function integerOf2({ limits, type: type2 }, value) {
   const [least, most] = limits;
@@ -2795,6 +3078,8 @@ var init_encode2 = __esm({
     init_nearest_key();
     init_decimal();
     init_exact_json();
+    init_floats();
+    init_members();
     init_layout();
     init_source();
     init_well_known();
@@ -2804,7 +3089,9 @@ var init_encode2 = __esm({
       #registry;
       /** JSON has bytes in base64. Elsewhere, a string for bytes is a mistake. */
       #isJson;
-      constructor(registry, isJson) {
+      #warn;
+      constructor(registry, isJson, warn) {
+        this.#warn = warn;
         this.#registry = registry;
         this.#isJson = isJson;
       }
@@ -2817,7 +3104,7 @@ var init_encode2 = __esm({
         const fields = message.typeName === ANY ? this.#any(value, depth) : WELL_KNOWN.get(message.typeName)?.toFields(value) ?? value;
         if (!isObject(fields)) throw new Misfit2("must be an object.");
         const layout = layoutOf(message);
-        const given = membersOf(layout, fields);
+        const given = membersOf2(layout, fields);
         for (const slot of layout.slots) {
           try {
             if (given.has(slot)) this.#field(slot, given.get(slot), depth);
@@ -2839,7 +3126,7 @@ var init_encode2 = __esm({
           throw new Misfit2("must have the members @type and value.");
         return {
           type_url: url,
-          value: new _Encoder(this.#registry, this.#isJson).write(
+          value: new _Encoder(this.#registry, this.#isJson, this.#warn).write(
             type2,
             isWrapped ? rest["value"] : rest,
             depth + 1
@@ -2852,7 +3139,7 @@ var init_encode2 = __esm({
         if (slot.shape === "map") {
           const isMap = Object.prototype.toString.call(value) === "[object Map]";
           if (!isMap && !isObject(value)) throw new Misfit2("must be an object or a Map.");
-          for (const [key, item] of isMap ? value : Object.entries(value)) {
+          for (const [key, item] of isMap ? value : entriesOf(value)) {
             if (item === void 0) continue;
             writer.tag(slot.number, import_wire4.WireType.LengthDelimited).fork();
             const isBool = slot.key.type === import_wkt5.FieldDescriptorProto_Type.BOOL && (key === "true" || key === "false");
@@ -2899,7 +3186,11 @@ var init_encode2 = __esm({
           if (typeof value !== "boolean") throw new Misfit2("must be true or false.");
           return value;
         }
-        if (item.type !== import_wkt5.FieldDescriptorProto_Type.STRING) return floatOf(item, value);
+        if (item.type !== import_wkt5.FieldDescriptorProto_Type.STRING) {
+          const float = floatOf(item, value);
+          if (item.type === import_wkt5.FieldDescriptorProto_Type.FLOAT && roundsInteger(Number(value))) this.#warn?.(FLOAT_ROUNDS);
+          return float;
+        }
         if (typeof value !== "string") throw new Misfit2("must be a string.");
         if (!value.isWellFormed()) throw new Misfit2("has half of a surrogate pair, which UTF-8 cannot hold.");
         return value;
@@ -2984,6 +3275,7 @@ var init_present = __esm({
     init_node_20();
     import_wkt6 = require("@bufbuild/protobuf/wkt");
     init_exact_json();
+    init_floats();
     init_layout();
     init_source();
     init_well_known();
@@ -3048,6 +3340,7 @@ var init_codec = __esm({
     BEFORE_MAPS = "Clients differ in whether message indexes count maps. Declare nested messages before the maps, and all clients agree.";
     ProtobufCodec = class {
       recordName;
+      recordNames;
       #writer;
       #reader;
       /** The message that `encode` writes. A file of enums has none. */
@@ -3064,6 +3357,7 @@ var init_codec = __esm({
         for (const [fullName2, proto] of messagesOf(writer.proto))
           this.#messages.set(proto, writer.registry.getMessage(fullName2));
         const messages = [...this.#messages.values()].filter((message) => message !== void 0);
+        this.recordNames = messages.map(({ typeName }) => typeName);
         const wanted = name?.replace(/^\./, "");
         const byShortName = messages.filter((message) => message.name === wanted);
         this.message = wanted === void 0 ? messages[0] : messages.find(
@@ -3071,7 +3365,7 @@ var init_codec = __esm({
         ) ?? (byShortName.length === 1 ? byShortName[0] : void 0);
         if (wanted !== void 0 && this.message === void 0)
           throw new SchemaError(
-            `The schema has no message ${wanted}. It has: ${messages.slice(0, 20).map(({ typeName }) => typeName).join(", ")}.`
+            `The schema has no message ${wanted}. It has: ${this.recordNames.slice(0, 20).join(", ")}.`
           );
         this.recordName = this.message?.typeName;
         const indexes = indexesOf(this.message);
@@ -3127,7 +3421,7 @@ var init_codec = __esm({
             `Confluent's JavaScript client takes each ${this.message.typeName} for a ${this.#withoutMaps.typeName}, and its Java client may do so too. ${BEFORE_MAPS}`
           );
         try {
-          const body = new Encoder(this.#writer.registry, isJson).write(this.message, value);
+          const body = new Encoder(this.#writer.registry, isJson, this.#warn).write(this.message, value);
           return Buffer.concat([Buffer.alloc(room), this.#indexes, body]);
         } catch (error) {
           throw asDataError(error, this.message);
@@ -3181,7 +3475,7 @@ function compareFiles(reader, writer) {
   function isSameType(a, b) {
     return a.typeName === b.typeName || a.file === reader && b.file === writer && nameOf3(a) === nameOf3(b);
   }
-  function typeOf(field) {
+  function typeOf2(field) {
     const named = field.message ?? field.enum;
     const type2 = named === void 0 ? typeWord(field.scalar) : nameOf3(named);
     if (field.fieldKind === "map") return `map<${typeWord(field.mapKey)}, ${type2}>`;
@@ -3211,6 +3505,8 @@ function compareFiles(reader, writer) {
     compared.add(written);
     const [readFields, writtenFields] = [byNumber(read2), byNumber(written)];
     const pathOf3 = ({ name }) => within2(nameOf3(written), name);
+    for (const moved of renumbered(read2, written))
+      misreadings.push(`The field ${pathOf3(moved)} has ${numbersText(moved)}. ${BY_NUMBER}`);
     for (const field of written.fields) {
       const other = readFields.get(field.number);
       if (other !== void 0) compareFields(other, field, pathOf3(field));
@@ -3234,15 +3530,20 @@ function compareFiles(reader, writer) {
           `Keep the field ${field.name}, and keep it required.`
         );
     }
-    const readOneofs = new Set(read2.oneofs.map(({ name }) => name));
-    for (const field of written.oneofs.flatMap(({ fields }) => fields)) {
-      const { name } = field.oneof;
-      if (readOneofs.has(name) && readFields.get(field.number)?.oneof?.name !== name)
+    compareOneofs(read2, written);
+  }
+  function compareOneofs(read2, written) {
+    const [readFields, writtenFields] = [byNumber(read2), byNumber(written)];
+    const pathOf3 = ({ name }) => within2(nameOf3(written), name);
+    for (const { name, fields } of written.oneofs) {
+      const homes = fields.map(({ number: number2 }) => readFields.get(number2)?.oneof);
+      const same = read2.oneofs.find((oneof) => oneof.name === name) ?? homes.find(Boolean);
+      for (const field of fields.filter((_, index) => homes[index] !== same))
         report(
           "ONEOF_FIELD_REMOVED",
           pathOf3(field),
           `The writer has the field ${field.name} in the oneof ${name}. For the reader, that oneof would seem empty.`,
-          `Keep the field ${field.name} in the oneof ${name}.`,
+          `Keep the field ${field.name} in the oneof ${same.name}.`,
           `Put the field ${field.name} outside of the oneof ${name}.`
         );
     }
@@ -3264,18 +3565,26 @@ function compareFiles(reader, writer) {
   function compareFields(read2, written, path) {
     const kind = changeOf(read2, written);
     if (kind !== void 0) {
-      const remedy = (old) => `Keep the type ${typeOf(old)} for the number ${old.number}, and add a field with a new number.`;
+      const remedy = (old) => `Keep the type ${typeOf2(old)} for the number ${old.number}, and add a field with a new number.`;
       report(
         kind,
         path,
-        `The field with the number ${read2.number} is ${typeOf(written)} for the writer, and ${typeOf(read2)} for the reader.`,
+        `The field with the number ${read2.number} is ${typeOf2(written)} for the writer, and ${typeOf2(read2)} for the reader.`,
         remedy(written),
         remedy(read2)
       );
-    } else if (read2.message !== void 0) used.push([read2.message, written.message]);
+      return;
+    }
+    misreadings.push(...misreadingOf(path, meaningOfField(written), meaningOfField(read2)));
+    if (read2.message !== void 0) used.push([read2.message, written.message]);
+    else if (read2.enum !== void 0 && written.enum !== void 0)
+      for (const moved of renumbered(read2.enum, written.enum))
+        misreadings.push(
+          `The value ${moved.name} of the field ${path} has ${numbersText(moved)}. ${BY_NUMBER}`
+        );
     else if (isNarrower(read2, written))
       misreadings.push(
-        `The field ${path} is ${typeOf(written)} for the writer, and ${typeOf(read2)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`
+        `The field ${path} is ${typeOf2(written)} for the writer, and ${typeOf2(read2)} for the reader. Protobuf's libraries get a wrong value for a number that does not fit.`
       );
   }
   function changeOf(read2, written) {
@@ -3311,12 +3620,14 @@ function compareFiles(reader, writer) {
   for (const [read2, written] of used) compareMessages(read2, written);
   return { problems, misreadings };
 }
-var import_wkt7, ALIKE, isAlike2, isRequired, byNumber;
+var import_wkt7, ALIKE, BY_NUMBER, isAlike2, isRequired, byNumber;
 var init_compare2 = __esm({
   "schemas/formats/protobuf/compare.ts"() {
     "use strict";
     init_node_20();
     import_wkt7 = require("@bufbuild/protobuf/wkt");
+    init_meaning();
+    init_changes2();
     init_source();
     ALIKE = [
       [import_wkt7.FieldDescriptorProto_Type.INT32, import_wkt7.FieldDescriptorProto_Type.UINT32, import_wkt7.FieldDescriptorProto_Type.INT64, import_wkt7.FieldDescriptorProto_Type.UINT64, import_wkt7.FieldDescriptorProto_Type.BOOL, import_wkt7.FieldDescriptorProto_Type.ENUM],
@@ -3325,6 +3636,7 @@ var init_compare2 = __esm({
       [import_wkt7.FieldDescriptorProto_Type.FIXED64, import_wkt7.FieldDescriptorProto_Type.SFIXED64],
       [import_wkt7.FieldDescriptorProto_Type.STRING, import_wkt7.FieldDescriptorProto_Type.BYTES]
     ];
+    BY_NUMBER = "Protobuf's libraries read by number, so they get wrong values.";
     isAlike2 = (a, b) => a === b || ALIKE.some((row) => row.includes(a) && row.includes(b));
     isRequired = (field) => field.presence === import_wkt7.FeatureSet_FieldPresence.LEGACY_REQUIRED;
     byNumber = (message) => new Map(message.fields.map((field) => [field.number, field]));
@@ -3341,7 +3653,7 @@ var init_built_in = __esm({
     WELL_KNOWN_FILES = new Map(
       Object.entries(pb).filter(([name]) => name.startsWith("file_google_protobuf_")).map(([, file2]) => [file2.proto.name, file2.proto])
     );
-    values = (names) => names.split(" ").map((name, number2) => `${name} = ${number2};`).join(" ");
+    values = (names2) => names2.split(" ").map((name, number2) => `${name} = ${number2};`).join(" ");
     wellKnown = (name) => `import "google/protobuf/${name}.proto";`;
     GOOGLE_TYPES = {
       calendar_period: `enum CalendarPeriod { ${values("CALENDAR_PERIOD_UNSPECIFIED DAY WEEK FORTNIGHT MONTH QUARTER HALF YEAR")} }`,
@@ -3379,7 +3691,8 @@ var init_built_in = __esm({
     };
     CONFLUENT_META = "confluent/meta.proto";
     META = `${wellKnown("descriptor")}
-  message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; }
+  message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; repeated Rule rules = 4; }
+  message Rule { string name = 1; string doc = 2; string expr = 3; string sql = 4; }
   extend google.protobuf.FileOptions { Meta file_meta = 1088; }
   extend google.protobuf.MessageOptions { Meta message_meta = 1088; }
   extend google.protobuf.FieldOptions { Meta field_meta = 1088; }
@@ -3434,8 +3747,11 @@ var init_names = __esm({
       /** The file's imports must be defined already. */
       define(source) {
         const file2 = source.proto;
-        const offeredBy = (names) => [file2, ...names.flatMap((name) => [...this.#offered.get(name)])];
-        const visible = offeredBy(file2.dependency);
+        const offeredBy = (names2) => [file2, ...names2.flatMap((name) => [...this.#offered.get(name)])];
+        const visible = offeredBy([
+          ...file2.dependency,
+          ...file2.optionDependency.filter((name) => this.#offered.has(name))
+        ]);
         this.#offered.set(file2.name, new Set(offeredBy(file2.publicDependency.map((at) => file2.dependency[at]))));
         const add = (kind, scope, part, place = part) => {
           const fullName2 = within2(scope, part.name);
@@ -3569,13 +3885,13 @@ var init_names = __esm({
 });
 
 // schemas/formats/protobuf/options.ts
-function applyOption(option, source, names, registry) {
+function applyOption(option, source, names2, registry) {
   const { owner, path, value } = option;
   const written = path.map(({ name, isExtension }) => isExtension ? `(${name})` : name).join(".");
   const fail2 = (rest) => source.fail(option, `The option ${written.slice(0, 200)} ${rest}`);
   if (path.length > MAX_PATH) fail2(`has more than ${MAX_PATH} parts.`);
   const optionsType = OPTION_TYPES.get(owner.$typeName);
-  const options = owner.options ??= (0, import_protobuf.create)(optionsType);
+  const options = owner.options ??= (0, import_protobuf2.create)(optionsType);
   const fields = [];
   for (const { name, isExtension } of path) {
     const outer = fields.at(-1);
@@ -3583,7 +3899,8 @@ function applyOption(option, source, names, registry) {
       fail2(`cannot name a field inside ${outer.name}.`);
     const type2 = outer?.message ?? optionsType;
     if (isExtension) {
-      const extension = registry.getExtension(names.lookUp(name, owner, source.proto, false)?.fullName ?? "");
+      const found = names2.lookUp(name, owner, source.proto, false)?.fullName;
+      const extension = registry.getExtension(found ?? (isConfluentOption(name) ? name : ""));
       if (extension === void 0) return fail2("is unknown. Import the file that defines it.");
       if (extension.extendee.typeName !== type2.typeName)
         fail2(`belongs to ${extension.extendee.name}, not to ${type2.name}.`);
@@ -3608,7 +3925,7 @@ function applyOption(option, source, names, registry) {
     fail2("needs an edition.");
   if (last.fieldKind !== "list" && last.fieldKind !== "map" && isAlreadySet((0, import_reflect.reflect)(optionsType, options), fields))
     fail2("is set twice.");
-  if (last.scalar === import_protobuf.ScalarType.BOOL && last.fieldKind !== "map" && value !== "true" && value !== "false")
+  if (last.scalar === import_protobuf2.ScalarType.BOOL && last.fieldKind !== "map" && value !== "true" && value !== "false")
     fail2("must be true or false.");
   if (last.enum !== void 0 && last.fieldKind !== "map" && !last.enum.values.some(({ name }) => name === value))
     fail2(
@@ -3629,9 +3946,9 @@ function isAlreadySet(message, [field, ...rest]) {
   if (field === void 0) return true;
   if (field.kind === "field")
     return message.isSet(field) && isAlreadySet(message.get(field), rest);
-  if (!(0, import_protobuf.hasExtension)(message.message, field)) return false;
-  const value = (0, import_protobuf.getExtension)(message.message, field);
-  return !(0, import_protobuf.isMessage)(value) || isAlreadySet((0, import_reflect.reflect)(field.message, value), rest);
+  if (!(0, import_protobuf2.hasExtension)(message.message, field)) return false;
+  const value = (0, import_protobuf2.getExtension)(message.message, field);
+  return !(0, import_protobuf2.isMessage)(value) || isAlreadySet((0, import_reflect.reflect)(field.message, value), rest);
 }
 function printOptions(owner, registry, nameOf3) {
   if (owner.options === void 0) return [];
@@ -3652,12 +3969,12 @@ function printOptions(owner, registry, nameOf3) {
     )
   );
 }
-var import_protobuf, import_reflect, import_txtpb, import_wkt9, OPTION_TYPES, MAX_PATH, isCustom;
+var import_protobuf2, import_reflect, import_txtpb, import_wkt9, OPTION_TYPES, MAX_PATH, isCustom;
 var init_options = __esm({
   "schemas/formats/protobuf/options.ts"() {
     "use strict";
     init_node_20();
-    import_protobuf = require("@bufbuild/protobuf");
+    import_protobuf2 = require("@bufbuild/protobuf");
     import_reflect = require("@bufbuild/protobuf/reflect");
     import_txtpb = require("@bufbuild/protobuf/txtpb");
     import_wkt9 = require("@bufbuild/protobuf/wkt");
@@ -3812,16 +4129,16 @@ var init_tokens = __esm({
 
 // schemas/formats/protobuf/parse.ts
 function parseText(name, text, isImported) {
-  const source = new Source((0, import_protobuf2.create)(pb2.FileDescriptorProtoSchema, { name }), text, isImported);
+  const source = new Source((0, import_protobuf3.create)(pb2.FileDescriptorProtoSchema, { name }), text, isImported);
   new Parser2(source, new Tokens(text, source)).file();
   return source;
 }
-var import_protobuf2, pb2, Type10, Label, LABELS, MAX_NESTING, Parser2;
+var import_protobuf3, pb2, Type10, Label, LABELS, VISIBILITIES, MAX_NESTING, Parser2;
 var init_parse2 = __esm({
   "schemas/formats/protobuf/parse.ts"() {
     "use strict";
     init_node_20();
-    import_protobuf2 = require("@bufbuild/protobuf");
+    import_protobuf3 = require("@bufbuild/protobuf");
     pb2 = __toESM(require("@bufbuild/protobuf/wkt"), 1);
     init_source();
     init_tokens();
@@ -3831,6 +4148,10 @@ var init_parse2 = __esm({
       ["optional", Label.OPTIONAL],
       ["required", Label.REQUIRED],
       ["repeated", Label.REPEATED]
+    ]);
+    VISIBILITIES = /* @__PURE__ */ new Map([
+      ["export", pb2.SymbolVisibility.VISIBILITY_EXPORT],
+      ["local", pb2.SymbolVisibility.VISIBILITY_LOCAL]
     ]);
     MAX_NESTING = 31;
     Parser2 = class {
@@ -3847,25 +4168,44 @@ var init_parse2 = __esm({
         this.#syntax();
         while (tokens.next.kind !== "end") {
           const { at } = tokens.next;
-          if (tokens.takes(";")) continue;
+          if (tokens.takes(";") || this.#takesType(file2.messageType, file2.enumType)) continue;
           if (tokens.takes("package")) {
             if (file2.package !== "") this.#source.fail(at, "The schema has a second package. Remove one.");
             this.#source.places.set(file2, at);
             file2.package = tokens.name("the name of the package");
             tokens.expect(";");
-          } else if (tokens.takes("import")) {
-            if (tokens.takes("public")) file2.publicDependency.push(file2.dependency.length);
-            else if (tokens.takes("weak")) file2.weakDependency.push(file2.dependency.length);
-            this.#source.importPlaces.push(at);
-            file2.dependency.push(tokens.string("the name of a file in quotes"));
-            tokens.expect(";");
-          } else if (tokens.takes("option")) this.#optionStatement(file2);
-          else if (tokens.takes("message")) file2.messageType.push(this.#message());
-          else if (tokens.takes("enum")) file2.enumType.push(this.#enum());
+          } else if (tokens.takes("import")) this.#import(at);
+          else if (tokens.takes("option")) this.#optionStatement(file2);
           else if (tokens.takes("service")) file2.service.push(this.#service());
           else if (tokens.takes("extend")) this.#extend(file2.extension, file2.messageType);
           else tokens.expected("message, enum, import, package, option, extend or service");
         }
+      }
+      get #isEdition2024() {
+        return this.#source.proto.edition === pb2.Edition.EDITION_2024;
+      }
+      #import(at) {
+        const tokens = this.#tokens;
+        const file2 = this.#source.proto;
+        const what = "the name of a file in quotes";
+        if (this.#isEdition2024 && tokens.takes("option")) file2.optionDependency.push(tokens.string(what));
+        else {
+          if (tokens.takes("public")) file2.publicDependency.push(file2.dependency.length);
+          else if (tokens.takes("weak")) file2.weakDependency.push(file2.dependency.length);
+          this.#source.importPlaces.push(at);
+          file2.dependency.push(tokens.string(what));
+        }
+        tokens.expect(";");
+      }
+      /** Reads a message or an enum, if one comes next. */
+      #takesType(messages, enums) {
+        const tokens = this.#tokens;
+        const isMarked = this.#isEdition2024 && VISIBILITIES.has(tokens.next.text) && ["message", "enum"].includes(tokens.second.text);
+        const mark = isMarked ? { visibility: VISIBILITIES.get(tokens.take().text) } : {};
+        if (tokens.takes("message")) messages.push(Object.assign(this.#message(), mark));
+        else if (tokens.takes("enum")) enums.push(Object.assign(this.#enum(), mark));
+        else return false;
+        return true;
       }
       #syntax() {
         const tokens = this.#tokens;
@@ -3876,19 +4216,20 @@ var init_parse2 = __esm({
         const { at } = tokens.next;
         const value = tokens.string("a string");
         tokens.expect(";");
-        if (keyword === "edition" && value === "2023") {
+        const [edition] = [...EDITIONS].find(([, year]) => year === value) ?? [];
+        if (keyword === "edition" && edition !== void 0) {
           file2.syntax = "editions";
-          file2.edition = pb2.Edition.EDITION_2023;
+          file2.edition = edition;
         } else if (keyword === "syntax" && value === "proto3") file2.syntax = value;
         else if (keyword !== "syntax" || value !== "proto2")
           this.#source.fail(
             at,
-            `The ${keyword} "${value.slice(0, 40)}" is not supported. Use syntax "proto2", syntax "proto3" or edition "2023".`
+            `The ${keyword} "${value.slice(0, 40)}" is not supported. Use syntax "proto2", syntax "proto3", edition "2023" or edition "2024".`
           );
       }
       /** Makes a part of the descriptor, and notes where it begins. */
       #part(schema, values2) {
-        const part = (0, import_protobuf2.create)(schema, values2);
+        const part = (0, import_protobuf3.create)(schema, values2);
         this.#source.places.set(part, this.#tokens.next.at);
         return part;
       }
@@ -3911,9 +4252,8 @@ var init_parse2 = __esm({
         if (++this.#nesting > MAX_NESTING)
           this.#source.fail(message, `Messages are nested more than ${MAX_NESTING} levels deep.`);
         this.#block(() => {
-          if (tokens.takes("message")) message.nestedType.push(this.#message());
-          else if (tokens.takes("enum")) message.enumType.push(this.#enum());
-          else if (tokens.takes("extend")) this.#extend(message.extension, message.nestedType);
+          if (this.#takesType(message.nestedType, message.enumType)) return;
+          if (tokens.takes("extend")) this.#extend(message.extension, message.nestedType);
           else if (tokens.takes("option")) this.#optionStatement(message);
           else if (tokens.takes("oneof")) this.#oneof(message);
           else if (tokens.takes("extensions")) this.#extensionRanges(message);
@@ -3925,12 +4265,12 @@ var init_parse2 = __esm({
           else message.field.push(this.#field(message.nestedType, "message"));
         });
         this.#nesting--;
-        const names = new Set([...message.field, ...message.oneofDecl].map(({ name }) => name));
+        const names2 = new Set([...message.field, ...message.oneofDecl].map(({ name }) => name));
         for (const field of message.field.filter(({ proto3Optional }) => proto3Optional)) {
           let name = field.name.replace(/^_?/, "_");
-          while (names.has(name)) name = `X${name}`;
-          names.add(name);
-          field.oneofIndex = message.oneofDecl.push((0, import_protobuf2.create)(pb2.OneofDescriptorProtoSchema, { name })) - 1;
+          while (names2.has(name)) name = `X${name}`;
+          names2.add(name);
+          field.oneofIndex = message.oneofDecl.push((0, import_protobuf3.create)(pb2.OneofDescriptorProtoSchema, { name })) - 1;
         }
       }
       /** A map or a group adds its message to `types`. */
@@ -4178,7 +4518,7 @@ var init_parse2 = __esm({
 });
 
 // schemas/formats/protobuf/rules.ts
-function checkRules(source, names) {
+function checkRules(source, names2) {
   const file2 = source.proto;
   const syntax = syntaxOf(file2);
   const extensionNumbers = /* @__PURE__ */ new Set();
@@ -4260,7 +4600,7 @@ function checkRules(source, names) {
       );
     }
     if (field.typeName === "") return;
-    const target = names.get(field.typeName);
+    const target = names2.get(field.typeName);
     if (type2 === Type11.ENUM) {
       const isClosed = syntaxOf(target.file) === "proto2";
       that(
@@ -4287,7 +4627,7 @@ function checkRules(source, names) {
     );
   }
   function valuesOf(field) {
-    return names.get(field.typeName).part.value;
+    return names2.get(field.typeName).part.value;
   }
   function fitsDefault(field) {
     const { type: type2, defaultValue: text } = field;
@@ -4302,7 +4642,7 @@ function checkRules(source, names) {
   function checkExtension(field) {
     const that = (isRight, rest) => check(isRight, field, `The extension ${field.name} ${rest}`);
     that(field.extendee !== "", "names no message.");
-    const { fullName: fullName2, part } = names.get(field.extendee);
+    const { fullName: fullName2, part } = names2.get(field.extendee);
     const isInRange = part.extensionRange.some(
       ({ start, end }) => field.number >= start && field.number < end
     );
@@ -4418,14 +4758,16 @@ var init_rules = __esm({
 
 // schemas/formats/protobuf/files.ts
 function readFile(text, references) {
-  const names = new Names();
+  const names2 = new Names();
   const done = /* @__PURE__ */ new Map();
+  const exists = (name) => [references, WELL_KNOWN_FILES, BUILT_IN_TEXTS].some((files) => files.has(name));
   function add(source2, importers) {
     const { proto } = source2;
     const chain = [...importers, proto.name];
-    for (const [index, name] of proto.dependency.entries()) {
+    const imports = [...proto.dependency, ...proto.optionDependency.filter(exists)];
+    for (const [index, name] of imports.entries()) {
       const fail2 = (sentences) => source2.fail(source2.importPlaces[index], sentences);
-      if (proto.dependency.indexOf(name) < index) fail2(`The schema imports ${name} twice.`);
+      if (imports.indexOf(name) < index) fail2(`The schema imports ${name} twice.`);
       if (chain.includes(name))
         fail2(`The imports form a circle: ${[...chain.slice(chain.indexOf(name)), name].join(", ")}.`);
       if (chain.length > MAX_IMPORT_DEPTH) fail2(`The imports are more than ${MAX_IMPORT_DEPTH} files deep.`);
@@ -4439,22 +4781,22 @@ function readFile(text, references) {
           `The schema imports ${name}, but no reference has that name. Register that file, and add a reference to it.`
         );
     }
-    names.define(source2);
+    names2.define(source2);
     if (WELL_KNOWN_FILES.get(proto.name) !== proto) {
-      names.link(source2);
-      for (const option of source2.options) if (!isCustom(option)) applyOption(option, source2, names);
-      checkRules(source2, names);
+      names2.link(source2);
+      for (const option of source2.options) if (!isCustom(option)) applyOption(option, source2, names2);
+      checkRules(source2, names2);
     }
     done.set(proto.name, proto);
   }
   const source = sourceOf(OWN_NAME, text, false);
   add(source, []);
-  const registry = (0, import_protobuf3.createFileRegistry)((0, import_protobuf3.create)(import_wkt10.FileDescriptorSetSchema, { file: [...done.values()] }));
-  for (const option of source.options) if (isCustom(option)) applyOption(option, source, names, registry);
+  const registry = (0, import_protobuf4.createFileRegistry)((0, import_protobuf4.create)(import_wkt10.FileDescriptorSetSchema, { file: [...done.values()] }));
+  for (const option of source.options) if (isCustom(option)) applyOption(option, source, names2, registry);
   const writtenEntries = new Set(
     source.options.flatMap(({ owner, path }) => path[0].name === "map_entry" ? [owner] : [])
   );
-  return { proto: source.proto, file: registry.getFile(OWN_NAME), names, registry, writtenEntries };
+  return { proto: source.proto, file: registry.getFile(OWN_NAME), names: names2, registry, writtenEntries };
 }
 function sourceOf(name, text, isImported) {
   const what = isImported ? `The reference ${name}` : "The schema";
@@ -4464,16 +4806,16 @@ function sourceOf(name, text, isImported) {
   if (text.trim() === "") throw new SchemaError(`${what} is empty.`);
   if (isBase64(text)) return descriptorSource(name, text, isImported, what);
   const source = parseText(name, text.replace(/^\ufeff/, ""), isImported);
-  const { dependency, package: packageName } = source.proto;
-  const usesMeta = source.options.some(({ path }) => /^\.?confluent\.\w+_meta$/.test(path[0].name));
-  if (usesMeta && packageName !== "confluent" && !dependency.some((file2) => file2.endsWith(CONFLUENT_META)))
+  const { dependency, optionDependency, package: packageName } = source.proto;
+  const usesMeta = source.options.some(({ path }) => isConfluentOption(path[0].name));
+  if (usesMeta && packageName !== "confluent" && ![...dependency, ...optionDependency].some((file2) => file2.endsWith(CONFLUENT_META)))
     dependency.push(CONFLUENT_META);
   return source;
 }
 function descriptorSource(name, text, isImported, what) {
   let proto;
   try {
-    proto = (0, import_protobuf3.fromBinary)(import_wkt10.FileDescriptorProtoSchema, Buffer.from(text, "base64"));
+    proto = (0, import_protobuf4.fromBinary)(import_wkt10.FileDescriptorProtoSchema, Buffer.from(text, "base64"));
   } catch {
   }
   if (proto === void 0 || proto.$unknown !== void 0 || proto.name === "" && proto.messageType.length + proto.enumType.length === 0)
@@ -4483,18 +4825,18 @@ function descriptorSource(name, text, isImported, what) {
   if (syntaxOf(proto) === void 0)
     source.fail(
       void 0,
-      "The syntax of the descriptor is not supported. Use proto2, proto3 or edition 2023."
+      "The syntax of the descriptor is not supported. Use proto2, proto3, edition 2023 or edition 2024."
     );
   if (proto.publicDependency.some((index) => proto.dependency[index] === void 0))
     source.fail(void 0, "The descriptor has a public import that is not among its imports.");
   return source;
 }
-var import_protobuf3, import_wkt10, OWN_NAME, MAX_IMPORT_DEPTH, isBase64;
+var import_protobuf4, import_wkt10, OWN_NAME, MAX_IMPORT_DEPTH, isBase64;
 var init_files = __esm({
   "schemas/formats/protobuf/files.ts"() {
     "use strict";
     init_node_20();
-    import_protobuf3 = require("@bufbuild/protobuf");
+    import_protobuf4 = require("@bufbuild/protobuf");
     import_wkt10 = require("@bufbuild/protobuf/wkt");
     init_format();
     init_built_in();
@@ -4510,9 +4852,9 @@ var init_files = __esm({
 });
 
 // schemas/formats/protobuf/print.ts
-function printFile({ proto: file2, names, registry, writtenEntries }, normalize) {
+function printFile({ proto: file2, names: names2, registry, writtenEntries }, normalize) {
   const syntax = syntaxOf(file2);
-  const nameOf3 = (reference, user) => names.shorten(reference, user, file2);
+  const nameOf3 = (reference, user) => names2.shorten(reference, user, file2);
   const optionsOf2 = (owner) => printOptions(owner, registry, (name) => nameOf3(name, owner));
   const optionLines = (owner) => optionsOf2(owner).map((option) => `option ${option};`);
   const brackets = (options) => options.length === 0 ? "" : ` [${options.join(", ")}]`;
@@ -4524,12 +4866,12 @@ function printFile({ proto: file2, names, registry, writtenEntries }, normalize)
       return movesIndex ? nestedType.filter((type2) => writtenEntries.has(type2)) : [];
     })
   );
-  function typeOf(field) {
+  function typeOf2(field) {
     return field.typeName === "" ? typeWord(field.type) : nameOf3(field.typeName, field);
   }
   function declaredBy(field) {
     if (field.type !== Type12.MESSAGE && field.type !== Type12.GROUP) return [];
-    const message = names.get(field.typeName).part;
+    const message = names2.get(field.typeName).part;
     return field.type === Type12.GROUP || message.options?.mapEntry && !staying.has(message) ? [message] : [];
   }
   function fieldLines2(field) {
@@ -4541,10 +4883,10 @@ function printFile({ proto: file2, names, registry, writtenEntries }, normalize)
     const hasLabel = field.label !== Label3.OPTIONAL || field.proto3Optional || syntax === "proto2" && !isInOneof(field);
     const label = hasLabel ? `${Label3[field.label].toLowerCase()} ` : "";
     const [declared] = declaredBy(field);
-    if (declared === void 0) return [`${label}${typeOf(field)} ${field.name} ${tail};`];
+    if (declared === void 0) return [`${label}${typeOf2(field)} ${field.name} ${tail};`];
     if (field.type === Type12.GROUP)
       return block(`${label}group ${declared.name} ${tail}`, messageBody(declared));
-    return [`map<${declared.field.map(typeOf).join(", ")}> ${field.name} ${tail};`];
+    return [`map<${declared.field.map(typeOf2).join(", ")}> ${field.name} ${tail};`];
   }
   function fieldStatements(message) {
     const declared = message.field.flatMap(declaredBy);
@@ -4588,7 +4930,8 @@ function printFile({ proto: file2, names, registry, writtenEntries }, normalize)
         printed.push(list[index].lines);
     };
     const printWaiting = () => {
-      for (const message of waiting) printed.push(block(`message ${message.name}`, messageBody(message)));
+      for (const message of waiting)
+        printed.push(block(`${visibilityOf(message)}message ${message.name}`, messageBody(message)));
       waiting = [];
     };
     for (const message of messages) {
@@ -4626,7 +4969,7 @@ function printFile({ proto: file2, names, registry, writtenEntries }, normalize)
       ({ start, end }) => rangeText(start, end, MAX_INT32)
     );
     const values2 = sorted2(type2.value, (value) => value === type2.value[0] ? -Infinity : value.number);
-    return block(`enum ${type2.name}`, [
+    return block(`${visibilityOf(type2)}enum ${type2.name}`, [
       ...optionLines(type2),
       ...reservedLines(ranges, type2.reservedName),
       ...values2.map((value) => `${value.name} = ${value.number}${brackets(optionsOf2(value))};`)
@@ -4644,10 +4987,11 @@ function printFile({ proto: file2, names, registry, writtenEntries }, normalize)
   });
   const sections = [
     [
-      syntax === "editions" ? 'edition = "2023";' : `syntax = "${syntax}";`,
+      syntax === "editions" ? `edition = "${EDITIONS.get(file2.edition)}";` : `syntax = "${syntax}";`,
       ...file2.package === "" ? [] : [`package ${file2.package};`]
     ],
     sorted2(imports, (line) => line),
+    sorted2(file2.optionDependency, (name) => name).map((name) => `import option ${quote(name)};`),
     optionLines(file2),
     ...inOrder(file2.messageType, [], extendStatements(file2.extension)),
     ...file2.enumType.map(enumLines),
@@ -4657,6 +5001,10 @@ function printFile({ proto: file2, names, registry, writtenEntries }, normalize)
   ];
   return sections.filter((lines) => lines.length > 0).map((lines) => `${lines.join("\n")}
 `).join("\n");
+}
+function visibilityOf({ visibility }) {
+  if (visibility === pb4.SymbolVisibility.VISIBILITY_EXPORT) return "export ";
+  return visibility === pb4.SymbolVisibility.VISIBILITY_LOCAL ? "local " : "";
 }
 function rangeText(first, last, most) {
   return first === last ? String(first) : `${first} to ${last >= most ? "max" : last}`;
@@ -4677,6 +5025,7 @@ var init_print2 = __esm({
     "use strict";
     init_node_20();
     pb4 = __toESM(require("@bufbuild/protobuf/wkt"), 1);
+    init_floats();
     init_options();
     init_source();
     init_tokens();
@@ -4712,12 +5061,12 @@ function readDescriptor(text, references) {
     );
   return printed;
 }
-var import_protobuf4, import_wkt11, ProtobufSchema, protobuf;
+var import_protobuf5, import_wkt11, ProtobufSchema, protobuf;
 var init_protobuf = __esm({
   "schemas/formats/protobuf/protobuf.ts"() {
     "use strict";
     init_node_20();
-    import_protobuf4 = require("@bufbuild/protobuf");
+    import_protobuf5 = require("@bufbuild/protobuf");
     import_wkt11 = require("@bufbuild/protobuf/wkt");
     init_format();
     init_codec();
@@ -4734,11 +5083,16 @@ var init_protobuf = __esm({
       print({ normalize = false } = {}) {
         return printFile(this.linked, normalize);
       }
+      /** The order of fields counts, because our writer puts them into a key's bytes in that order. */
+      identity() {
+        const { package: name, messageType } = this.linked.proto;
+        return { text: this.print(), words: [...name.split("."), ...messageType.map((message) => message.name)] };
+      }
       pretty() {
         return this.print();
       }
       serialized() {
-        return Buffer.from((0, import_protobuf4.toBinary)(import_wkt11.FileDescriptorProtoSchema, this.linked.proto)).toString("base64");
+        return Buffer.from((0, import_protobuf5.toBinary)(import_wkt11.FileDescriptorProtoSchema, this.linked.proto)).toString("base64");
       }
       problemsReading(writer) {
         return compareFiles(this.linked.file, linkedOf(writer).file).problems;
@@ -5075,7 +5429,7 @@ function mostOf({ nodes }, keyword) {
 function leastOf({ nodes }, keyword) {
   return nodes.reduce((least, node) => Math.max(least, node[keyword] ?? 0), 0);
 }
-var MAX_CHOICES, MAX_STEPS2, MAX_EXAMPLE_SIZE, fits2, membersOf2, itemsOf, Examples;
+var MAX_CHOICES, MAX_STEPS2, MAX_EXAMPLE_SIZE, fits2, membersOf3, itemsOf, Examples;
 var init_cases = __esm({
   "schemas/formats/json/cases.ts"() {
     "use strict";
@@ -5088,7 +5442,7 @@ var init_cases = __esm({
     MAX_STEPS2 = 1e5;
     MAX_EXAMPLE_SIZE = 300;
     fits2 = (nodes, json2) => faultOf({ allOf: [...nodes] }, json2, MAX_STEPS2) === void 0;
-    membersOf2 = (nodes, name) => nodes.flatMap((node) => nodesOfMember(node, name));
+    membersOf3 = (nodes, name) => nodes.flatMap((node) => nodesOfMember(node, name));
     itemsOf = (nodes, index) => nodes.flatMap((node) => nodesOfItem(node, index));
     Examples = class {
       #size = 0;
@@ -5119,7 +5473,7 @@ var init_cases = __esm({
       }
       object({ nodes }) {
         return new Map(
-          nodes.flatMap((node) => node.required ?? []).map((name) => [name, this.#one(membersOf2(nodes, name))])
+          nodes.flatMap((node) => node.required ?? []).map((name) => [name, this.#one(membersOf3(nodes, name))])
         );
       }
       array({ nodes }, length) {
@@ -5141,78 +5495,8 @@ var init_cases = __esm({
   }
 });
 
-// schemas/formats/json/defaults.ts
-function certainFor(nodes, kind) {
-  const choices = withAllOf(nodes).map(
-    (node) => (node.anyOf ?? node.oneOf ?? []).filter(
-      (choice) => withAllOf([choice]).every((part) => allows(part, kind))
-    )
-  );
-  return withAllOf([...nodes, ...choices.filter((list) => list.length === 1).flat()]);
-}
-var Defaults, NO_SCHEMA, hasParts;
-var init_defaults = __esm({
-  "schemas/formats/json/defaults.ts"() {
-    "use strict";
-    init_node_20();
-    init_exact_json();
-    init_format();
-    init_cases();
-    init_model2();
-    init_numbers();
-    Defaults = class _Defaults {
-      #forObjects;
-      #forArrays;
-      #values = /* @__PURE__ */ new Map();
-      #tupleLength;
-      /** The key is the name of a listed property, or the index of an item. */
-      #inner = /* @__PURE__ */ new Map();
-      /** The places of a recursive schema share one object. */
-      #shared;
-      /** Undefined if the schema has no default. */
-      static of(root) {
-        const nodes = /* @__PURE__ */ new Set([root]);
-        for (const node of nodes) for (const child of childrenOf(node)) nodes.add(child);
-        return [...nodes].some((node) => node.default !== void 0) ? new _Defaults([root], /* @__PURE__ */ new Map()) : void 0;
-      }
-      constructor(nodes, shared) {
-        this.#shared = shared;
-        this.#forObjects = certainFor(nodes, "object");
-        this.#forArrays = certainFor(nodes, "array");
-        this.#tupleLength = Math.max(0, ...this.#forArrays.map((node) => node.prefixItems?.length ?? 0));
-        for (const [name, property] of this.#forObjects.flatMap((node) => [...node.properties ?? []]))
-          if (this.#values.get(name) === void 0) this.#values.set(name, defaultOf3(property));
-      }
-      addTo(value, depth = 0) {
-        if (!hasParts(value)) return;
-        if (depth > MAX_JSON_DEPTH)
-          throw new DataError(`The record is nested more than ${MAX_JSON_DEPTH} levels deep.`);
-        for (const [step, part] of Array.isArray(value) ? value.entries() : Object.entries(value))
-          if (hasParts(part))
-            this.#at(typeof step === "number" ? Math.min(step, this.#tupleLength) : step).addTo(part, depth + 1);
-        if (Array.isArray(value)) return;
-        for (const [name, json2] of this.#values)
-          if (json2 !== void 0 && !Object.hasOwn(value, name)) setMember(value, name, valueOf(json2));
-      }
-      #at(step) {
-        const known = this.#inner.get(step);
-        if (known !== void 0) return known;
-        const nodes = typeof step === "number" ? itemsOf(this.#forArrays, step) : membersOf2(this.#forObjects, step);
-        if (nodes.length > 1) return new _Defaults(nodes, this.#shared);
-        const [node = NO_SCHEMA] = nodes;
-        const inner = this.#shared.get(node) ?? new _Defaults(nodes, this.#shared);
-        this.#shared.set(node, inner);
-        if (typeof step === "number" || this.#values.has(step)) this.#inner.set(step, inner);
-        return inner;
-      }
-    };
-    NO_SCHEMA = {};
-    hasParts = (value) => typeof value === "object" && value !== null && !(value instanceof JsonNumber);
-  }
-});
-
 // schemas/formats/json/codec.ts
-function jsonCodec(writer, reader, recordName) {
+function jsonCodec(writer, convert, recordName) {
   function write(json2, room) {
     const fault3 = faultOf(writer, json2);
     if (fault3 !== void 0)
@@ -5224,17 +5508,15 @@ function jsonCodec(writer, reader, recordName) {
     bytes.write(text, room);
     return bytes;
   }
-  const defaults = reader && Defaults.of(reader);
   function decode2(bytes, start) {
     const value = parseValue(textOf(bytes, start));
-    defaults?.addTo(value);
-    return value;
+    return convert === void 0 ? value : convert(value);
   }
   return {
     recordName,
     decode: decode2,
     encode: (value, room) => write(
-      orDataError(() => jsonOf(value)),
+      orDataError(() => jsonOf(value, (path) => propertiesAt(writer, path))),
       room
     ),
     fromJson: (text, room) => write(
@@ -5242,9 +5524,21 @@ function jsonCodec(writer, reader, recordName) {
       room
     ),
     toJson: (bytes, start) => printJson(
-      orDataError(() => defaults ? jsonOf(decode2(bytes, start)) : parseJson(textOf(bytes, start)))
+      orDataError(() => convert ? jsonOf(decode2(bytes, start)) : parseJson(textOf(bytes, start)))
     )
   };
+}
+function propertiesAt(root, path) {
+  let nodes = withBranches([root]);
+  for (const step of path)
+    nodes = withBranches(typeof step === "number" ? itemsOf(nodes, step) : membersOf3(nodes, step));
+  const lists = nodes.flatMap((node) => node.properties ?? []);
+  return lists.length === 0 ? void 0 : new Set(lists.flatMap((list) => [...list.keys()]));
+}
+function withBranches(nodes) {
+  const all = new Set(nodes);
+  for (const node of all) for (const branch of besideOf(node)) all.add(branch);
+  return [...all];
 }
 function parseValue(text) {
   try {
@@ -5274,7 +5568,8 @@ var init_codec2 = __esm({
     import_node_buffer4 = __toESM(require_node_buffer(), 1);
     init_exact_json();
     init_format();
-    init_defaults();
+    init_cases();
+    init_model2();
     init_numbers();
     init_validate();
     LONG_NUMBER = /\d[\d.]{15}|\d[eE][+-]?\d{3,}(?:[\s,\]}]|$)/;
@@ -5459,12 +5754,12 @@ var init_limits = __esm({
 function note(answers, { a, b }, isSame) {
   answers.set(a, (answers.get(a) ?? /* @__PURE__ */ new Map()).set(b, isSame));
 }
-var entriesOf, Sameness;
+var entriesOf2, Sameness;
 var init_sameness = __esm({
   "schemas/formats/json/sameness.ts"() {
     "use strict";
     init_node_20();
-    entriesOf = (part) => part instanceof Map ? part : new Map(Object.entries(part));
+    entriesOf2 = (part) => part instanceof Map ? part : new Map(Object.entries(part));
     Sameness = class {
       #known = /* @__PURE__ */ new Map();
       of(first, second) {
@@ -5477,7 +5772,7 @@ var init_sameness = __esm({
           if (known === true) continue;
           if (known === false || typeof a !== "object" || typeof b !== "object" || a === null || b === null)
             return this.#differs(pair);
-          const [ours, theirs] = [entriesOf(a), entriesOf(b)];
+          const [ours, theirs] = [entriesOf2(a), entriesOf2(b)];
           if (ours.size !== theirs.size || a.constructor !== b.constructor) return this.#differs(pair);
           note(assumed, pair, true);
           entered.push(pair);
@@ -5673,10 +5968,10 @@ var init_compare3 = __esm({
             return found.guesses(examples).map((guess) => new Map(others2).set(name, guess));
           }
         });
-        const names = /* @__PURE__ */ new Set([...listed, ...reader.properties?.keys() ?? []]);
-        for (const name of names) {
+        const names2 = /* @__PURE__ */ new Set([...listed, ...reader.properties?.keys() ?? []]);
+        for (const name of names2) {
           if (breaks.length > MAX_PROBLEMS) break;
-          const [readers, writers] = [nodesOfMember(reader, name), membersOf2(nodes, name)];
+          const [readers, writers] = [nodesOfMember(reader, name), membersOf3(nodes, name)];
           const inner = readers.flatMap((node) => this.nodes(node, writers));
           if (inner.length === 0) continue;
           const isClosed = readers.some(isFalse);
@@ -5706,7 +6001,7 @@ var init_compare3 = __esm({
         const isMap = listed.size === 0 && nodes.some((node) => Object.keys(node.additionalProperties ?? {}).length > 0);
         if (rest.length > 0 && (!this.#isLenient || isMap)) {
           let unlisted = "other";
-          while (names.has(unlisted)) unlisted += "_";
+          while (names2.has(unlisted)) unlisted += "_";
           if (isMap)
             breaks.push(...rest.map((found) => ({ ...inside(unlisted, found), path: ["*", ...found.path] })));
           else
@@ -5717,7 +6012,7 @@ var init_compare3 = __esm({
             });
         }
         for (const [name, dependent] of reader.dependentSchemas ?? []) {
-          if (membersOf2(nodes, name).some(isFalse)) continue;
+          if (membersOf3(nodes, name).some(isFalse)) continue;
           const writers = nodes.flatMap((node) => node.dependentSchemas?.get(name) ?? []);
           if (this.#under(dependent, written, { allOf: writers, required: [name] }).length > 0)
             breaks.push(
@@ -5789,6 +6084,140 @@ var init_compare3 = __esm({
       }
     };
     kindsByNode = /* @__PURE__ */ new WeakMap();
+  }
+});
+
+// schemas/formats/json/connect.ts
+function withoutNull(json2) {
+  const choices = objectOf(json2).get("oneOf");
+  const others2 = Array.isArray(choices) ? choices.filter((one) => objectOf(one).get("type") !== "null") : [];
+  return objectOf(others2.length === 1 ? others2[0] : json2);
+}
+function isStruct(schema) {
+  const properties = [...objectOf(withoutNull(schema).get("properties")).values()];
+  return properties.length > 0 && properties.every((property) => objectOf(property).has("connect.index"));
+}
+function meaningIn(schema) {
+  if (!schema.has("connect.type") || !["integer", "string"].includes(schema.get("type")))
+    return void 0;
+  return meaningOf(schema.get("title"), objectOf(schema.get("connect.parameters")).get("scale"));
+}
+function changesOf2(reader, writer) {
+  const misreadings = [];
+  function compare(readJson, writtenJson, path) {
+    const [read2, written] = [withoutNull(readJson), withoutNull(writtenJson)];
+    if (read2 === NOTHING || written === NOTHING) return void 0;
+    const [from, to] = [meaningIn(written), meaningIn(read2)];
+    misreadings.push(...misreadingOf(path, from, to));
+    const change = meaningChange(from, to);
+    if (change !== void 0)
+      return (value) => {
+        const converted2 = value === null ? null : change.convert(value);
+        if (converted2 !== void 0) return converted2;
+        throw new DataError(`The ${path === "" ? "record" : `field ${path}`} ${change.refusal}.`);
+      };
+    const keyword = written.has("items") ? "items" : "additionalProperties";
+    const ofItems = compare(read2.get(keyword), written.get(keyword), `${path}[]`);
+    const ofProperties = new Map(
+      Array.from(objectOf(written.get("properties")), ([name, property]) => [
+        name,
+        compare(objectOf(read2.get("properties")).get(name), property, path === "" ? name : `${path}.${name}`)
+      ])
+    );
+    if (![ofItems, ...ofProperties.values()].some(Boolean)) return void 0;
+    return (value) => {
+      if (typeof value !== "object" || value === null) return value;
+      for (const [name, member] of Object.entries(value)) {
+        const convert = ofProperties.has(name) ? ofProperties.get(name) : ofItems;
+        if (convert !== void 0) setMember(value, name, convert(member));
+      }
+      return value;
+    };
+  }
+  return { convert: compare(reader, writer, ""), misreadings };
+}
+var NOTHING, objectOf;
+var init_connect = __esm({
+  "schemas/formats/json/connect.ts"() {
+    "use strict";
+    init_node_20();
+    init_exact_json();
+    init_format();
+    init_meaning();
+    NOTHING = /* @__PURE__ */ new Map();
+    objectOf = (json2) => json2 instanceof Map ? json2 : NOTHING;
+  }
+});
+
+// schemas/formats/json/defaults.ts
+function certainFor(nodes, kind) {
+  const choices = withAllOf(nodes).map(
+    (node) => (node.anyOf ?? node.oneOf ?? []).filter(
+      (choice) => withAllOf([choice]).every((part) => allows(part, kind))
+    )
+  );
+  return withAllOf([...nodes, ...choices.filter((list) => list.length === 1).flat()]);
+}
+var Defaults, NO_SCHEMA, hasParts;
+var init_defaults = __esm({
+  "schemas/formats/json/defaults.ts"() {
+    "use strict";
+    init_node_20();
+    init_exact_json();
+    init_format();
+    init_cases();
+    init_model2();
+    init_numbers();
+    Defaults = class _Defaults {
+      #forObjects;
+      #forArrays;
+      #values = /* @__PURE__ */ new Map();
+      #tupleLength;
+      /** The key is the name of a listed property, or the index of an item. */
+      #inner = /* @__PURE__ */ new Map();
+      /** The places of a recursive schema share one object. */
+      #shared;
+      /** Undefined if the schema has no default. */
+      static of(root) {
+        const nodes = /* @__PURE__ */ new Set([root]);
+        for (const node of nodes) for (const child of childrenOf(node)) nodes.add(child);
+        return [...nodes].some((node) => node.default !== void 0) ? new _Defaults([root], /* @__PURE__ */ new Map()) : void 0;
+      }
+      constructor(nodes, shared) {
+        this.#shared = shared;
+        this.#forObjects = certainFor(nodes, "object");
+        this.#forArrays = certainFor(nodes, "array");
+        this.#tupleLength = Math.max(0, ...this.#forArrays.map((node) => node.prefixItems?.length ?? 0));
+        const required = new Set(this.#forObjects.flatMap((node) => node.required ?? []));
+        for (const [name, property] of this.#forObjects.flatMap((node) => [...node.properties ?? []]))
+          if (this.#values.get(name) === void 0)
+            this.#values.set(name, required.has(name) ? defaultOf3(property) : void 0);
+      }
+      addTo(value, depth = 0) {
+        if (!hasParts(value)) return;
+        if (depth > MAX_JSON_DEPTH)
+          throw new DataError(`The record is nested more than ${MAX_JSON_DEPTH} levels deep.`);
+        for (const [step, part] of Array.isArray(value) ? value.entries() : Object.entries(value))
+          if (hasParts(part))
+            this.#at(typeof step === "number" ? Math.min(step, this.#tupleLength) : step).addTo(part, depth + 1);
+        if (Array.isArray(value)) return;
+        for (const [name, json2] of this.#values)
+          if (json2 !== void 0 && !Object.hasOwn(value, name)) setMember(value, name, valueOf(json2));
+      }
+      #at(step) {
+        const known = this.#inner.get(step);
+        if (known !== void 0) return known;
+        const nodes = typeof step === "number" ? itemsOf(this.#forArrays, step) : membersOf3(this.#forObjects, step);
+        if (nodes.length > 1) return new _Defaults(nodes, this.#shared);
+        const [node = NO_SCHEMA] = nodes;
+        const inner = this.#shared.get(node) ?? new _Defaults(nodes, this.#shared);
+        this.#shared.set(node, inner);
+        if (typeof step === "number" || this.#values.has(step)) this.#inner.set(step, inner);
+        return inner;
+      }
+    };
+    NO_SCHEMA = {};
+    hasParts = (value) => typeof value === "object" && value !== null && !(value instanceof JsonNumber);
   }
 });
 
@@ -5880,7 +6309,7 @@ function readKeywords(node, schema, place, draft, nodeOf) {
   }
   const listOf2 = (item) => (json2, at) => Array.isArray(json2) ? json2.map((member, index) => item(member, at + pointerStep(index))) : wrong(at, json2, "an array");
   const mapOf = (item) => (json2, at) => json2 instanceof Map ? new Map(Array.from(json2, ([name, member]) => [name, item(member, at + pointerStep(name))])) : wrong(at, json2, "an object");
-  const names = (json2, at) => Array.isArray(json2) ? listOf2(string)(json2, at) : wrong(at, json2, "an array with the names of properties");
+  const names2 = (json2, at) => Array.isArray(json2) ? listOf2(string)(json2, at) : wrong(at, json2, "an array with the names of properties");
   const types3 = read2(
     "type",
     (json2, at) => Array.isArray(json2) && json2.length > 0 ? listOf2(type)(json2, at) : [type(json2, at)]
@@ -5920,7 +6349,7 @@ function readKeywords(node, schema, place, draft, nodeOf) {
     "uniqueItems",
     read2("uniqueItems", (json2, at) => typeof json2 === "boolean" ? json2 : wrong(at, json2, "true or false"))
   );
-  set("required", read2("required", names));
+  set("required", read2("required", names2));
   const isOldTuple = Array.isArray(schema.get("items"));
   if (isOldTuple && (draft === 2020 || schema.has("prefixItems")))
     wrong(`${place}/items`, schema.get("items"), "one schema. The array belongs into prefixItems");
@@ -5940,7 +6369,7 @@ function readKeywords(node, schema, place, draft, nodeOf) {
       child
     ])
   );
-  const dependent = (json2, at) => Array.isArray(json2) ? { required: names(json2, at) } : nodeOf(json2, at);
+  const dependent = (json2, at) => Array.isArray(json2) ? { required: names2(json2, at) } : nodeOf(json2, at);
   for (const keyword of ["dependencies", "dependentRequired", "dependentSchemas"]) {
     for (const [name, child] of read2(keyword, mapOf(dependent)) ?? []) {
       const earlier = (node.dependentSchemas ??= /* @__PURE__ */ new Map()).get(name);
@@ -6037,8 +6466,8 @@ function parseSchema2(text, references) {
   }
   function follow(keyword, ref, scope, from) {
     const fail2 = (right) => wrong(`${from}/${keyword}`, ref, right);
-    const [relative = "", encoded2 = ""] = ref.split("#");
-    const fragment = decode(encoded2);
+    const [relative = "", encoded = ""] = ref.split("#");
+    const fragment = decode(encoded);
     if (keyword !== "$ref" && dynamicAnchors.filter((anchor) => anchor === fragment).length > 1)
       fail2("the address of one schema, but several schemas have that anchor. Use $ref");
     const document = targets.get(addressOf(relative, scope.address)) ?? byName.get(relative) ?? fail2(
@@ -6161,8 +6590,18 @@ __export(json_exports, {
   JsonSchema: () => JsonSchema,
   json: () => json
 });
-function rootOf2(schema) {
-  if (schema instanceof JsonSchema) return schema.root;
+function conversionOf(reader, writer) {
+  const { convert } = changesOf2(reader.json, writer.json);
+  const defaults = Defaults.of(reader.root);
+  if (defaults === void 0 || new Sameness().of(reader.root, writer.root)) return convert;
+  return (written) => {
+    const value = convert === void 0 ? written : convert(written);
+    defaults.addTo(value);
+    return value;
+  };
+}
+function checked(schema) {
+  if (schema instanceof JsonSchema) return schema;
   throw new SchemaError(`One schema has the type JSON, and the other has the type ${schema.type}.`);
 }
 var JsonSchema, json;
@@ -6174,7 +6613,10 @@ var init_json2 = __esm({
     init_format();
     init_codec2();
     init_compare3();
+    init_connect();
+    init_defaults();
     init_parse3();
+    init_sameness();
     JsonSchema = class {
       type = "JSON";
       /** The schema as it was written. */
@@ -6188,15 +6630,27 @@ var init_json2 = __esm({
       print({ normalize = false } = {}) {
         return printJson(this.json, { sortsNames: normalize });
       }
+      identity() {
+        const text = this.print({ normalize: true });
+        return { text, words: wordsOfJson(text) };
+      }
       pretty() {
         return printJson(this.json, { indent: 2 });
       }
-      problemsReading(writer, { isLenient = false } = {}) {
-        return compareSchemas(this.root, rootOf2(writer), isLenient);
+      problemsReading(writer, options) {
+        const written = checked(writer);
+        return compareSchemas(this.root, written.root, options?.isLenient ?? isStruct(written.json));
+      }
+      misreadings(writer) {
+        return changesOf2(this.json, checked(writer).json).misreadings;
       }
       codec({ reader } = {}) {
         const title = this.json instanceof Map ? this.json.get("title") : void 0;
-        return jsonCodec(this.root, reader && rootOf2(reader), typeof title === "string" ? title : void 0);
+        return jsonCodec(
+          this.root,
+          reader && conversionOf(checked(reader), this),
+          typeof title === "string" ? title : void 0
+        );
       }
     };
     json = { parse: (text, references) => new JsonSchema(text, references) };
@@ -7376,6 +7830,7 @@ __export(api_exports, {
   SchemaRegistry: () => SchemaRegistry,
   avro: () => avro2,
   jsonSchema: () => jsonSchema,
+  messageNameOf: () => messageNameOf,
   protobuf: () => protobuf2,
   registryOptionsOf: () => registryOptionsOf,
   schemaIdOf: () => schemaIdOf
@@ -7383,6 +7838,16 @@ __export(api_exports, {
 module.exports = __toCommonJS(api_exports);
 init_node_20();
 init_format();
+
+// schemas/serdes/message-names.ts
+init_node_20();
+var names = /* @__PURE__ */ new WeakMap();
+function rememberMessageName(value, name) {
+  if (typeof value === "object" && value !== null) names.set(value, name);
+}
+function messageNameOf(value) {
+  return names.get(value);
+}
 
 // schemas/serdes/registry-client.ts
 init_node_20();
@@ -7452,7 +7917,7 @@ function checkedOptions(rules, options, onWarning) {
       continue;
     if (kind === void 0) warn(aboutUnknown(rules, options, name, value));
     const [rule, fits3] = KINDS3[kind ?? "own"];
-    result[name] = fits3(value) ? value : meaningOf(value, kind);
+    result[name] = fits3(value) ? value : meaningOf2(value, kind);
     if (fits3(value)) continue;
     const problem = `The option ${name} of ${rules.owner} is ${shown(value, kind)}. It must be ${rule}.`;
     if (result[name] === void 0) throw new RangeError(problem);
@@ -7469,14 +7934,14 @@ function shown(value, kind) {
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   return typeof value === "string" && kind !== "object" ? JSON.stringify(value) : kindOf3(value);
 }
-function meaningOf(value, kind) {
+function meaningOf2(value, kind) {
   if (kind === "flag" && [null, 0, 1, "", "1", "true"].includes(value)) return Boolean(value);
   return kind === "number" && typeof value === "string" && /^-?\d+$/.test(value) ? Number(value) : void 0;
 }
 function aboutUnknown(rules, options, name, value) {
   const plain = (text) => text.toLowerCase().replaceAll(/[._-]/g, "");
   const known = Object.keys(rules.kinds);
-  const foreign = rules.foreign?.find(({ names }) => names.test(plain(name)));
+  const foreign = rules.foreign?.find(({ names: names2 }) => names2.test(plain(name)));
   const write = foreign?.write ?? known.find((one) => plain(one).startsWith(plain(name))) ?? nearestKey(name, known);
   const advice = write === void 0 ? `Its options are ${known.join(", ")}.` : `Write ${write}.`;
   if (foreign?.harms?.(value, options))
@@ -7896,23 +8361,36 @@ var FETCHES_AT_ONCE = 8;
 function schemaIdOf(bytes) {
   return bytes && bytes.length >= HEADER_BYTES && bytes[0] === 0 && bytes[1] < 128 ? bytes.readInt32BE(1) : void 0;
 }
-function withSchemaId(id, encoded2) {
-  encoded2[0] = 0;
-  encoded2.writeInt32BE(id, 1);
-  return encoded2;
+function withSchemaId(id, encoded) {
+  encoded[0] = 0;
+  encoded.writeInt32BE(id, 1);
+  return encoded;
 }
-async function parseWithReferences(registry, { type: type2, text, references }, signal) {
+async function parseWithReferences(registry, { type: type2, text, references }, signal, warn) {
   const texts = /* @__PURE__ */ new Map();
+  const names2 = /* @__PURE__ */ new Set();
   const seen = /* @__PURE__ */ new Set();
   const fetch = ({ subject, version }) => registry.version(subject, version === -1 ? "latest" : version, { deleted: version !== -1, signal });
   async function add(list) {
     for (const reference of list) {
-      if (seen.has(reference.name)) continue;
-      if (seen.add(reference.name).size > MAX_REFERENCES)
+      const { name } = reference;
+      const key = JSON.stringify([
+        name,
+        "text" in reference ? reference.text : [reference.subject, reference.version]
+      ]);
+      if (seen.has(key)) continue;
+      if (seen.add(key).size > MAX_REFERENCES)
         throw new SchemaError(`The schema has more than ${MAX_REFERENCES} references.`);
+      if (names2.has(name)) {
+        warn?.(
+          `The schema's references name ${name} in two different ways, and only the first one counts. Use the same version in all references.`
+        );
+        continue;
+      }
+      names2.add(name);
       const found = "text" in reference ? reference : await fetch(reference);
       await add(found.references);
-      texts.set(reference.name, found.text);
+      texts.set(name, found.text);
     }
   }
   await add(references);
@@ -8026,10 +8504,10 @@ async function writerOf2(registry, type2, options, destination, signal) {
   const found = id === void 0 ? await registry.version(subject(), "latest", { signal }) : { ...await registry.schema(id, { signal }), id };
   if (type2 !== void 0 && found.type !== type2)
     throw new SchemaError(`The schema ${found.id} has the type ${found.type}, and not ${type2}.`);
-  const schema = await parseWithReferences(registry, found, signal);
+  const schema = await parseWithReferences(registry, found, signal, warn);
   return { id: found.id, source: found, schema, codec: schema.codec({ message, warn }) };
 }
-function ownSchemaOf(registry, type2, { schema, references = [] }, signal) {
+function ownSchemaOf(registry, type2, { schema, references = [], onWarning }, signal) {
   const withText = (given, list = [], depth = 0) => {
     if (depth > MAX_REFERENCE_DEPTH) throw new SchemaError("The references of the schema form a circle.");
     return {
@@ -8039,7 +8517,7 @@ function ownSchemaOf(registry, type2, { schema, references = [] }, signal) {
       )
     };
   };
-  return parseWithReferences(registry, { type: type2, ...withText(schema, references) }, signal);
+  return parseWithReferences(registry, { type: type2, ...withText(schema, references) }, signal, onWarning);
 }
 function textOf3(schema) {
   if (ArrayBuffer.isView(schema)) return new TextDecoder().decode(schema);
@@ -8074,7 +8552,7 @@ async function placed(registry, subject, source, {
   } catch (error) {
     if (!hasCode(error, NO_SUCH_SUBJECT, NO_SUCH_SCHEMA)) throw error;
     if (autoRegister) {
-      const isJudged = onWarning && source.type !== "JSON" && hasCode(error, NO_SUCH_SCHEMA);
+      const isJudged = onWarning && hasCode(error, NO_SUCH_SCHEMA);
       const warnings = isJudged ? await misreadingsOf(registry, subject, source, signal) : [];
       const id = await registry.register(subject, source, { normalize, signal });
       for (const warning of warnings) onWarning(warning);
@@ -8091,9 +8569,9 @@ async function misreadingsOf(registry, subject, source, signal) {
   try {
     const latest = await registry.version(subject, "latest", { signal });
     const fresh = await parseWithReferences(registry, source, signal);
-    const found = fresh.misreadings?.(await parseWithReferences(registry, latest, signal)) ?? [];
+    const found = fresh.misreadings(await parseWithReferences(registry, latest, signal));
     return found.map(
-      (text) => `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Go back to the former type, unless each consumer reads a record with its writer's schema.`
+      (text) => `The subject ${subject} has a new version. ${withVersions(text, latest.version)} Undo that change, unless each consumer reads a record with its writer's schema.`
     );
   } catch (error) {
     if (error instanceof RegistryError || error instanceof SchemaError) return [];
@@ -8117,21 +8595,22 @@ function subjectOf({ subject, strategy = "topic" }, { topic, part }, recordName)
 
 // schemas/serdes/reader.ts
 function readersOf(registry, type2, options) {
-  const { references, reader: schema = options.schema } = options;
+  const { references, onWarning, reader: schema = options.schema } = options;
   let reader;
   return new WriterSchemas(registry, async (writer, id) => {
     if (writer.type !== type2)
       throw new DataError(
         `The bytes name the schema ${id}, which has the type ${writer.type}. This serde reads ${type2}.`
       );
-    if (schema !== void 0) reader ??= await ownSchemaOf(registry, type2, { schema, references });
-    return writer.codec({ reader, warn: options.onWarning });
+    if (schema !== void 0) reader ??= await ownSchemaOf(registry, type2, { schema, references, onWarning });
+    return writer.codec({ reader, warn: onWarning });
   });
 }
 
 // schemas/serdes/in-streams.ts
 var EARLY_VERSIONS = 20;
 var MAX_MISSED_IDS = 1e3;
+var IF_MEANT = "If you mean it, give the serde its schema also as the option reader.";
 var InStreams = class {
   misses = 0;
   #registry;
@@ -8146,6 +8625,8 @@ var InStreams = class {
   #offlineWriter;
   #offlineReaders;
   #isOpen = false;
+  /** The serde reads an input, and writes an output or a store. */
+  #passesOn = false;
   constructor(registry, type2, options, readers, warnings) {
     this.#warnings = warnings;
     this.#registry = registry;
@@ -8200,18 +8681,23 @@ var InStreams = class {
   decode(bytes) {
     const codec = this.#codecOf(bytes);
     const value = codec.decode(bytes, HEADER_BYTES);
-    if (this.#isOpen && this.#options.reader === void 0) this.#warnOfLoss(codec, bytes);
+    const name = codec.recordNameOf?.(bytes, HEADER_BYTES);
+    if (name !== void 0) rememberMessageName(value, name);
+    if (this.#options.reader === void 0) this.#checkLoss(codec, bytes, name);
     return value;
   }
   /** An application that only filters seems to pass its records on as they were. But it writes them with its own schema. */
-  #warnOfLoss(codec, bytes) {
-    if (this.#warnedOf.has(codec)) return;
-    const own = this.#writer?.codec.recordName;
-    const name = own && codec.recordNameOf?.(bytes, HEADER_BYTES);
-    const loss = codec.dropped?.length ? `The serde's schema lacks ${codec.dropped.join(", ")} of the schema ${schemaIdOf(bytes)}. The application loses that in each record that it writes again. Extend the serde's schema.` : name !== void 0 && name !== own ? `A record is a ${name}, but its serde writes each value as a ${own}. Give each message its own serde.` : void 0;
-    if (loss === void 0) return;
+  #checkLoss(codec, bytes, name) {
+    const own = (this.#writer ?? this.#offlineWriter)?.codec.recordName;
+    if (this.#passesOn && name !== void 0 && name !== own)
+      throw new DataError(
+        `The record is a ${name}, but its serde writes each value as a ${own}. Read the topic with protobuf(registry), split the stream by messageNameOf(value), and write each part with a serde that has the option message. ${IF_MEANT}`
+      );
+    if (!this.#isOpen || !codec.dropped?.length || this.#warnedOf.has(codec)) return;
     this.#warnedOf.add(codec);
-    this.#warnings.warn(`${loss} If you mean it, give the serde its schema also as the option reader.`);
+    this.#warnings.warn(
+      `The serde's schema lacks ${codec.dropped.join(", ")} of the schema ${schemaIdOf(bytes)}. The application loses that in each record that it writes again. Extend the serde's schema. ${IF_MEANT}`
+    );
   }
   #codecOf(bytes) {
     const id = schemaIdOf(bytes) ?? -1;
@@ -8235,6 +8721,7 @@ var InStreams = class {
     const having = (...roles) => uses.filter(({ role }) => roles.includes(role));
     const [outputs, internals, inputs] = [having("output"), having("internal"), having("input", "table")];
     const [written] = [...outputs, ...internals];
+    this.#passesOn ||= inputs.length > 0 && written !== void 0;
     const canWrite = options.schema !== void 0 || options.id !== void 0 || options.useLatest;
     if (written === void 0) {
       const keys = inputs.find(({ part }) => part === "key");
@@ -8354,14 +8841,14 @@ var SchemaSerde = class {
   encoderFor(topic) {
     const known = this.#encoders.get(topic);
     if (known !== void 0) return known;
-    const made = this.#writerFor(topic).then((writer) => (value) => encoded(writer, value));
+    const made = this.#writerFor(topic).then((writer) => (value) => this.#encode(writer, value));
     made.catch(() => this.#encoders.delete(topic));
     shorten(this.#encoders.set(topic, made), MAX_CACHED_TOPICS);
     return made;
   }
   async deserialize(bytes, { signal } = {}) {
     if (bytes === null || bytes === void 0) return null;
-    if (!this.#readers.isPrepared(checked(bytes))) await this.#readers.prepare([bytes], signal);
+    if (!this.#readers.isPrepared(checked2(bytes))) await this.#readers.prepare([bytes], signal);
     return this.decode(bytes);
   }
   /** Fetches the schemas of these records for `decode`. A bad record does not make it reject. */
@@ -8374,11 +8861,20 @@ var SchemaSerde = class {
   }
   /** Throws a DataError for a bad record. Outside of Streams, `prepare` must have seen the record. */
   decode(bytes) {
-    return this.#inStreams.decode(checked(bytes));
+    return this.#inStreams.decode(checked2(bytes));
   }
   /** Only for Streams, which tells the serde its topics. Other programs call `serialize` or `encoderFor`. */
   encode(value) {
-    return encoded(this.#inStreams.writer(), value);
+    return this.#encode(this.#inStreams.writer(), value);
+  }
+  #encode({ id, codec }, value) {
+    const { message, reader, onWarning } = this.#options;
+    const name = codec.recordNames && (message ?? reader) === void 0 ? messageNameOf(value) : void 0;
+    if (name !== void 0 && name !== codec.recordName && codec.recordNames.includes(name))
+      onWarning(
+        `A value was read as a ${name}, but is written as a ${codec.recordName}, the first message of the schema. Give the writing serde the option message.`
+      );
+    return withSchemaId(id, codec.encode(value, HEADER_BYTES));
   }
   async #writerFor(topic) {
     if (typeof topic !== "string" || topic === "")
@@ -8391,10 +8887,7 @@ var SchemaSerde = class {
     return writerOf2(this.#registry, this.#type, this.#options, { topic, part });
   }
 };
-function encoded({ id, codec }, value) {
-  return withSchemaId(id, codec.encode(value, HEADER_BYTES));
-}
-function checked(bytes) {
+function checked2(bytes) {
   if (Buffer.isBuffer(bytes)) return bytes;
   throw new TypeError(`A serde reads a Buffer, such as record.value, but got ${kindOf3(bytes)}.`);
 }
@@ -8457,6 +8950,7 @@ function jsonSchema(registry, options = {}) {
   SchemaRegistry,
   avro,
   jsonSchema,
+  messageNameOf,
   protobuf,
   registryOptionsOf,
   schemaIdOf

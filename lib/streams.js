@@ -167,6 +167,7 @@ __export(api_exports, {
   StreamsError: () => StreamsError,
   TestDriver: () => TestDriver,
   bytes: () => bytes,
+  captured: () => captured,
   double: () => double,
   int: () => int,
   json: () => json,
@@ -388,7 +389,10 @@ function exactNumber(value, source, wantsBigints) {
   const digitsOf = (number) => number.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
   const digits = digitsOf(source);
   const isSame = digits === digitsOf(String(value)) || !isWhole && digits.length <= 100 && digits === digitsOf(value.toPrecision(digits.length));
-  if (isSame) return value;
+  return isSame ? value : void 0;
+}
+function refuseNumber(value, source) {
+  const isWhole = /^-?\d+$/.test(source);
   throw new RangeError(
     `JavaScript would change the number ${source.slice(0, 60)} to ${value}. ${isWhole ? "To keep it, use json({ largeNumbers: 'bigint' })" : "To keep it, use your own serde"}. To accept the change, use json({ largeNumbers: 'round' }).`
   );
@@ -399,7 +403,7 @@ function parseJson(given, largeNumbers = "round") {
     if (largeNumbers === "round" || !MAYBE_LARGE.test(written)) return JSON.parse(written);
     return ExactJson.parse(
       written,
-      (_name, value, { source }) => typeof value === "number" ? exactNumber(value, source, largeNumbers === "bigint") : value
+      (_name, value, { source }) => typeof value === "number" ? exactNumber(value, source, largeNumbers === "bigint") ?? refuseNumber(value, source) : value
     );
   } catch (error) {
     if (error instanceof RangeError) throw error;
@@ -471,14 +475,14 @@ function json(first, second) {
     return serde;
   });
 }
-function jsonInState(write2, parse, check) {
+function jsonInState(write2, parse2, check) {
   function decode2(given) {
     try {
-      const revived = check?.(parse(given));
+      const revived = check?.(parse2(given));
       if (typeof revived === "object" && write2(revived, false) === given.toString()) return revived;
     } catch {
     }
-    return parse(given);
+    return parse2(given);
   }
   function encode2(value) {
     try {
@@ -492,15 +496,19 @@ function jsonInState(write2, parse, check) {
   return { encode: encode2, decode: decode2 };
 }
 var JSON_MARK = 255;
-var internal = withKeyForm((isKey) => ({
-  encode(value) {
-    if (typeof value === "string" && value.isWellFormed()) return value;
-    const encoded = import_node_buffer2.Buffer.from(` ${jsonOf(value, isKey, true)}`);
-    encoded[0] = JSON_MARK;
-    return encoded;
-  },
-  decode: (given) => given[0] === JSON_MARK ? parseJson(given.subarray(1)) : utf8Of(given, "text")
-}));
+function markedJson(write2, largeNumbers) {
+  return {
+    encode(value) {
+      if (typeof value === "string" && value.isWellFormed()) return value;
+      const encoded = import_node_buffer2.Buffer.from(` ${write2(value)}`);
+      encoded[0] = JSON_MARK;
+      return encoded;
+    },
+    decode: (given) => given[0] === JSON_MARK ? parseJson(given.subarray(1), largeNumbers) : utf8Of(given, "text")
+  };
+}
+var internal = withKeyForm((isKey) => markedJson((value) => jsonOf(value, isKey, true), "round"));
+var capturedKey = markedJson((key) => jsonOf(key, true, false, true), "bigint");
 function withoutMark(given) {
   try {
     return given[0] === JSON_MARK && internal.decode(given) !== void 0 ? given.subarray(1) : given;
@@ -522,6 +530,10 @@ var textOrJson = withKeyForm((isKey) => ({
     }
   }
 }));
+var capturedKeyInOutput = {
+  ...textOrJson,
+  encode: (key) => typeof key === "string" ? key : jsonOf(key, true, false, true)
+};
 var WindowedSerde = class {
   inner;
   /** Sessions have no size. */
@@ -562,6 +574,7 @@ function isSerde(given) {
 }
 function forOutput(serde) {
   if (serde instanceof WindowedSerde) return new WindowedSerde(forOutput(serde.inner), serde.sizeMs);
+  if (serde === capturedKey) return capturedKeyInOutput;
   if (serde === internalKey) return forKeys(textOrJson);
   return serde === internal ? textOrJson : serde;
 }
@@ -600,8 +613,8 @@ function withSerdes(flow, { key = flow.key, value = flow.value }) {
 function withDefaultKey(flow, key) {
   return flow.key === internalKey ? { ...flow, key } : flow;
 }
-function read(graph, name, topics, { key = text, value = text, timestamp }) {
-  const node = graph.add({ kind: "source", name, topics, key, value, timestamp });
+function read(graph, name, topics, { key = text, value = text, timestamp, table }) {
+  const node = graph.add({ kind: "source", name, topics, key, value, timestamp, table });
   return { graph, node, key, value, sources: [node], placedBy: [placementOf(key)], gates: [] };
 }
 function step(from, name, operator, stores) {
@@ -927,6 +940,25 @@ var RetainedRows = class {
   }
 };
 
+// streams/operators/failed-rows.ts
+init_node_20();
+function attempt(context, compute) {
+  try {
+    return compute();
+  } catch (error) {
+    context.fail(error);
+    return void 0;
+  }
+}
+function attemptAgain(context, compute) {
+  try {
+    return compute();
+  } catch (error) {
+    if (!context.skipsFailures || error instanceof StreamsError || lacksSchema(error)) throw error;
+    return void 0;
+  }
+}
+
 // streams/operators/tables.ts
 var NOT_FOUND = { value: null, timestamp: -1 };
 var EXPIRED = { value: null, timestamp: -1 };
@@ -1053,12 +1085,13 @@ function derive(parent, kind, to, settings) {
   return {
     ...parent,
     isComputed: parent.isComputed || kind === "MAPVALUES",
-    flow: step(from, name, ({ forward }) => (record) => {
+    flow: step(from, name, (context) => (record) => {
       const change = record.value;
-      const value2 = valueOf(change.value, record.key);
-      const former = sendsFormer ? valueOf(change.former, record.key) : null;
-      if (savesTombstones && sendsFormer && value2 === null && former === null) return;
-      forward(withValue(record, { value: value2, former }));
+      const value2 = attempt(context, () => valueOf(change.value, record.key));
+      const former = sendsFormer ? attemptAgain(context, () => valueOf(change.former, record.key)) ?? null : null;
+      if (former === null && (value2 === void 0 || savesTombstones && sendsFormer && value2 === null))
+        return;
+      context.forward(withValue(record, { value: value2 ?? null, former }));
     }),
     sendFormer: (mayAddStore) => sendsFormer ||= parent.sendFormer(mayAddStore),
     view() {
@@ -1263,16 +1296,16 @@ function inHashOrder(items, nameOf3) {
   return items.toSorted((a, b) => bucketOf(a) - bucketOf(b));
 }
 
+// streams/topology/lineage.ts
+init_node_20();
+var import_node_crypto = __toESM(require_node_crypto(), 1);
+
 // streams/topology/order.ts
 init_node_20();
 function ordersOf(groups) {
   const all = groups.flat();
-  const writers = new Map(all.flatMap((node) => node.plan.kind === "sink" ? [[node.plan.topic, node]] : []));
   const parents = (node) => node.parents;
-  const feeding = (node) => [
-    ...node.parents,
-    ...topicsOf(node).flatMap((topic) => writers.get(topic) ?? [])
-  ];
+  const feeding = feedingOf(all);
   const before = new Map(all.map((node) => [node, reached([node], feeding)]));
   const upstream = (nodes) => new Set(nodes.flatMap((node) => [...before.get(node)]));
   const having = (trait) => all.filter(({ traits }) => traits[trait] !== void 0);
@@ -1283,7 +1316,14 @@ function ordersOf(groups) {
   const isBehind = (node, others) => others.some((one) => before.get(node).has(one));
   const moveStreamTime = having("isProcessor").filter(({ traits }) => traits.needsOrder).flatMap(groupOf).filter(({ plan }) => plan.kind === "source");
   const countUpdates = having("counts").filter((node) => isBehind(node, having("givesUpdates")));
-  const feedOrder = upstream([...having("needsOrder"), ...countUpdates, ...moveStreamTime]);
+  const needOrder = [
+    ...having("needsOrder"),
+    ...having("prefersOrder").filter((node) => !isBehind(node, loops)),
+    ...countUpdates
+  ];
+  const feedOrder = upstream([...needOrder, ...moveStreamTime]);
+  const isBehindForeignKey = (node) => node !== void 0 && isBehind(node, having("joinsByForeignKey"));
+  const unreliable = needOrder.filter((node) => [node, node.traits.table].some(isBehindForeignKey));
   const feedLookUps = upstream(having("looksUp").flatMap((node) => sharingWith(node, all)));
   const feedClocks = upstream(having("hasClock"));
   const feedAsync = reached(
@@ -1302,9 +1342,7 @@ function ordersOf(groups) {
   const isOrdered = (node) => feedOrder.has(node) || feedLookUps.has(node) || moveStreamTime.includes(node);
   const isFirst = (node) => feedLookUps.has(node) && !having("looksUp").some((one) => before.get(one).has(node));
   const joinedStores = (source) => having("looksUp").flatMap(({ stores }) => [...stores]).filter((store) => all.some((one) => one.stores.has(store) && reached([one], parents).has(source)));
-  const outputs = [...writers.keys()].flatMap(
-    (topic) => typeof topic === "function" || topic.isRepartition ? [] : topic.name
-  );
+  const outputs = all.flatMap(({ plan }) => plan.kind === "sink" ? [plan.topic] : []).flatMap((topic) => typeof topic === "function" || topic.isRepartition ? [] : topic.name);
   return groups.map((group) => {
     const exact2 = stagesOf(group, (node) => sharingWith(node, group));
     const stages = exact2 ?? stagesOf(group, () => []);
@@ -1330,8 +1368,11 @@ function ordersOf(groups) {
       ),
       clockTopics: [...upstream(clocks)].flatMap(topicsOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name),
       warnings: [
-        ...loops.filter((node) => group.includes(node) && isOrdered(node)).flatMap(topicsOf).map(
-          ({ name }) => `The records of topic ${name} return to the tasks that they came from, so the other inputs of these tasks cannot wait for them. Later joins, windows and folds may give other results in a replay.${name.endsWith("-repartition") ? " To keep the order, call repartition() on the other inputs too." : ""}`
+        ...unreliable.filter((node) => group.includes(node) && !isBehind(node, unreliable)).map(
+          ({ plan, traits }) => isBehindForeignKey(traits.table) ? `Step ${plan.name} joins a stream with the result of a join by foreign key, and cannot wait for that result. After a stop and in a replay, many records find no row or an outdated one. Join the stream with one table after the other instead: stream.join(first, \u2026).selectKey(foreignKey).join(second, \u2026).` : `Step ${plan.name} depends on the order of the updates of a join by foreign key, so a backlog or a replay may give other results. For a sum, call groupBy() on the joined table, without toStream(). For a window, join a stream with one table after the other.`
+        ),
+        ...loops.filter((node) => group.includes(node) && isOrdered(node)).flatMap(topicsOf).filter(({ name }) => name.endsWith("-repartition")).map(
+          ({ name }) => `The records of topic ${name} return to the tasks that they came from, so the other inputs of these tasks cannot wait for them. Later joins, windows and folds may give other results in a replay. To keep the order, call repartition() on the other inputs too.`
         ),
         ...group.filter(isOrdered).flatMap(topicsOf).filter(({ name }) => outputs.includes(name)).map(
           ({ name }) => `The application writes topic ${name} and reads it again. Such records do not keep their order, so they may be late or give other results in a replay. If the topic only moves records to their keys, use repartition().`
@@ -1348,6 +1389,10 @@ function ordersOf(groups) {
       ]
     };
   });
+}
+function feedingOf(all) {
+  const writers = new Map(all.flatMap((node) => node.plan.kind === "sink" ? [[node.plan.topic, node]] : []));
+  return (node) => [...node.parents, ...topicsOf(node).flatMap((topic) => writers.get(topic) ?? [])];
 }
 function topicsOf({ plan }) {
   return plan.kind === "source" ? plan.topics : [];
@@ -1376,6 +1421,37 @@ function stagesOf(nodes, mates) {
     }
   }
   return stages;
+}
+
+// streams/topology/lineage.ts
+function lineagesOf(nodes) {
+  const feeding = feedingOf(nodes);
+  const paths = /* @__PURE__ */ new Map();
+  const pathsOf = (some) => [...new Set(some.flatMap((node) => paths.get(node)))].sort();
+  for (const node of nodes) {
+    const { operation, table } = node.traits;
+    const before = feeding(node).length === 0 ? [""] : pathsOf(feeding(node));
+    paths.set(
+      node,
+      operation === void 0 ? before : [hashOf([operation, before, table && paths.get(table)])]
+    );
+  }
+  return (store) => {
+    const writers = nodes.filter(({ stores }) => stores.has(store)).filter(({ traits }, index) => index === 0 || traits.isProcessor || traits.operation === "AGGREGATE");
+    const subtracts = writers.some(({ traits }) => traits.subtracts);
+    const giveRows = reached(
+      writers,
+      (node) => node.traits.refreshes || node.traits.givesUpdates && !subtracts ? [] : feeding(node)
+    );
+    return {
+      topics: [...reached(writers, feeding)].flatMap(topicsOf),
+      wholeTopics: [...giveRows].filter(({ plan }) => subtracts || plan.kind === "source" && plan.table === "captured").flatMap(topicsOf),
+      fingerprint: hashOf(pathsOf(writers))
+    };
+  };
+}
+function hashOf(parts) {
+  return (0, import_node_crypto.createHash)("sha256").update(JSON.stringify(parts)).digest("base64url");
 }
 
 // streams/topology/graph.ts
@@ -1452,8 +1528,9 @@ var Graph = class {
       isGlobal: this.#globalSources.has(nodes[0])
     }));
     const orders = ordersOf(groups.map(({ nodes }) => nodes));
+    const lineageOf = lineagesOf([...this.#nodes.values()]);
     return {
-      subtopologies: groups.filter(({ isGlobal }) => !isGlobal).map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id])),
+      subtopologies: groups.filter(({ isGlobal }) => !isGlobal).map(({ id, nodes }) => this.#subtopology(id, nodes, orders[id], lineageOf)),
       globalTables: groups.filter(({ isGlobal }) => isGlobal).map(({ nodes }) => {
         const source = nodes[0].plan;
         return { source: { ...source, key: exact(source.key), children: [] }, store: storesOf(nodes)[0] };
@@ -1461,7 +1538,7 @@ var Graph = class {
       describe: () => describe(groups)
     };
   }
-  #subtopology(id, nodes, order) {
+  #subtopology(id, nodes, order, lineageOf) {
     const topicsOf2 = (sources) => sources.flatMap(({ plan }) => plan.topics);
     const hasRepartition = (sources) => topicsOf2(sources).some(({ isRepartition }) => isRepartition);
     const joins = this.#joinedSources.filter(([source]) => nodes.includes(source));
@@ -1476,7 +1553,8 @@ var Graph = class {
       nodes: nodes.map(planOf),
       stores: storesOf(nodes),
       copartitioned: joins.map(topicsOf2),
-      order
+      order,
+      lineages: new Map(storesOf(nodes).map((store) => [store, lineageOf(store)]))
     };
   }
 };
@@ -1501,10 +1579,181 @@ function exact(serde) {
       const [theirs, ours] = [pack(bytes2), pack(serde.encode(key))];
       if (theirs === ours) return key;
       throw new TypeError(
-        `The key is ${shown(theirs)} in the topic, but its serde writes ${shown(ours)}, so a join would miss it. Use a key serde that writes the same bytes as the topic's producer.`
+        `The key is ${shown(theirs)} in the topic, but its serde writes ${shown(ours)}, so a join would miss it. Use a key serde that writes the same bytes as the topic's producer. For Debezium's events, use builder.table(topic, captured({ store })).`
       );
     }
   };
+}
+
+// streams/topology/plan.ts
+init_node_20();
+function topicName(applicationId, { name, isRepartition }) {
+  return isRepartition ? `${applicationId}-${name}` : name;
+}
+function rowsTopicOf(topic) {
+  return { name: `${topic}-rows-repartition`, isRepartition: true };
+}
+function changelogName(applicationId, { name }) {
+  return `${applicationId}-${name}-changelog`;
+}
+function sourcesOf({ nodes }) {
+  return nodes.flatMap((node) => node.kind === "source" ? node.topics : []);
+}
+function sinksOf({ nodes }) {
+  return nodes.flatMap((node) => node.kind === "sink" && typeof node.topic === "object" ? node.topic : []);
+}
+function checkTopology(topology) {
+  if (Array.isArray(topology?.subtopologies)) return topology;
+  throw new TypeError("The first argument must be a topology. Write builder.build().");
+}
+
+// streams/dsl/captured.ts
+init_node_20();
+
+// streams/change-events.ts
+init_node_20();
+var import_node_buffer3 = __toESM(require_node_buffer(), 1);
+
+// streams/reset-advice.ts
+init_node_20();
+function refillAdvice(table = "SCHEMA.TABLE") {
+  return `To fill the topic again, empty the copies, and call POST /connectors/NAME/snapshot?table=${table}&emptied=true on a Connect worker.`;
+}
+function tableOfTopic(topic) {
+  return /\.([^.]+\.[^.]+)$/.exec(topic)?.[1];
+}
+function keepAdvice(bootstrap, topic) {
+  return `To keep all rows of a table from now on, type: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1'`;
+}
+
+// streams/change-events.ts
+var Digits = class {
+  source;
+  constructor(source) {
+    this.source = source;
+  }
+};
+var DECIMAL = "org.apache.kafka.connect.data.Decimal";
+var UNAVAILABLE = "__debezium_unavailable_value";
+var UNAVAILABLE_BYTES = import_node_buffer3.Buffer.from(UNAVAILABLE);
+var UNAVAILABLE_TEXTS = /* @__PURE__ */ new Set([
+  UNAVAILABLE,
+  UNAVAILABLE_BYTES.toString("base64"),
+  UNAVAILABLE_BYTES.toString("hex"),
+  "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
+  JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE })
+]);
+function keyDecoder(serde) {
+  const read2 = readerOf(serde);
+  return (bytes2) => {
+    const { schema, payload } = read2(bytes2);
+    const key = plain(payload, schema);
+    const columns = isFields(key) ? Object.values(key) : [];
+    return columns.length === 1 ? columns[0] : key;
+  };
+}
+function rowDecoder(serde) {
+  const read2 = readerOf(serde);
+  return (bytes2) => {
+    const { schema, payload } = read2(bytes2);
+    const { op, after, source } = Object(payload);
+    if (payload === null || op === "d") return null;
+    if (op === "t")
+      throw new Error(`The table was truncated, and its rows got no deletes. ${refillOf(source)}`);
+    if (typeof op !== "string" || !isFields(after))
+      throw new TypeError(
+        `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`
+      );
+    const row = plain(after, fieldOf(schema, "after"));
+    const missing = Object.keys(row).find((column) => isUnavailable(row[column]));
+    if (missing === void 0) return row;
+    throw new Error(
+      `Column ${missing} has ${UNAVAILABLE} instead of its value. Give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`
+    );
+  };
+}
+function refillOf(source) {
+  const { schema, table } = Object(source);
+  return `${refillAdvice(schema && table && `${schema}.${table}`)} Then reset the application.`;
+}
+function readerOf(serde) {
+  if (serde !== void 0) return (bytes2) => ({ payload: serde.decode(bytes2) });
+  let last;
+  return (bytes2) => {
+    if (bytes2[0] === 0)
+      throw new TypeError(
+        "The bytes begin with the id of a schema. Give captured() the serdes of the converter, such as { key: avro(registry), value: avro(registry) }."
+      );
+    const written = text.decode(bytes2);
+    if (last !== void 0 && written.startsWith(last.prefix))
+      return {
+        schema: last.schema,
+        payload: parse(written.slice(last.prefix.length, written.lastIndexOf("}")))
+      };
+    const parsed = parse(written);
+    if (!hasSchema(parsed)) return { payload: parsed };
+    const { schema } = JSON.parse(written);
+    last = { prefix: `{"schema":${JSON.stringify(schema)},"payload":`, schema };
+    return { schema, payload: parsed.payload };
+  };
+}
+function hasSchema(parsed) {
+  return isFields(parsed) && "payload" in parsed && (parsed["schema"] === null || isFields(parsed["schema"]));
+}
+function parse(written) {
+  return ExactJson.parse(
+    written,
+    (_name, value, { source }) => typeof value === "number" ? new Digits(source) : value
+  );
+}
+function isFields(value) {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Digits);
+}
+function fieldOf(schema, name) {
+  return schema?.fields?.find(({ field }) => field === name);
+}
+function plain(value, schema) {
+  if (value instanceof Digits) return numberOf(value.source, schema);
+  if (typeof value === "string" && schema?.name === DECIMAL)
+    return decimalOf(unscaledOf(value), Number(schema.parameters?.scale));
+  if (typeof value === "number" && !Number.isFinite(value)) return String(value);
+  if (ArrayBuffer.isView(value)) return import_node_buffer3.Buffer.from(value).toString("base64");
+  if (Array.isArray(value)) return value.map((item) => plain(item, schema?.items));
+  if (!isFields(value)) return value ?? null;
+  if (typeof value["toJSON"] === "function") return plain(parse(JSON.stringify(value)));
+  const fields = Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, plain(field, fieldOf(schema, name))])
+  );
+  const { scale, value: unscaled } = fields;
+  return typeof scale === "number" && typeof unscaled === "string" ? decimalOf(unscaledOf(unscaled), scale) : fields;
+}
+function numberOf(source, schema) {
+  if (schema?.type === "float" || schema?.type === "double") return Number(source);
+  const exact2 = schema?.name === DECIMAL ? void 0 : exactNumber(Number(source), source, true);
+  if (exact2 !== void 0) return exact2;
+  const [, whole2, fraction = "", exponent = 0] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(source);
+  return decimalOf(BigInt(whole2 + fraction), fraction.length - Number(exponent));
+}
+function unscaledOf(base64) {
+  const bytes2 = import_node_buffer3.Buffer.from(base64, "base64");
+  if (base64 === "" || bytes2.toString("base64") !== base64)
+    throw new TypeError(`A decimal must be Base64 or a number, but is ${shown(base64)}.`);
+  return BigInt.asIntN(8 * bytes2.length, BigInt(`0x${bytes2.toString("hex")}`));
+}
+var MAX_SCALE = 2e5;
+function decimalOf(unscaled, scale) {
+  if (!Number.isInteger(scale) || Math.abs(scale) > MAX_SCALE)
+    throw new RangeError(`A decimal cannot have the scale ${scale}.`);
+  if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale));
+  if (unscaled < 0n) return `-${decimalOf(-unscaled, scale)}`;
+  const digits = String(unscaled).padStart(scale + 1, "0");
+  return `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+function isUnavailable(value) {
+  if (typeof value === "string") return UNAVAILABLE_TEXTS.has(value);
+  if (!Array.isArray(value)) return isFields(value) && value[UNAVAILABLE] === UNAVAILABLE;
+  if (value.length === 1) return isUnavailable(value[0]);
+  return value.length === UNAVAILABLE_BYTES.length && value.every((item, at) => item === UNAVAILABLE_BYTES[at]);
 }
 
 // streams/dsl/options.ts
@@ -1545,6 +1794,27 @@ function storeSettingsOf(method, given, more = []) {
 function checkCount(count, what) {
   if (Number.isSafeInteger(count) && count > 0) return count;
   throw new RangeError(`${what} is ${shown(count)}. It must be a whole number above 0.`);
+}
+
+// streams/dsl/captured.ts
+var capturedRow = json({ largeNumbers: "bigint" });
+var eventSerdes = /* @__PURE__ */ new WeakSet();
+function isCaptured(value) {
+  return value !== void 0 && eventSerdes.has(value);
+}
+function captured(options) {
+  const given = settingsOf("captured", options, [...SERDES, "store", "timestamp"]);
+  const key = serdeOf(given.key, keyDecoder, (id) => typeof id === "object" ? id : { id });
+  const value = serdeOf(given.value, rowDecoder, (after) => ({ op: "c", after }));
+  eventSerdes.add(value);
+  return { ...options, key, value };
+}
+function serdeOf(inner, decoderOf, messageOf2) {
+  return {
+    schemas: inner?.schemas,
+    decode: decoderOf(inner),
+    encode: (value) => (inner ?? capturedRow).encode(messageOf2(value))
+  };
 }
 
 // streams/dsl/stream.ts
@@ -1958,7 +2228,12 @@ function joinStreams(first, second, kind, joiner, settings) {
   for (const flow of [keptLeft, keptRight, ...sides]) withTraits(flow, { clockOf: merged2.node });
   const holdsMs = Math.max(beforeMs, afterMs) + graceMs + 1;
   return {
-    ...withTraits(merged2, { needsOrder: true, hasClock: true, ...keepsLeft && { holdsMs } }),
+    ...withTraits(merged2, {
+      operation: kind,
+      needsOrder: true,
+      hasClock: true,
+      ...keepsLeft && { holdsMs }
+    }),
     value: internal
   };
 }
@@ -2091,9 +2366,11 @@ function lookUp(view, kind, keyOf, joiner) {
       const row = found?.value ?? null;
       if (record.value === null || key === null && kind === "join") context.drop("null");
       else if (found === EXPIRED) context.drop("expired");
-      else if (row !== null || kind !== "join")
+      else if (row === null && kind === "join") context.drop("unmatched");
+      else {
+        if (row === null && key !== null) context.countUnmatched();
         context.forward(withValue(record, joiner(record.value, row, record.key)));
-      else context.drop("unmatched");
+      }
     };
   };
 }
@@ -2108,15 +2385,20 @@ function joinTable(stream, table, kind, joiner, settings) {
   const view = table.view();
   const name = stream.graph.name(kind === "join" ? "KSTREAM-JOIN" : "KSTREAM-LEFTJOIN", settings.name);
   const joined = step(placed, name, lookUp(view, kind, keyOf, joiner), view.stores);
-  return { ...withTraits(joined, { needsOrder: true, looksUp: true }), value: internal };
+  return {
+    ...withTraits(joined, { operation: kind, needsOrder: true, looksUp: true, table: table.flow.node }),
+    value: internal
+  };
 }
 function joinGlobalTable(stream, table, kind, joiner, keyOf, name) {
   stream.graph.checkOwn(table.flow.node);
   if (kind !== "join") keepNullKeys(stream);
-  return {
-    ...step(stream, stream.graph.name("KSTREAM-LEFTJOIN", name), lookUp(table.view(), kind, keyOf, joiner)),
-    value: internal
-  };
+  const joined = step(
+    stream,
+    stream.graph.name("KSTREAM-LEFTJOIN", name),
+    lookUp(table.view(), kind, keyOf, joiner)
+  );
+  return { ...withTraits(joined, { operation: kind }), value: internal };
 }
 function joinTables(left, right, kind, joiner, settings) {
   const { graph } = left.flow;
@@ -2131,7 +2413,8 @@ function joinTables(left, right, kind, joiner, settings) {
   const join = (a, b, key2) => (a === null ? b !== null && keepsRight : b !== null || keepsLeft) ? joiner(a, b, key2) : null;
   function side(own, name2, other, standsAlone, join2) {
     const operator = (context) => {
-      const find = other.open(context);
+      const findOrThrow = other.open(context);
+      const find = (key2) => attemptAgain(context, () => findOrThrow(key2)) ?? NOT_FOUND;
       return ({ key: key2, value: change, timestamp, headers }) => {
         checkKey(key2);
         const { value: value2, former } = change;
@@ -2139,10 +2422,13 @@ function joinTables(left, right, kind, joiner, settings) {
         if (found === EXPIRED) return context.drop("expired");
         const mayHaveResult = standsAlone && (value2 !== null || former !== null || own.isSelfJoined);
         if (found.value === null && !mayHaveResult && !sharesStore) return;
+        const result = attempt(context, () => join2(value2, found.value, key2));
         const joined = {
-          value: join2(value2, found.value, key2),
-          former: sendsFormer ? join2(former, find(key2).value, key2) : null
+          value: result ?? null,
+          // The joiner may change the row in place, so its second call gets a new copy.
+          former: sendsFormer ? attemptAgain(context, () => join2(former, find(key2).value, key2)) ?? null : null
         };
+        if (result === void 0 && joined.former === null) return;
         context.forward(recordOf(key2, joined, Math.max(timestamp, found.timestamp), headers));
       };
     };
@@ -2214,8 +2500,9 @@ function aggregate({ flow, name: groupName }, slicing, fold, settings) {
   return tableOfSums(withTraits(sums, traitsOf(slicing, fold)), store, slicing, { key, value });
 }
 function traitsOf({ windows }, { commutes }) {
-  if (windows !== void 0) return { needsOrder: true, hasClock: true };
-  return commutes ? { counts: true } : { needsOrder: true };
+  const operation = "AGGREGATE";
+  if (windows !== void 0) return { operation, needsOrder: true, hasClock: true };
+  return commutes ? { operation, counts: true } : { operation, needsOrder: true };
 }
 function tableOfSums(sums, store, { windows, joinedMs = 0 }, { key, value }) {
   if (windows === void 0) return store.tableOf({ ...sums, key, value });
@@ -2461,20 +2748,25 @@ function regroup(table, keyOf, valueOf, { name, key = internalKey, value = table
       "groupBy() would count rows twice, because both sides of a join before it come from one table. Give that join the option store."
     );
   table.sendFormer(true);
-  function memberOf(row, rowKey) {
-    const member = row === null ? NO_GROUP : { key: keyOf(row, rowKey), value: valueOf(row, rowKey) };
-    return member.key === null || member.value === null ? NO_GROUP : member;
-  }
+  const values = forState(value);
   const flow = step(table.flow, table.flow.graph.name("KTABLE-SELECT", name), (context) => (record) => {
+    function memberOf(row) {
+      const member2 = row === null ? NO_GROUP : { key: keyOf(row, record.key), value: valueOf(row, record.key) };
+      if (member2.key === null || member2.value === null) return NO_GROUP;
+      if (context.skipsFailures) values.encode(member2.value);
+      return member2;
+    }
     const change = record.value;
-    const [joins, leaves] = [memberOf(change.value, record.key), memberOf(change.former, record.key)];
+    const member = attempt(context, () => memberOf(change.value));
+    const joins = member ?? NO_GROUP;
+    const leaves = attemptAgain(context, () => memberOf(change.former)) ?? NO_GROUP;
     const send = (group, value2, former) => context.forward(recordOf(group, { value: value2, former }, record.timestamp, record.headers));
-    const stays = joins !== NO_GROUP && leaves !== NO_GROUP && pack(key.encode(joins.key)) === pack(key.encode(leaves.key));
+    const stays = joins !== NO_GROUP && leaves !== NO_GROUP && attemptAgain(context, () => pack(key.encode(joins.key)) === pack(key.encode(leaves.key)));
     if (leaves !== NO_GROUP && !stays) send(leaves.key, null, leaves.value);
     if (joins !== NO_GROUP) send(joins.key, joins.value, stays ? leaves.value : null);
-    else if (change.value !== null) context.drop("null");
+    else if (change.value !== null && member !== void 0) context.drop("null");
   });
-  return { flow: { ...flow, key, value }, name };
+  return { flow: { ...withTraits(flow, { operation: "REGROUP" }), key, value }, name };
 }
 function aggregateChanges({ flow, name: groupName }, fold, settings) {
   const { graph } = flow;
@@ -2496,19 +2788,38 @@ function aggregateChanges({ flow, name: groupName }, fold, settings) {
       const change = record.value;
       const rowKey = layout.keys.pack(record.key);
       const row = writer.rows.get(rowKey);
-      let sum2 = layout.values.unpackNullable(row?.value);
-      if (change.former !== null && sum2 !== null) sum2 = fold.subtract(sum2, change.former, record.key);
-      if (change.value !== null) sum2 = fold.add(sum2 ?? fold.initial(), change.value, record.key);
-      writer.put(
-        rowKey,
-        layout.values.packNullable(sum2),
-        Math.max(record.timestamp, row?.timestamp ?? 0),
-        record
-      );
+      function sumWith(added, subtracted) {
+        let sum3 = layout.values.unpackNullable(row?.value);
+        if (subtracted !== null && sum3 !== null) sum3 = fold.subtract(sum3, subtracted, record.key);
+        if (added !== null) sum3 = fold.add(sum3 ?? fold.initial(), added, record.key);
+        return layout.values.packNullable(sum3);
+      }
+      const sum2 = sumAfter(context, change, sumWith);
+      if (sum2 !== void 0) writer.put(rowKey, sum2, Math.max(record.timestamp, row?.timestamp ?? 0), record);
     };
   };
   const sums = step(placed, graph.name(`KTABLE-${fold.kind}`, settings.name), operator, [layout]);
-  return store.tableOf({ ...withTraits(sums, fold.commutes ? {} : { needsOrder: true }), key, value });
+  return store.tableOf({
+    ...withTraits(sums, {
+      operation: "AGGREGATE",
+      subtracts: true,
+      ...!fold.commutes && { prefersOrder: true }
+    }),
+    key,
+    value
+  });
+}
+function sumAfter(context, { value, former }, sumWith) {
+  try {
+    return sumWith(value, former);
+  } catch (error) {
+    if (former === null || !context.skipsFailures) throw error;
+    const rest = attemptAgain(context, () => sumWith(null, former));
+    const wasNeverAdded = rest === void 0 && attemptAgain(context, () => sumWith(former, null)) === void 0;
+    if (wasNeverAdded) return value === null ? void 0 : sumWith(value, null);
+    context.fail(error);
+    return rest;
+  }
 }
 function changeSerde(inner) {
   const packed = (value) => pack(inner.encode(value));
@@ -2542,7 +2853,7 @@ init_node_20();
 
 // streams/operators/subscriptions.ts
 init_node_20();
-var import_node_buffer3 = __toESM(require_node_buffer(), 1);
+var import_node_buffer4 = __toESM(require_node_buffer(), 1);
 var [LEAVE, JOIN] = [0, 2];
 var NO_HASH = 128;
 var IS_EMPTY = 64;
@@ -2579,7 +2890,7 @@ var word = (value) => BigInt.asUintN(64, value);
 var rotated = (value, bits) => word(value << bits) | value >> 64n - bits;
 var folded = (value) => value ^ value >> 33n;
 var mixed = (value) => folded(word(folded(word(folded(word(value)) * 0xff51afd7ed558ccdn)) * 0xc4ceb9fe1a85ec53n));
-function hashOf(value) {
+function hashOf2(value) {
   if (value === null) return "";
   const bytes2 = unpack(value + "\0".repeat(HASH_BYTES));
   let [a, b] = [SEED, SEED];
@@ -2593,13 +2904,15 @@ function hashOf(value) {
   a ^= BigInt(value.length);
   b ^= BigInt(value.length);
   const [first, second] = [mixed(a + b), mixed(a + 2n * b)];
-  const hash = import_node_buffer3.Buffer.allocUnsafe(HASH_BYTES);
+  const hash = import_node_buffer4.Buffer.allocUnsafe(HASH_BYTES);
   hash.writeBigUInt64BE(word(first + 2n * second), hash.writeBigUInt64BE(word(first + second)));
   return pack(hash);
 }
 
 // streams/operators/foreign-key-join.ts
 var PREFIX = "KTABLE-FK-JOIN-SUBSCRIPTION";
+var [PORTION_BYTES, ANSWER_BYTES] = [1024 * 1024, 1024];
+var UNFINISHED = withLength(null);
 function joinByForeignKey(left, right, kind, keyOf, joiner, settings) {
   const { graph } = left.flow;
   graph.checkOwn(right.flow.node);
@@ -2611,7 +2924,12 @@ function joinByForeignKey(left, right, kind, keyOf, joiner, settings) {
     throw new TypeError(
       `${kind}() by a foreign key needs the stored values of its first table. Give the mapValues() or join before it the option store.`
     );
-  const nameOf3 = (prefix, suffix) => graph.name(prefix, settings.name, suffix);
+  const hasCaptured = [left, right].some(({ flow }) => flow.key === capturedKey);
+  const name = settings.name ?? (hasCaptured ? settings.store : void 0);
+  function nameOf3(prefix, suffix) {
+    const usual = graph.name(prefix, name, suffix);
+    return formerName(name, prefix, suffix) ?? usual;
+  }
   const passage = (topic2, suffix, { flow }) => ({
     topic: `${topic2}-topic`,
     sink: nameOf3("KTABLE-SINK", `${suffix}-sink`),
@@ -2633,7 +2951,7 @@ function joinByForeignKey(left, right, kind, keyOf, joiner, settings) {
   const store = {
     ...keyValueLayout({
       name: nameOf3(`${PREFIX}-STATE-STORE`, "-subscription-store"),
-      isNamed: settings.name !== void 0,
+      isNamed: name !== void 0,
       key: right.flow.key,
       value: subscriptionSerde
     }),
@@ -2657,7 +2975,7 @@ function joinByForeignKey(left, right, kind, keyOf, joiner, settings) {
     { ...answers, key: left.flow.key, value: { ...answerSerde, schemas: right.flow.value.schemas } },
     {
       ...passage(nameOf3(`${PREFIX}-RESPONSE`, "-subscription-response"), "-subscription-response", left),
-      alsoFrom: news.node
+      alsoFrom: withTraits(news, { refreshes: true }).node
     }
   );
   const sources = [...left.flow.sources, ...returned.sources];
@@ -2669,28 +2987,57 @@ function joinByForeignKey(left, right, kind, keyOf, joiner, settings) {
     own.view.stores
   );
   return tableOf(
-    { ...joined, sources, key: settings.key ?? left.flow.key, value: settings.value ?? internal },
+    {
+      ...withTraits(joined, { joinsByForeignKey: true }),
+      sources,
+      key: settings.key ?? left.flow.key,
+      value: settings.value ?? internal
+    },
     nameOf3("KTABLE-FK-JOIN-OUTPUT", "-result"),
     graph.storeName("KTABLE-FK-JOIN-OUTPUT", settings.store)
   );
 }
+function formerName(name, prefix, suffix) {
+  const [, number] = new RegExp(`^${PREFIX}-STATE-STORE-(\\d{10})$`).exec(name ?? "") ?? [];
+  const distance = {
+    "-subscription-registration": -4,
+    "-subscription-store": 0,
+    "-subscription-response": 4
+  }[suffix];
+  if (number === void 0 || distance === void 0) return void 0;
+  return `${prefix}-${String(Number(number) + distance).padStart(10, "0")}`;
+}
 function sideOf(table, name) {
   table.sendFormer(true);
   table.sendAtOnce();
+  const view = table.view();
   return {
-    view: table.view(),
+    view: {
+      stores: view.stores,
+      open(context) {
+        const find = view.open(context);
+        return (key) => attemptAgain(context, () => find(key)) ?? NOT_FOUND;
+      }
+    },
     keys: new Codec(name, table.flow.key),
     values: new Codec(name, table.flow.value)
   };
 }
 function subscribing(own, foreign, keyOf) {
-  return ({ taskId, forward }) => {
+  return (context) => {
+    const { taskId, forward } = context;
     const partition = Number(taskId.split("_")[1]);
     return ({ key, value: change, timestamp, headers }) => {
       const { value, former } = change;
       if (value === null && former === null) return;
-      const subscriber = { hash: hashOf(own.values.packNullable(value)), key: own.keys.pack(key), partition };
-      const [to, from] = [value, former].map((row) => row === null ? null : keyOf(row, key));
+      const subscriber = { hash: hashOf2(own.values.packNullable(value)), key: own.keys.pack(key), partition };
+      function foreignKeyOf(row) {
+        const foreignKey = row === null ? null : keyOf(row, key);
+        if (context.skipsFailures) foreign.keys.packNullable(foreignKey);
+        return foreignKey;
+      }
+      const to = attempt(context, () => foreignKeyOf(value)) ?? null;
+      const from = attemptAgain(context, () => foreignKeyOf(former)) ?? null;
       if (from !== null && foreign.keys.pack(from) !== foreign.keys.packNullable(to))
         forward(recordOf(from, { ...subscriber, instruction: LEAVE }, timestamp, headers));
       forward(recordOf(to, { ...subscriber, instruction: JOIN }, timestamp, headers));
@@ -2718,6 +3065,7 @@ function answering(own, foreign) {
     return (record) => {
       const { instruction, hash, key } = record.value;
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key);
+      compareKeys(context, own, foreign, own, record.key);
       const answer2 = { hash, value: foreign.values.packNullable(found.value) };
       context.forward(
         recordOf(own.keys.unpack(key), answer2, Math.max(record.timestamp, found.timestamp), record.headers)
@@ -2725,21 +3073,63 @@ function answering(own, foreign) {
     };
   };
 }
+function compareKeys(context, own, foreign, from, key) {
+  if (from.sampleKey !== void 0 || key === null) return;
+  from.sampleKey = key;
+  const [wanted, present] = [own, foreign].map(
+    ({ sampleKey }) => typeof sampleKey === "string" && sampleKey.startsWith('{"') ? "JSON" : (typeof sampleKey).replace("bigint", "number")
+  );
+  if (wanted !== present && ![wanted, present].includes("undefined"))
+    context.warn(
+      `looks for the foreign key ${shown(own.sampleKey)} in a table with keys such as ${shown(foreign.sampleKey)}. Keys of different types never match, so let the function by return the table's type. Read Debezium's events with captured().`
+    );
+}
 function announcing(own, foreign, store) {
   return (context) => {
     const rows = context.rows(store.name);
-    return (record) => {
-      const prefix = withLength(store.keys.pack(record.key));
-      const value = foreign.values.packNullable(record.value.value);
-      const next = prefix.replace(
+    const find = foreign.view.open(context);
+    let headers = [];
+    function announce(foreignKey, value, timestamp, from = withLength(foreignKey)) {
+      const next = withLength(foreignKey).replace(
         /([^\xff])\xff*$/,
         (_, byte) => String.fromCharCode(byte.charCodeAt(0) + 1)
       );
-      for (const row of rows.range(prefix, next)) {
-        if (row.key === next) break;
+      let bytes2 = 0;
+      for (const row of rows.range(from, next)) {
+        if (row.key === next) return;
+        if (bytes2 >= PORTION_BYTES) {
+          rows.put(UNFINISHED + foreignKey, row.key, timestamp);
+          context.defer(resume);
+          return;
+        }
+        bytes2 += ANSWER_BYTES + (value?.length ?? 0);
         const { hash, key } = store.values.unpack(row.value);
-        context.forward(recordOf(own.keys.unpack(key), { hash, value }, record.timestamp, record.headers));
+        context.forward(recordOf(own.keys.unpack(key), { hash, value }, timestamp, headers));
       }
+    }
+    function resume() {
+      const [row] = rows.range(UNFINISHED);
+      if (row === void 0) return false;
+      const foreignKey = row.key.slice(UNFINISHED.length);
+      rows.put(row.key, null, row.timestamp);
+      announce(
+        foreignKey,
+        foreign.values.packNullable(find(store.keys.unpack(foreignKey)).value),
+        row.timestamp,
+        row.value
+      );
+      return true;
+    }
+    const [unfinished] = rows.range(UNFINISHED);
+    if (unfinished !== void 0) context.defer(resume);
+    return (record) => {
+      compareKeys(context, own, foreign, foreign, record.key);
+      headers = record.headers;
+      announce(
+        store.keys.pack(record.key),
+        foreign.values.packNullable(record.value.value),
+        record.timestamp
+      );
     };
   };
 }
@@ -2749,7 +3139,7 @@ function resolving(own, foreign, kind, joiner) {
     return (record) => {
       const { hash, value } = record.value;
       const row = find(record.key).value;
-      if (hashOf(own.values.packNullable(row)) !== hash) return;
+      if (hashOf2(own.values.packNullable(row)) !== hash) return;
       const hasResult = row !== null && (value !== null || kind !== "join");
       context.forward(
         withValue(record, hasResult ? joiner(row, foreign.values.unpackNullable(value), record.key) : null)
@@ -2775,6 +3165,7 @@ var KTable = class _KTable {
   filter(given, options) {
     const test = synchronous("filter", given);
     return this.#next(
+      "FILTER",
       derive(
         this.#table,
         "FILTER",
@@ -2786,6 +3177,7 @@ var KTable = class _KTable {
   /** Without a store, the function runs again for each look-up and each former value. */
   mapValues(to, options) {
     return this.#next(
+      "MAPVALUES",
       derive(this.#table, "MAPVALUES", returning("mapValues", to), {
         value: internal,
         ...storeSettingsOf("mapValues", options)
@@ -2798,7 +3190,7 @@ var KTable = class _KTable {
   }
   /** Gives one result for each window, when a later record closes it. It is Java's `suppress(untilWindowCloses(unbounded()))`. */
   final(options) {
-    return this.#next(finalResults(this.#table, nameOf("final", options)));
+    return this.#next("FINAL", finalResults(this.#table, nameOf("final", options)));
   }
   groupBy(keyOf, options) {
     const { select, ...settings } = settingsOf("groupBy", options, [
@@ -2831,10 +3223,12 @@ var KTable = class _KTable {
     );
     const join = joinerOf(kind, joiner);
     return this.#next(
+      kind,
       by === void 0 ? joinTables(this.#table, other.#table, kind, join, settings) : joinByForeignKey(this.#table, other.#table, kind, returning("by", by), join, settings)
     );
   }
-  #next(table) {
+  #next(operation, table) {
+    withTraits(table.flow, { operation });
     return new _KTable(table, this.#makeStream);
   }
 };
@@ -3186,7 +3580,7 @@ var KStream = class _KStream {
       },
       [this.#flow.node]
     );
-    return new _KStream({ ...this.#flow, ...NEW_VALUE, node });
+    return new _KStream(withTraits({ ...this.#flow, ...NEW_VALUE, node }, { operation: "MAPVALUES" }));
   }
   peek(look, options) {
     return this.#next("PEEK", nameOf("peek", options), peek(synchronous("peek", look)));
@@ -3223,7 +3617,10 @@ var KStream = class _KStream {
     }));
     const flow = step(this.#flow, parent, branch(branches));
     return Object.fromEntries(
-      branches.map(({ label, child }) => [label, new _KStream(step(flow, child, passOn))])
+      branches.map(({ label, child }) => [
+        label,
+        new _KStream(withTraits(step(flow, child, passOn), { operation: "FILTER" }))
+      ])
     );
   }
   /** Sends the records through a repartition topic now. As in Java, it drops records without a key. */
@@ -3288,10 +3685,8 @@ var KStream = class _KStream {
     });
   }
   #next(kind, name, operator, changes) {
-    return new _KStream({
-      ...step(this.#flow, this.#flow.graph.name(`KSTREAM-${kind}`, name), operator),
-      ...changes
-    });
+    const flow = step(this.#flow, this.#flow.graph.name(`KSTREAM-${kind}`, name), operator);
+    return new _KStream({ ...withTraits(flow, kind === "PEEK" ? {} : { operation: kind }), ...changes });
   }
   #join(kind, other, given, options) {
     const joiner = joinerOf(kind, given);
@@ -3339,7 +3734,12 @@ var KStream = class _KStream {
     );
     return withTraits(
       { ...this.#flow, node: added },
-      { isProcessor: true, ...stores.length > 0 && { needsOrder: true }, ...hasClock && { hasClock } }
+      {
+        operation: "PROCESS",
+        isProcessor: true,
+        ...stores.length > 0 && { needsOrder: true },
+        ...hasClock && { hasClock }
+      }
     );
   }
 };
@@ -3375,6 +3775,10 @@ var StreamsBuilder = class {
     return new KTable(this.#table("table", topic, options), makeStream);
   }
   globalTable(topic, options) {
+    if (isCaptured(options?.value))
+      throw new TypeError(
+        "globalTable() cannot read a captured table. Use table(), which joins with any number of partitions."
+      );
     const table = this.#table("globalTable", topic, options);
     this.#graph.makeGlobal(table.flow.sources[0]);
     table.view();
@@ -3404,10 +3808,21 @@ var StreamsBuilder = class {
     }));
     const timeOf2 = settings.timestamp === void 0 ? void 0 : synchronous("timestamp", settings.timestamp);
     const timestamp = timeOf2 && ((record) => checkTime(timeOf2(record.value, record.key, record), "The result of timestamp()"));
-    return read(this.#graph, this.#graph.name("KSTREAM-SOURCE", settings.name), plans, {
+    const hasEvents = isCaptured(settings.value);
+    const table = method !== "table" ? void 0 : hasEvents ? "captured" : "plain";
+    const flow = read(this.#graph, this.#graph.name("KSTREAM-SOURCE", settings.name), plans, {
       ...settings,
-      timestamp
+      timestamp,
+      table
     });
+    if (!hasEvents) return flow;
+    const rows = {
+      ...withTraits(flow, { operation: "CAPTURED" }),
+      key: capturedKey,
+      value: capturedRow,
+      placedBy: []
+    };
+    return table === void 0 ? rows : repartition(rows, rowsTopicOf(topics[0]).name);
   }
 };
 
@@ -3445,8 +3860,8 @@ function timerStore(name, options) {
 
 // streams/kafka-streams.ts
 init_node_20();
-var import_node_crypto3 = __toESM(require_node_crypto(), 1);
-var import_api14 = require("./client.js");
+var import_node_crypto4 = __toESM(require_node_crypto(), 1);
+var import_api16 = require("./client.js");
 var import_stop_signal = require("./client.js");
 
 // streams/runtime/failures.ts
@@ -3516,6 +3931,10 @@ function explained(error, applicationId) {
   const message = error instanceof import_api2.KafkaError ? messageOf(error, applicationId) : void 0;
   return message === void 0 ? error : new StreamsError(message, { cause: error });
 }
+function withResetAdvice(error, advice) {
+  if (!(error instanceof StreamsError && error.message.includes("reset the application"))) return error;
+  return new StreamsError(`${error.message} ${advice}`, { cause: error.cause, place: error.place });
+}
 function messageOf(error, applicationId) {
   if (error instanceof import_api2.NoPositionError)
     return `${error.text.replace(/ Seek to .*/, "")} Records were deleted before the application had read them, or the topic was made again. To go on without them, set auto.offset.reset to earliest.`;
@@ -3581,25 +4000,6 @@ function checkKind(name, { hasWindows }, wantsWindows) {
     throw new TypeError(
       `Store ${name} has ${hasWindows ? "windows. Call windows" : "no windows. Call get"}(key).`
     );
-}
-
-// streams/topology/plan.ts
-init_node_20();
-function topicName(applicationId, { name, isRepartition }) {
-  return isRepartition ? `${applicationId}-${name}` : name;
-}
-function changelogName(applicationId, { name }) {
-  return `${applicationId}-${name}-changelog`;
-}
-function sourcesOf({ nodes }) {
-  return nodes.flatMap((node) => node.kind === "source" ? node.topics : []);
-}
-function sinksOf({ nodes }) {
-  return nodes.flatMap((node) => node.kind === "sink" && typeof node.topic === "object" ? node.topic : []);
-}
-function checkTopology(topology) {
-  if (Array.isArray(topology?.subtopologies)) return topology;
-  throw new TypeError("The first argument must be a topology. Write builder.build().");
 }
 
 // streams/runtime/queries.ts
@@ -3708,8 +4108,8 @@ var Queries = class {
 
 // streams/runtime/query-server.ts
 init_node_20();
-var import_node_buffer4 = __toESM(require_node_buffer(), 1);
-var import_node_crypto = __toESM(require_node_crypto(), 1);
+var import_node_buffer5 = __toESM(require_node_buffer(), 1);
+var import_node_crypto2 = __toESM(require_node_crypto(), 1);
 var import_node_os = __toESM(require_node_os(), 1);
 
 // common/http/host.ts
@@ -3788,7 +4188,7 @@ async function serve(place, { maxConnections, idleMs = 0, tls, onError = () => {
   const seen = tls && stateOf(tls);
   const secure = tls && https.createServer({ ...options, ...await tls.load() }, routes);
   const server = secure ?? http.createServer(options, routes);
-  const plain = secure && tls.alsoPlain ? takePlainText(secure, http.createServer(options, routes)) : void 0;
+  const plain2 = secure && tls.alsoPlain ? takePlainText(secure, http.createServer(options, routes)) : void 0;
   server.maxConnections = maxConnections;
   server.timeout = idleMs;
   await (0, import_node_events.once)(server.listen(place), "listening");
@@ -3798,19 +4198,19 @@ async function serve(place, { maxConnections, idleMs = 0, tls, onError = () => {
     port: server.address().port,
     close() {
       stopRenewing?.();
-      for (const socket of plain ?? []) socket.destroy();
+      for (const socket of plain2 ?? []) socket.destroy();
       return new Promise((resolve) => server.close(() => resolve()).closeAllConnections());
     }
   };
 }
-function takePlainText(secure, plain) {
+function takePlainText(secure, plain2) {
   const [sockets, ofTls] = [/* @__PURE__ */ new Set(), secure.listeners("connection")];
   secure.removeAllListeners("connection").on("connection", (socket) => {
     const end = () => void socket.destroy();
     sockets.add(socket.on("error", end).on("close", () => sockets.delete(socket)));
     socket.setTimeout(LIMITS.keepAliveTimeout, end).once("data", (first) => {
       socket.pause().unshift(first);
-      if (first[0] !== TLS_HANDSHAKE) plain.emit("connection", socket);
+      if (first[0] !== TLS_HANDSHAKE) plain2.emit("connection", socket);
       else for (const listener of ofTls) listener.call(secure, socket);
       process.nextTick(() => socket.resume());
     });
@@ -3872,7 +4272,7 @@ async function serveQueries(around2, application) {
 }
 async function answer({ method, url, headers }, around2, application) {
   const { token } = around2.settings.query;
-  if (token && !(0, import_node_crypto.timingSafeEqual)(digestOf(headers.authorization ?? ""), digestOf(`Bearer ${token}`)))
+  if (token && !(0, import_node_crypto2.timingSafeEqual)(digestOf(headers.authorization ?? ""), digestOf(`Bearer ${token}`)))
     return [401, { message: "Send the query.token in the header Authorization: Bearer TOKEN." }];
   if (!token && !isOwnName(askedName(headers)))
     return [403, { message: "Without a query.token, ask for localhost or 127.0.0.1." }];
@@ -3888,7 +4288,7 @@ async function answer({ method, url, headers }, around2, application) {
   if (route === "rows") {
     if (parameters.get("processId") !== around2.processId)
       throw new StoreUnavailableError("Another process listens there now.");
-    const bytes2 = import_node_buffer4.Buffer.from(parameters.get("key") ?? "", "base64url");
+    const bytes2 = import_node_buffer5.Buffer.from(parameters.get("key") ?? "", "base64url");
     return [
       200,
       application.queries().localRows({ ...question, key: pack(bytes2) }, String(parameters.get("task")))
@@ -3925,7 +4325,7 @@ function statusOf(error) {
   return error instanceof RangeError || error instanceof URIError ? 400 : 500;
 }
 function digestOf(text2) {
-  return (0, import_node_crypto.createHash)("sha256").update(text2).digest();
+  return (0, import_node_crypto2.createHash)("sha256").update(text2).digest();
 }
 
 // streams/runtime/schemas.ts
@@ -3986,6 +4386,8 @@ var Input = class {
   isRepartition;
   /** The latest timestamp among the processed records. */
   timeMs = -1;
+  /** Whether the task has taken a record since its start. */
+  hasProcessed = false;
   /** The offset behind the last record that it has got. */
   receivedUpTo = 0;
   /** Undefined if its records need not wait for their turn. */
@@ -4037,6 +4439,7 @@ var Input = class {
   }
   shift() {
     const record = this.#records[this.#first++];
+    this.hasProcessed = true;
     this.#forgetHead();
     if (this.#first > 4 * this.length) {
       this.#records = this.#records.slice(this.#first);
@@ -4525,6 +4928,7 @@ async function settingsOf2(config, topology) {
     maxIdleMs: own.integer("max.task.idle.ms", -1) ?? 1e3,
     isIdleSet: own.integer("max.task.idle.ms", -1) !== void 0,
     keepsFormerDefault: false,
+    acceptedChange: own.text("accept.topology.change"),
     quietMs: own.integer("window.quiet.ms"),
     lateTopic: own.text("late.records.topic") || void 0,
     maxAheadMs: own.integer("max.timestamp.ahead.ms") ?? 15 * 6e4,
@@ -4620,29 +5024,30 @@ var import_api7 = require("./client.js");
 
 // streams/tasks/offset-metadata.ts
 init_node_20();
-var import_node_buffer5 = __toESM(require_node_buffer(), 1);
-var import_node_crypto2 = __toESM(require_node_crypto(), 1);
+var import_node_buffer6 = __toESM(require_node_buffer(), 1);
+var import_node_crypto3 = __toESM(require_node_crypto(), 1);
 var VERSION = 2;
+var NO_LASTING_STATE = "@transient";
 function shapeMark({ name, shape }) {
-  const hashOf2 = (text2) => (0, import_node_crypto2.createHash)("sha256").update(text2).digest();
-  return [`#${hashOf2(name).toString("base64", 0, 6)}`, hashOf2(shape).readUInt32BE()];
+  const hashOf3 = (text2) => (0, import_node_crypto3.createHash)("sha256").update(text2).digest();
+  return [`#${hashOf3(name).toString("base64", 0, 6)}`, hashOf3(shape).readUInt32BE()];
 }
 function formatMark(store) {
   const [key = -1, value = -1] = store.formats?.map((format) => FORMATS.indexOf(format)) ?? [];
   return [`$${shapeMark(store)[0].slice(1, 6)}`, 10 * key + value];
 }
 function encodeMetadata({ timeMs, marks }) {
-  const bytes2 = import_node_buffer5.Buffer.alloc(marks.reduce((sum2, [name]) => sum2 + 12 + import_node_buffer5.Buffer.byteLength(name), 13));
+  const bytes2 = import_node_buffer6.Buffer.alloc(marks.reduce((sum2, [name]) => sum2 + 12 + import_node_buffer6.Buffer.byteLength(name), 13));
   let at = bytes2.writeBigInt64BE(BigInt(timeMs), bytes2.writeInt8(VERSION));
   if (marks.length > 0) at = bytes2.writeInt32BE(marks.length, at);
   for (const [name, value] of marks) {
-    at = bytes2.writeInt32BE(import_node_buffer5.Buffer.byteLength(name), at);
+    at = bytes2.writeInt32BE(import_node_buffer6.Buffer.byteLength(name), at);
     at = bytes2.writeBigInt64BE(BigInt(value), at + bytes2.write(name, at));
   }
   return bytes2.toString("base64", 0, at);
 }
 function decodeMetadata(text2) {
-  const bytes2 = import_node_buffer5.Buffer.from(text2, "base64");
+  const bytes2 = import_node_buffer6.Buffer.from(text2, "base64");
   if (bytes2.length < 9 || bytes2[0] !== 1 && bytes2[0] !== VERSION) return void 0;
   const marks = [];
   for (let at = 13; at + 12 <= bytes2.length; ) {
@@ -4707,6 +5112,84 @@ function merged(lists) {
   }, []);
 }
 
+// streams/runtime/store-history.ts
+init_node_20();
+var STEPS = "@steps:";
+var MISSED = "....";
+var ID_CHARS = 5;
+var MAX_ABSENT_STORES = 16;
+var StoreHistory = class {
+  #stores;
+  #settings;
+  #topicIds;
+  constructor({ subtopologies }, settings, topicIds) {
+    const nameOf3 = (topic) => topicName(settings.applicationId, topic);
+    this.#settings = settings;
+    this.#topicIds = topicIds;
+    this.#stores = subtopologies.flatMap(({ lineages }) => [...lineages]).map(([plan, { topics, wholeTopics, fingerprint }]) => ({
+      plan,
+      changelog: changelogName(settings.applicationId, plan),
+      topics: topics.map(nameOf3),
+      wholeTopics: wholeTopics.map(nameOf3),
+      fingerprint: fingerprint.slice(0, MISSED.length)
+    }));
+  }
+  /** Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. */
+  check(offsets, missing, resetAdvice) {
+    const used = offsets.filter(({ metadata }) => (decodeMetadata(metadata)?.timeMs ?? -1) >= 0);
+    const problems = this.#stores.flatMap(
+      (store) => (missing.includes(store.changelog) ? lackOf(store, used) : this.#changeOf(store, used)) ?? []
+    );
+    if (problems.length === 0) return;
+    const token = hashOf(this.#stores.map(({ plan, fingerprint }) => plan.name + fingerprint).sort()).replaceAll(/[^a-z]/g, "").slice(0, 8);
+    if (this.#settings.acceptedChange !== token)
+      throw new StreamsError(
+        `The topology has changed. ${problems.join(" ")} Undo the change, or set accept.topology.change=${token} to go on with the state as it is. ${resetAdvice}`
+      );
+    this.#settings.warn(
+      `${problems.join(" ")} The application goes on because of accept.topology.change. Remove that setting once all processes run this topology.`
+    );
+  }
+  /** The marks of an input that starts at this offset. */
+  marksFrom(start2) {
+    const fed = this.#stores.filter(({ topics }) => topics.includes(start2.topic));
+    const own = fed.map((store) => this.#idOf(store) + store.fingerprint).join("");
+    const present = new Set(this.#stores.map((store) => this.#idOf(store)));
+    const absent = [...entriesOf3(start2)].filter(([id]) => !present.has(id)).slice(0, MAX_ABSENT_STORES);
+    const isTransient = this.#stores.length > 0 && fed.every(({ plan }) => plan.timeOf !== void 0);
+    return (offset, hasProcessed) => {
+      const entries = own + absent.map(([id, steps]) => id + (hasProcessed ? MISSED : steps)).join("");
+      return [
+        [STEPS + entries, entries === "" ? -1 : offset],
+        [NO_LASTING_STATE, isTransient ? offset : -1]
+      ];
+    };
+  }
+  #changeOf(store, offsets) {
+    const id = this.#idOf(store);
+    for (const offset of offsets) {
+      const steps = entriesOf3(offset).get(id);
+      if (steps === MISSED)
+        return `Store ${store.plan.name} has missed records of topic ${offset.topic}, because a topology without this store has read them.`;
+      if (steps !== void 0 && (steps !== store.fingerprint || !store.topics.includes(offset.topic)))
+        return `Store ${store.plan.name} was filled by other steps than it has before it now, so it would mix old and new results.`;
+    }
+    return void 0;
+  }
+  #idOf({ changelog }) {
+    return hashOf([changelog, this.#topicIds.get(changelog)]).slice(0, ID_CHARS);
+  }
+};
+function lackOf({ plan, wholeTopics }, offsets) {
+  const read2 = offsets.find(({ topic }) => wholeTopics.includes(topic));
+  return read2 && `Store ${plan.name} is new, and would lack the rows that the application has already read from topic ${read2.topic}, so its results would be wrong.`;
+}
+function entriesOf3({ offset, metadata = "" }) {
+  const [name = ""] = decodeMetadata(metadata)?.marks.find(([one, value]) => one.startsWith(STEPS) && value === offset) ?? [];
+  const entries = name.slice(STEPS.length).match(/.{9}/g) ?? [];
+  return new Map(entries.map((entry) => [entry.slice(0, ID_CHARS), entry.slice(ID_CHARS)]));
+}
+
 // streams/runtime/topics.ts
 var [UNKNOWN_TOPIC, NOT_AUTHORIZED] = [3, 29];
 var DAY_MS3 = 864e5;
@@ -4716,6 +5199,9 @@ var Topics = class {
   sources;
   repartitions;
   changelogs;
+  /** The topics that `builder.table` reads. */
+  tables;
+  history;
   /** When a broker last answered. `check` asks each second. */
   heardAtMs = performance.now();
   #globals;
@@ -4742,16 +5228,25 @@ var Topics = class {
         ({ stores }) => stores.map((store) => [changelogName(applicationId, store), store])
       )
     );
+    this.tables = new Map(
+      subtopologies.flatMap(({ nodes }) => nodes).flatMap(
+        (node) => node.kind === "source" && node.table ? [[node.topics[0].name, node.table]] : []
+      )
+    );
+    this.history = new StoreHistory(topology, settings, this.#ids);
     this.#globals = globalTables.map(({ source }) => source.topics[0].name);
     const outputs = subtopologies.flatMap(sinksOf).flatMap(({ name, isRepartition }) => isRepartition ? [] : name);
     this.#outputs = [
       ...new Set([...outputs, typeof onError === "object" ? onError.deadLetter : [], lateTopic ?? []].flat())
     ];
   }
-  get #resetAdvice() {
+  get resetAdvice() {
+    return `To compute the state again, stop all processes and type: ${this.resetCommand}`;
+  }
+  get resetCommand() {
     const { applicationId, cluster } = this.#settings;
     const inputs = this.sources.filter((topic) => !this.repartitions.includes(topic));
-    return `To compute the state again, stop all processes and type: kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`;
+    return `kafka-streams-application-reset --bootstrap-server ${cluster.bootstrap[0]} --application-id ${applicationId} --input-topics ${inputs.join()}`;
   }
   idOf(topic) {
     return this.#ids.get(topic);
@@ -4779,17 +5274,27 @@ var Topics = class {
     const offsets = await (0, import_api7.listGroupOffsets)(this.#cluster, this.#settings.applicationId);
     const missing = await this.#look(internal2);
     this.#checkShapes(offsets, missing);
+    this.#checkCaptured(offsets);
     await this.#checkOffsets(offsets, missing);
     const counts = partitionCounts(
       this.#topology,
       this.#settings.applicationId,
       this.#counts,
-      this.#resetAdvice
+      this.resetAdvice
     );
-    if (missing.length > 0) {
-      await this.#checkHistory(offsets, missing, formerChangelogs);
-      await this.#create(missing, counts);
-    }
+    const addsTopics = missing.length > 0 && this.#historyOf(offsets).length > 0;
+    if (addsTopics) await this.#checkFormerTopics(offsets, missing, formerChangelogs);
+    this.history.check(
+      offsets.filter(({ topic }) => this.sources.includes(topic)),
+      missing,
+      this.resetAdvice
+    );
+    if (addsTopics)
+      for (const { name } of missing.flatMap((topic) => this.changelogs.get(topic) ?? []))
+        this.#settings.warn(
+          `Store ${name} is new and starts empty. It gets only the records that the application has not read yet.`
+        );
+    if (missing.length > 0) await this.#create(missing, counts);
     const compacted = [...this.changelogs.keys(), ...this.#globals];
     for (const { name, entries } of await (0, import_api7.describeConfigs)(
       this.#cluster,
@@ -4814,7 +5319,7 @@ var Topics = class {
     const oldestMs = (marks.get(`${plan.name}:latest`) ?? Infinity) - (plan.retentionMs ?? 0);
     if (position.cutAtMs !== void 0 && keptMs >= 0 && oldestMs < position.cutAtMs - keptMs)
       throw new StreamsError(
-        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. ${this.#resetAdvice}
+        `The retention of topic ${topic} has deleted records of partition ${partition} that open windows of store ${plan.name} may need. Their results could be too low. ${this.resetAdvice}
 To go on with the rest instead: kafka-configs --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --alter --topic ${topic} --add-config retention.ms=-1`
       );
     position.cutAtMs = void 0;
@@ -4824,7 +5329,7 @@ To go on with the rest instead: kafka-configs --bootstrap-server ${this.#setting
     const before = String([...this.#counts.values()]);
     await this.#need([.../* @__PURE__ */ new Set([...this.sources, ...this.changelogs.keys(), ...this.#globals])], deleted);
     if (before !== String([...this.#counts.values()]))
-      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts, this.#resetAdvice);
+      partitionCounts(this.#topology, this.#settings.applicationId, this.#counts, this.resetAdvice);
   }
   async #need(topics, problem, { create = false } = {}) {
     for (let waitedMs = 0; ; waitedMs += 100) {
@@ -4861,7 +5366,7 @@ To go on with the rest instead: kafka-configs --bootstrap-server ${this.#setting
       const [name, shape] = shapeMark(store);
       if (!missing.includes(topic) && (marks.get(name) ?? shape) !== shape)
         throw new StreamsError(
-          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.#resetAdvice}`
+          `The topology has changed. It wants ${store.shape} in store ${store.name}, and the stored rows have another kind or window size. Undo the change, or give the store a new name. ${this.resetAdvice}`
         );
       const stored = missing.includes(topic) ? 0 : marks.get(formatMark(store)[0]) ?? 0;
       for (const [index, wanted] of (store.formats ?? []).entries()) {
@@ -4869,9 +5374,20 @@ To go on with the rest instead: kafka-configs --bootstrap-server ${this.#setting
         if (had === wanted || [had, wanted].includes("unknown") || `${part} ${had} ${wanted}` === "values text json")
           continue;
         throw new StreamsError(
-          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it wants ${wanted}. Undo the change of the serde, or give the store a new name. ${this.#resetAdvice}`
+          `The topology has changed. The ${part} in store ${store.name} were written as ${had}, and it wants ${wanted}. Undo the change of the serde, or give the store a new name. ${this.resetAdvice}`
         );
       }
+    }
+  }
+  /** A topic loses its offsets when it is deleted. The rows that it had get no deletes. */
+  #checkCaptured(offsets) {
+    const offsetsOf = (name) => offsets.filter(({ topic }) => topic === name);
+    for (const topic of this.tables.keys()) {
+      const rows = topicName(this.#settings.applicationId, rowsTopicOf(topic));
+      if (offsetsOf(topic).length === 0 && this.#historyOf(offsetsOf(rows)).length > 0)
+        throw new StreamsError(
+          `Topic ${topic} was created again, and its table still has the former rows. ${this.resetAdvice}`
+        );
     }
   }
   /** Kafka forgets the offsets of a group that has been away for seven days. The stores would then count their inputs twice. */
@@ -4887,7 +5403,7 @@ To go on with the rest instead: kafka-configs --bootstrap-server ${this.#setting
     if (now.length > offsets.length) return;
     if (now.length > 0)
       return warn(
-        `The offsets of ${moved.join(", ")} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. ${this.#resetAdvice}`
+        `The offsets of ${moved.join(", ")} are new or were moved, and the stores keep their state. A record that is read again counts again, or is late. ${this.resetAdvice}`
       );
     const reset = (topics, to) => topics.length === 0 ? [] : [
       `kafka-consumer-groups --bootstrap-server ${cluster.bootstrap[0]} --group ${applicationId} --reset-offsets --execute ${topics.map((topic) => `--topic ${topic}`).join(" ")} ${to}`
@@ -4900,7 +5416,7 @@ To go on with the rest instead: kafka-configs --bootstrap-server ${this.#setting
       ...reset(this.repartitions, "--to-latest")
     ];
     throw new StreamsError(
-      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. ${this.#resetAdvice}
+      `Group ${applicationId} has no offsets, but its stores have state. The offsets have expired or were deleted, so records would count twice. ${this.resetAdvice}
 To keep the state instead, and go on from the TIME of the last stop: ${commands.join("; ")}`
     );
   }
@@ -4941,10 +5457,8 @@ To keep the state instead, and go on from the TIME of the last stop: ${commands.
     return ends.some((end) => end.error !== void 0 || end.offset > (read2.get(end.partition) ?? 0));
   }
   /** An application that has processed records does not read them again. So a store with a new changelog lacks them for good. */
-  async #checkHistory(offsets, missing, formerChangelogs) {
-    const { warn } = this.#settings;
-    if (this.#historyOf(offsets).length === 0) return;
-    const again = this.#resetAdvice;
+  async #checkFormerTopics(offsets, missing, formerChangelogs) {
+    const again = this.resetAdvice;
     const lost = missing.find((topic) => formerChangelogs.includes(topic));
     if (lost !== void 0)
       throw new StreamsError(
@@ -4956,11 +5470,7 @@ To keep the state instead, and go on from the TIME of the last stop: ${commands.
     const stores = missing.flatMap((topic) => this.changelogs.get(topic)?.name ?? []);
     if (unused.length > 0)
       throw new StreamsError(
-        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep a changelog, give its store the name in that topic. To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`
-      );
-    for (const store of stores)
-      warn(
-        `Store ${store} is new and starts empty. It gets only the records that the application has not read yet.`
+        `The topology has changed. ${stores.length > 0 ? `Store ${stores.join(", ")}` : `Topic ${missing.join(", ")}`} would start empty, and nothing would read ${unused.join(", ")}. To keep a changelog, give its store the name in that topic.${joinAdvice(unused)} To empty a repartition topic, let the former topology catch up. To drop their records, delete these topics. ${again}`
       );
   }
   /** The topics of application shop-v2 look like topics of application shop. */
@@ -4986,7 +5496,7 @@ To keep the state instead, and go on from the TIME of the last stop: ${commands.
     const unnamed = names.flatMap((name) => this.changelogs.get(name) ?? []).filter(({ isNamed }) => !isNamed);
     if (unnamed.length > 0)
       warn(
-        `The number in store ${unnamed.map(({ name }) => name).join(", ")} changes when you add a step. Give each store a name.`
+        `The number in store ${unnamed.map(({ name }) => name).join(", ")} changes when you add a step. Give each store a name.${joinAdvice(unnamed.map(({ name }) => name))}`
       );
   }
   #configsOf(topic) {
@@ -5006,12 +5516,15 @@ To keep the state instead, and go on from the TIME of the last stop: ${commands.
 function deleted(topic) {
   return `Topic ${topic} was deleted while the application ran. Start the application again.`;
 }
+function joinAdvice(names) {
+  return names.flatMap((name) => /KTABLE-FK-JOIN-SUBSCRIPTION-STATE-STORE-\d+/.exec(name)?.[0] ?? []).map((store) => ` A join by foreign key keeps its state with the option { name: '${store}' }.`).join("");
+}
 
 // streams/runtime/worker.ts
 init_node_20();
 var import_node_os3 = __toESM(require_node_os(), 1);
 var import_promises3 = __toESM(require_promises(), 1);
-var import_api13 = require("./client.js");
+var import_api15 = require("./client.js");
 
 // streams/state/state-file.ts
 init_node_20();
@@ -5231,7 +5744,7 @@ function checksumOf({ key, value, timestamp }) {
 
 // streams/runtime/assignor.ts
 init_node_20();
-var import_node_buffer6 = __toESM(require_node_buffer(), 1);
+var import_node_buffer7 = __toESM(require_node_buffer(), 1);
 
 // streams/runtime/assignment.ts
 init_node_20();
@@ -5377,7 +5890,7 @@ function difference(own, others) {
   return `Other processes run this application with another topology.${only("this process has", own, others)}${only("they have", others, own)} Stop them first, or choose another application.id.`;
 }
 function bytesOf2(content) {
-  return import_node_buffer6.Buffer.from(JSON.stringify(content));
+  return import_node_buffer7.Buffer.from(JSON.stringify(content));
 }
 
 // streams/runtime/idle-files.ts
@@ -5431,7 +5944,7 @@ var IdleFiles = class {
 
 // streams/runtime/shift.ts
 init_node_20();
-var import_api12 = require("./client.js");
+var import_api14 = require("./client.js");
 
 // streams/runtime/former-default.ts
 init_node_20();
@@ -5454,7 +5967,7 @@ function withFormerDefault(settings, { subtopologies }, offsets) {
 
 // streams/runtime/task-set.ts
 init_node_20();
-var import_api10 = require("./client.js");
+var import_api12 = require("./client.js");
 
 // streams/state/task-state.ts
 init_node_20();
@@ -5717,7 +6230,7 @@ var TaskState = class {
 
 // streams/tasks/task.ts
 init_node_20();
-var import_node_buffer8 = __toESM(require_node_buffer(), 1);
+var import_node_buffer9 = __toESM(require_node_buffer(), 1);
 
 // streams/tasks/async-calls.ts
 init_node_20();
@@ -5906,12 +6419,12 @@ function quietTime(latestMs, silentMs, quietMs = Infinity) {
 
 // streams/tasks/stamp.ts
 init_node_20();
-var import_node_buffer7 = __toESM(require_node_buffer(), 1);
+var import_node_buffer8 = __toESM(require_node_buffer(), 1);
 var KEY = "__turn";
 var BYTES = 12;
 var NONE = Object.freeze([]);
 function stamped(headers, turnMs, writer) {
-  const value = import_node_buffer7.Buffer.allocUnsafe(BYTES);
+  const value = import_node_buffer8.Buffer.allocUnsafe(BYTES);
   value.writeInt32BE(writer, value.writeDoubleBE(turnMs));
   return [...headers, { key: KEY, value }];
 }
@@ -5968,6 +6481,8 @@ var Task = class {
   /** The queue behind each stage except the last. */
   #passing;
   #wallSchedules = new Schedules();
+  /** The work that steps have deferred, each with the turn of the record that has caused it. */
+  #deferred = /* @__PURE__ */ new Map();
   #marks = /* @__PURE__ */ new Map();
   #clockStages = /* @__PURE__ */ new Map();
   /** Java or a tool has committed the offsets. */
@@ -6018,10 +6533,18 @@ var Task = class {
       input.checkTime = timeCheckOf(input, usesTime, host.maxAheadMs ?? Infinity, () => host.nowMs());
     }
   }
-  /** False while `mapAsync` has as many calls as it may have. */
+  /** False while `mapAsync` has as many calls as it may have, or a step has deferred work. */
   get hasRoom() {
+    if (this.hasDeferred) return false;
     if (this.#asyncCalls.length === 0) return true;
     return !this.#asyncCalls.some(({ isFull }) => isFull) && this.#passing.every(({ length }) => length < MAX_PASSING);
+  }
+  get hasDeferred() {
+    return this.#deferred.size > 0;
+  }
+  /** The earliest turn that deferred work may still write. */
+  get deferredTurnMs() {
+    return Math.max(0, Math.min(...this.#deferred.values()));
   }
   /** Whether all results of the processed records have gone to the host. Only then may the host commit. */
   get isSettled() {
@@ -6095,6 +6618,18 @@ var Task = class {
       this.#stages[0].advance(toMs, this.#close);
       this.#passTime(0);
     });
+  }
+  /** Does one portion of each step's deferred work. */
+  runDeferred() {
+    for (const [portion, turnMs] of this.#deferred)
+      this.#work(() => {
+        this.#turnMs = turnMs;
+        try {
+          if (!portion()) this.#deferred.delete(portion);
+        } catch (error) {
+          this.#fail(`A step of task ${this.id}`, error);
+        }
+      });
   }
   runWallClock() {
     this.#work(() => this.#wallSchedules.run(this.#host.nowMs()));
@@ -6316,6 +6851,11 @@ var Task = class {
         else if (why === "unmatched") host.badRecords.noPartner(name, this.#place);
         else this.#dropLate(why, name);
       },
+      countUnmatched: () => void host.badRecords.countUnmatched(name),
+      warn: (message) => host.badRecords.warn(`Step ${name} ${message}`),
+      skipsFailures: host.badRecords.skipsFailures,
+      fail: (error) => this.#fail(`Step ${name}`, error),
+      defer: (portion) => void this.#deferred.set(portion, this.#turnMs),
       schedule: (intervalMs, clock, call) => (clock === "stream" ? stage.schedules : this.#wallSchedules).add(
         clock === "stream" ? firstCallMs(intervalMs) : host.nowMs() + intervalMs,
         intervalMs,
@@ -6385,7 +6925,7 @@ var Task = class {
     for (const pair of pairs) length += pair.key.length + (pair.value?.length ?? 0);
     if (3 * length > maxRecordBytes) {
       const size = [record, ...pairs].reduce(
-        (sum2, pair) => sum2 + import_node_buffer8.Buffer.byteLength(pair.key ?? "") + import_node_buffer8.Buffer.byteLength(pair.value ?? ""),
+        (sum2, pair) => sum2 + import_node_buffer9.Buffer.byteLength(pair.key ?? "") + import_node_buffer9.Buffer.byteLength(pair.value ?? ""),
         0
       );
       if (size > maxRecordBytes) throw this.#tooLarge(`A record for topic ${record.topic}`, size);
@@ -6946,8 +7486,10 @@ var Watermarks = class {
 var [STRIDE_RECORDS, MAX_STRIDES] = [1e4, 20];
 var TURN = "@turn";
 var BUSY_FACTOR = 10;
+var MAX_METADATA_CHARS = 4096;
 var RunningTask = class {
   task;
+  captured;
   /** Its offsets in Kafka. */
   committed;
   /** The last record that came after records that a replay would process later. */
@@ -6957,6 +7499,7 @@ var RunningTask = class {
   #consumer;
   #maxIdleMs;
   #paused;
+  #historyMarks;
   #sorters = /* @__PURE__ */ new Map();
   #waitingRows = /* @__PURE__ */ new Map();
   /** The joined tables among `#main`. */
@@ -6979,7 +7522,9 @@ var RunningTask = class {
   #strides = [];
   #slowestReader;
   /** The task's partitions are paused until now. */
-  constructor(task, consumer, maxIdleMs, room, starts = []) {
+  constructor(task, consumer, maxIdleMs, room, starts = [], history, captured2 = []) {
+    this.captured = captured2;
+    this.#historyMarks = new Map(starts.map((start2) => [start2.topic, history?.marksFrom(start2)]));
     this.task = task;
     this.committed = starts;
     this.#consumer = consumer;
@@ -7035,7 +7580,12 @@ var RunningTask = class {
   receiverOf(topic) {
     const input = this.task.inputs.find((one) => one.topic === topic);
     const sorter = this.#sorters.get(input);
-    const receive = (record) => sorter ? sorter.add(record) : input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record);
+    const captured2 = this.captured.find((one) => one.topic === topic);
+    function receive(record) {
+      captured2?.receive(record);
+      if (sorter) sorter.add(record);
+      else input.add(input.isRepartition && record.headers.length > 0 ? unstamped(record) : record);
+    }
     const rows = this.#waitingRows.get(input);
     if (rows === void 0) return receive;
     const positions = this.#consumer.positions().filter(({ partition }) => partition === input.partition);
@@ -7088,7 +7638,7 @@ var RunningTask = class {
   }
   /** `positions` are the consumer's, by partition. They also pass the markers of transactions. */
   offsets(positions, more = []) {
-    const dueMs = this.task.closesAtMs(true);
+    const dueMs = Math.min(this.task.closesAtMs(true), this.task.deferredTurnMs);
     return this.task.inputs.flatMap((input) => {
       const position = input.first?.offset ?? positions.get(nameOf2(input));
       if (position === void 0) return [];
@@ -7097,14 +7647,19 @@ var RunningTask = class {
         marks: []
       };
       const lowMs = this.#groups.flat().find((one) => one.input === input)?.lowMs ?? -1;
-      const metadata = this.task.metadataOf(input, [
+      const captured2 = this.captured.find(({ topic }) => topic === input.topic);
+      const needed = [
+        ...captured2?.marksAt(offset, input.first, this.#consumer.lag(input)) ?? [],
         ...marks,
         ...more,
         ...this.#waitingRows.get(input)?.marksAt(offset) ?? [],
         [LOW, lowMs],
         [TURN, this.needsWatermarks ? this.#latestTurnMs : -1],
         [DUE, dueMs < Infinity ? dueMs : -1]
-      ]);
+      ];
+      const history = this.#historyMarks.get(input.topic)?.(offset, input.hasProcessed) ?? [];
+      const full = this.task.metadataOf(input, [...needed, ...history]);
+      const metadata = full.length <= MAX_METADATA_CHARS ? full : this.task.metadataOf(input, needed);
       return { topic: input.topic, partition: input.partition, offset, metadata };
     });
   }
@@ -7228,11 +7783,205 @@ function firstInTurn(inputs) {
   return first;
 }
 
+// streams/runtime/table-inputs.ts
+init_node_20();
+var import_api11 = require("./client.js");
+
+// streams/runtime/captured-input.ts
+init_node_20();
+var [FIRST, CURRENT, PARTITIONS] = ["@first", "@current", "@partitions"];
+var MINUTE_MS = 6e4;
+var CapturedInput = class {
+  topic;
+  partition;
+  /** The partition's first offset when the table began, or since then by retention. */
+  firstOffset;
+  #around;
+  #tombstonesMs;
+  #partitions;
+  #startedMs = Date.now();
+  #nextOffset;
+  /** It has received all tombstones that were written before this time, or has never seen their rows. */
+  #currentMs;
+  /** The same for the committed offset. */
+  #markedMs;
+  constructor(around2, start2, firstOffset, tombstonesMs) {
+    const marks = new Map(decodeMetadata(start2.metadata ?? "")?.marks);
+    this.topic = start2.topic;
+    this.partition = start2.partition;
+    this.firstOffset = marks.get(FIRST) ?? firstOffset;
+    this.#around = around2;
+    this.#tombstonesMs = tombstonesMs;
+    this.#partitions = marks.get(PARTITIONS) ?? around2.topics.countOf(start2.topic);
+    this.#nextOffset = start2.offset;
+    this.#currentMs = this.#markedMs = marks.get(CURRENT) ?? this.#startedMs;
+  }
+  receive({ offset, timestamp }) {
+    this.#skipTo(offset);
+    this.#nextOffset = offset + 1;
+    this.#currentMs = Math.max(this.#currentMs, Math.min(timestamp, Date.now()));
+  }
+  /** `waiting` is the first record that is not processed. Throws if this offset must not be committed. */
+  marksAt(offset, waiting, lag) {
+    const { topics } = this.#around;
+    if (topics.countOf(this.topic) !== this.#partitions)
+      throw new StreamsError(
+        `Topic ${this.topic} has got more partitions, so the changes of a row are no longer in order. ${refillAdvice(tableOfTopic(this.topic))} ${topics.resetAdvice}`
+      );
+    this.#skipTo(offset);
+    if (waiting === void 0 && lag === 0) this.#currentMs = Date.now();
+    const currentMs = Math.min(this.#currentMs, waiting?.timestamp ?? Infinity);
+    if (currentMs > this.#markedMs + Math.max(1e3, Math.min(MINUTE_MS, this.#tombstonesMs / 10)))
+      this.#markedMs = currentMs;
+    return [
+      [FIRST, this.firstOffset],
+      [CURRENT, this.#markedMs],
+      [PARTITIONS, this.#partitions]
+    ];
+  }
+  /** A skipped offset may have been a tombstone. That does no harm before the table's first record. */
+  #skipTo(offset) {
+    if (offset <= this.#nextOffset) return;
+    const behindMs = Date.now() - this.#currentMs;
+    const limitMs = Math.max(this.#tombstonesMs, this.#currentMs < this.#startedMs ? 0 : MINUTE_MS);
+    if (behindMs > limitMs && this.#nextOffset > this.firstOffset) {
+      const { settings, topics } = this.#around;
+      throw new StreamsError(
+        `The table of topic ${this.topic} may have missed deletes in partition ${this.partition}. It has been behind since ${timeText(this.#currentMs)}, and compaction keeps tombstones only for the topic's delete.retention.ms of ${this.#tombstonesMs}. ${topics.resetAdvice}
+To go on instead, and perhaps keep deleted rows: kafka-configs --bootstrap-server ${settings.cluster.bootstrap[0]} --alter --topic ${this.topic} --add-config delete.retention.ms=${2 * behindMs + 1440 * MINUTE_MS}`
+      );
+    }
+    this.#nextOffset = offset;
+  }
+};
+
+// streams/runtime/cleanup.ts
+init_node_20();
+
+// client/admin/cleanup.ts
+init_node_20();
+function cleanupIn(entries) {
+  const valueOf = (key) => entries.find(({ name }) => name === key)?.value ?? "";
+  const policy = valueOf("cleanup.policy");
+  const [isCompacted, deletes] = [policy.includes("compact"), policy.includes("delete")];
+  return {
+    isCompacted,
+    deletes,
+    hasRetention: deletes && ["retention.ms", "retention.bytes"].some((key) => Number(valueOf(key)) >= 0),
+    deleteRetentionMs: isCompacted ? Number(valueOf("delete.retention.ms")) : Infinity
+  };
+}
+
+// streams/runtime/cleanup.ts
+var import_api10 = require("./client.js");
+async function cleanupOf(cluster, topic) {
+  const { error, entries } = (await (0, import_api10.describeConfigs)(cluster, [{ type: "topic", name: topic }]))[0];
+  if (error?.error === "TOPIC_AUTHORIZATION_FAILED") return void 0;
+  if (error !== void 0) throw error;
+  return cleanupIn(entries);
+}
+
+// streams/runtime/table-inputs.ts
+var TableInputs = class {
+  #around;
+  #warned = /* @__PURE__ */ new Set();
+  constructor(around2) {
+    this.#around = around2;
+  }
+  /** Checks the offsets at which a task starts, and returns its captured inputs. */
+  async open(all) {
+    const { cluster, topics, settings } = this.#around;
+    const inputs = [];
+    for (const start2 of all) {
+      const { topic, offset, metadata = "" } = start2;
+      const kind = topics.tables.get(topic);
+      const beginsLate = offset > 0 && decodeMetadata(metadata) === void 0;
+      if (kind !== "captured" && !(kind === "plain" && beginsLate)) continue;
+      const [first] = await this.#firstOffsets([start2]);
+      const cleanup = await cleanupOf(cluster, topic);
+      if (beginsLate && first > 0 && cleanup?.hasRetention !== false) this.#lacksBeginning(start2, cleanup);
+      if (kind === "plain") continue;
+      if (beginsLate && offset > first)
+        this.#warn(
+          `The table of topic ${topic} does not start at the topic's first record, so it may lack rows. ${topics.resetAdvice}`
+        );
+      if (cleanup === void 0)
+        this.#warn(
+          `The application may not read the settings of topic ${topic}, so it cannot tell whether its table has missed deletes. Allow that: kafka-acls --bootstrap-server ${settings.cluster.bootstrap[0]} --add --allow-principal User:NAME --operation DescribeConfigs --topic ${topic}`
+        );
+      const input = new CapturedInput(this.#around, start2, first, cleanup?.deleteRetentionMs ?? Infinity);
+      await this.#follow(input, first);
+      if (offset < first) throw await this.lossIn(topic);
+      inputs.push(input);
+    }
+    return inputs;
+  }
+  async check(inputs) {
+    if (inputs.length === 0) return;
+    for (const [index, first] of (await this.#firstOffsets(inputs)).entries())
+      await this.#follow(inputs[index], first);
+  }
+  /** The failure for a captured topic that no longer has the application's offset. */
+  async lossIn(topic) {
+    const { cluster, topics } = this.#around;
+    if ((await cleanupOf(cluster, topic))?.hasRetention === false) return this.#emptied(topic);
+    return new StreamsError(
+      `Topic ${topic} has lost changes that the application had not read, so its table is outdated. ${this.#cure(topic)} ${topics.resetAdvice}`
+    );
+  }
+  /** Retention takes only records that the store has. But the rows of an emptied topic get no deletes. */
+  async #follow(input, first) {
+    if (first <= input.firstOffset) return;
+    const { cluster, topics } = this.#around;
+    const cleanup = await cleanupOf(cluster, input.topic);
+    if (cleanup?.hasRetention === false) throw this.#emptied(input.topic);
+    if (cleanup === void 0)
+      this.#warn(
+        `Topic ${input.topic} has lost its first records. If it was emptied, its table still has the former rows. ${topics.resetAdvice}`
+      );
+    input.firstOffset = first;
+  }
+  #emptied(topic) {
+    return new StreamsError(
+      `Topic ${topic} was emptied, and its table still has the former rows. If you have only turned its retention off, first let the connector take a snapshot. ${this.#around.topics.resetAdvice}`
+    );
+  }
+  /** A plain table may use retention to expire its rows. And whoever has set the offsets with a tool has accepted the loss. */
+  #lacksBeginning({ topic, metadata }, cleanup) {
+    const { topics } = this.#around;
+    const problem = `Topic ${topic} has lost its beginning, so its table lacks the rows that have not been written since.`;
+    if (topics.tables.get(topic) === "plain" || metadata !== void 0 || cleanup === void 0)
+      return this.#warn(
+        `${problem} To keep all rows, compact the topic, turn its retention off, and write the rows again.`
+      );
+    throw new StreamsError(
+      `${problem} ${this.#cure(topic)} Then start again.
+To go on without these rows instead: ${topics.resetCommand} --accept-data-loss`
+    );
+  }
+  #cure(topic) {
+    return `${keepAdvice(this.#around.settings.cluster.bootstrap[0], topic)}
+${refillAdvice(tableOfTopic(topic))}`;
+  }
+  async #firstOffsets(partitions) {
+    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp: import_api11.EARLIEST }));
+    return (await (0, import_api11.listOffsets)(this.#around.cluster, queries)).map((found) => {
+      if (found.error !== void 0) throw found.error;
+      return found.offset;
+    });
+  }
+  #warn(message) {
+    if (!this.#warned.has(message)) this.#around.settings.warn(message);
+    this.#warned.add(message);
+  }
+};
+
 // streams/runtime/task-set.ts
 var RECORD_OVERHEAD_BYTES = 512;
 var DAY_MS4 = 864e5;
 var TaskSet = class {
   running = [];
+  tableInputs;
   #around;
   #consumer;
   #alarm;
@@ -7242,9 +7991,11 @@ var TaskSet = class {
   #plans;
   #replicas = /* @__PURE__ */ new Map();
   #globalFeeds = /* @__PURE__ */ new Map();
+  #isChecking = false;
   constructor(around2, consumer, writer, alarm) {
     const { settings, topology, topics, folder, memory, badRecords } = around2;
     const { applicationId, holdsUpdates } = settings;
+    this.tableInputs = new TableInputs(around2);
     this.#around = around2;
     this.#consumer = consumer;
     this.#alarm = alarm;
@@ -7309,7 +8060,7 @@ var TaskSet = class {
       const lags = duty?.running?.task.inputs.map(
         (input) => duty.running.waitingIn(input) + (this.#consumer.lag(input) ?? Infinity)
       );
-      const lag = sum(lags ?? feeds.map((feed) => feed.lag));
+      const lag = sum(lags ?? feeds.map((feed) => feed.lag)) + (duty?.running?.task.hasDeferred ? 1 : 0);
       const waitsFor = duty?.running?.delay;
       return {
         id,
@@ -7340,6 +8091,12 @@ var TaskSet = class {
     for (const feed of feeds) this.#globalFeeds.set(nameOf2(feed), feed);
     this.#restorer.follow(feeds);
     this.#restorer.aim(feeds).then(this.#alarm.wake, this.#alarm.fail);
+  }
+  /** Looks in the background whether the topic of a captured table was emptied. */
+  checkCaptured() {
+    if (this.#isChecking) return;
+    this.#isChecking = true;
+    void this.tableInputs.check(this.running.flatMap(({ captured: captured2 }) => captured2)).catch((error) => passes(error) || this.#alarm.fail(error)).finally(() => this.#isChecking = false);
   }
   /** Makes standbys of the tasks with these partitions. Commit first. */
   stop(partitions) {
@@ -7391,7 +8148,9 @@ var TaskSet = class {
           this.#consumer,
           this.#around.settings.maxIdleMs,
           this.#room,
-          duty.starts
+          duty.starts,
+          this.#around.topics.history,
+          duty.captured
         )
       );
     }
@@ -7444,18 +8203,23 @@ var TaskSet = class {
     const starts = new Map(committed.map((one) => [nameOf2(one), one]));
     const firsts = await this.#firstOffsets(partitions.filter((one) => !starts.has(nameOf2(one))));
     for (const first of firsts) starts.set(nameOf2(first), first);
-    for (const duty of duties) duty.starts = duty.partitions.map((one) => starts.get(nameOf2(one)));
+    const startsOf = (duty) => duty.partitions.map((one) => starts.get(nameOf2(one)));
+    const captured2 = await Promise.all(duties.map((duty) => this.tableInputs.open(startsOf(duty))));
+    for (const [index, duty] of duties.entries()) {
+      duty.captured = captured2[index];
+      duty.starts = startsOf(duty);
+    }
   }
   /** Where partitions without a committed offset begin. */
   async #firstOffsets(partitions, reset = this.#consumer.settings.autoOffsetReset) {
     if (partitions.length === 0) return [];
     const { cluster, topics } = this.#around;
-    const chosen = typeof reset === "object" ? Math.max(0, Date.now() - reset.agoMs) : reset === "latest" ? import_api10.LATEST : import_api10.EARLIEST;
+    const chosen = typeof reset === "object" ? Math.max(0, Date.now() - reset.agoMs) : reset === "latest" ? import_api12.LATEST : import_api12.EARLIEST;
     const queries = partitions.map((one) => ({
       ...one,
-      timestamp: topics.repartitions.includes(one.topic) ? import_api10.EARLIEST : chosen
+      timestamp: topics.repartitions.includes(one.topic) ? import_api12.EARLIEST : chosen
     }));
-    const found = (await (0, import_api10.listOffsets)(cluster, queries, this.#consumer.settings)).map((one) => {
+    const found = (await (0, import_api12.listOffsets)(cluster, queries, this.#consumer.settings)).map((one) => {
       if (one.error !== void 0) throw one.error;
       return { topic: one.topic, partition: one.partition, offset: one.offset };
     });
@@ -7474,8 +8238,8 @@ function sum(numbers) {
 
 // streams/runtime/writer.ts
 init_node_20();
-var import_node_buffer9 = __toESM(require_node_buffer(), 1);
-var import_api11 = require("./client.js");
+var import_node_buffer10 = __toESM(require_node_buffer(), 1);
+var import_api13 = require("./client.js");
 var MAX_KEPT_BYTES = 16 * 1024 * 1024;
 var RECORD_BYTES2 = 200;
 var COORDINATOR_MS = 2e4;
@@ -7493,12 +8257,12 @@ async function withPossibleGuarantee(cluster, settings, processId) {
     return { ...settings, isExactlyOnce: false };
   }
   try {
-    await new import_api11.Producer(cluster, { ...settings.producer, transactionalId }).close();
-    await (0, import_api11.fenceProducer)(cluster, transactionalId, { timeoutMs: COORDINATOR_MS });
+    await new import_api13.Producer(cluster, { ...settings.producer, transactionalId }).close();
+    await (0, import_api13.fenceProducer)(cluster, transactionalId, { timeoutMs: COORDINATOR_MS });
     return settings;
   } catch (error) {
-    if (error instanceof import_api11.ConfigError) return without(error.message, "Remove that setting.");
-    if (!(error instanceof import_api11.KafkaError)) throw error;
+    if (error instanceof import_api13.ConfigError) return without(error.message, "Remove that setting.");
+    if (!(error instanceof import_api13.KafkaError)) throw error;
     if (error.error.endsWith("AUTHORIZATION_FAILED"))
       return without(
         error.text,
@@ -7528,7 +8292,7 @@ var Writer = class {
     );
     this.#around = around2;
     this.#kept = (isExactlyOnce ? hasAsync : around2.topics.changelogs.size > 0) ? [] : void 0;
-    this.producer = new import_api11.Producer(around2.cluster, {
+    this.producer = new import_api13.Producer(around2.cluster, {
       ...producer,
       ...isExactlyOnce && { transactionalId: transactionalIdOf(applicationId, around2.processId) },
       onFailure: (error, record) => this.#fail(error, record)
@@ -7545,7 +8309,7 @@ var Writer = class {
     this.hasWritten = true;
     if (this.#kept === void 0) return this.#send(record, callback);
     const [key, value] = [record.key, record.value].map(
-      (part) => ArrayBuffer.isView(part) ? import_node_buffer9.Buffer.from(part) : part
+      (part) => ArrayBuffer.isView(part) ? import_node_buffer10.Buffer.from(part) : part
     );
     this.#kept.push([{ ...record, key, value: value ?? null }, callback]);
     this.#keptBytes += RECORD_BYTES2 + (key?.length ?? 0) + (value?.length ?? 0);
@@ -7587,7 +8351,7 @@ var Writer = class {
     try {
       if (!this.producer.write(record, callback && this.#watched(record, callback))) this.hasRoom = false;
     } catch (error) {
-      if (!(error instanceof import_api11.KafkaError)) throw error;
+      if (!(error instanceof import_api13.KafkaError)) throw error;
       this.#failure = error;
     }
   }
@@ -7601,7 +8365,7 @@ var Writer = class {
   }
   #fail(error, { topic, partition }) {
     const where = partition === void 0 ? `topic ${topic}` : `topic ${topic}, partition ${partition},`;
-    this.#failure ??= new import_api11.KafkaError(error.error, `A record for ${where} cannot be written: ${error.text}`);
+    this.#failure ??= new import_api13.KafkaError(error.error, `A record for ${where} cannot be written: ${error.text}`);
   }
 };
 function inSafeOrder(entries, changelogs) {
@@ -7704,7 +8468,7 @@ var Shift = class {
   #waitMs() {
     const { running, globals } = this.tasks;
     if (globals === void 0 || this.#isSettling) return MAX_WAIT_MS;
-    if (running.some(({ isReady }) => isReady)) return 0;
+    if (running.some(({ isReady, task }) => isReady || task.hasDeferred)) return 0;
     const dueMs = Math.min(...running.map(({ task }) => task.dueMs)) - Date.now();
     return Math.min(MAX_WAIT_MS, dueMs, Math.max(TURN_MS, this.#commitAtMs - performance.now()));
   }
@@ -7729,6 +8493,7 @@ var Shift = class {
     const endMs = performance.now() + TURN_MS;
     for (const { task } of running) {
       task.takeResults();
+      task.runDeferred();
       if (task.dueMs <= Date.now()) task.runWallClock();
     }
     for (const one of running) one.closeWindows();
@@ -7781,8 +8546,8 @@ var Shift = class {
     const expired = this.tasks.expired().filter(({ topic }) => topics.isPurged(topic));
     if (read2.length + expired.length === 0) return;
     this.#purgeAtMs = Infinity;
-    void (0, import_api12.listOffsets)(cluster, expired).then(
-      (found) => (0, import_api12.deleteRecords)(cluster, [
+    void (0, import_api14.listOffsets)(cluster, expired).then(
+      (found) => (0, import_api14.deleteRecords)(cluster, [
         ...read2,
         ...found.flatMap((one) => one.error === void 0 && one.offset > 0 ? one : [])
       ])
@@ -7842,7 +8607,7 @@ var Worker = class {
       }),
       (outcome) => this.#onOutcome(outcome)
     );
-    this.#consumer = new import_api13.Consumer(cluster, {
+    this.#consumer = new import_api15.Consumer(cluster, {
       ...settings.consumer,
       groupId: settings.applicationId,
       assignors: [assignor]
@@ -7911,6 +8676,8 @@ var Worker = class {
       try {
         this.processed += await shift.step();
       } catch (error) {
+        if (error instanceof import_api15.NoPositionError && this.#around.topics.tables.get(error.topic) === "captured")
+          throw await shift.tasks.tableInputs.lossIn(error.topic);
         if (!this.#waitsForTakeOver(error)) throw error;
       }
       if (performance.now() >= this.#choresAtMs) this.#doChores(shift);
@@ -7944,7 +8711,7 @@ var Worker = class {
       onLost: () => {
         this.peers = [];
         const why = `Group ${settings.applicationId} has gone on without this process. It was cut off, or blocked for longer than session.timeout.ms.`;
-        this.interrupt(new import_api13.KafkaError("UNKNOWN_MEMBER_ID", why));
+        this.interrupt(new import_api15.KafkaError("UNKNOWN_MEMBER_ID", why));
       }
     });
   }
@@ -7991,6 +8758,7 @@ var Worker = class {
     }
     if (this.state === "running") this.#idleFiles.sweep(copies);
     shift.tasks.followGlobals();
+    shift.tasks.checkCaptured();
     this.#reportLoad(shift);
     this.#reportDelay(shift);
     this.#reportStraggler(shift);
@@ -8027,7 +8795,7 @@ var Worker = class {
     void this.#around.topics.check().catch((error) => passes(error) || this.interrupt(error)).finally(() => this.#isChecking = false);
   }
   #waitsForTakeOver(error) {
-    if (!(error instanceof import_api13.KafkaError && error.error === "INCONSISTENT_GROUP_PROTOCOL")) return false;
+    if (!(error instanceof import_api15.KafkaError && error.error === "INCONSISTENT_GROUP_PROTOCOL")) return false;
     const { warn, applicationId, giveUpMs } = this.#around.settings;
     const limitMs = Math.min(TAKE_OVER_MS, giveUpMs);
     if (this.#refusedSinceMs === void 0)
@@ -8040,13 +8808,13 @@ var Worker = class {
     const { processId, memberId } = folder.formerNote;
     if (processId !== void 0) await this.#fence(processId);
     if (memberId && settings.consumer.groupInstanceId === void 0)
-      await (0, import_api13.removeGroupMembers)(cluster, settings.applicationId, [{ memberId }], COURTESY).catch(() => {
+      await (0, import_api15.removeGroupMembers)(cluster, settings.applicationId, [{ memberId }], COURTESY).catch(() => {
       });
   }
   async #fence(processId) {
     const { cluster, settings } = this.#around;
     if (settings.isExactlyOnce)
-      await (0, import_api13.fenceProducer)(cluster, transactionalIdOf(settings.applicationId, processId), COURTESY).catch(
+      await (0, import_api15.fenceProducer)(cluster, transactionalIdOf(settings.applicationId, processId), COURTESY).catch(
         () => {
         }
       );
@@ -8169,7 +8937,7 @@ var BadRecords = class {
   /** By step. These records are not bad, because a join may serve as a filter. */
   #unmatched = /* @__PURE__ */ new Map();
   #onError;
-  #warn;
+  warn;
   #warnings = /* @__PURE__ */ new Map();
   #lateTopic;
   #minuteEndsMs = 0;
@@ -8179,18 +8947,26 @@ var BadRecords = class {
         `onError is ${(0, import_node_util6.inspect)(onError)}. It must be 'stop', 'skip' or { deadLetter: 'TOPIC' }.`
       );
     this.#onError = onError;
-    this.#warn = warn;
+    this.warn = warn;
     this.#lateTopic = lateTopic;
   }
   get unmatched() {
     return [...this.#unmatched.values()].reduce((sum2, count) => sum2 + count, 0);
   }
-  /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
-  noPartner(node, place) {
+  get skipsFailures() {
+    return this.#onError !== "stop";
+  }
+  /** Returns the step's count. */
+  countUnmatched(node) {
     const count = (this.#unmatched.get(node) ?? 0) + 1;
     this.#unmatched.set(node, count);
+    return count;
+  }
+  /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
+  noPartner(node, place) {
+    const count = this.countUnmatched(node);
     if (Number.isInteger(Math.log10(count)))
-      this.#warn(
+      this.warn(
         `Step ${node} leaves out a record ${whereText(place)}, because the table has no row for its key at its time. Records without a partner so far: ${count}. If the row exists, compare the keys and timestamps of both. To keep such records, use leftJoin().`
       );
   }
@@ -8243,9 +9019,9 @@ var BadRecords = class {
     }
     const warnings = (this.#warnings.get(kind) ?? 0) + 1;
     this.#warnings.set(kind, warnings);
-    if (warnings < WARNINGS_A_MINUTE) this.#warn(message());
+    if (warnings < WARNINGS_A_MINUTE) this.warn(message());
     else if (warnings === WARNINGS_A_MINUTE)
-      this.#warn(
+      this.warn(
         `${message()} That makes ${this.counts[kind]} such records. For a minute, further ones are only counted.`
       );
   }
@@ -8387,10 +9163,10 @@ var KafkaStreams = class {
     const topology = this.#topology;
     const settings = await settingsOf2(this.#config, topology);
     if (this.#stop.signal.aborted) return;
-    const cluster = new import_api14.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
+    const cluster = new import_api16.Cluster({ ...settings.cluster, onRetry: outageWarner(settings) });
     const ended = new AbortController();
     const around2 = this.#around = {
-      processId: (0, import_node_crypto3.randomUUID)(),
+      processId: (0, import_node_crypto4.randomUUID)(),
       topology,
       settings,
       cluster,
@@ -8413,14 +9189,14 @@ var KafkaStreams = class {
       const inherited = withFormerDefault(
         settings,
         topology,
-        await (0, import_api14.listGroupOffsets)(cluster, settings.applicationId)
+        await (0, import_api16.listGroupOffsets)(cluster, settings.applicationId)
       );
       const possible = await withPossibleGuarantee(cluster, inherited, around2.processId);
       this.#worker = new Worker({ ...around2, settings: possible }, this.#server?.address);
       await this.#worker.run(this.#stop.signal, afterStep);
     } catch (error) {
-      if (this.#tooLate !== void 0 || !(error instanceof import_api14.ClosedError))
-        throw this.#tooLate ?? explained(error, settings.applicationId);
+      if (this.#tooLate !== void 0 || !(error instanceof import_api16.ClosedError))
+        throw this.#tooLate ?? withResetAdvice(explained(error, settings.applicationId), around2.topics.resetAdvice);
     } finally {
       ended.abort();
       this.#server?.close();
@@ -8440,7 +9216,7 @@ function outageWarner({ warn }) {
 
 // streams/test-driver.ts
 init_node_20();
-var import_node_buffer10 = __toESM(require_node_buffer(), 1);
+var import_node_buffer11 = __toESM(require_node_buffer(), 1);
 var MAX_RECORD_BYTES = 1024 * 1024;
 var MAX_RECORDS_IN_A_ROW = 1e6;
 var opened = /* @__PURE__ */ new WeakSet();
@@ -8519,7 +9295,7 @@ var TestDriver = class _TestDriver {
   get badRecords() {
     return { ...this.#host.badRecords.counts };
   }
-  /** The records that inner joins have left out, because the table had no row for them. */
+  /** The records of streams that have found no row in a joined table, in inner and in left joins. */
   get unmatched() {
     return this.#host.badRecords.unmatched;
   }
@@ -8626,8 +9402,10 @@ var TestDriver = class _TestDriver {
       first?.();
       for (let count = 0; count < MAX_RECORDS_IN_A_ROW; count++) {
         this.#commit();
+        const busy = this.#tasks.find(({ hasDeferred }) => hasDeferred);
         const next = this.#nextTask();
-        if (next !== void 0) next.processNext();
+        if (busy !== void 0) busy.runDeferred();
+        else if (next !== void 0) next.processNext();
         else if (!this.#closeWindows()) return this.#commit();
       }
       throw new RangeError(
@@ -8702,7 +9480,7 @@ var TestDriver = class _TestDriver {
   }
 };
 function bytesOf4(bytes2) {
-  return bytes2 === null || bytes2 === void 0 ? null : import_node_buffer10.Buffer.from(bytes2);
+  return bytes2 === null || bytes2 === void 0 ? null : import_node_buffer11.Buffer.from(bytes2);
 }
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
@@ -8712,6 +9490,7 @@ function bytesOf4(bytes2) {
   StreamsError,
   TestDriver,
   bytes,
+  captured,
   double,
   int,
   json,

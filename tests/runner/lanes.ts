@@ -52,7 +52,7 @@ export const HEAVY = [
   'client/{*/failover,consumer/{last-records,shapes},model,page,silent-broker}',
   'cluster/*',
   'compat/platformatic',
-  'connect/tasks/freeze-watch',
+  'connect/tasks/{freeze-watch,missed-deletes}',
   'connect/worker/{group,left-alone,processes}',
   'console/canary/canary',
   'console/{main,alerts/{alerter,three-nodes},changes/{access,empty-topic,start,tiered},history/store,picture/start}',
@@ -70,7 +70,7 @@ export const HEAVY = [
   'release/make-release',
   'schemas/registry/under-fire',
   'stacks/{main,operations}',
-  'streams/runtime/{bad-input,defaults,earlier-moment,one-process,order,schemas,several-processes,table-joins,under-fire}',
+  'streams/runtime/{bad-input,captured,defaults,earlier-moment,one-process,order,redeploy,schemas,several-processes,table-joins,under-fire}',
   'testing/*',
 ]
 

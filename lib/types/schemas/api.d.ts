@@ -1,6 +1,7 @@
 /// <reference types="node" />
 /** What applications get from `brokerkit/schemas`. After a change, run `npm run generate`. */
 export { DataError, SchemaError, type SchemaType } from './formats/format.js';
+export { messageNameOf } from './serdes/message-names.js';
 export { type Reference, RegistryAwayError, RegistryError, type RegistryLogin, type RegistryOptions, registryOptionsOf, SchemaRegistry, type SchemaText, type SubjectVersion, } from './serdes/registry-client.js';
 export { avro, jsonSchema, protobuf, type SchemaSerde, type SerdeOptions } from './serdes/serde.js';
 export { schemaIdOf } from './serdes/wire.js';

@@ -26,6 +26,13 @@ export declare const long: Serde<number>;
 export declare const int: Serde<number>;
 /** Java's Double. */
 export declare const double: Serde<number>;
+/** Node 22 has both, but TypeScript's library does not know them. */
+export declare const ExactJson: {
+    rawJSON(text: string): unknown;
+    parse(text: string, revive: (name: string, value: unknown, context: {
+        source?: string;
+    }) => unknown): unknown;
+};
 export interface JsonOptions {
     /**
      * What becomes of a number that JavaScript would change, such as an id of 64 bits. By default, its record is a bad record. With
@@ -33,6 +40,8 @@ export interface JsonOptions {
      */
     readonly largeNumbers?: 'refuse' | 'bigint' | 'round';
 }
+/** Returns undefined if JavaScript would change the number. */
+export declare function exactNumber(value: number, source: string, wantsBigints: boolean): number | bigint | undefined;
 /** The form of a serde for stores and repartition topics. A value comes back as it was written, or is refused. */
 export declare function forState<T>(serde: Serde<T>): Serde<T>;
 /** The form of a serde for keys. It sorts the fields of JSON objects, so that equal keys have equal bytes. */
@@ -45,6 +54,8 @@ export declare function json<T = unknown>(check?: (value: unknown) => T | boolea
 export declare function json<T = unknown>(options: JsonOptions): Serde<T>;
 /** The default of stores and repartition topics. A string is UTF-8, and anything else is JSON behind a mark. */
 export declare const internal: Serde<unknown>;
+/** The same for the keys of a captured table, which may be bigints. 1 and 1n are one key. */
+export declare const capturedKey: Serde<unknown>;
 /** The plain JSON of a value that `internal` has written. Other bytes stay as they are. */
 export declare function withoutMark(given: Buffer): Buffer;
 export declare const internalKey: Serde<unknown>;

@@ -3,6 +3,7 @@
  * so a connector imports its driver only when a task starts.
  */
 import type { ConnectRecord, Data, Flat, Position, Schema, SinkRecord, SourceRecord, TopicPartition, Value } from './data.js';
+import type { Cleanup } from '../../client/admin/cleanup.js';
 import type { Configurable, Problem, Properties, Settings, ValuesOf } from './settings.js';
 interface Named {
     /** What a connector's file calls the plugin. The part after the last dot works too. Default: the name of the plugin's file. */
@@ -38,6 +39,32 @@ export interface TaskContext<S extends Settings> {
     /** Marks a wait until the result is disposed. A task that waits for long counts as stalled. `what` follows "waits for". */
     readonly waitsFor: (what: string) => Disposable;
 }
+export interface TopicFacts {
+    readonly name: string;
+    readonly id: string;
+    readonly partitions: number;
+    /** Undefined without the permission DescribeConfigs. */
+    readonly cleanup: Cleanup | undefined;
+    /** The connector's `topic.creation.*` keys set its cleanup policy or its retention. */
+    readonly isCleanupChosen: boolean;
+}
+export interface KeyPreview {
+    /** After the transforms. */
+    readonly topic: string;
+    /** Changes when equal keys get other bytes. Undefined if the transforms replace the key. */
+    readonly format: string | undefined;
+}
+/** For a source whose topics are copies of tables. */
+export interface SourceTopics {
+    /** Creates the topic unless it exists. It gets the settings of `cleanup`, unless the user has chosen its cleanup. */
+    create(topic: string, cleanup?: Properties): Promise<void>;
+    /** Leaves out the topics that do not exist. */
+    describe(topics: readonly string[]): Promise<TopicFacts[]>;
+    /** Deletes all records of the topic, or says whether a missing permission or the cleanup policy prevents that. */
+    empty(topic: string): Promise<'done' | 'permission' | 'policy'>;
+    /** Passes the record with a made-up key through the transforms and the key converter. Undefined if they drop or refuse it. */
+    previewKey(record: ConnectRecord): Promise<KeyPreview | undefined>;
+}
 export interface SourceContext<S extends Settings> extends TaskContext<S> {
     /** The offsets that were stored when the task started. */
     readonly offsets: {
@@ -46,6 +73,7 @@ export interface SourceContext<S extends Settings> extends TaskContext<S> {
     };
     /** Resolves with those of the topics that have ever had a record. */
     readonly filledTopics: (topics: readonly string[]) => Promise<string[]>;
+    readonly topics: SourceTopics;
     /** The listener gets a position once it is stored, with all records before it. The source's system may then forget those records. */
     readonly onStored: (listener: (position: Position) => void) => void;
     /** Reports input that cannot become a record. With `errors.tolerance=none` it throws. The message must say where the input is. */
@@ -108,6 +136,8 @@ export interface SinkWriter {
     readonly takesLateWrites?: boolean;
     /** The destination is a copy. A topic that has lost its first records before the first start gets a warning. */
     readonly needsWholeTopics?: boolean;
+    /** A tombstone deletes a row. The task warns of a topic's lost beginning, and of tombstones that compaction may have removed unread. */
+    readonly appliesDeletes?: boolean;
     /** Resolves when the records are safe, except for those that `firstHeld` names. No more records are read meanwhile. */
     write(records: readonly SinkRecord[]): Promise<void>;
     /** Runs about once a second, for work by the clock. */
@@ -146,6 +176,8 @@ export interface ConverterContext extends Pick<TaskContext<Settings>, 'signal' |
     readonly workerProperties: Properties;
     /** The keys with which the task connects to Kafka. */
     readonly clientProperties: Properties;
+    /** Only built-in plugins get the records. They also take numbers with more digits than a JavaScript number has. */
+    readonly keepsDigits?: boolean;
 }
 export interface Converter<S extends Settings = Settings> extends Named, Configurable<S> {
     readonly kind: 'converter';

@@ -17,22 +17,33 @@ export interface Format {
 }
 export interface Schema {
     readonly type: SchemaType;
-    /** The registry stores this text. Two texts with equal prints are the same schema. */
+    /** The registry stores this text. */
     print(options?: {
         readonly normalize?: boolean;
     }): string;
+    identity(): Identity;
+    /** Avro only: the print with all referenced types written inside. */
+    resolved?(): string;
     /** For people, with a line for each field. */
     pretty(): string;
     /** Protobuf only: the file's descriptor in base64. */
     serialized?(): string;
     /** Why a consumer with this schema cannot read every record of `writer`, which has the same type. */
     problemsReading(writer: Schema, options?: {
-        readonly isLenient?: boolean;
+        readonly isLenient?: boolean | undefined;
     }): Problem[];
     /** The changes that are no problem by the rules, although other libraries then get wrong values. They speak of "the reader" and "the writer". */
-    misreadings?(writer: Schema): string[];
+    misreadings(writer: Schema): string[];
     codec(options?: CodecOptions): Codec;
 }
+export interface Identity {
+    /** Equal for all spellings of a schema. For Avro, it includes the referenced types. */
+    readonly text: string;
+    /** Each spelling has these words, so a search need not parse a text that lacks one. */
+    readonly words: readonly string[];
+}
+/** A word after a backslash is left out, because an escape has several spellings. */
+export declare function wordsOfJson(text: string): string[];
 export interface Problem {
     /** Confluent's name for the kind, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
     readonly kind: string;
@@ -51,7 +62,7 @@ export interface Problem {
 export interface CodecOptions {
     /** Protobuf: the full name of the message that `encode` writes. The default is the first message of the file. */
     readonly message?: string | undefined;
-    /** `decode` gives values of this schema, with its defaults. */
+    /** `decode` gives values of this schema. */
     readonly reader?: Schema | undefined;
     /** Gets what the codec can neither make right nor refuse. It gets the same text again for each such record. */
     readonly warn?: ((message: string) => void) | undefined;
@@ -60,13 +71,15 @@ export interface CodecOptions {
  * Reads and writes what follows the schema's id in a record. For Protobuf, that begins with the message indexes.
  * Values are plain JavaScript. An integer is a number, or a bigint beyond 2^53. A decimal is a string of its digits. Bytes are a Buffer.
  * Avro's dates and times are the counts that it stores, and `encode` also takes a Date or ISO 8601. avro/unions.ts describes unions.
- * Each method throws a DataError rather than round, cut or drop a part of the data.
+ * Each method throws a DataError rather than round, cut or drop a part of the data. Only floats round.
  */
 export interface Codec {
     /** The full name of the record or message, or the title. Subjects may be named after it. */
     readonly recordName: string | undefined;
     /** Avro: the writer's fields and symbols that `decode` leaves out, because the reader lacks them. */
     readonly dropped?: readonly string[];
+    /** Protobuf: the full names of all messages of the file. */
+    readonly recordNames?: readonly string[];
     /** Protobuf: the full name of the message that a record has. */
     recordNameOf?(bytes: Buffer, start: number): string;
     /** The result begins with `room` bytes that the caller fills. */
@@ -75,8 +88,8 @@ export interface Codec {
     /** One line of JSON with exact numbers. `standard` is the format's own JSON encoding, and `plain` has readable decimals and times. */
     toJson(bytes: Buffer, start: number, style: 'standard' | 'plain'): string;
     /**
-     * Takes both styles. The result begins with `room` bytes that the caller fills. Pass `style` if you know it: Avro's decimal "12" is
-     * two bytes in the standard style and twelve in the plain style, and without a style it is refused.
+     * The result begins with `room` bytes that the caller fills. The style matters only for a decimal of Avro in quotes: "12" is twelve
+     * in the plain style, which is the default, and two bytes in the standard style.
      */
     fromJson(text: string, room: number, style?: 'standard' | 'plain'): Buffer;
 }

@@ -16,7 +16,7 @@ export interface TextWithReferences {
 /** Fetches all that the schema references, and parses it. Rejects with a SchemaError, or as the registry does. */
 export declare function parseWithReferences(registry: SchemaRegistry, { type, text, references }: TextWithReferences & {
     readonly type: SchemaType;
-}, signal?: AbortSignal): Promise<Schema>;
+}, signal?: AbortSignal, warn?: (message: string) => void): Promise<Schema>;
 /** Rejects with a DataError if the registry has no such id, because then the record is at fault. */
 export declare function fetchSchema(registry: SchemaRegistry, id: number, signal?: AbortSignal): Promise<Schema>;
 /**

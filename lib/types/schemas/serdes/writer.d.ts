@@ -54,7 +54,7 @@ export interface Destination {
 /** Without `type`, the options must have `useLatest` or `id`. Rejects with a SchemaError, or as the registry does. */
 export declare function writerOf(registry: SchemaRegistry, type: SchemaType | undefined, options: WriterOptions, destination: Destination, signal?: AbortSignal): Promise<Writer>;
 /** Parses the options' own schema. It registers nothing. */
-export declare function ownSchemaOf(registry: SchemaRegistry, type: SchemaType, { schema, references }: Pick<WriterOptions, 'schema' | 'references'>, signal?: AbortSignal): Promise<Schema>;
+export declare function ownSchemaOf(registry: SchemaRegistry, type: SchemaType, { schema, references, onWarning }: Pick<WriterOptions, 'schema' | 'references' | 'onWarning'>, signal?: AbortSignal): Promise<Schema>;
 /** The look-up comes first, because it needs no right to write. */
 export declare function placed(registry: SchemaRegistry, subject: string, source: SchemaText, { autoRegister, normalize, onWarning, }: Pick<WriterOptions, 'autoRegister' | 'normalize' | 'onWarning'>, signal: AbortSignal | undefined): Promise<{
     readonly id: number;

@@ -3,6 +3,7 @@ export type { Processor, ProcessorContext, RecordDetails, StoreDefinition, Timer
 export { bytes, double, int, json, type JsonOptions, long, type Serde, sessionWindowed, text, timeWindowed, type Windowed, } from '../serdes.js';
 export type { KeyValueStore, SessionStore, WindowEntry, WindowStore } from '../stores/typed-stores.js';
 export { type SourceOptions, StreamsBuilder, type TableOptions } from './builder.js';
+export { captured, type CapturedOptions } from './captured.js';
 export type { CogroupedKStream, SessionCogroup, WindowedCogroup } from './cogrouped-stream.js';
 export type { KGroupedStream, SessionOptions, SessionWindowedKStream, TimeWindowedKStream, WindowOptions, } from './grouped-stream.js';
 export type { Named, SerdeOptions, StoreOptions } from './options.js';

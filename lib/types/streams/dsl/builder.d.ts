@@ -1,5 +1,5 @@
 import { type Serde } from '../serdes.js';
-import type { StreamRecord, Topology } from '../topology/plan.js';
+import { type StreamRecord, type Topology } from '../topology/plan.js';
 import { type Named } from './options.js';
 import { KStream } from './stream.js';
 import { GlobalKTable, KTable } from './table.js';

@@ -1,6 +1,6 @@
 /** Tables as users see them. */
 import type { Grouping } from '../operators/aggregations.js';
-import type { Flow } from '../operators/flow.js';
+import { type Flow } from '../operators/flow.js';
 import type { Joiner, JoinKind } from '../operators/join-sides.js';
 import { type Table } from '../operators/tables.js';
 import { type Windowed } from '../serdes.js';
@@ -39,16 +39,16 @@ export declare class KTable<K, V, Deleted extends null = null> {
     groupBy<G, S>(keyOf: ((value: V, key: K) => G) & IfValue<G>, options: NoInfer<SerdeOptions<G, S>> & {
         readonly select: (value: V, key: K) => S;
     }): KGroupedTable<NonNullable<G>, NonNullable<S>>;
+    /** Joins by a foreign key. The result has this table's keys, and follows the changes of both tables. */
+    join<G, O, R = [V, O]>(other: KTable<G, O>, joiner: JoinFunction<K, V, O, R> | undefined, options: NoInfer<ForeignKeyOptions<K, V, G, R>>): KTable<K, NonNullable<R>>;
     /** Has the keys that both tables have. Without a function, each value is a pair. */
     join<O, R>(other: KTable<K, O>, joiner: JoinFunction<K, V, O, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
     join<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V, O]>>): KTable<K, [V, O]>;
     /** Joins by a foreign key. The result has this table's keys, and follows the changes of both tables. */
-    join<G, O, R = [V, O]>(other: KTable<G, O>, joiner: JoinFunction<K, V, O, R> | undefined, options: NoInfer<ForeignKeyOptions<K, V, G, R>>): KTable<K, NonNullable<R>>;
+    leftJoin<G, O, R = [V, O | null]>(other: KTable<G, O>, joiner: JoinFunction<K, V, O | null, R> | undefined, options: NoInfer<ForeignKeyOptions<K, V, G, R>>): KTable<K, NonNullable<R>>;
     /** Has the keys of this table. */
     leftJoin<O, R>(other: KTable<K, O>, joiner: JoinFunction<K, V, O | null, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
     leftJoin<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V, O | null]>>): KTable<K, [V, O | null]>;
-    /** Joins by a foreign key. The result has this table's keys, and follows the changes of both tables. */
-    leftJoin<G, O, R = [V, O | null]>(other: KTable<G, O>, joiner: JoinFunction<K, V, O | null, R> | undefined, options: NoInfer<ForeignKeyOptions<K, V, G, R>>): KTable<K, NonNullable<R>>;
     /** Has the keys of either table. */
     outerJoin<O, R>(other: KTable<K, O>, joiner: JoinFunction<K, V | null, O | null, R>, options?: NoInfer<Stored<K, R>>): KTable<K, NonNullable<R>>;
     outerJoin<O>(other: KTable<K, O>, joiner?: undefined, options?: NoInfer<Stored<K, [V | null, O | null]>>): KTable<K, [V | null, O | null]>;

@@ -5,6 +5,8 @@ import type { InputRecord } from '../tasks/host.js';
 import { type Input } from '../tasks/input.js';
 import { type OffsetMetadata } from '../tasks/offset-metadata.js';
 import type { Task } from '../tasks/task.js';
+import type { CapturedInput } from './captured-input.js';
+import type { StoreHistory } from './store-history.js';
 import { type Snapshot } from './watermarks.js';
 import type { Place } from '../errors.js';
 /** The partition whose time keeps a task's next record waiting. */
@@ -19,6 +21,7 @@ export interface Delay {
 export declare class RunningTask {
     #private;
     readonly task: Task;
+    readonly captured: readonly CapturedInput[];
     /** Its offsets in Kafka. */
     committed: readonly PartitionOffset[];
     /** The last record that came after records that a replay would process later. */
@@ -29,7 +32,7 @@ export declare class RunningTask {
         readonly table: string;
     } | undefined;
     /** The task's partitions are paused until now. */
-    constructor(task: Task, consumer: Consumer, maxIdleMs: number, room?: SpoolRoom, starts?: readonly PartitionOffset[]);
+    constructor(task: Task, consumer: Consumer, maxIdleMs: number, room?: SpoolRoom, starts?: readonly PartitionOffset[], history?: StoreHistory, captured?: readonly CapturedInput[]);
     get isReady(): boolean;
     /** Whether it waits for other partitions at times. */
     get needsWatermarks(): boolean;

@@ -23,6 +23,8 @@ export interface StreamsConfig {
     readonly 'late.records.topic'?: string;
     /** A record whose time is further in the future goes to `onError`. Default: 15 minutes. */
     readonly 'max.timestamp.ahead.ms'?: Whole;
+    /** The token from a refusal of a changed topology. With it, the stores go on with the state that they have. */
+    readonly 'accept.topology.change'?: string;
     /** HOST:PORT at which this process answers queries over HTTP. */
     readonly 'query.listener'?: string;
     /** The bearer token of queries. A listener beyond loopback needs one. */
@@ -62,6 +64,7 @@ export declare function settingsOf(config: StreamsConfig, topology: Topology): P
     maxIdleMs: number;
     isIdleSet: boolean;
     keepsFormerDefault: boolean;
+    acceptedChange: string | undefined;
     quietMs: number | undefined;
     lateTopic: string | undefined;
     maxAheadMs: number;

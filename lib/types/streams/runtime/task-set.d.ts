@@ -10,6 +10,7 @@ import type { InputRecord } from '../tasks/host.js';
 import type { Copy } from './assignment.js';
 import { type Delay, RunningTask } from './running-task.js';
 import type { Alarm, Surroundings } from './surroundings.js';
+import { TableInputs } from './table-inputs.js';
 import type { Writer } from './writer.js';
 export interface TaskStatus {
     /** The sub-topology and the partition, such as `1_0`. */
@@ -23,6 +24,7 @@ export interface TaskStatus {
 export declare class TaskSet {
     #private;
     running: RunningTask[];
+    readonly tableInputs: TableInputs;
     constructor(around: Surroundings, consumer: Consumer, writer: Writer, alarm: Alarm);
     /** The global tables, once they have reached the end that their topics had at the start. No task runs without them. */
     get globals(): TaskState | undefined;
@@ -38,6 +40,8 @@ export declare class TaskSet {
     copies(): Record<string, Copy>;
     /** Follows the partitions of global tables that it does not follow yet. */
     followGlobals(): void;
+    /** Looks in the background whether the topic of a captured table was emptied. */
+    checkCaptured(): void;
     /** Makes standbys of the tasks with these partitions. Commit first. */
     stop(partitions: readonly TopicPartition[]): void;
     /** Restores a task for each partition of the consumer, keeps `others` as standbys, and closes the rest. */

@@ -2,6 +2,7 @@
 import { type Cluster, type PartitionOffset } from '../../client/api.js';
 import { type StorePlan, type Topology } from '../topology/plan.js';
 import type { Settings } from './settings.js';
+import { StoreHistory } from './store-history.js';
 import type { Feed } from './restorer.js';
 export declare class Topics {
     #private;
@@ -9,9 +10,14 @@ export declare class Topics {
     readonly sources: readonly string[];
     readonly repartitions: readonly string[];
     readonly changelogs: ReadonlyMap<string, StorePlan>;
+    /** The topics that `builder.table` reads. */
+    readonly tables: ReadonlyMap<string, 'plain' | 'captured'>;
+    readonly history: StoreHistory;
     /** When a broker last answered. `check` asks each second. */
     heardAtMs: number;
     constructor(cluster: Cluster, topology: Topology, settings: Settings);
+    get resetAdvice(): string;
+    get resetCommand(): string;
     idOf(topic: string): string;
     countOf(topic: string): number;
     /** How long compaction keeps the tombstones of a changelog or a global table. */

@@ -28,8 +28,12 @@ export interface Failure {
 export declare class BadRecords {
     #private;
     readonly counts: BadRecordCounts;
+    readonly warn: (message: string) => void;
     constructor(onError: OnError, warn: (message: string) => void, lateTopic?: string);
     get unmatched(): number;
+    get skipsFailures(): boolean;
+    /** Returns the step's count. */
+    countUnmatched(node: string): number;
     /** Warns of a step's first record without a partner, of its tenth, its hundredth and so on. */
     noPartner(node: string, place: Place | undefined): void;
     /** Throws a StreamsError, unless the user has chosen to go on. Without `write`, a dead letter becomes a skip. */

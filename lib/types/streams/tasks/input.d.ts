@@ -12,6 +12,8 @@ export declare class Input {
     readonly isRepartition: boolean;
     /** The latest timestamp among the processed records. */
     timeMs: number;
+    /** Whether the task has taken a record since its start. */
+    hasProcessed: boolean;
     /** The offset behind the last record that it has got. */
     receivedUpTo: number;
     /** Undefined if its records need not wait for their turn. */

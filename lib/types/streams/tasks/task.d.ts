@@ -18,8 +18,11 @@ export declare class Task implements StoreOwner {
     hasClosers: boolean;
     /** `committed` has the topics that have this partition, each with the metadata of its committed offset. */
     constructor(plan: Subtopology, partition: number, committed: ReadonlyMap<string, string>, state: TaskState, host: TaskHost);
-    /** False while `mapAsync` has as many calls as it may have. */
+    /** False while `mapAsync` has as many calls as it may have, or a step has deferred work. */
     get hasRoom(): boolean;
+    get hasDeferred(): boolean;
+    /** The earliest turn that deferred work may still write. */
+    get deferredTurnMs(): number;
     /** Whether all results of the processed records have gone to the host. Only then may the host commit. */
     get isSettled(): boolean;
     /** When the wall clock next has a call. */
@@ -38,6 +41,8 @@ export declare class Task implements StoreOwner {
     closesAtMs(isExact: boolean): number;
     /** Moves the watermark without a record. */
     advance(toMs: number): void;
+    /** Does one portion of each step's deferred work. */
+    runDeferred(): void;
     runWallClock(): void;
     /** Passes on the results that `mapAsync` has ready, and all that has waited behind them. */
     takeResults(): void;

@@ -1,10 +1,22 @@
 /** Finds the parts of a topology whose results depend on the order of records, and what closes each window (docs/design/streams.md). */
 import type { GraphNode } from './graph.js';
-import type { StorePlan, TopicPlan } from './plan.js';
+import type { SourceNode, StorePlan, TopicPlan } from './plan.js';
 /** What an operator says of its node. */
 export interface Traits {
+    /** How it changes or selects records. Committed fingerprints contain this text, so it must stay the same in each release. */
+    operation?: string;
+    /** It only updates results that another path has created. */
+    refreshes?: true;
     /** Another order of its records may give other final results. */
     needsOrder?: true;
+    /** The same, but only for unusual functions, such as a table's sum that is a list. Behind a loop, it does without order. */
+    prefersOrder?: true;
+    /** It takes the former values of a table's rows out of its sums. */
+    subtracts?: true;
+    /** It gives the results of a join by foreign key. They end up right, but the updates on the way depend on timing. */
+    joinsByForeignKey?: true;
+    /** The table in which it looks up rows. */
+    table?: GraphNode;
     /** It makes a record of each update of a table. Their number depends on the order and on the cache. */
     givesUpdates?: true;
     /** Its results depend only on which records it gets. */
@@ -52,5 +64,12 @@ export interface Order {
     /** Where the order cannot be kept. */
     readonly warnings: readonly string[];
 }
+type Links = (node: GraphNode) => readonly GraphNode[];
 /** Returns the order of each group of nodes. */
 export declare function ordersOf(groups: readonly (readonly GraphNode[])[]): Order[];
+/** Links a node to its parents, and the source of a repartition topic to its sink. */
+export declare function feedingOf(all: readonly GraphNode[]): Links;
+export declare function topicsOf({ plan }: GraphNode): SourceNode['topics'];
+/** The nodes that one or more links lead to. */
+export declare function reached(starts: readonly GraphNode[], links: Links): Set<GraphNode>;
+export {};

@@ -20,6 +20,16 @@ export interface Subtopology {
     /** The topics of each list meet in a join, so they need the same number of partitions. Lists may overlap. */
     readonly copartitioned: readonly (readonly TopicPlan[])[];
     readonly order: Order;
+    readonly lineages: ReadonlyMap<StorePlan, Lineage>;
+}
+/** What fills a store. */
+export interface Lineage {
+    /** The input and repartition topics whose records reach it. */
+    readonly topics: readonly TopicPlan[];
+    /** Those that it needs from their start: all before a table's sum, and those of captured tables. */
+    readonly wholeTopics: readonly TopicPlan[];
+    /** A hash of the kinds of the steps before it, without their names and functions. */
+    readonly fingerprint: string;
 }
 /** The rows of the store are the records of the topic, byte for byte. The source has one topic and no children. */
 export interface GlobalTablePlan {
@@ -53,6 +63,8 @@ export interface SourceNode {
     readonly value: Serde<unknown>;
     /** Replaces the timestamp that the record has in Kafka. A tombstone gets the time of its partition instead. */
     readonly timestamp?: ((record: StreamRecord) => number) | undefined;
+    /** Set if `builder.table` reads the topic. */
+    readonly table?: 'plain' | 'captured' | undefined;
 }
 export interface ProcessorNode {
     readonly kind: 'processor';
@@ -114,6 +126,16 @@ export interface NodeContext {
     clock(name: string | undefined, leastMs?: number): WindowClock;
     /** Counts a record that the node leaves out, and warns at times. */
     drop(why: DropReason | 'unmatched'): void;
+    /** Counts a record that a left join passes on without a partner. */
+    countUnmatched(): void;
+    /** The message follows the name of the step. */
+    warn(message: string): void;
+    /** Whether `onError` lets the application go on. */
+    readonly skipsFailures: boolean;
+    /** Follows `onError` as if the step had thrown. If it returns, the step may go on. */
+    fail(error: unknown): void;
+    /** Calls `portion` until it returns false. Between the calls, the task may commit, and takes no record. */
+    defer(portion: () => boolean): void;
     /** Calls `listener` when records have moved all these clocks. It gets the earliest of their times. */
     onClocks(names: readonly string[], listener: (nowMs: number) => void): void;
 }
@@ -210,6 +232,8 @@ export interface StoreEntry<K = unknown, V = unknown> {
     readonly end?: number;
 }
 export declare function topicName(applicationId: string, { name, isRepartition }: TopicPlan): string;
+/** The repartition topic between a captured topic and its table. */
+export declare function rowsTopicOf(topic: string): TopicPlan;
 export declare function changelogName(applicationId: string, { name }: StorePlan): string;
 export declare function sourcesOf({ nodes }: Subtopology): TopicPlan[];
 /** Leaves out the topics that a function chooses. */

@@ -1,0 +1,24 @@
+import { type Serde } from '../serdes.js';
+import type { StreamRecord } from '../topology/plan.js';
+import { type Named } from './options.js';
+export interface CapturedOptions<K, V> extends Named {
+    /** The name of the store, for queries. */
+    readonly store?: string;
+    /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's, with or without schemas. */
+    readonly key?: Serde<unknown>;
+    /** The same for the change events. */
+    readonly value?: Serde<unknown>;
+    /** Gives a row's time in milliseconds. */
+    readonly timestamp?: (row: NonNullable<V>, key: K, record: StreamRecord<K, V>) => number;
+}
+/** The form of captured rows in stores, internal topics and outputs. */
+export declare const capturedRow: Serde<unknown>;
+export declare function isCaptured(value: Serde<unknown> | undefined): boolean;
+/**
+ * For `builder.table(topic, captured({ store }))`. Values are the rows of Debezium's events. The key is the value of the primary key,
+ * or an object if that has several columns.
+ */
+export declare function captured<V = Record<string, unknown>, K = unknown>(options?: CapturedOptions<K, V>): Omit<CapturedOptions<K, V>, 'key' | 'value'> & {
+    readonly key: Serde<K>;
+    readonly value: Serde<V>;
+};

@@ -1,0 +1,20 @@
+/**
+ * Notices a redeploy that would leave a store wrong. The offset of each input has a mark that lists the stores behind it:
+ *
+ *   a hash of the changelog's name and id (5 characters) | the fingerprint of the store's steps, or MISSED (4 characters)
+ *
+ * A topology without a listed store keeps its entry, and makes it MISSED with the first record.
+ */
+import type { GroupOffset, PartitionOffset } from '../../client/api.js';
+import { type OffsetMetadata } from '../tasks/offset-metadata.js';
+import { type Topology } from '../topology/plan.js';
+import type { Settings } from './settings.js';
+export type HistoryMarks = (offset: number, hasProcessed: boolean) => OffsetMetadata['marks'];
+export declare class StoreHistory {
+    #private;
+    constructor({ subtopologies }: Topology, settings: Settings, topicIds: ReadonlyMap<string, string>);
+    /** Call it before the `missing` changelogs are created. `offsets` are those of the topology's inputs. */
+    check(offsets: readonly GroupOffset[], missing: readonly string[], resetAdvice: string): void;
+    /** The marks of an input that starts at this offset. */
+    marksFrom(start: PartitionOffset): HistoryMarks;
+}

@@ -1,0 +1,13 @@
+import { type PartitionOffset } from '../../client/api.js';
+import { StreamsError } from '../errors.js';
+import { CapturedInput } from './captured-input.js';
+import type { Surroundings } from './surroundings.js';
+export declare class TableInputs {
+    #private;
+    constructor(around: Surroundings);
+    /** Checks the offsets at which a task starts, and returns its captured inputs. */
+    open(all: readonly PartitionOffset[]): Promise<CapturedInput[]>;
+    check(inputs: readonly CapturedInput[]): Promise<void>;
+    /** The failure for a captured topic that no longer has the application's offset. */
+    lossIn(topic: string): Promise<StreamsError>;
+}

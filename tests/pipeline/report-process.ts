@@ -1,0 +1,85 @@
+/** The tutorial's Streams application as a process, in the versions that a team might deploy. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+
+import { execa } from 'execa'
+
+import type { Site } from '../connect/copy/site.ts'
+import { WORKERS_CHECKOUT } from '../connect/support/worker-process.ts'
+
+export const tutorialFile = (name: string): string =>
+  readFileSync(path.resolve(import.meta.dirname, '../../examples/report', name), 'utf8')
+
+/** Each version is an edit of the tutorial's file. `counted` is SQL for the orders that it sums. */
+export const VERSIONS = {
+  tutorial: { edit: [/^/, ''], counted: 'true' },
+  'with a peek': { edit: [/\.toStream\(\)/, '$&.peek(() => {})'], counted: 'true' },
+  'with a filter': {
+    edit: [/\.groupBy\(/, '.filter((line) => line.cents >= 500)$&'],
+    counted: 'cents >= 500',
+  },
+  'without sums': { edit: [/^lines\s+\.groupBy[^]*\.to\('sales'\)/m, ''], counted: undefined },
+} as const
+export type Version = keyof typeof VERSIONS
+
+/** 0.4 has no `captured`. This is what its users had to write for JsonConverter's events. */
+const CAPTURED_BY_HAND = `({ store }) => ({
+  store,
+  key: {
+    decode: (bytes) => JSON.parse(bytes).payload.id,
+    encode: (id) => Buffer.from('{"schema":{"type":"struct","fields":[{"type":"int32","optional":false,"default":0,"field":"id"}],"optional":false,"name":"shop.public.' + store + '.Key"},"payload":{"id":' + id + '}}'),
+  },
+  value: {
+    decode: (bytes) => JSON.parse(bytes).payload.after,
+    encode: (after) => Buffer.from(JSON.stringify({ payload: { after } })),
+  },
+})`
+
+export class ReportProcess {
+  output = ''
+  hasEnded = false
+  readonly #child
+
+  constructor({ broker, converters }: Site, version: Version, home: string) {
+    const [pattern, replacement] = VERSIONS[version].edit
+    const url = converters['schema.registry.url']
+    const imports = `
+      import * as streams from '${WORKERS_CHECKOUT}/lib/streams.js'
+      const { KafkaStreams, StreamsBuilder, captured: read = ${CAPTURED_BY_HAND} } = streams
+      const serdes = {}
+      if (${url !== undefined}) {
+        const { avro, SchemaRegistry } = await import('${WORKERS_CHECKOUT}/lib/schemas.js')
+        const registry = new SchemaRegistry({ urls: ['${url}'] })
+        Object.assign(serdes, { key: avro(registry), value: avro(registry) })
+      }
+      const captured = (options) => read({ ...options, ...serdes })`
+    const file = path.join(broker.folder, `${version}.mjs`)
+    writeFileSync(
+      file,
+      tutorialFile('report.mjs')
+        .replace(pattern, replacement)
+        .replace(/^import .*/m, imports),
+    )
+    this.#child = execa(process.execPath, [file], {
+      env: {
+        BOOTSTRAP_SERVERS: broker.address,
+        HOME: path.join(broker.folder, home),
+        XDG_STATE_HOME: undefined,
+      },
+      reject: false,
+      buffer: false,
+      forceKillAfterDelay: 60_000,
+    })
+    this.#child.stderr.on('data', (text: Buffer) => (this.output += text.toString()))
+    void this.#child.then(() => (this.hasEnded = true))
+  }
+
+  signal(name: NodeJS.Signals): void {
+    this.#child.kill(name)
+  }
+
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    this.signal(signal)
+    await this.#child
+  }
+}

@@ -1,0 +1,18 @@
+import { seedsOr, TRIAL_TIMEOUT_MS } from '../connect/copy/trial.ts'
+import { postgres } from '../setup/postgres.ts'
+import { type PostgresServer, startPostgres } from '../support/postgres.ts'
+import { describeWith } from '../support/requires.ts'
+import { SEED } from '../support/soak.ts'
+import { runTrial } from './trial.ts'
+
+await describeWith(postgres, "the tutorial's report", (programs) => {
+  let server: PostgresServer
+  beforeAll(async () => void (server = await startPostgres(programs)), 120_000)
+  afterAll(() => server.stop())
+
+  test.each(seedsOr(SEED + 10, SEED + 11))(
+    'equals the query in Postgres with seed %d',
+    async (seed) => expect(await runTrial(seed, server)).toBeUndefined(),
+    TRIAL_TIMEOUT_MS,
+  )
+})
