@@ -33,6 +33,7 @@ import { type ConsumerOptions, type ConsumerSettings, settingsOf } from './optio
 import { type ConsumedRecord, type Place, placeOf } from './partition-reader.ts'
 import { observe, Progress } from './progress.ts'
 import { Readers } from './readers.ts'
+import { type FailureOptions, Retries } from './retries.ts'
 import { watchSignals } from './signal-watch.ts'
 import { StartOffsets } from './start-offsets.ts'
 import { type TopicPattern, TopicWatch } from './topic-watch.ts'
@@ -48,6 +49,8 @@ export type {
   RecordHandler,
   StopOptions,
 }
+
+export interface RunOptions extends StopOptions, FailureOptions {}
 
 export interface PollOptions {
   /** Default: no limit. */
@@ -243,23 +246,23 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
   }
 
   paused(): TopicPartition[] {
-    return this.assignment().filter((partition) => this.#readers.get(partition).isPaused)
+    return this.assignment().filter((partition) => this.#readers.get(partition).pausedBy.application)
   }
 
   /**
    * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
    * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
-   * rejects with that error. In both cases the consumer is closed.
+   * rejects with that error, unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
    */
-  async run(handler: RecordHandler, options: StopOptions = {}): Promise<void> {
+  async run(handler: RecordHandler, options: RunOptions = {}): Promise<void> {
     this.#needOpen()
     const { warn, signal: ended } = this.#background
     if (typeof handler !== 'function')
       throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { … }).`)
-    const { signal, stopTimeoutMs: timeoutMs } = checkedOptions<StopOptions>(
+    const { signal, stopTimeoutMs: timeoutMs, retry, deadLetter } = checkedOptions<RunOptions>(
       {
         owner: 'run',
-        kinds: STOP_KINDS,
+        kinds: { ...STOP_KINDS, retry: 'object', deadLetter: 'text' },
         foreign: [
           {
             names: /^autocommit$/,
@@ -274,10 +277,11 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     if (this.#loop !== undefined || this.#isPolling) throw new RangeError(ONE_READER)
     if (this.#member === undefined && this.assignment().length === 0)
       throw new RangeError('This consumer has no topics. Call subscribe or assign before run.')
+    const retries = (retry ?? deadLetter) === undefined ? undefined : new Retries(this.#background, this.#readers, { retry, deadLetter })
+    const handle = retries?.around(handler, () => this.#closing !== undefined) ?? handler
     this.#commits.beStrict()
-    const loop = (this.#loop = new HandlerLoop(this.records({ signal }), handler, (record) => {
-      const reader = this.#readers.find(record)
-      if (reader !== undefined && reader.position > record.offset) this.seek(record, record.offset)
+    const loop = (this.#loop = new HandlerLoop(this.records({ signal }), handle, (record) => {
+      this.#readers.putBack(record)
       warn(`The handler has failed at ${placeOf(record)}. The consumer stops before that record.`)
     }))
     await withStop(
@@ -293,7 +297,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
         if (loop.failure !== undefined) throw loop.failure.error
         if (!wasAsked) throw new ClosedError()
       },
-    )
+    ).finally(() => retries?.close())
   }
 
   /**

@@ -71,6 +71,8 @@ export class PartitionReader implements TopicPartition {
   endOffset: number | undefined
   /** Grows whenever the answers to earlier requests become useless. */
   version = 0
+  /** It is paused while the application wants that, or while a failed record waits for its retry. */
+  readonly pausedBy = { application: false, retry: false }
   isPaused = false
   /** What must happen before the next request about this partition. */
   waitsFor: 'metadata' | 'start' | 'reading' | undefined

@@ -74,11 +74,22 @@ export class Readers {
   }
 
   setPaused(partitions: readonly TopicPartition[], isPaused: boolean): void {
-    for (const reader of partitions.map((partition) => this.get(partition))) {
-      reader.isPaused = isPaused
-      this.#offer(reader)
-    }
+    for (const reader of partitions.map((partition) => this.get(partition)))
+      this.setPausedBy('application', reader, isPaused)
+  }
+
+  setPausedBy(cause: keyof PartitionReader['pausedBy'], reader: PartitionReader, isPaused: boolean): void {
+    reader.pausedBy[cause] = isPaused
+    reader.isPaused = reader.pausedBy.application || reader.pausedBy.retry
+    this.#offer(reader)
     this.#onChange()
+  }
+
+  /** The record comes again. Returns its reader, unless the partition is no longer assigned. */
+  putBack(record: ConsumedRecord): PartitionReader | undefined {
+    const reader = this.find(record)
+    if (reader !== undefined && reader.position > record.offset) this.move(reader, record.offset)
+    return reader
   }
 
   deliver(reader: PartitionReader, chunk: Chunk): void {

@@ -2,6 +2,7 @@
 import { inspect } from 'node:util'
 
 import type { ProducerRecord } from '../../client/api.ts'
+import { deadLetterOf } from '../../client/dead-letter.ts'
 import { lacksSchema, type Place, placeText, reasonOf, StreamsError } from '../errors.ts'
 import type { DropReason, Header } from '../topology/plan.ts'
 
@@ -100,7 +101,7 @@ export class BadRecords {
       return this.#count('skipped', () => `${message} The record is skipped.`)
     try {
       write(
-        letterOf(onError.deadLetter, (error as Error | undefined)?.name ?? 'Error', `${what}: ${reason}`, {
+        deadLetterOf(onError.deadLetter, (error as Error | undefined)?.name ?? 'Error', `${what}: ${reason}`, {
           place,
           content,
         }),
@@ -127,7 +128,7 @@ export class BadRecords {
     write: (letter: ProducerRecord) => void,
   ): void {
     const topic = this.#lateTopic
-    if (topic !== undefined) write(letterOf(topic, 'Late', `Step ${node} has closed its window.`, record))
+    if (topic !== undefined) write(deadLetterOf(topic, 'Late', `Step ${node} has closed its window.`, record))
     const fate =
       topic === undefined
         ? 'To keep late records, set late.records.topic.'
@@ -156,25 +157,6 @@ export class BadRecords {
 }
 
 /** The headers have the names that Java gives them (KIP-1034). */
-function letterOf(
-  topic: string,
-  exception: string,
-  message: string,
-  { place, content }: Pick<Failure, 'place' | 'content'>,
-): ProducerRecord {
-  const facts = {
-    exception,
-    message,
-    ...(place && { topic: place.topic, partition: place.partition, offset: place.offset }),
-  }
-  const added = Object.entries(facts).map(([name, fact]) => ({
-    key: `__streams.errors.${name}`,
-    value: String(fact),
-  }))
-  const { key = null, value = null, headers = [] } = content ?? {}
-  return { topic, key, value, headers: [...headers, ...added] }
-}
-
 function whereText(place: Place | undefined): string {
   return place === undefined ? 'in a scheduled call' : `at ${placeText(place)}`
 }

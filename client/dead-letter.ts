@@ -1,0 +1,28 @@
+/** The dead letters of Streams and of `Consumer.run`. They have the headers of Kafka Streams' own (KIP-1034). */
+import type { TopicPartition } from './cluster.ts'
+import type { Header, ProducerRecord } from './producer/record.ts'
+
+export interface FailedRecord {
+  readonly place?: (TopicPartition & { readonly offset: number }) | undefined
+  readonly content?: Pick<ProducerRecord, 'key' | 'value'> & { readonly headers?: readonly Header[] | undefined } | undefined
+}
+
+export function deadLetterOf(
+  topic: string,
+  exception: string,
+  message: string,
+  { place, content }: FailedRecord,
+): ProducerRecord {
+  const facts = {
+    exception,
+    message,
+    ...(place && { topic: place.topic, partition: place.partition, offset: place.offset }),
+  }
+  const added = Object.entries(facts).map(([name, fact]) => ({
+    key: `__streams.errors.${name}`,
+    value: String(fact),
+  }))
+  const { key = null, value = null, headers = [] } = content ?? {}
+  return { topic, key, value, headers: [...headers, ...added] }
+}
+
