@@ -4,7 +4,9 @@ import type { Header, ProducerRecord } from './producer/record.ts'
 
 export interface FailedRecord {
   readonly place?: (TopicPartition & { readonly offset: number }) | undefined
-  readonly content?: Pick<ProducerRecord, 'key' | 'value'> & { readonly headers?: readonly Header[] | undefined } | undefined
+  readonly content?:
+    | (Pick<ProducerRecord, 'key' | 'value'> & { readonly headers?: readonly Header[] | undefined })
+    | undefined
 }
 
 export function deadLetterOf(
@@ -25,4 +27,3 @@ export function deadLetterOf(
   const { key = null, value = null, headers = [] } = content ?? {}
   return { topic, key, value, headers: [...headers, ...added] }
 }
-

@@ -17,6 +17,8 @@ export interface SerdeSchemas {
   readonly misses: number
   /** Registers or finds the schema that `encode` writes, and fetches the schemas that the stores may have. */
   open(uses: readonly SchemaUse[], signal: AbortSignal, warn: (message: string) => void): Promise<void>
+  /** Protobuf: the names of all fields of the message in this field of a record, also of those that are not set. */
+  membersOf?(bytes: Buffer, field: string): readonly string[] | undefined
   isPrepared(bytes: Buffer | null): boolean
   /** Fetches the schemas of these bytes, and the schemas that `decode` has missed. */
   prepare(all: readonly (Buffer | null)[], signal: AbortSignal): Promise<void>

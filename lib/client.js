@@ -7009,7 +7009,7 @@ var Producer = class {
 // client/consumer/consumer.ts
 init_node_20();
 var import_promises9 = __toESM(require_promises(), 1);
-var import_node_util5 = __toESM(require_node_util(), 1);
+var import_node_util6 = __toESM(require_node_util(), 1);
 init_errors();
 
 // common/runtime/aborted.ts
@@ -10063,6 +10063,8 @@ var PartitionReader = class {
   endOffset;
   /** Grows whenever the answers to earlier requests become useless. */
   version = 0;
+  /** It is paused while the application wants that, or while a failed record waits for its retry. */
+  pausedBy = { application: false, retry: false };
   isPaused = false;
   /** What must happen before the next request about this partition. */
   waitsFor;
@@ -10244,11 +10246,20 @@ var Readers = class {
     return change.promise;
   }
   setPaused(partitions, isPaused) {
-    for (const reader of partitions.map((partition) => this.get(partition))) {
-      reader.isPaused = isPaused;
-      this.#offer(reader);
-    }
+    for (const reader of partitions.map((partition) => this.get(partition)))
+      this.setPausedBy("application", reader, isPaused);
+  }
+  setPausedBy(cause, reader, isPaused) {
+    reader.pausedBy[cause] = isPaused;
+    reader.isPaused = reader.pausedBy.application || reader.pausedBy.retry;
+    this.#offer(reader);
     this.#onChange();
+  }
+  /** The record comes again. Returns its reader, unless the partition is no longer assigned. */
+  putBack(record) {
+    const reader = this.find(record);
+    if (reader !== void 0 && reader.position > record.offset) this.move(reader, record.offset);
+    return reader;
   }
   deliver(reader, chunk) {
     reader.add(chunk);
@@ -10328,6 +10339,126 @@ var Readers = class {
   }
 };
 
+// client/consumer/retries.ts
+init_node_20();
+var import_node_util5 = __toESM(require_node_util(), 1);
+
+// client/dead-letter.ts
+init_node_20();
+function deadLetterOf(topic, exception, message, { place, content }) {
+  const facts = {
+    exception,
+    message,
+    ...place && { topic: place.topic, partition: place.partition, offset: place.offset }
+  };
+  const added = Object.entries(facts).map(([name, fact]) => ({
+    key: `__streams.errors.${name}`,
+    value: String(fact)
+  }));
+  const { key = null, value = null, headers = [] } = content ?? {};
+  return { topic, key, value, headers: [...headers, ...added] };
+}
+
+// client/consumer/retries.ts
+var RULES4 = {
+  owner: "retry",
+  kinds: { retries: "number", backoffMs: "number", maxBackoffMs: "number", isRetriable: "function" },
+  foreign: [
+    { names: /^initialretrytime$/, write: "backoffMs" },
+    { names: /^maxretrytime$/, write: "maxBackoffMs" }
+  ]
+};
+var MAX_MESSAGE_CHARS = 1e3;
+var MAX_TIMER_MS5 = 2 ** 31 - 1;
+var MAX_LETTER_BYTES = 100 * 2 ** 20;
+var Retries = class {
+  #background;
+  #readers;
+  #retry;
+  #topic;
+  /** By the partition's name, so that the count outlasts a rebalance that returns the partition. */
+  #failed = /* @__PURE__ */ new Map();
+  #producer;
+  constructor(background, readers, { retry, deadLetter }) {
+    if (deadLetter !== void 0 && !/^[\w.-]{1,249}$/.test(deadLetter))
+      throw new RangeError(
+        `The option deadLetter of run is ${(0, import_node_util5.inspect)(deadLetter)}. It must be the name of a topic.`
+      );
+    this.#background = background;
+    this.#readers = readers;
+    this.#retry = checkedOptions(RULES4, retry ?? { retries: 0 }, background.warn);
+    this.#topic = deadLetter;
+  }
+  /** A shutdown often makes a handler fail. So while the consumer closes, a failed record stays for the next start. */
+  around(handler, isClosing) {
+    return async (given2) => {
+      const record = { ...given2 };
+      const attempt = this.#takeAttempts(record) + 1;
+      try {
+        await handler(given2);
+      } catch (error) {
+        const { retries = 5, isRetriable: isRetriable2 = () => true } = this.#retry;
+        const failure = `The handler has failed at ${placeOf(record)}, in attempt ${attempt} (${messageOf(error)}).`;
+        if (isClosing()) {
+          this.#readers.putBack(record);
+          this.#background.warn(`${failure} The consumer closes before that record.`);
+        } else if (attempt <= retries && isRetriable2(error)) this.#backOff(record, attempt, failure);
+        else await this.#giveUp(record, error, failure);
+      }
+    };
+  }
+  async close() {
+    for (const { timer } of this.#failed.values()) clearTimeout(timer);
+    await this.#producer?.close({ timeoutMs: 0 }).catch(() => {
+    });
+  }
+  #takeAttempts(record) {
+    const failed = this.#failed.size === 0 ? void 0 : this.#failed.get(partitionName(record));
+    if (failed === void 0) return 0;
+    clearTimeout(failed.timer);
+    this.#failed.delete(partitionName(record));
+    return failed.offset === record.offset ? failed.attempts : 0;
+  }
+  #backOff(record, attempts, failure) {
+    const { backoffMs: backoffMs2 = 1e3, maxBackoffMs = Math.max(3e4, backoffMs2) } = this.#retry;
+    const waitMs = Math.min(backoffMs2 * 2 ** Math.min(attempts - 1, 31), maxBackoffMs, MAX_TIMER_MS5);
+    const reader = this.#readers.putBack(record);
+    if (reader === void 0) return;
+    this.#readers.setPausedBy("retry", reader, true);
+    const timer = setTimeout(() => this.#readers.setPausedBy("retry", reader, false), waitMs);
+    this.#failed.set(reader.name, { offset: record.offset, attempts, timer });
+    this.#background.warn(`${failure} The record comes again in ${waitMs} ms.`);
+  }
+  async #giveUp(record, error, failure) {
+    const [topic, { cluster, warn }] = [this.#topic, this.#background];
+    if (topic === void 0) throw error;
+    if (topic === record.topic)
+      throw new Error(
+        `${failure} This consumer reads its own dead letters. Take ${topic} out of its subscription.`,
+        { cause: error }
+      );
+    const name = error?.name ?? "Error";
+    try {
+      this.#producer ??= new Producer(cluster, {
+        maxRequestBytes: MAX_LETTER_BYTES,
+        bufferBytes: MAX_LETTER_BYTES
+      });
+      await this.#producer.send(
+        deadLetterOf(topic, name, messageOf(error), { place: record, content: record })
+      );
+    } catch (cause) {
+      throw new Error(`${failure} Its dead letter cannot be written to ${topic}: ${messageOf(cause)}`, {
+        cause
+      });
+    }
+    warn(`${failure} The record is now in topic ${topic}.`);
+  }
+};
+function messageOf(error) {
+  const message = error?.message ?? error;
+  return (typeof message === "string" ? message : (0, import_node_util5.inspect)(message)).slice(0, MAX_MESSAGE_CHARS);
+}
+
 // client/consumer/consumer.ts
 var TURN_MS = 5;
 var ONE_READER = "Another poll of this consumer is under way, or a call of run. Wait for it first.";
@@ -10373,7 +10504,7 @@ var Consumer = class {
   /** Joins the group at the next poll. Another call replaces the topics and the listeners. */
   subscribe(topics, listeners = {}) {
     this.#needGroup("subscribe");
-    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util5.types.isRegExp(topics)))
+    if (!(["string", "function"].includes(typeof topics) || Array.isArray(topics) || import_node_util6.types.isRegExp(topics)))
       throw new RangeError(`subscribe needs a topic, an array of topics or a RegExp, not ${kindOf(topics)}.`);
     const wanted = typeof topics === "string" ? [topics] : "map" in topics ? [...new Set(topics)] : topics;
     if (Array.isArray(wanted) && (wanted.length === 0 || wanted.some((name) => !name || typeof name !== "string")))
@@ -10481,22 +10612,27 @@ var Consumer = class {
     this.#readers.setPaused(partitions, false);
   }
   paused() {
-    return this.assignment().filter((partition) => this.#readers.get(partition).isPaused);
+    return this.assignment().filter((partition) => this.#readers.get(partition).pausedBy.application);
   }
   /**
    * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
    * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
-   * rejects with that error. In both cases the consumer is closed.
+   * rejects with that error, unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
    */
   async run(handler, options = {}) {
     this.#needOpen();
     const { warn, signal: ended } = this.#background;
     if (typeof handler !== "function")
       throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { \u2026 }).`);
-    const { signal, stopTimeoutMs: timeoutMs } = checkedOptions(
+    const {
+      signal,
+      stopTimeoutMs: timeoutMs,
+      retry,
+      deadLetter
+    } = checkedOptions(
       {
         owner: "run",
-        kinds: STOP_KINDS,
+        kinds: { ...STOP_KINDS, retry: "object", deadLetter: "text" },
         foreign: [
           {
             names: /^autocommit$/,
@@ -10511,10 +10647,11 @@ var Consumer = class {
     if (this.#loop !== void 0 || this.#isPolling) throw new RangeError(ONE_READER);
     if (this.#member === void 0 && this.assignment().length === 0)
       throw new RangeError("This consumer has no topics. Call subscribe or assign before run.");
+    const retries = (retry ?? deadLetter) === void 0 ? void 0 : new Retries(this.#background, this.#readers, { retry, deadLetter });
+    const handle = retries?.around(handler, () => this.#closing !== void 0) ?? handler;
     this.#commits.beStrict();
-    const loop = this.#loop = new HandlerLoop(this.records({ signal }), handler, (record) => {
-      const reader = this.#readers.find(record);
-      if (reader !== void 0 && reader.position > record.offset) this.seek(record, record.offset);
+    const loop = this.#loop = new HandlerLoop(this.records({ signal }), handle, (record) => {
+      this.#readers.putBack(record);
       warn(`The handler has failed at ${placeOf(record)}. The consumer stops before that record.`);
     });
     await withStop(
@@ -10530,7 +10667,7 @@ var Consumer = class {
         if (loop.failure !== void 0) throw loop.failure.error;
         if (!wasAsked) throw new ClosedError();
       }
-    );
+    ).finally(() => void retries?.close());
   }
   /**
    * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
@@ -10736,7 +10873,7 @@ function checkPlace(partition, place) {
 function checkOffset(partition, offset) {
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw new RangeError(
-      `${(0, import_node_util5.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
+      `${(0, import_node_util6.inspect)(offset)} is no offset for ${partitionName(partition)}. It must be a whole number from 0 on.`
     );
 }
 
@@ -10745,7 +10882,7 @@ init_node_20();
 var import_promises10 = __toESM(require_promises(), 1);
 init_errors();
 init_properties2();
-var RULES4 = {
+var RULES5 = {
   owner: "transform",
   kinds: {
     groupId: "text",
@@ -10771,7 +10908,7 @@ var REFUSED_RESULT = [
 ];
 async function transform(cluster, options, handler) {
   checkCluster(cluster, "transform");
-  const checked2 = checkedOptions(RULES4, options, cluster.settings.onWarning);
+  const checked2 = checkedOptions(RULES5, options, cluster.settings.onWarning);
   for (const name of ["groupId", "topics"])
     if (checked2[name] === void 0) throw new RangeError(`transform needs the option ${name}.`);
   if (typeof handler !== "function")

@@ -3391,6 +3391,10 @@ var init_codec = __esm({
       recordNameOf(bytes, start) {
         return this.#messageAt(new Decoder(bytes, start), bytes).typeName;
       }
+      membersOf(bytes, start, field) {
+        const { fields } = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes));
+        return fields.find(({ name }) => name === field)?.message?.fields.map(({ name }) => name);
+      }
       /** For converters: the record's message, and its fields. Well-known types are objects of their fields here. */
       decodeFields(bytes, start) {
         const decoder = new Decoder(bytes, start);
@@ -8685,6 +8689,9 @@ var InStreams = class {
     if (name !== void 0) rememberMessageName(value, name);
     if (this.#options.reader === void 0) this.#checkLoss(codec, bytes, name);
     return value;
+  }
+  membersOf(bytes, field) {
+    return this.#codecOf(bytes).membersOf?.(bytes, HEADER_BYTES, field);
   }
   /** An application that only filters seems to pass its records on as they were. But it writes them with its own schema. */
   #checkLoss(codec, bytes, name) {

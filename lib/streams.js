@@ -597,6 +597,35 @@ function formatOf(serde) {
 // streams/dsl/builder.ts
 init_node_20();
 
+// streams/operators/column-types.ts
+init_node_20();
+var SAMPLE_ROWS = 100;
+function columnTypeCheck(topic) {
+  const warned = /* @__PURE__ */ new Set();
+  return (context, store) => {
+    const types3 = /* @__PURE__ */ new Map();
+    function check(row) {
+      for (const [column, value] of Object.entries(row ?? {})) {
+        if (value === null) continue;
+        const [former, type] = [types3.get(column), typeof value === "bigint" ? "number" : typeof value];
+        if (former === void 0) types3.set(column, type);
+        else if (former !== type && !warned.has(column)) {
+          warned.add(column);
+          context.warn(
+            `reads column ${column} of topic ${topic} as type ${type}, and earlier rows had type ${former}. Sums and foreign keys with it are wrong unless your functions convert it, as with Number(). If they do not, fix them, and reset the application.`
+          );
+        }
+      }
+    }
+    let sampled = 0;
+    for (const { value } of store ? context.rows(store.name).range("") : []) {
+      check(store.values.unpack(value));
+      if (++sampled === SAMPLE_ROWS) break;
+    }
+    return check;
+  };
+}
+
 // streams/operators/flow.ts
 init_node_20();
 var import_api = require("./client.js");
@@ -1041,12 +1070,17 @@ function storing(store, valueOf, savesTombstones) {
     };
   };
 }
-function tableOf(from, name, storeName) {
+function tableOf(from, name, storeName, rowCheck) {
   const store = new TableStore(keyValueLayout({ ...storeName, key: from.key, value: from.value }));
   const isStored = () => flow.node.stores.size > 0;
   const flow = step(from, name, (context) => {
     const update = isStored() ? storing(store, (value) => value)(context) : (record) => context.forward(withValue(record, { value: record.value, former: null }));
-    return (record) => record.key === null ? context.drop("null") : update(record);
+    const check = rowCheck?.(context, isStored() ? store.layout : void 0);
+    return (record) => {
+      if (record.key === null) return context.drop("null");
+      check?.(record.value);
+      update(record);
+    };
   });
   const table = store.tableOf(flow);
   function stored() {
@@ -1616,6 +1650,8 @@ var import_node_buffer3 = __toESM(require_node_buffer(), 1);
 
 // streams/reset-advice.ts
 init_node_20();
+var KEEP_ROWS = ["retention.ms=-1", "retention.bytes=-1", "delete.retention.ms=604800000"];
+var CAPTURED_TOPIC_OPTIONS = ["cleanup.policy=compact,delete", ...KEEP_ROWS].map((config) => ` --config ${config}`).join("");
 function refillAdvice(table = "SCHEMA.TABLE") {
   return `To fill the topic again, empty the copies, and call POST /connectors/NAME/snapshot?table=${table}&emptied=true on a Connect worker.`;
 }
@@ -1623,7 +1659,7 @@ function tableOfTopic(topic) {
   return /\.([^.]+\.[^.]+)$/.exec(topic)?.[1];
 }
 function keepAdvice(bootstrap, topic) {
-  return `To keep all rows of a table from now on, type: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1'`;
+  return `To keep all rows of a table from now on, type: kafka-configs --bootstrap-server ${bootstrap} --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],${KEEP_ROWS.join()}'`;
 }
 
 // streams/change-events.ts
@@ -1647,7 +1683,7 @@ function keyDecoder(serde) {
   const read2 = readerOf(serde);
   return (bytes2) => {
     const { schema, payload } = read2(bytes2);
-    const key = plain(payload, schema);
+    const key = isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema) : plain(payload, schema);
     const columns = isFields(key) ? Object.values(key) : [];
     return columns.length === 1 ? columns[0] : key;
   };
@@ -1664,11 +1700,12 @@ function rowDecoder(serde) {
       throw new TypeError(
         `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`
       );
-    const row = plain(after, fieldOf(schema, "after"));
+    const row = columnsOf(after, fieldOf(schema, "after"));
+    for (const column of serde?.schemas?.membersOf?.(bytes2, "after") ?? []) row[column] ??= null;
     const missing = Object.keys(row).find((column) => isUnavailable(row[column]));
     if (missing === void 0) return row;
     throw new Error(
-      `Column ${missing} has ${UNAVAILABLE} instead of its value. Give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`
+      `Column ${missing} has ${UNAVAILABLE} instead of its value. Set the connector's drift.handling.mode=repair, or give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`
     );
   };
 }
@@ -1712,6 +1749,11 @@ function isFields(value) {
 function fieldOf(schema, name) {
   return schema?.fields?.find(({ field }) => field === name);
 }
+function columnsOf(row, schema) {
+  return Object.fromEntries(
+    Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))])
+  );
+}
 function plain(value, schema) {
   if (value instanceof Digits) return numberOf(value.source, schema);
   if (typeof value === "string" && schema?.name === DECIMAL)
@@ -1721,9 +1763,7 @@ function plain(value, schema) {
   if (Array.isArray(value)) return value.map((item) => plain(item, schema?.items));
   if (!isFields(value)) return value ?? null;
   if (typeof value["toJSON"] === "function") return plain(parse(JSON.stringify(value)));
-  const fields = Object.fromEntries(
-    Object.entries(value).map(([name, field]) => [name, plain(field, fieldOf(schema, name))])
-  );
+  const fields = columnsOf(value, schema);
   const { scale, value: unscaled } = fields;
   return typeof scale === "number" && typeof unscaled === "string" ? decimalOf(unscaledOf(unscaled), scale) : fields;
 }
@@ -3065,6 +3105,7 @@ function answering(own, foreign) {
     return (record) => {
       const { instruction, hash, key } = record.value;
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key);
+      if (record.key !== null && instruction >= JOIN && found.value === null) context.countUnmatched();
       compareKeys(context, own, foreign, own, record.key);
       const answer2 = { hash, value: foreign.values.packNullable(found.value) };
       context.forward(
@@ -3797,7 +3838,8 @@ var StreamsBuilder = class {
     return tableOf(
       method === "table" ? flow : { ...flow, value: around(flow.value) },
       this.#graph.name("KTABLE-SOURCE", settings.name),
-      store
+      store,
+      isCaptured(settings.value) ? columnTypeCheck(topic) : void 0
     );
   }
   #read(method, topics, settings) {
@@ -5264,7 +5306,7 @@ var Topics = class {
     const inputs = [...this.sources, ...this.#globals].filter(
       (topic) => !internal2.includes(topic) && !this.#outputs.includes(topic)
     );
-    const createIt = (topic) => `Create it first: kafka-topics --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --create --topic ${topic}`;
+    const createIt = (topic) => `Create it first: kafka-topics --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --create --topic ${topic}${this.tables.get(topic) === "captured" ? CAPTURED_TOPIC_OPTIONS : ""}`;
     await this.#need(inputs, (topic) => `The input topic ${topic} does not exist. ${createIt(topic)}`);
     await this.#need(
       this.#outputs,
@@ -7901,6 +7943,10 @@ var TableInputs = class {
       const cleanup = await cleanupOf(cluster, topic);
       if (beginsLate && first > 0 && cleanup?.hasRetention !== false) this.#lacksBeginning(start2, cleanup);
       if (kind === "plain") continue;
+      if (beginsLate && first > 0 && cleanup?.hasRetention === false)
+        this.#warn(
+          `The table of topic ${topic} is built without the topic's deleted records. That is right after a snapshot with emptied=true. If you have only turned retention off, it lacks rows. ${refillAdvice(tableOfTopic(topic))}`
+        );
       if (beginsLate && offset > first)
         this.#warn(
           `The table of topic ${topic} does not start at the topic's first record, so it may lack rows. ${topics.resetAdvice}`
@@ -8925,6 +8971,24 @@ function lockOf(file) {
 // streams/tasks/bad-records.ts
 init_node_20();
 var import_node_util6 = __toESM(require_node_util(), 1);
+
+// client/dead-letter.ts
+init_node_20();
+function deadLetterOf(topic, exception, message, { place, content }) {
+  const facts = {
+    exception,
+    message,
+    ...place && { topic: place.topic, partition: place.partition, offset: place.offset }
+  };
+  const added = Object.entries(facts).map(([name, fact]) => ({
+    key: `__streams.errors.${name}`,
+    value: String(fact)
+  }));
+  const { key = null, value = null, headers = [] } = content ?? {};
+  return { topic, key, value, headers: [...headers, ...added] };
+}
+
+// streams/tasks/bad-records.ts
 var WARNINGS_A_MINUTE = 10;
 var MAX_REASON_CHARS = 1e3;
 var DROPS = {
@@ -8985,10 +9049,15 @@ var BadRecords = class {
       return this.#count("skipped", () => `${message} The record is skipped.`);
     try {
       write2(
-        letterOf(onError.deadLetter, error?.name ?? "Error", `${what}: ${reason}`, {
-          place,
-          content
-        })
+        deadLetterOf(
+          onError.deadLetter,
+          error?.name ?? "Error",
+          `${what}: ${reason}`,
+          {
+            place,
+            content
+          }
+        )
       );
     } catch (cause) {
       throw new StreamsError(`${message} Its dead letter cannot be written: ${reasonOf(cause)}`, {
@@ -9004,7 +9073,7 @@ var BadRecords = class {
   /** `cause` says which record has moved the time. */
   late(why, node, record, cause, write2) {
     const topic = this.#lateTopic;
-    if (topic !== void 0) write2(letterOf(topic, "Late", `Step ${node} has closed its window.`, record));
+    if (topic !== void 0) write2(deadLetterOf(topic, "Late", `Step ${node} has closed its window.`, record));
     const fate = topic === void 0 ? "To keep late records, set late.records.topic." : `The record goes to topic ${topic}.`;
     this.#count(
       "late",
@@ -9026,19 +9095,6 @@ var BadRecords = class {
       );
   }
 };
-function letterOf(topic, exception, message, { place, content }) {
-  const facts = {
-    exception,
-    message,
-    ...place && { topic: place.topic, partition: place.partition, offset: place.offset }
-  };
-  const added = Object.entries(facts).map(([name, fact]) => ({
-    key: `__streams.errors.${name}`,
-    value: String(fact)
-  }));
-  const { key = null, value = null, headers = [] } = content ?? {};
-  return { topic, key, value, headers: [...headers, ...added] };
-}
 function whereText(place) {
   return place === void 0 ? "in a scheduled call" : `at ${placeText(place)}`;
 }
@@ -9295,7 +9351,7 @@ var TestDriver = class _TestDriver {
   get badRecords() {
     return { ...this.#host.badRecords.counts };
   }
-  /** The records of streams that have found no row in a joined table, in inner and in left joins. */
+  /** The records of streams, and the foreign keys, that have found no row in a joined table, in inner and in left joins. */
   get unmatched() {
     return this.#host.badRecords.unmatched;
   }

@@ -47,7 +47,8 @@ export function keyDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
   const read = readerOf(serde)
   return (bytes) => {
     const { schema, payload } = read(bytes)
-    const key = plain(payload, schema)
+    const key =
+      isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema) : plain(payload, schema)
     const columns = isFields(key) ? Object.values(key) : []
     return columns.length === 1 ? columns[0] : key
   }
@@ -66,11 +67,13 @@ export function rowDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
       throw new TypeError(
         `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`,
       )
-    const row = plain(after, fieldOf(schema, 'after')) as Fields
+    const row = columnsOf(after, fieldOf(schema, 'after'))
+    // Protobuf leaves out what is null.
+    for (const column of serde?.schemas?.membersOf?.(bytes, 'after') ?? []) row[column] ??= null
     const missing = Object.keys(row).find((column) => isUnavailable(row[column]))
     if (missing === undefined) return row
     throw new Error(
-      `Column ${missing} has ${UNAVAILABLE} instead of its value. Give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`,
+      `Column ${missing} has ${UNAVAILABLE} instead of its value. Set the connector's drift.handling.mode=repair, or give the table REPLICA IDENTITY FULL, so that each event has the whole row. ${refillOf(source)}`,
     )
   }
 }
@@ -121,6 +124,12 @@ function fieldOf(schema: Schema | undefined, name: string): Schema | undefined {
   return schema?.fields?.find(({ field }) => field === name)
 }
 
+function columnsOf(row: Fields, schema: Schema | undefined): Fields {
+  return Object.fromEntries(
+    Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))]),
+  )
+}
+
 /** Returns a value that JSON can keep, apart from bigints. */
 function plain(value: unknown, schema?: Schema): unknown {
   if (value instanceof Digits) return numberOf(value.source, schema)
@@ -131,9 +140,7 @@ function plain(value: unknown, schema?: Schema): unknown {
   if (Array.isArray(value)) return value.map((item) => plain(item, schema?.items))
   if (!isFields(value)) return value ?? null
   if (typeof value['toJSON'] === 'function') return plain(parse(JSON.stringify(value)))
-  const fields = Object.fromEntries(
-    Object.entries(value).map(([name, field]) => [name, plain(field, fieldOf(schema, name))]),
-  )
+  const fields = columnsOf(value, schema)
   // Among the types of columns, only Debezium's VariableScaleDecimal and Protobuf's Decimal have these fields.
   const { scale, value: unscaled } = fields
   return typeof scale === 'number' && typeof unscaled === 'string'

@@ -154,7 +154,7 @@ export class TestDriver {
     return { ...this.#host.badRecords.counts }
   }
 
-  /** The records of streams that have found no row in a joined table, in inner and in left joins. */
+  /** The records of streams, and the foreign keys, that have found no row in a joined table, in inner and in left joins. */
   get unmatched(): number {
     return this.#host.badRecords.unmatched
   }

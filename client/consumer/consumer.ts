@@ -259,7 +259,12 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     const { warn, signal: ended } = this.#background
     if (typeof handler !== 'function')
       throw new TypeError(`run needs a function, not ${kindOf(handler)}. Write run(async (record) => { … }).`)
-    const { signal, stopTimeoutMs: timeoutMs, retry, deadLetter } = checkedOptions<RunOptions>(
+    const {
+      signal,
+      stopTimeoutMs: timeoutMs,
+      retry,
+      deadLetter,
+    } = checkedOptions<RunOptions>(
       {
         owner: 'run',
         kinds: { ...STOP_KINDS, retry: 'object', deadLetter: 'text' },
@@ -277,7 +282,10 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
     if (this.#loop !== undefined || this.#isPolling) throw new RangeError(ONE_READER)
     if (this.#member === undefined && this.assignment().length === 0)
       throw new RangeError('This consumer has no topics. Call subscribe or assign before run.')
-    const retries = (retry ?? deadLetter) === undefined ? undefined : new Retries(this.#background, this.#readers, { retry, deadLetter })
+    const retries =
+      (retry ?? deadLetter) === undefined
+        ? undefined
+        : new Retries(this.#background, this.#readers, { retry, deadLetter })
     const handle = retries?.around(handler, () => this.#closing !== undefined) ?? handler
     this.#commits.beStrict()
     const loop = (this.#loop = new HandlerLoop(this.records({ signal }), handle, (record) => {
@@ -297,7 +305,7 @@ export class Consumer implements AsyncIterable<ConsumedRecord> {
         if (loop.failure !== undefined) throw loop.failure.error
         if (!wasAsked) throw new ClosedError()
       },
-    ).finally(() => retries?.close())
+    ).finally(() => void retries?.close())
   }
 
   /**

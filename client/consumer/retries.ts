@@ -47,12 +47,17 @@ export class Retries {
   readonly #retry: HandlerRetryOptions
   readonly #topic: string | undefined
   /** By the partition's name, so that the count outlasts a rebalance that returns the partition. */
-  readonly #failed = new Map<string, { readonly offset: number; readonly attempts: number; readonly timer: NodeJS.Timeout }>()
+  readonly #failed = new Map<
+    string,
+    { readonly offset: number; readonly attempts: number; readonly timer: NodeJS.Timeout }
+  >()
   #producer: Producer | undefined
 
   constructor(background: Background, readers: Readers, { retry, deadLetter }: FailureOptions) {
     if (deadLetter !== undefined && !/^[\w.-]{1,249}$/.test(deadLetter))
-      throw new RangeError(`The option deadLetter of run is ${inspect(deadLetter)}. It must be the name of a topic.`)
+      throw new RangeError(
+        `The option deadLetter of run is ${inspect(deadLetter)}. It must be the name of a topic.`,
+      )
     this.#background = background
     this.#readers = readers
     this.#retry = checkedOptions(RULES, retry ?? { retries: 0 }, background.warn)
@@ -108,13 +113,23 @@ export class Retries {
     const [topic, { cluster, warn }] = [this.#topic, this.#background]
     if (topic === undefined) throw error
     if (topic === record.topic)
-      throw new Error(`${failure} This consumer reads its own dead letters. Take ${topic} out of its subscription.`, { cause: error })
+      throw new Error(
+        `${failure} This consumer reads its own dead letters. Take ${topic} out of its subscription.`,
+        { cause: error },
+      )
     const name = (error as Error | undefined)?.name ?? 'Error'
     try {
-      this.#producer ??= new Producer(cluster, { maxRequestBytes: MAX_LETTER_BYTES, bufferBytes: MAX_LETTER_BYTES })
-      await this.#producer.send(deadLetterOf(topic, name, messageOf(error), { place: record, content: record }))
+      this.#producer ??= new Producer(cluster, {
+        maxRequestBytes: MAX_LETTER_BYTES,
+        bufferBytes: MAX_LETTER_BYTES,
+      })
+      await this.#producer.send(
+        deadLetterOf(topic, name, messageOf(error), { place: record, content: record }),
+      )
     } catch (cause) {
-      throw new Error(`${failure} Its dead letter cannot be written to ${topic}: ${messageOf(cause)}`, { cause })
+      throw new Error(`${failure} Its dead letter cannot be written to ${topic}: ${messageOf(cause)}`, {
+        cause,
+      })
     }
     warn(`${failure} The record is now in topic ${topic}.`)
   }

@@ -30,6 +30,8 @@ const TICK_MS = 1000
 const LEASE_MS = 500
 const MiB = 2 ** 20
 
+const writtenText = (offset: number | undefined): string => (offset === undefined ? '' : `written=${offset} `)
+
 export async function runSink(sink: Sink, parts: TaskParts): Promise<void> {
   await new SinkTask(sink, parts, await parts.clients.connect('consumer')).run()
 }
@@ -46,6 +48,8 @@ class SinkTask {
   readonly #safe = new Map<string, PartitionOffset>()
   readonly #committed = new Map<string, number>()
   readonly #committedMetadata = new Map<string, string>()
+  /** The offset behind the last record that the writer has got. Commits have it in their metadata. */
+  readonly #written = new Map<string, number>()
   readonly #topics = new Set<string>()
   /** The ids of the topics that the writer needs whole, by their names. */
   readonly #wholeTopics = new Map<string, string>()
@@ -122,7 +126,8 @@ class SinkTask {
     const isCopy = writer.needsWholeTopics === true || writer.appliesDeletes === true
     const drop = async (partitions: readonly TopicPartition[]): Promise<void> => {
       for (const name of partitions.map(partitionName))
-        for (const map of [this.#safe, this.#committed, this.#committedMetadata]) map.delete(name)
+        for (const map of [this.#safe, this.#committed, this.#committedMetadata, this.#written])
+          map.delete(name)
       for (const partition of partitions) this.#deletes?.revoked(partition)
       await writer.revoked?.(partitions)
     }
@@ -130,7 +135,7 @@ class SinkTask {
       onAssigned: async (partitions) => {
         if (partitions.length === 0 || !(writer.assigned || writer.appliesDeletes)) return
         await this.#cluster.metadata([...new Set(partitions.map(({ topic }) => topic))])
-        const committed = isCopy ? await this.#consumer.committed(partitions) : []
+        const committed = await this.#consumer.committed(partitions)
         const groupOffsets = new Map(committed.map((one) => [partitionName(one), one.offset]))
         const assigned = partitions.map((one) => {
           const known = this.#cluster.topic(one.topic)
@@ -142,11 +147,24 @@ class SinkTask {
         const starts = (await writer.assigned?.(assigned)) ?? []
         await this.#deletes?.assigned(partitions, committed, starts)
         if (isCopy) await this.#checkBeginnings(partitions, [...starts, ...committed])
-        for (const start of starts) if (await this.#isValid(start)) this.#consumer.seek(start, start.offset)
+        for (const start of starts) if (await this.#isValid(start)) this.#seek(start, committed)
       },
       onRevoked: (partitions) => this.#commit().then(() => drop(partitions)),
       onLost: drop,
     })
+  }
+
+  /**
+   * A destination knows nothing of the transaction markers and dropped records behind its last record. If retention has taken only those,
+   * nothing is lost. So the group's offset counts, if it was committed behind that same record.
+   */
+  #seek(stored: StoredOffset, committed: readonly PartitionOffset[]): void {
+    const name = partitionName(stored)
+    const ofGroup = committed.find(
+      (one) => partitionName(one) === name && one.metadata?.startsWith(writtenText(stored.offset)),
+    )
+    this.#written.set(name, stored.offset)
+    this.#consumer.seek(stored, Math.max(stored.offset, ofGroup?.offset ?? 0))
   }
 
   async #checkBeginnings(
@@ -318,6 +336,8 @@ class SinkTask {
       await Promise.all(this.#rejections.splice(0))
       if (records.length === 0) return
       await this.#checkOwner()
+      if (writer.assigned)
+        for (const { origin } of records) this.#written.set(partitionName(origin), origin.offset + 1)
       await writer.write(records)
       await Promise.all(this.#rejections.splice(0))
     }
@@ -399,7 +419,7 @@ class SinkTask {
   }
 
   #metadataOf(name: string): string {
-    return this.#deletes?.metadataOf(name) ?? ''
+    return writtenText(this.#written.get(name)) + (this.#deletes?.metadataOf(name) ?? '')
   }
 
   /** A static member stays in its group when it closes. A failed task makes use of that, but a stopped task must go. */

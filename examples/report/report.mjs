@@ -8,7 +8,8 @@ const orders = builder.table('shop.public.orders', captured({ store: 'orders' })
 const lines = orders.leftJoin(
   products,
   (order, product) => ({
-    cents: order.cents,
+    // A column of the type numeric would come as a string.
+    cents: Number(order.cents),
     product: product?.name,
     category: product?.category,
     description: product?.description,
@@ -33,8 +34,12 @@ lines
   .toStream()
   .to('sales')
 
-await new KafkaStreams(builder.build(), {
+const streams = new KafkaStreams(builder.build(), {
   'application.id': 'report',
   'bootstrap.servers': process.env.BOOTSTRAP_SERVERS ?? 'localhost:9092',
   'processing.guarantee': 'exactly_once_v2',
-}).run()
+})
+await streams.run().catch((error) => {
+  console.error(String(error))
+  process.exitCode = 1
+})

@@ -89,6 +89,8 @@ export interface Codec {
   readonly recordNames?: readonly string[]
   /** Protobuf: the full name of the message that a record has. */
   recordNameOf?(bytes: Buffer, start: number): string
+  /** Protobuf: the names of all fields of the message in this field of a record. */
+  membersOf?(bytes: Buffer, start: number, field: string): readonly string[] | undefined
   /** The result begins with `room` bytes that the caller fills. */
   encode(value: unknown, room: number): Buffer
   decode(bytes: Buffer, start: number): unknown

@@ -113,6 +113,10 @@ export class InStreams implements SerdeSchemas {
     return value
   }
 
+  membersOf(bytes: Buffer, field: string): readonly string[] | undefined {
+    return this.#codecOf(bytes).membersOf?.(bytes, HEADER_BYTES, field)
+  }
+
   /** An application that only filters seems to pass its records on as they were. But it writes them with its own schema. */
   #checkLoss(codec: Codec, bytes: Buffer, name: string | undefined): void {
     const own = (this.#writer ?? this.#offlineWriter)?.codec.recordName

@@ -1,4 +1,5 @@
 /** Where a topology starts: the topics that it reads. */
+import { columnTypeCheck } from '../operators/column-types.ts'
 import { type Flow, read, repartition, type Settings, withTraits } from '../operators/flow.ts'
 import { type Table, tableOf } from '../operators/tables.ts'
 import { synchronous } from '../operators/user-functions.ts'
@@ -76,6 +77,7 @@ export class StreamsBuilder {
       method === 'table' ? flow : { ...flow, value: around(flow.value) },
       this.#graph.name('KTABLE-SOURCE', settings.name),
       store,
+      isCaptured(settings.value) ? columnTypeCheck(topic) : undefined,
     )
   }
 

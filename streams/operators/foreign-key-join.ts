@@ -217,6 +217,7 @@ function answering(own: Side, foreign: Side): Operator {
     return (record) => {
       const { instruction, hash, key } = record.value as Subscription
       const found = record.key === null || instruction < JOIN ? NOT_FOUND : find(record.key)
+      if (record.key !== null && instruction >= JOIN && found.value === null) context.countUnmatched()
       compareKeys(context, own, foreign, own, record.key)
       const answer: Answer = { hash, value: foreign.values.packNullable(found.value) }
       context.forward(

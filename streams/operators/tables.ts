@@ -5,6 +5,7 @@
 import type { Packed } from '../packed.ts'
 import { keyValueLayout, type Layout } from '../stores/layouts.ts'
 import type { Header, NodeContext, Rows, StorePlan, StreamRecord } from '../topology/plan.ts'
+import type { RowCheck } from './column-types.ts'
 import { attempt, attemptAgain } from './failed-rows.ts'
 import {
   type Flow,
@@ -166,14 +167,24 @@ function storing(
 }
 
 /** Treats each record as the new row of its key. */
-export function tableOf(from: Flow, name: string, storeName: Pick<StorePlan, 'name' | 'isNamed'>): Table {
+export function tableOf(
+  from: Flow,
+  name: string,
+  storeName: Pick<StorePlan, 'name' | 'isNamed'>,
+  rowCheck?: RowCheck,
+): Table {
   const store = new TableStore(keyValueLayout({ ...storeName, key: from.key, value: from.value }))
   const isStored = (): boolean => flow.node.stores.size > 0
   const flow = step(from, name, (context) => {
     const update = isStored()
       ? storing(store, (value) => value)(context)
       : (record: StreamRecord) => context.forward(withValue(record, { value: record.value, former: null }))
-    return (record) => (record.key === null ? context.drop('null') : update(record))
+    const check = rowCheck?.(context, isStored() ? store.layout : undefined)
+    return (record) => {
+      if (record.key === null) return context.drop('null')
+      check?.(record.value)
+      update(record)
+    }
   })
   const table = store.tableOf(flow)
   function stored(): Table {

@@ -29,6 +29,10 @@ export class TableInputs {
       const cleanup = await cleanupOf(cluster, topic)
       if (beginsLate && first > 0 && cleanup?.hasRetention !== false) this.#lacksBeginning(start, cleanup)
       if (kind === 'plain') continue
+      if (beginsLate && first > 0 && cleanup?.hasRetention === false)
+        this.#warn(
+          `The table of topic ${topic} is built without the topic's deleted records. That is right after a snapshot with emptied=true. If you have only turned retention off, it lacks rows. ${refillAdvice(tableOfTopic(topic))}`,
+        )
       if (beginsLate && offset > first)
         this.#warn(
           `The table of topic ${topic} does not start at the topic's first record, so it may lack rows. ${topics.resetAdvice}`,

@@ -14,6 +14,7 @@ import {
   type PartitionOffset,
 } from '../../client/api.ts'
 import { StreamsError } from '../errors.ts'
+import { CAPTURED_TOPIC_OPTIONS } from '../reset-advice.ts'
 import { decodeMetadata, formatMark, type OffsetMetadata, shapeMark } from '../tasks/offset-metadata.ts'
 import {
   changelogName,
@@ -117,7 +118,7 @@ export class Topics {
       (topic) => !internal.includes(topic) && !this.#outputs.includes(topic),
     )
     const createIt = (topic: string): string =>
-      `Create it first: kafka-topics --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --create --topic ${topic}`
+      `Create it first: kafka-topics --bootstrap-server ${this.#settings.cluster.bootstrap[0]} --create --topic ${topic}${this.tables.get(topic) === 'captured' ? CAPTURED_TOPIC_OPTIONS : ''}`
     await this.#need(inputs, (topic) => `The input topic ${topic} does not exist. ${createIt(topic)}`)
     await this.#need(
       this.#outputs,

@@ -101,10 +101,15 @@ export class BadRecords {
       return this.#count('skipped', () => `${message} The record is skipped.`)
     try {
       write(
-        deadLetterOf(onError.deadLetter, (error as Error | undefined)?.name ?? 'Error', `${what}: ${reason}`, {
-          place,
-          content,
-        }),
+        deadLetterOf(
+          onError.deadLetter,
+          (error as Error | undefined)?.name ?? 'Error',
+          `${what}: ${reason}`,
+          {
+            place,
+            content,
+          },
+        ),
       )
     } catch (cause) {
       throw new StreamsError(`${message} Its dead letter cannot be written: ${reasonOf(cause)}`, {

@@ -16,7 +16,7 @@ export const MIGRATIONS = [
   'ALTER TABLE orders ALTER cents TYPE bigint USING cents * 2',
   'ALTER TABLE products ALTER category TYPE text USING upper(category)',
   'ALTER TABLE $t ADD $n int NOT NULL DEFAULT 7',
-  'ALTER TABLE $t ADD $n text',
+  'ALTER TABLE orders ALTER cents TYPE numeric(12)',
   'TRUNCATE $t',
 ]
 

@@ -3,6 +3,7 @@
  * what a stopped part advises, and nothing else. The report must then equal the same query in Postgres. At the end, a reader that
  * starts late must get both tables from their topics.
  */
+import { globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -101,6 +102,16 @@ class Trial {
       const eager = { 'segment.ms': '100', 'min.cleanable.dirty.ratio': '0' }
       for (const topic of [...INPUTS, ...OUTPUTS])
         await this.#site.configure(topic, { 'cleanup.policy': 'compact,delete', ...eager })
+      // Compaction needs a closed segment, and only a later write closes one.
+      await waitUntil(
+        async () => {
+          await this.#write()
+          await this.#settle()
+          return this.#hasCompacted()
+        },
+        'compaction has run',
+        PATIENCE_MS,
+      )
     },
     'a week passes': () => this.#expire(),
     'somebody sets a retention': async () => {
@@ -159,6 +170,8 @@ class Trial {
     }
     await this.#write()
     await this.#settle()
+    const ofSink = JSON.stringify((await site.worker.rest.call('GET', '/connectors/reports/status')).body)
+    if (ofSink.includes('"drift"')) throw new Error(`The report is right, but its sink warns: ${ofSink}`)
     site.steps.push('a late reader copies the tables')
     await site.worker.rest.put('copy', { ...recipeOf('copy'), ...site.copy.login })
     await this.#settle(async () => {
@@ -209,6 +222,12 @@ class Trial {
       if (topic!.entries.find((entry) => entry.name === 'retention.ms')!.value !== '-1')
         await this.#empty([name])
     }
+  }
+
+  #hasCompacted(): boolean {
+    return globSync(`${this.#site.broker.folder}/**/cleaner-offset-checkpoint`).some((file) =>
+      readFileSync(file, 'utf8').includes('shop.public.'),
+    )
   }
 
   async #empty(topics: readonly string[]): Promise<void> {

@@ -2,12 +2,14 @@
  * The rules that exclude, mask or truncate a column match its name, and a migration can change that name. So the task stores the names
  * that have matched, by the table's oid and the column's number. A rule applies to a column for as long as it matches one of them.
  */
+import { CaptureError } from './advice.ts'
 import type { Description, Hiding } from './catalog.ts'
 import { columnRulesOf } from './column-rules.ts'
 import type { NameList } from './name-list.ts'
 import { fullName, isCaptured, type TableName } from './names.ts'
 import type { Session } from './session.ts'
 import type { Context } from './settings.ts'
+import type { Shape } from './shapes.ts'
 import type { TableStates } from './table-states.ts'
 
 interface KnownColumn {
@@ -55,6 +57,7 @@ export class HiddenColumns {
   readonly #excluded: NameList | undefined
   readonly #masks: readonly NameList[]
   readonly #rules: readonly NameList[]
+  readonly #seen = new Set<number>()
   #flagged = new Set<string>()
 
   constructor(session: Session, context: Context, states: TableStates) {
@@ -111,13 +114,16 @@ export class HiddenColumns {
     const { lsn } = (await this.#session.query<{ lsn: number }>(WAL_INSERTED))[0]!
     for (const table of tables) {
       const known = new Map(this.#knownOf(table.oid).map((column) => [column.number, column]))
+      if (!this.#seen.has(table.oid) && known.size === 0) this.#checkInherited(table)
+      this.#seen.add(table.oid)
+      const relatives = [...table.relatives, ...(await this.#formerParents(table))]
       const columns = table.columns.map(({ number, name, isDropped, isText, isAlwaysSent }): KnownColumn => {
         const former = known.get(number)
         const names = new Map<string, number | null>(
           former?.names.map(([one, until]) => [one, until ?? lsn]) ?? [[name, lsn]],
         )
         if (!isDropped) names.set(name, null)
-        const today = isDropped ? [] : pathsOf(table, name)
+        const today = isDropped ? [] : pathsOf({ ...table, relatives }, name)
         const paths = new Set([
           ...(former?.paths ?? []).filter((path) => this.#rules.some((matches) => matches(path))),
           ...this.#rules.flatMap((matches) => today.find(matches) ?? []),
@@ -136,14 +142,38 @@ export class HiddenColumns {
     return tables
   }
 
+  /** A table that is new since the last look may have been a partition, and be detached by now. */
+  async #formerParents({ oid, relatives, columns }: Found): Promise<string[]> {
+    const { highestOid } = this.#states
+    if (highestOid === 0 || oid <= highestOid || relatives.length > 0) return []
+    return this.#possibleParents(presentNames(columns), true)
+  }
+
+  /** An earlier release has stored no names, but the table's shape. That has each column that was not excluded. */
+  #checkInherited(table: Found): void {
+    const [former, state] = this.#states.all().find(([, { oid }]) => oid === table.oid) ?? []
+    if (!state?.shape || !this.#states.isInherited(former!)) return
+    const { width, columns } = JSON.parse(state.shape) as Shape
+    const isHidden = (path: string): boolean => this.#rules.some((matches) => matches(path))
+    for (const { number, name, isDropped, isAlwaysSent } of table.columns) {
+      if (isDropped || number > width || pathsOf(table, name).some(isHidden)) continue
+      const then = columns.find((one) => one.number === number)
+      if (then ? isHidden(`${former}.${then.name}`) : this.#excluded && isAlwaysSent)
+        throw new CaptureError(
+          `${fullName(table)}.${name} was hidden before the upgrade, and no rule matches it now. It was probably renamed. Add it to ${then ? 'its column.mask or column.truncate key' : 'column.exclude.list'}. To publish it, take it out again once the task runs.`,
+        )
+    }
+  }
+
   #knownOf(oid: number): KnownColumn[] {
     return JSON.parse(this.#states.columnNamesOf(oid) ?? '[]') as KnownColumn[]
   }
 
   /** A table that came and went between two looks may have been a partition of any table with the same columns. */
-  async #possibleParents(names: readonly string[]): Promise<string[]> {
+  async #possibleParents(names: readonly string[], needsAll = false): Promise<string[]> {
     return (await this.#session.query<Found>(tablesSql(`relkind = 'p'`)))
       .filter(({ columns }) => names.every((name) => columns.some((column) => column.name === name)))
+      .filter(({ columns }) => !needsAll || presentNames(columns).length === names.length)
       .map(fullName)
   }
 
@@ -155,10 +185,13 @@ export class HiddenColumns {
       if (!rule || today.length === 0 || today.some(rule)) return []
       const former = column.paths.find(rule)!
       const key = rule === this.#excluded ? 'column.exclude.list' : 'its column.mask or column.truncate key'
-      return `${today[0]} stays hidden only because it had the name ${former}. A reset of the offsets would publish it. Add the new name to ${key}. To publish the column, make that key no longer match ${former}, and ask for a snapshot.`
+      return `${today[0]} stays hidden only because it had, or may have had, the name ${former}. A reset of the offsets would publish it. Add the new name to ${key}. To publish the column, make that key no longer match ${former}, and ask for a snapshot.`
     })
   }
 }
+
+const presentNames = (columns: Found['columns']): string[] =>
+  columns.flatMap(({ name, isDropped }) => (isDropped ? [] : name))
 
 function pathsOf(table: TableName & Pick<Found, 'relatives'>, column: string): string[] {
   return [fullName(table), ...table.relatives].map((name) => `${name}.${column}`)

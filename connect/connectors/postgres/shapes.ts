@@ -12,6 +12,8 @@ export interface ColumnShape {
   /** For such a name: the place in the WAL from which no change should have it. */
   readonly until?: number
   readonly type?: string
+  /** What decides the unit or the encoding of its values in events. Releases before 0.5 have not stored it. */
+  readonly form?: string
   /** Each ALTER of the column changes it. */
   readonly version?: string
   /** Older rows got its default when the column was added. */
@@ -44,6 +46,10 @@ const LABELS = `
     SELECT e.oid || enumlabel::text FROM pg_enum e WHERE enumtypid = id
     UNION ALL SELECT id || array_agg(f.attnum ORDER BY f.attnum)::text FROM pg_type u JOIN pg_attribute f ON f.attrelid = u.typrelid
       WHERE u.oid = id AND NOT f.attisdropped) AS labels(label) WHERE label IS NOT NULL`
+/** timestamp(3) counts milliseconds, and timestamp(6) microseconds. Postgres rewrites no row between them. $4 has the connector's modes. */
+const FORM = `
+  SELECT concat_ws(' ', b.typname, $4::jsonb ->> b.typname::text, CASE WHEN b.typname IN ('time', 'timestamp') THEN atttypmod BETWEEN 0 AND 3 END)
+  FROM pg_type b WHERE b.oid IN (t.oid, t.typelem, t.typbasetype) AND $4::jsonb ? b.typname::text LIMIT 1`
 const SHAPES = `
   SELECT c.oid, relnatts AS width, (${rowKeySql('c.oid', 'indisprimary')}) AS key,
     (SELECT r.oid FROM pg_publication_rel r WHERE prpubid = $2
@@ -52,6 +58,7 @@ const SHAPES = `
     (SELECT jsonb_object_agg(inhrelid, xmin::text) FROM pg_inherits WHERE inhrelid = ANY(tree) AND inhrelid <> c.oid) AS links,
     (SELECT coalesce(jsonb_agg(jsonb_strip_nulls(jsonb_build_object(
         'name', attname, 'number', attnum, 'type', typname, 'version', a.xmin::text,
+        'form', (${FORM}),
         'isFilled', (SELECT bool_or(true) FROM pg_attribute own WHERE own.attrelid = ANY(tree) AND own.attname = a.attname AND own.atthasmissing),
         'formula', (SELECT d.oid || ' ' || $3 FROM pg_attrdef d WHERE attgenerated <> '' AND (adrelid, adnum) = (attrelid, attnum)),
         'labels', CASE WHEN t.oid >= ${FIRST_USER_OID} THEN (${LABELS}) END
@@ -72,6 +79,7 @@ export async function shapesOf(
     tables.map(({ oid }) => oid),
     publication.oid,
     settings[ON_DRIFT] === 'repair' ? 'read' : 'unread',
+    JSON.stringify(modesByType(settings)),
   ])
   const byOid = new Map(rows.map(({ oid, ...shape }) => [oid, shape]))
   const shapes = new Map<ListedTable, Shape>()
@@ -90,6 +98,21 @@ export async function shapesOf(
   return shapes
 }
 
+function modesByType(settings: Settings): Record<string, string> {
+  const [decimal, time] = [settings['decimal.handling.mode'], settings['time.precision.mode']]
+  return {
+    numeric: decimal,
+    money: decimal,
+    date: time,
+    time,
+    timestamp: time,
+    timestamptz: '',
+    interval: settings['interval.handling.mode'],
+    bytea: settings['binary.handling.mode'],
+    hstore: settings['hstore.handling.mode'],
+  }
+}
+
 /** A copy still has the values of a dropped column. So its name is kept, in case it comes back. */
 export function withFormerColumns(before: Shape, now: Shape, lsn: number): Shape {
   const gone = before.columns.filter(({ name }) => !now.columns.some((column) => column.name === name))
@@ -102,7 +125,7 @@ export function withFormerColumns(before: Shape, now: Shape, lsn: number): Shape
 /** The columns whose values may have changed without events. */
 export function changedColumns(before: Shape, now: Shape): string[] {
   const isRewritten = rewritten(before, now).length > 0
-  const hasChanged = ({ name, number, version, isFilled, formula, labels }: ColumnShape): boolean => {
+  const hasChanged = ({ name, number, version, isFilled, formula, labels, form }: ColumnShape): boolean => {
     // A sink finds a column in any letter case.
     const old =
       before.columns.find((column) => column.name === name) ??
@@ -113,6 +136,7 @@ export function changedColumns(before: Shape, now: Shape): string[] {
     return (
       old.number !== number ||
       (isRewritten && old.version !== version) ||
+      (old.form ?? form) !== form ||
       old.formula !== formula ||
       (old.labels ?? []).some((label) => !labels?.includes(label))
     )
@@ -150,10 +174,10 @@ export function whyStale(before: Shape, now: Shape): string | undefined {
     : undefined
 }
 
-/** Whether a column of the key has another name or type. */
+/** Whether a column of the key was altered, which may have changed its name, type or default. */
 export function hasOtherKeyFields(before: Shape, now: Shape): boolean {
   const fieldsOf = ({ key, columns }: Shape): string =>
-    String(key?.map((name) => [name, columns.find((one) => one.name === name)?.type]))
+    String(key?.map((name) => [name, columns.find((one) => one.name === name)?.version]))
   return before.key !== null && fieldsOf(before) !== fieldsOf(now)
 }
 

@@ -35,7 +35,7 @@ export type TableState = {
   readonly keyFormat: string | null
   /** Whether the transforms leave its records their topic and a key that tells rows apart. Null before its first record with a key. */
   readonly hasOwnTopic: boolean | null
-  /** Since its last snapshot began, its topic has got only whole rows, and has had no retention. */
+  /** Since its topic began or was emptied, it has got only whole rows, and has had no retention. */
   readonly isWhole: boolean
   /** Of its topic. */
   readonly topicId: string | null
@@ -151,7 +151,7 @@ export class TableStates {
       read: kind ?? read ?? 'incremental',
       filter,
       after: null,
-      ...(!filter && { lacks: null, isWhole: true, topicId: null }),
+      ...(!filter && { lacks: null }),
     })
   }
 
@@ -164,7 +164,10 @@ export class TableStates {
       const request = this.#requestFor(table)
       if (request === null || request === state.request) continue
       if (String(request).endsWith(EMPTIED)) this.emptied.add(table)
-      this.update(table, { request, ...(this.emptied.has(table) && { stale: null }) })
+      this.update(table, {
+        request,
+        ...(this.emptied.has(table) && { stale: null, isWhole: true, topicId: null }),
+      })
       this.beginReading(table)
     }
   }

@@ -155,11 +155,12 @@ export class TableTopics {
   }
 
   #textOf(problem: Problem, topic: string, table: string): string {
-    const snapshot = this.#drift.command([table])
+    // Older records may have former keys, or rows that a TRUNCATE has removed. A plain snapshot would keep them.
+    const snapshot = `wait until the sinks have no lag, and ${this.#drift.command([table], true)} That deletes the topic's records first. Copies that are right can stay as they are, but reset each Streams application that reads the topic with captured().`
     return {
       permission: `The task cannot check that the topic ${topic} keeps all rows of ${table}. ${grant(topic)}`,
       cleanup: `Retention deletes old records of the topic ${topic}, so a reader that starts late lacks rows of ${table}. ${alter(topic)} Then ${snapshot} To keep the topics as logs of events, set topic.creation.default.cleanup.policy=delete.`,
-      rows: `The topic ${topic} may lack rows or large values of ${table}, so a reader that starts late may lack them too. To write them again, ${snapshot}`,
+      rows: `The topic ${topic} may lack rows or large values of ${table}, or have rows that are gone. A reader that starts late would then differ from the table. To write the topic again, ${snapshot}`,
     }[problem]
   }
 
@@ -178,8 +179,8 @@ export class TableTopics {
     const cure =
       !facts || !(isCopy || this.#mayCompact(table))
         ? 'Delete them with kafka-delete-records. Then ask for a snapshot of each table in that topic.'
-        : `${outcome === 'policy' ? alter(topic) : grant(topic)} Then ${this.#drift.command([table], true)}`
-    const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. That is right for a log of events. For a copy of the table, they must go. ${cure}`
+        : `${outcome === 'policy' ? alter(topic) : `${grant(topic)} Or stop the connector, delete the records as an administrator with kafka-delete-records, and resume it.`} Then ${this.#drift.command([table], true)}`
+    const text = `The topic of ${table} keeps its older records, so a reader that starts at its beginning gets rows that are gone. That is right for a log of events. For a copy of the table, they must go. ${cure} Afterwards, dismiss this warning.`
     if (this.#repairs || isCopy) reportLoss(`records of ${table}`, text)
     else log.warn(text)
   }
@@ -209,7 +210,7 @@ const mayBeNull = ({ keySchema }: SourceRecord): boolean =>
   keySchema?.type === 'struct' && keySchema.fields.some(({ schema }) => schema.optional)
 
 const alter = (topic: string): string =>
-  `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1'.`
+  `Run kafka-configs --bootstrap-server BROKER --alter --topic ${topic} --add-config 'cleanup.policy=[compact,delete],retention.ms=-1,retention.bytes=-1,delete.retention.ms=${COMPACTED['delete.retention.ms']}'.`
 
 const grant = (topic: string): string =>
   `Grant the connector's Kafka user the permissions DescribeConfigs and Delete on the topic ${topic}.`

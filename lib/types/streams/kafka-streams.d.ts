@@ -12,7 +12,7 @@ export interface StreamsStatus {
     /** The counts are of this process since its start. They include the records that it has repeated after a failure. */
     readonly processed: number;
     readonly badRecords: Readonly<BadRecordCounts>;
-    /** The records of streams that have found no row in a joined table, in inner and in left joins. */
+    /** The records of streams, and the foreign keys, that have found no row in a joined table, in inner and in left joins. */
     readonly unmatched: number;
     readonly cacheBytes: number;
     /** HOST:PORT, with a `query.listener`. */

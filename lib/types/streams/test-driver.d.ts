@@ -42,7 +42,7 @@ export declare class TestDriver {
     constructor(topology: Topology, options?: TestDriverOptions);
     /** The records that the topology has skipped or left out. */
     get badRecords(): Readonly<BadRecordCounts>;
-    /** The records of streams that have found no row in a joined table, in inner and in left joins. */
+    /** The records of streams, and the foreign keys, that have found no row in a joined table, in inner and in left joins. */
     get unmatched(): number;
     input<K = unknown, V = unknown>(topic: string, serdes?: TestSerdes<K, V>): TestInput<K, V>;
     output<K = unknown, V = unknown>(topic: string, serdes?: TestSerdes<K, V>): TestOutput<K, V>;

@@ -78,6 +78,11 @@ export class ProtobufCodec implements Codec {
     return this.#messageAt(new Decoder(bytes, start), bytes).typeName
   }
 
+  membersOf(bytes: Buffer, start: number, field: string): string[] | undefined {
+    const { fields } = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes))
+    return fields.find(({ name }) => name === field)?.message?.fields.map(({ name }) => name)
+  }
+
   /** For converters: the record's message, and its fields. Well-known types are objects of their fields here. */
   decodeFields(bytes: Buffer, start: number): { message: DescMessage; fields: Fields } {
     const decoder = new Decoder(bytes, start)

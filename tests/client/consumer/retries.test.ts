@@ -23,7 +23,8 @@ async function start(options?: ConsumerOptions) {
       if (seen.at(-1) === 'bad') throw FAILURE
     },
     sees: (value: string) => waitUntil(() => seen.includes(value), `the handler gets ${value}`),
-    committed: async () => (await scene.consumer({ groupId: topic }).committed([{ topic, partition: 0 }]))[0]?.offset,
+    committed: async () =>
+      (await scene.consumer({ groupId: topic }).committed([{ topic, partition: 0 }]))[0]?.offset,
   }
 }
 
@@ -99,6 +100,8 @@ test('a record that fails during a shutdown is no dead letter', async () => {
 
 test('a consumer does not feed itself with its dead letters', async () => {
   const { topic, consumer, handler } = await start()
-  await expect(consumer.run(handler, { deadLetter: 'no topic' })).rejects.toThrow('must be the name of a topic')
+  await expect(consumer.run(handler, { deadLetter: 'no topic' })).rejects.toThrow(
+    'must be the name of a topic',
+  )
   await expect(consumer.run(handler, { deadLetter: topic })).rejects.toThrow('reads its own dead letters')
 })

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 
 import { writeAborted } from '../../support/aborted-records.ts'
-import { listGroupOffsets } from '../../../client/api.ts'
+import { deleteRecords, listGroupOffsets } from '../../../client/api.ts'
 import { defineSink, type SinkWriter, type Value } from '../../../connect/api.ts'
 import type { Properties } from '../../../connect/plugin/settings.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -198,3 +198,22 @@ test("a built-in sink gets all digits of plain JSON, and a user's sink gets a Ja
   await waitUntil(() => existsSync(file) && readFileSync(file).length > 0, 'the file has the record')
   expect(readFileSync(file, 'utf8')).toBe('{n=1234567.123456789012345678}\n')
 })
+
+test.each([
+  ['current', 2, false],
+  ['restored', 1, true],
+])(
+  'retention behind the last record is no loss for a destination that has it (%s)',
+  async (name, offset, isLoss) => {
+    await scene.produce(name, ['0', '1'])
+    await writeAborted(scene.cluster, { topic: name, partition: 0, value: '2' })
+    const first = await start(name, {}, { assigned: async () => [] })
+    await first.reaches(4)
+    await first.stop()
+    await deleteRecords(scene.cluster, [{ topic: name, partition: 0, offset: 4 }])
+    await scene.produce(name, ['4'])
+    const { reaches, output } = await start(name, {}, { assigned: async ([one]) => [{ ...one!, offset }] })
+    await reaches(5)
+    expect(output().includes('has removed records')).toBe(isLoss)
+  },
+)

@@ -1,5 +1,5 @@
 import { uuidOf } from '../../../connect/connectors/unavailable-value.ts'
-import { avro, SchemaRegistry } from '../../../schemas/api.ts'
+import { avro, protobuf, SchemaRegistry } from '../../../schemas/api.ts'
 import { captured, StreamsBuilder, TestDriver, text } from '../../../streams/api.ts'
 import { drive } from './drive.ts'
 
@@ -105,4 +105,37 @@ test('a foreign key of another type than the keys of its table causes one warnin
   driver.input('customers').pipe({}, { key: 7 })
   for (const id of ['a', 'b']) driver.input('orders').pipe('7', { key: id })
   expect(warnings).toEqual([expect.stringContaining("foreign key '7' in a table with keys such as 7.")])
+  expect(driver.unmatched).toBe(2)
+})
+
+test('a row or a key with the columns scale and value is no decimal', () => {
+  const row = { scale: 2, value: 'AQ==' }
+  expect(key.decode(Buffer.from(JSON.stringify(row)))).toEqual(row)
+  expect(value.decode(Buffer.from(JSON.stringify({ op: 'c', after: row })))).toEqual(row)
+})
+
+test('Protobuf gives null for a NULL column', async () => {
+  const registry = new SchemaRegistry({ urls: 'http://127.0.0.1:1' })
+  const builder = new StreamsBuilder()
+  builder.table('in', captured({ store: 'rows', value: protobuf(registry) }))
+  const schema =
+    'syntax = "proto3"; message Envelope { string op = 1; Row after = 2; } message Row { int32 id = 1; optional int32 product_id = 2; }'
+  const driver = await TestDriver.open(builder.build(), {
+    topics: { in: { value: protobuf(registry, { schema }) } },
+  })
+  driver.input('in').pipe({ op: 'c', after: { id: 1 } }, { key: 1 })
+  expect(driver.store('rows').get(1)).toEqual({ id: 1, product_id: null })
+  driver.close()
+})
+
+test('a column that gets another type causes one warning, also after a restart', () => {
+  const warnings: string[] = []
+  const driver = drive((b) => b.table('in', captured({ store: 'rows' })), {
+    onWarning: (message) => warnings.push(message),
+  })
+  for (const [id, cents] of [450, null, 2n ** 60n].entries()) driver.input('in').pipe({ cents }, { key: id })
+  driver.crash()
+  expect(warnings).toEqual([])
+  for (const id of [8, 9]) driver.input('in').pipe({ cents: '450' }, { key: id })
+  expect(warnings).toEqual([expect.stringContaining('column cents of topic in as type string')])
 })

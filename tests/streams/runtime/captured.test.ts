@@ -1,5 +1,6 @@
 /** A captured table equals its topic, or the application says that it does not. */
 import { alterConfigs, createPartitions, deleteRecords, deleteTopics, Producer } from '../../../client/api.ts'
+import { cleanupOf } from '../../../streams/runtime/cleanup.ts'
 import { captured, type KafkaStreams } from '../../../streams/api.ts'
 import { runOurs } from '../../cli/harness/in-process.ts'
 import { waitUntil } from '../../support/wait-until.ts'
@@ -98,7 +99,7 @@ test('an emptied topic stops its table, also at the next start, until a reset', 
   })
   scene.stateDir = scene.newPath('state')
   await copied(topic, 3)
-  expect(scene.warnings).toEqual([])
+  expect(scene.warnings).toEqual([expect.stringContaining('If you have only turned retention off')])
 })
 
 test('retention does not harm a table that exists, but a reset and a new table are refused', async () => {
@@ -181,4 +182,10 @@ test('a topic with more partitions, and one that was created again, stop their t
   await deleteTopics(scene.cluster, [topic])
   await scene.topic('in', 1, WHOLE)
   expect(await scene.failureOf({}, copyOf(topic))).toMatch('was created again')
+})
+
+test('the advice for a table without a topic creates one that keeps all rows', async () => {
+  const failure = await scene.failureOf({}, copyOf('empty'))
+  expect((await runOurs(/kafka-topics .*/.exec(failure)![0])).code).toBe(0)
+  expect(await cleanupOf(scene.cluster, 'empty')).toMatchObject({ isCompacted: true, hasRetention: false })
 })

@@ -7,9 +7,12 @@ import { type RebalanceListeners } from './group/ownership.js';
 import { type RecordHandler } from './handler-loop.js';
 import { type ConsumerOptions, type ConsumerSettings } from './options.js';
 import { type ConsumedRecord, type Place } from './partition-reader.js';
+import { type FailureOptions } from './retries.js';
 import { type TopicPattern } from './topic-watch.js';
 export { consumerOptionsOf } from './options.js';
 export type { ConsumedRecord, ConsumerOptions, GroupMetadata, PartitionOffset, Place, RebalanceListeners, RecordHandler, StopOptions, };
+export interface RunOptions extends StopOptions, FailureOptions {
+}
 export interface PollOptions {
     /** Default: no limit. */
     readonly timeoutMs?: number | undefined;
@@ -70,9 +73,9 @@ export declare class Consumer implements AsyncIterable<ConsumedRecord> {
     /**
      * Gives each record to `handler`, one at a time, and commits only records whose handler has ended well. At SIGTERM, SIGINT or
      * `close`, it finishes the record in hand, commits and resolves. If the handler throws, it commits the earlier records and
-     * rejects with that error. In both cases the consumer is closed.
+     * rejects with that error, unless `retry` or `deadLetter` takes the record. In both cases the consumer is closed.
      */
-    run(handler: RecordHandler, options?: StopOptions): Promise<void>;
+    run(handler: RecordHandler, options?: RunOptions): Promise<void>;
     /**
      * Waits for records. The records of earlier polls now count as handled. It returns none if the time is up, if the consumer is closed
      * meanwhile, or if a position has moved past offsets without records for the application, such as the marker of a transaction.

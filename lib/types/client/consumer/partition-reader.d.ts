@@ -62,6 +62,11 @@ export declare class PartitionReader implements TopicPartition {
     endOffset: number | undefined;
     /** Grows whenever the answers to earlier requests become useless. */
     version: number;
+    /** It is paused while the application wants that, or while a failed record waits for its retry. */
+    readonly pausedBy: {
+        application: boolean;
+        retry: boolean;
+    };
     isPaused: boolean;
     /** What must happen before the next request about this partition. */
     waitsFor: 'metadata' | 'start' | 'reading' | undefined;

@@ -18,6 +18,9 @@ export declare class Readers {
     /** Resolves when the reader has moved or failed. */
     changed(reader: PartitionReader): Promise<void>;
     setPaused(partitions: readonly TopicPartition[], isPaused: boolean): void;
+    setPausedBy(cause: keyof PartitionReader['pausedBy'], reader: PartitionReader, isPaused: boolean): void;
+    /** The record comes again. Returns its reader, unless the partition is no longer assigned. */
+    putBack(record: ConsumedRecord): PartitionReader | undefined;
     deliver(reader: PartitionReader, chunk: Chunk): void;
     /** A poll throws the error. The partition rests until then. */
     fail(reader: PartitionReader, error: unknown): void;

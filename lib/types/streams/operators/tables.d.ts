@@ -5,6 +5,7 @@
 import type { Packed } from '../packed.js';
 import { type Layout } from '../stores/layouts.js';
 import type { NodeContext, Rows, StorePlan, StreamRecord } from '../topology/plan.js';
+import type { RowCheck } from './column-types.js';
 import { type Flow, type Mapper, type Settings } from './flow.js';
 /** The value of a record between two steps of a table. null means that the key has no row. */
 export interface Change {
@@ -61,7 +62,7 @@ export declare class TableWriter {
     put(key: Packed, value: Packed | null, timestamp: number, cause: StreamRecord): void;
 }
 /** Treats each record as the new row of its key. */
-export declare function tableOf(from: Flow, name: string, storeName: Pick<StorePlan, 'name' | 'isNamed'>): Table;
+export declare function tableOf(from: Flow, name: string, storeName: Pick<StorePlan, 'name' | 'isNamed'>, rowCheck?: RowCheck): Table;
 /** Keeps the results of `valueOf` for each change in a store that the user has named. */
 export declare function storedTable(from: Flow | [Flow, Flow], name: string, storeName: string, valueOf: Mapper, closing: Closing | undefined, savesTombstones?: (store: TableStore) => boolean): Table;
 /** filter and mapValues. `to` returns null to leave a row out. */

@@ -317,14 +317,35 @@ export function driftCases(serverOf: () => PostgresServer): void {
       ])
     })
 
-    test.each(['before', 'after'])('a key that changes %s an upgrade is another key', async (when) => {
-      const stored = (await stop(await start(REPAIR).streaming())).map(({ partition, offset }) => ({
-        partition,
-        offset: Object.fromEntries(
-          Object.entries(offset).filter(([key]) => !/^(key|hasOwnTopic|isWhole)/.test(key)),
-        ),
-      }))
-      const migrate = () => db.query('ALTER TABLE t ALTER id TYPE bigint')
+    test.each<[string, Properties, string]>([
+      ['ALTER TABLE t ALTER at TYPE timestamp(6)', {}, 'at'],
+      ['ALTER TABLE t ALTER at TYPE timestamptz', {}, 'at'],
+      ['SELECT', { 'decimal.handling.mode': 'string' }, 'price'],
+    ])('another unit or encoding is drift: %s %j', async (sql, more, column) => {
+      await db.query('ALTER TABLE t ADD at timestamp(3), ADD price numeric(9, 2)')
+      const stored = await stop(await start().streaming())
+      await db.query(sql)
+      expect(flagsOf(await start(more, stored).streaming())).toContain(`has other values in ${column} after`)
+    })
+
+    /** The offsets as release 0.4 has stored them. */
+    const inherited = async (more: Properties): Promise<Position[]> =>
+      (await stop(await start(more).streaming()))
+        .filter(({ partition }) => !('columns_of' in partition))
+        .map(({ partition, offset }) => ({
+          partition,
+          offset: Object.fromEntries(
+            Object.entries(offset).filter(([key]) => !/^(key|hasOwnTopic|isWhole)/.test(key)),
+          ),
+        }))
+
+    test.each([
+      ['before', 'TYPE bigint'],
+      ['before', 'SET DEFAULT 7'],
+      ['after', 'TYPE bigint'],
+    ])('a key that changes %s an upgrade is another key: %s', async (when, change) => {
+      const stored = await inherited(REPAIR)
+      const migrate = () => db.query(`ALTER TABLE t ALTER id ${change}`)
       if (when === 'before') await migrate()
       const task = start(REPAIR, stored)
       task.context.filled.push(`${name}.public.t`)
@@ -373,6 +394,15 @@ export function driftCases(serverOf: () => PostgresServer): void {
         expect(flagsOf(task).includes('stays hidden only because')).toBe(warns)
       })
 
+      test.each(['card', 'pin'])('a rename of %s during an upgrade stops the task', async (column) => {
+        const stored = await inherited(RULES)
+        await stop(await start(RULES, stored).streaming())
+        await db.query(`ALTER TABLE t RENAME ${column} TO other; ${UPDATE}`)
+        await expect(start(RULES, stored).take(1)).rejects.toThrow(
+          'public.t.other was hidden before the upgrade',
+        )
+      })
+
       test('a rule with only the new name covers the backlog, and a removed rule publishes its column', async () => {
         const stored = await stop(await start(RULES).streaming())
         await db.query(`${UPDATE}; ALTER TABLE t RENAME card TO pan`)
@@ -386,13 +416,15 @@ export function driftCases(serverOf: () => PostgresServer): void {
           CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1, 2); INSERT INTO p VALUES (1)`)
         const task = await after(
           `ALTER TABLE p DETACH PARTITION p1; INSERT INTO p1 VALUES (2);
-          CREATE TABLE p3 PARTITION OF p DEFAULT; INSERT INTO p VALUES (3); DROP TABLE p3`,
+          CREATE TABLE p3 PARTITION OF p DEFAULT; INSERT INTO p VALUES (3); DROP TABLE p3;
+          CREATE TABLE p4 PARTITION OF p DEFAULT; INSERT INTO p VALUES (4); ALTER TABLE p DETACH PARTITION p4`,
           RULES,
         )
-        expect([...tasks[0]!.events, ...(await task.take(2))]).toEqual([
+        expect([...tasks[0]!.events, ...(await task.take(3))]).toEqual([
           'r 1,***,plain',
           'c 2,***,plain',
           'c 3,***,plain',
+          'c 4,***,plain',
         ])
       })
     })

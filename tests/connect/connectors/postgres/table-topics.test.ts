@@ -133,7 +133,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
     await says('empty the copies')
   }, 120_000)
 
-  test('an existing topic keeps its settings and its history, with a warning until it is altered and read again', async () => {
+  test('an existing topic keeps its settings and its history, with a warning until it is altered and emptied', async () => {
     await createTopics(scene.cluster, [{ name: topic }])
     await start()
     await says('Retention deletes old records')
@@ -144,12 +144,18 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       {
         type: 'topic',
         name: topic,
-        changes: [{ name: 'cleanup.policy', operation: 'set', value: 'compact' }],
+        changes: [
+          { name: 'cleanup.policy', operation: 'set', value: 'compact,delete' },
+          { name: 'retention.ms', operation: 'set', value: '-1' },
+        ],
       },
     ])
     await says('may lack rows')
     await snapshot(false)
     await scene.values(topic, 3)
+    await says('may lack rows')
+    await snapshot(true)
+    await emptied()
     await waitUntil(
       async () => !/may lack rows|Retention/.test(await status()),
       'the warning ends',
