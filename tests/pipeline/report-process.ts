@@ -44,8 +44,8 @@ export class ReportProcess {
     const [pattern, replacement] = VERSIONS[version].edit
     const url = converters['schema.registry.url']
     const imports = `
-      import * as streams from '${WORKERS_CHECKOUT}/lib/streams.js'
-      const { KafkaStreams, StreamsBuilder, captured: read = ${CAPTURED_BY_HAND} } = streams
+      import * as library from '${WORKERS_CHECKOUT}/lib/streams.js'
+      const { KafkaStreams, StreamsBuilder, captured: read = ${CAPTURED_BY_HAND} } = library
       const serdes = {}
       if (${url !== undefined}) {
         const { avro, SchemaRegistry } = await import('${WORKERS_CHECKOUT}/lib/schemas.js')
