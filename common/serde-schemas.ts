@@ -1,4 +1,5 @@
 /** How Streams works with a serde of `brokerkit/schemas`. The two libraries share only these types, so neither loads the other. */
+import type { Members } from './logical-types.ts'
 
 /** A place in a topology where a serde works. */
 export interface SchemaUse {
@@ -17,8 +18,8 @@ export interface SerdeSchemas {
   readonly misses: number
   /** Registers or finds the schema that `encode` writes, and fetches the schemas that the stores may have. */
   open(uses: readonly SchemaUse[], signal: AbortSignal, warn: (message: string) => void): Promise<void>
-  /** Protobuf: the names of all fields of the message in this field of a record, also of those that are not set. */
-  membersOf?(bytes: Buffer, field: string): readonly string[] | undefined
+  /** What the schema of these bytes lists: for the whole record, or for the record in one of its fields. */
+  membersOf?(bytes: Buffer, field?: string): Members
   isPrepared(bytes: Buffer | null): boolean
   /** Fetches the schemas of these bytes, and the schemas that `decode` has missed. */
   prepare(all: readonly (Buffer | null)[], signal: AbortSignal): Promise<void>

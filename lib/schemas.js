@@ -555,7 +555,7 @@ var init_binary = __esm({
   }
 });
 
-// schemas/formats/meaning.ts
+// common/logical-types.ts
 function times(kind, unit, ...names2) {
   const text = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
   return names2.map((name) => [name, { text, time: { kind, unit: UNITS[unit] } }]);
@@ -589,8 +589,8 @@ function misreadingOf(path, written, read2) {
   ];
 }
 var UNITS, CONNECT, DEBEZIUM, TIMES;
-var init_meaning = __esm({
-  "schemas/formats/meaning.ts"() {
+var init_logical_types = __esm({
+  "common/logical-types.ts"() {
     "use strict";
     init_node_20();
     UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
@@ -713,7 +713,7 @@ var init_logical = __esm({
     init_node_20();
     init_decimal();
     init_exact_json();
-    init_meaning();
+    init_logical_types();
     init_misfit();
     init_model();
     MAX_SCALE = 1e3;
@@ -1278,7 +1278,7 @@ var init_changes = __esm({
   "schemas/formats/avro/changes.ts"() {
     "use strict";
     init_node_20();
-    init_meaning();
+    init_logical_types();
     init_compare();
     init_logical();
     init_misfit();
@@ -1609,7 +1609,7 @@ var init_decode = __esm({
     "use strict";
     init_node_20();
     init_exact_json();
-    init_meaning();
+    init_logical_types();
     init_binary();
     init_compare();
     init_encode();
@@ -2158,6 +2158,7 @@ function codecOf(writer, reader, warn) {
   return {
     recordName: isNamed(writer) ? writer.name : void 0,
     dropped,
+    membersOf: (_bytes, _start, field) => membersOf(reader, field),
     encode: naming(write),
     decode: naming(decode2),
     toJson: naming((bytes, start, style) => printJson(jsonOfValue(reader, decode2(bytes, start), style))),
@@ -2166,6 +2167,15 @@ function codecOf(writer, reader, warn) {
       return write(valueOfJson(writer, json2, style, warn), room);
     })
   };
+}
+function membersOf(record, field) {
+  const fields = record.kind === "record" ? record.fields : [];
+  return field === void 0 ? fields.map(({ name, type: type2 }) => [name, meaningOfType(itemOf(type2))]) : fields.flatMap(({ name, type: type2 }) => name === field ? membersOf(itemOf(type2)) : []);
+}
+function itemOf(type2) {
+  if (type2.kind === "array") return itemOf(type2.items);
+  const branches = type2.kind === "union" ? type2.branches.filter(({ kind }) => kind !== "null") : [];
+  return branches.length === 1 ? itemOf(branches[0]) : type2;
 }
 function naming(work) {
   return (...args) => {
@@ -2190,6 +2200,7 @@ var init_avro = __esm({
     init_encode();
     init_example();
     init_json();
+    init_logical();
     init_misfit();
     init_model();
     init_parse();
@@ -2241,8 +2252,8 @@ var init_avro = __esm({
 
 // schemas/formats/protobuf/changes.ts
 function renumbered(reader, writer) {
-  const byName = new Map(membersOf(reader).map((member) => [member.name, member]));
-  return membersOf(writer).flatMap((written) => {
+  const byName = new Map(membersOf2(reader).map((member) => [member.name, member]));
+  return membersOf2(writer).flatMap((written) => {
     const read2 = byName.get(written.name);
     if (read2 === void 0 || read2.number === written.number) return [];
     const isReplaced = typeOf(read2) !== typeOf(written) || retires(reader, written.number) || retires(writer, read2.number);
@@ -2257,7 +2268,7 @@ function retires(type2, number2) {
   const isReserved = type2.proto.reservedRange.some(
     ({ start, end }) => start <= number2 && (type2.kind === "enum" ? number2 <= end : number2 < end)
   );
-  return isReserved || membersOf(type2).some((member) => member.number === number2 && member.deprecated);
+  return isReserved || membersOf2(type2).some((member) => member.number === number2 && member.deprecated);
 }
 function numbersText({ written, read: read2 }) {
   return `the number ${written} for the writer, and ${read2} for the reader`;
@@ -2270,14 +2281,14 @@ function meaningOfField(field) {
   const { params } = meta ? (0, import_protobuf.getOption)(field, meta) : {};
   return meaningOf(params?.["connect.name"]);
 }
-var import_protobuf, membersOf;
+var import_protobuf, membersOf2;
 var init_changes2 = __esm({
   "schemas/formats/protobuf/changes.ts"() {
     "use strict";
     init_node_20();
     import_protobuf = require("@bufbuild/protobuf");
-    init_meaning();
-    membersOf = (type2) => type2.kind === "enum" ? type2.values : type2.fields;
+    init_logical_types();
+    membersOf2 = (type2) => type2.kind === "enum" ? type2.values : type2.fields;
   }
 });
 
@@ -2377,14 +2388,14 @@ function slotOf(field) {
   const isGroup = "delimitedEncoding" in field && field.delimitedEncoding;
   const type2 = field.scalar ?? (field.enum ? import_wkt2.FieldDescriptorProto_Type.ENUM : isGroup ? import_wkt2.FieldDescriptorProto_Type.GROUP : import_wkt2.FieldDescriptorProto_Type.MESSAGE);
   return {
-    ...itemOf(type2),
+    ...itemOf2(type2),
     enum: field.enum,
     message: field.message,
     name: field.name,
     jsonName: field.jsonName,
     number: field.number,
     shape,
-    key: field.fieldKind === "map" ? itemOf(field.mapKey) : void 0,
+    key: field.fieldKind === "map" ? itemOf2(field.mapKey) : void 0,
     isPacked: field.fieldKind === "list" && field.packed,
     isRequired: field.presence === import_wkt2.FeatureSet_FieldPresence.LEGACY_REQUIRED,
     isImplicit: shape === "single" && field.presence === import_wkt2.FeatureSet_FieldPresence.IMPLICIT,
@@ -2395,7 +2406,7 @@ function slotOf(field) {
     mayCollide: false
   };
 }
-function itemOf(type2) {
+function itemOf2(type2) {
   const limits = limitsOf(type2 === import_wkt2.FieldDescriptorProto_Type.ENUM ? import_wkt2.FieldDescriptorProto_Type.INT32 : type2);
   return {
     type: type2,
@@ -2533,7 +2544,7 @@ var init_resolve = __esm({
     init_node_20();
     import_wire2 = require("@bufbuild/protobuf/wire");
     import_wkt3 = require("@bufbuild/protobuf/wkt");
-    init_meaning();
+    init_logical_types();
     init_changes2();
     init_layout();
     init_source();
@@ -2994,7 +3005,7 @@ function entriesOf(fields, layout) {
   if (entries === void 0) throw new Misfit2(`${HIDDEN_MEMBERS}.`);
   return entries;
 }
-function membersOf2(layout, fields) {
+function membersOf3(layout, fields) {
   const given = /* @__PURE__ */ new Map();
   const taken = /* @__PURE__ */ new Map();
   for (const [name, value] of entriesOf(fields, layout)) {
@@ -3104,7 +3115,7 @@ var init_encode2 = __esm({
         const fields = message.typeName === ANY ? this.#any(value, depth) : WELL_KNOWN.get(message.typeName)?.toFields(value) ?? value;
         if (!isObject(fields)) throw new Misfit2("must be an object.");
         const layout = layoutOf(message);
-        const given = membersOf2(layout, fields);
+        const given = membersOf3(layout, fields);
         for (const slot of layout.slots) {
           try {
             if (given.has(slot)) this.#field(slot, given.get(slot), depth);
@@ -3392,8 +3403,9 @@ var init_codec = __esm({
         return this.#messageAt(new Decoder(bytes, start), bytes).typeName;
       }
       membersOf(bytes, start, field) {
-        const { fields } = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes));
-        return fields.find(({ name }) => name === field)?.message?.fields.map(({ name }) => name);
+        const whole = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes));
+        const message = field === void 0 ? whole : layoutOf(whole).byName.get(field)?.message;
+        return message ? layoutOf(message).slots.map(({ name, meaning }) => [name, meaning]) : [];
       }
       /** For converters: the record's message, and its fields. Well-known types are objects of their fields here. */
       decodeFields(bytes, start) {
@@ -3630,7 +3642,7 @@ var init_compare2 = __esm({
     "use strict";
     init_node_20();
     import_wkt7 = require("@bufbuild/protobuf/wkt");
-    init_meaning();
+    init_logical_types();
     init_changes2();
     init_source();
     ALIKE = [
@@ -5433,7 +5445,7 @@ function mostOf({ nodes }, keyword) {
 function leastOf({ nodes }, keyword) {
   return nodes.reduce((least, node) => Math.max(least, node[keyword] ?? 0), 0);
 }
-var MAX_CHOICES, MAX_STEPS2, MAX_EXAMPLE_SIZE, fits2, membersOf3, itemsOf, Examples;
+var MAX_CHOICES, MAX_STEPS2, MAX_EXAMPLE_SIZE, fits2, membersOf4, itemsOf, Examples;
 var init_cases = __esm({
   "schemas/formats/json/cases.ts"() {
     "use strict";
@@ -5446,7 +5458,7 @@ var init_cases = __esm({
     MAX_STEPS2 = 1e5;
     MAX_EXAMPLE_SIZE = 300;
     fits2 = (nodes, json2) => faultOf({ allOf: [...nodes] }, json2, MAX_STEPS2) === void 0;
-    membersOf3 = (nodes, name) => nodes.flatMap((node) => nodesOfMember(node, name));
+    membersOf4 = (nodes, name) => nodes.flatMap((node) => nodesOfMember(node, name));
     itemsOf = (nodes, index) => nodes.flatMap((node) => nodesOfItem(node, index));
     Examples = class {
       #size = 0;
@@ -5477,7 +5489,7 @@ var init_cases = __esm({
       }
       object({ nodes }) {
         return new Map(
-          nodes.flatMap((node) => node.required ?? []).map((name) => [name, this.#one(membersOf3(nodes, name))])
+          nodes.flatMap((node) => node.required ?? []).map((name) => [name, this.#one(membersOf4(nodes, name))])
         );
       }
       array({ nodes }, length) {
@@ -5535,7 +5547,7 @@ function jsonCodec(writer, convert, recordName) {
 function propertiesAt(root, path) {
   let nodes = withBranches([root]);
   for (const step of path)
-    nodes = withBranches(typeof step === "number" ? itemsOf(nodes, step) : membersOf3(nodes, step));
+    nodes = withBranches(typeof step === "number" ? itemsOf(nodes, step) : membersOf4(nodes, step));
   const lists = nodes.flatMap((node) => node.properties ?? []);
   return lists.length === 0 ? void 0 : new Set(lists.flatMap((list) => [...list.keys()]));
 }
@@ -5975,7 +5987,7 @@ var init_compare3 = __esm({
         const names2 = /* @__PURE__ */ new Set([...listed, ...reader.properties?.keys() ?? []]);
         for (const name of names2) {
           if (breaks.length > MAX_PROBLEMS) break;
-          const [readers, writers] = [nodesOfMember(reader, name), membersOf3(nodes, name)];
+          const [readers, writers] = [nodesOfMember(reader, name), membersOf4(nodes, name)];
           const inner = readers.flatMap((node) => this.nodes(node, writers));
           if (inner.length === 0) continue;
           const isClosed = readers.some(isFalse);
@@ -6016,7 +6028,7 @@ var init_compare3 = __esm({
             });
         }
         for (const [name, dependent] of reader.dependentSchemas ?? []) {
-          if (membersOf3(nodes, name).some(isFalse)) continue;
+          if (membersOf4(nodes, name).some(isFalse)) continue;
           const writers = nodes.flatMap((node) => node.dependentSchemas?.get(name) ?? []);
           if (this.#under(dependent, written, { allOf: writers, required: [name] }).length > 0)
             breaks.push(
@@ -6106,6 +6118,14 @@ function meaningIn(schema) {
     return void 0;
   return meaningOf(schema.get("title"), objectOf(schema.get("connect.parameters")).get("scale"));
 }
+function membersOf5(struct, field) {
+  const properties = objectOf(withoutNull(struct).get("properties"));
+  if (field !== void 0) return membersOf5(properties.get(field));
+  return Array.from(properties, ([name, json2]) => [
+    name,
+    meaningIn(withoutNull(withoutNull(json2).get("items") ?? json2))
+  ]);
+}
 function changesOf2(reader, writer) {
   const misreadings = [];
   function compare(readJson, writtenJson, path) {
@@ -6147,7 +6167,7 @@ var init_connect = __esm({
     init_node_20();
     init_exact_json();
     init_format();
-    init_meaning();
+    init_logical_types();
     NOTHING = /* @__PURE__ */ new Map();
     objectOf = (json2) => json2 instanceof Map ? json2 : NOTHING;
   }
@@ -6211,7 +6231,7 @@ var init_defaults = __esm({
       #at(step) {
         const known = this.#inner.get(step);
         if (known !== void 0) return known;
-        const nodes = typeof step === "number" ? itemsOf(this.#forArrays, step) : membersOf3(this.#forObjects, step);
+        const nodes = typeof step === "number" ? itemsOf(this.#forArrays, step) : membersOf4(this.#forObjects, step);
         if (nodes.length > 1) return new _Defaults(nodes, this.#shared);
         const [node = NO_SCHEMA] = nodes;
         const inner = this.#shared.get(node) ?? new _Defaults(nodes, this.#shared);
@@ -6650,11 +6670,12 @@ var init_json2 = __esm({
       }
       codec({ reader } = {}) {
         const title = this.json instanceof Map ? this.json.get("title") : void 0;
-        return jsonCodec(
+        const codec = jsonCodec(
           this.root,
           reader && conversionOf(checked(reader), this),
           typeof title === "string" ? title : void 0
         );
+        return { ...codec, membersOf: (_bytes, _start, field) => membersOf5(checked(reader ?? this).json, field) };
       }
     };
     json = { parse: (text, references) => new JsonSchema(text, references) };
@@ -8691,7 +8712,7 @@ var InStreams = class {
     return value;
   }
   membersOf(bytes, field) {
-    return this.#codecOf(bytes).membersOf?.(bytes, HEADER_BYTES, field);
+    return this.#codecOf(bytes).membersOf?.(bytes, HEADER_BYTES, field) ?? [];
   }
   /** An application that only filters seems to pass its records on as they were. But it writes them with its own schema. */
   #checkLoss(codec, bytes, name) {

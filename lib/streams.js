@@ -547,11 +547,11 @@ var WindowedSerde = class {
   }
   encode(window) {
     const { key, start: start2, end } = window;
-    const times = this.sizeMs === void 0 ? [end, start2] : [start2];
-    if (key === void 0 || key === null || !times.every(Number.isSafeInteger))
+    const times2 = this.sizeMs === void 0 ? [end, start2] : [start2];
+    if (key === void 0 || key === null || !times2.every(Number.isSafeInteger))
       refuse("of windows", "{ key, start, end }", window);
     return import_node_buffer2.Buffer.concat(
-      [this.inner.encode(key), ...times.map((time) => long.encode(time))].map((part) => import_node_buffer2.Buffer.from(part))
+      [this.inner.encode(key), ...times2.map((time) => long.encode(time))].map((part) => import_node_buffer2.Buffer.from(part))
     );
   }
   decode(given) {
@@ -1648,6 +1648,45 @@ init_node_20();
 init_node_20();
 var import_node_buffer3 = __toESM(require_node_buffer(), 1);
 
+// common/logical-types.ts
+init_node_20();
+var UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
+var CONNECT = "org.apache.kafka.connect.data.";
+var DEBEZIUM = "io.debezium.time.";
+function times(kind, unit, ...names) {
+  const text2 = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
+  return names.map((name) => [name, { text: text2, time: { kind, unit: UNITS[unit] } }]);
+}
+var TIMES = new Map([
+  ...times("timestamp", "days", "date", `${CONNECT}Date`, `${DEBEZIUM}Date`),
+  ...times("timestamp", "milliseconds", `${CONNECT}Timestamp`, `${DEBEZIUM}Timestamp`),
+  ...times("timestamp", "milliseconds", "timestamp-millis", "local-timestamp-millis"),
+  ...times(
+    "timestamp",
+    "microseconds",
+    "timestamp-micros",
+    "local-timestamp-micros",
+    `${DEBEZIUM}MicroTimestamp`
+  ),
+  ...times(
+    "timestamp",
+    "nanoseconds",
+    "timestamp-nanos",
+    "local-timestamp-nanos",
+    `${DEBEZIUM}NanoTimestamp`
+  ),
+  ...times("time of day", "milliseconds", "time-millis", `${CONNECT}Time`, `${DEBEZIUM}Time`),
+  ...times("time of day", "microseconds", "time-micros", `${DEBEZIUM}MicroTime`),
+  ...times("time of day", "nanoseconds", `${DEBEZIUM}NanoTime`),
+  ...times("duration", "microseconds", `${DEBEZIUM}MicroDuration`),
+  ...times("duration", "nanoseconds", `${DEBEZIUM}NanoDuration`)
+]);
+function meaningOf(name, scale = "0") {
+  if (typeof name !== "string") return void 0;
+  if (name === "decimal" || name === `${CONNECT}Decimal`) return { text: `the scale ${String(scale)}` };
+  return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
+}
+
 // streams/reset-advice.ts
 init_node_20();
 var KEEP_ROWS = ["retention.ms=-1", "retention.bytes=-1", "delete.retention.ms=604800000"];
@@ -1683,7 +1722,7 @@ function keyDecoder(serde) {
   const read2 = readerOf(serde);
   return (bytes2) => {
     const { schema, payload } = read2(bytes2);
-    const key = isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema) : plain(payload, schema);
+    const key = isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema, serde?.schemas?.membersOf?.(bytes2)) : plain(payload, schema);
     const columns = isFields(key) ? Object.values(key) : [];
     return columns.length === 1 ? columns[0] : key;
   };
@@ -1700,8 +1739,7 @@ function rowDecoder(serde) {
       throw new TypeError(
         `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`
       );
-    const row = columnsOf(after, fieldOf(schema, "after"));
-    for (const column of serde?.schemas?.membersOf?.(bytes2, "after") ?? []) row[column] ??= null;
+    const row = columnsOf(after, fieldOf(schema, "after"), serde?.schemas?.membersOf?.(bytes2, "after"));
     const missing = Object.keys(row).find((column) => isUnavailable(row[column]));
     if (missing === void 0) return row;
     throw new Error(
@@ -1749,13 +1787,23 @@ function isFields(value) {
 function fieldOf(schema, name) {
   return schema?.fields?.find(({ field }) => field === name);
 }
-function columnsOf(row, schema) {
-  return Object.fromEntries(
+function columnsOf(row, schema, members = []) {
+  const columns = new Map(
     Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))])
   );
+  for (const [name, meaning] of members) columns.set(name, inMicroseconds(columns.get(name) ?? null, meaning));
+  return Object.fromEntries(columns);
+}
+function inMicroseconds(value, meaning) {
+  const nanos = meaning?.time?.unit;
+  if (nanos === void 0 || nanos < 1000n) return value;
+  if (Array.isArray(value)) return value.map((item) => inMicroseconds(item, meaning));
+  if (typeof value !== "bigint" && !Number.isInteger(value)) return value;
+  const micros = BigInt(value) * nanos / 1000n;
+  return Number.isSafeInteger(Number(micros)) ? Number(micros) : micros;
 }
 function plain(value, schema) {
-  if (value instanceof Digits) return numberOf(value.source, schema);
+  if (value instanceof Digits) return inMicroseconds(numberOf(value.source, schema), meaningOf(schema?.name));
   if (typeof value === "string" && schema?.name === DECIMAL)
     return decimalOf(unscaledOf(value), Number(schema.parameters?.scale));
   if (typeof value === "number" && !Number.isFinite(value)) return String(value);

@@ -1,6 +1,7 @@
 /** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
 import { Buffer } from 'node:buffer'
 
+import { type Meaning, meaningOf, type Members } from '../common/logical-types.ts'
 import { refillAdvice } from './reset-advice.ts'
 import { ExactJson, exactNumber, type Serde, shown, text } from './serdes.ts'
 
@@ -48,7 +49,9 @@ export function keyDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
   return (bytes) => {
     const { schema, payload } = read(bytes)
     const key =
-      isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema) : plain(payload, schema)
+      isFields(payload) && !ArrayBuffer.isView(payload)
+        ? columnsOf(payload, schema, serde?.schemas?.membersOf?.(bytes))
+        : plain(payload, schema)
     const columns = isFields(key) ? Object.values(key) : []
     return columns.length === 1 ? columns[0] : key
   }
@@ -67,9 +70,7 @@ export function rowDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
       throw new TypeError(
         `captured() needs a change event with the fields op and after, but got ${shown(plain(payload))}. Remove transforms such as ExtractNewRecordState from the connector.`,
       )
-    const row = columnsOf(after, fieldOf(schema, 'after'))
-    // Protobuf leaves out what is null.
-    for (const column of serde?.schemas?.membersOf?.(bytes, 'after') ?? []) row[column] ??= null
+    const row = columnsOf(after, fieldOf(schema, 'after'), serde?.schemas?.membersOf?.(bytes, 'after'))
     const missing = Object.keys(row).find((column) => isUnavailable(row[column]))
     if (missing === undefined) return row
     throw new Error(
@@ -124,15 +125,29 @@ function fieldOf(schema: Schema | undefined, name: string): Schema | undefined {
   return schema?.fields?.find(({ field }) => field === name)
 }
 
-function columnsOf(row: Fields, schema: Schema | undefined): Fields {
-  return Object.fromEntries(
+/** `members` come from a registry's schema. They also have the columns that Protobuf leaves out because they are null. */
+function columnsOf(row: Fields, schema: Schema | undefined, members: Members = []): Fields {
+  const columns = new Map(
     Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))]),
   )
+  for (const [name, meaning] of members) columns.set(name, inMicroseconds(columns.get(name) ?? null, meaning))
+  return Object.fromEntries(columns)
+}
+
+/** Events count days, milliseconds or microseconds by the column's type. With one unit, a migration of that type changes no result. */
+function inMicroseconds(value: unknown, meaning: Meaning | undefined): unknown {
+  const nanos = meaning?.time?.unit
+  // Nanoseconds come only from other connectors, and keep their digits.
+  if (nanos === undefined || nanos < 1000n) return value
+  if (Array.isArray(value)) return value.map((item) => inMicroseconds(item, meaning))
+  if (typeof value !== 'bigint' && !Number.isInteger(value)) return value
+  const micros = (BigInt(value as number) * nanos) / 1000n
+  return Number.isSafeInteger(Number(micros)) ? Number(micros) : micros
 }
 
 /** Returns a value that JSON can keep, apart from bigints. */
 function plain(value: unknown, schema?: Schema): unknown {
-  if (value instanceof Digits) return numberOf(value.source, schema)
+  if (value instanceof Digits) return inMicroseconds(numberOf(value.source, schema), meaningOf(schema?.name))
   if (typeof value === 'string' && schema?.name === DECIMAL)
     return decimalOf(unscaledOf(value), Number(schema.parameters?.scale))
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)

@@ -1,4 +1,5 @@
 /** What Avro, Protobuf and JSON Schema each offer. The registry judges schemas with it, and serdes read and write records with it. */
+import type { Members } from '../../common/logical-types.ts'
 
 export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON'
 
@@ -89,8 +90,8 @@ export interface Codec {
   readonly recordNames?: readonly string[]
   /** Protobuf: the full name of the message that a record has. */
   recordNameOf?(bytes: Buffer, start: number): string
-  /** Protobuf: the names of all fields of the message in this field of a record. */
-  membersOf?(bytes: Buffer, start: number, field: string): readonly string[] | undefined
+  /** What the schema of the decoded value lists: for the whole record, or for the record in one of its fields. */
+  membersOf?(bytes: Buffer, start: number, field?: string): Members
   /** The result begins with `room` bytes that the caller fills. */
   encode(value: unknown, room: number): Buffer
   decode(bytes: Buffer, start: number): unknown

@@ -2,6 +2,7 @@
  * Makes a serde ready for Streams, which encodes and decodes without a topic and without waiting. That works because a serde writes
  * with one schema, and a schema has one id in all subjects.
  */
+import type { Members } from '../../common/logical-types.ts'
 import type { SchemaUse, SerdeSchemas } from '../../common/serde-schemas.ts'
 import { type Codec, DataError, SchemaError, type SchemaType } from '../formats/format.ts'
 import { hasCode, NO_SUCH_SCHEMA, NO_SUCH_SUBJECT, NO_SUCH_VERSION, RegistryError } from './errors.ts'
@@ -113,8 +114,8 @@ export class InStreams implements SerdeSchemas {
     return value
   }
 
-  membersOf(bytes: Buffer, field: string): readonly string[] | undefined {
-    return this.#codecOf(bytes).membersOf?.(bytes, HEADER_BYTES, field)
+  membersOf(bytes: Buffer, field?: string): Members {
+    return this.#codecOf(bytes).membersOf?.(bytes, HEADER_BYTES, field) ?? []
   }
 
   /** An application that only filters seems to pass its records on as they were. But it writes them with its own schema. */

@@ -1,6 +1,6 @@
 /** What a converter knows about its format, and the parts that the three formats share. */
 import type { Schema as Stored, SchemaType } from '../../../schemas/formats/format.ts'
-import { type Meaning, meaningOf } from '../../../schemas/formats/meaning.ts'
+import { type Meaning, meaningOf } from '../../../common/logical-types.ts'
 import { type Data, LOGICAL, type Schema, type Value } from '../../plugin/data.ts'
 import { jsonText } from '../json-text.ts'
 import { schemaText } from '../json-schema.ts'

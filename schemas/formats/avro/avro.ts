@@ -1,4 +1,5 @@
 /** The format Avro. */
+import type { Members } from '../../../common/logical-types.ts'
 import { type Json, JsonError, parseJson, printJson } from '../exact-json.ts'
 import {
   type Codec,
@@ -19,6 +20,7 @@ import { decoderOf } from './decode.ts'
 import { encode } from './encode.ts'
 import { exampleOf } from './example.ts'
 import { jsonOfValue, valueOfJson } from './json.ts'
+import { meaningOfType } from './logical.ts'
 import { dataError, MAX_DEPTH, pathOf } from './misfit.ts'
 import { isNamed, type Type } from './model.ts'
 import { parseSchema } from './parse.ts'
@@ -107,6 +109,7 @@ function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec 
   return {
     recordName: isNamed(writer) ? writer.name : undefined,
     dropped,
+    membersOf: (_bytes, _start, field) => membersOf(reader, field),
     encode: naming(write),
     decode: naming(decode),
     toJson: naming((bytes, start, style) => printJson(jsonOfValue(reader, decode(bytes, start), style))),
@@ -116,6 +119,20 @@ function codecOf(writer: Type, reader: Type, warn: CodecOptions['warn']): Codec 
       return write(valueOfJson(writer, json, style, warn), room)
     }),
   }
+}
+
+function membersOf(record: Type, field?: string): Members {
+  const fields = record.kind === 'record' ? record.fields : []
+  return field === undefined
+    ? fields.map(({ name, type }) => [name, meaningOfType(itemOf(type))])
+    : fields.flatMap(({ name, type }) => (name === field ? membersOf(itemOf(type)) : []))
+}
+
+/** Looks through arrays, and through unions with null. */
+function itemOf(type: Type): Type {
+  if (type.kind === 'array') return itemOf(type.items)
+  const branches = type.kind === 'union' ? type.branches.filter(({ kind }) => kind !== 'null') : []
+  return branches.length === 1 ? itemOf(branches[0]!) : type
 }
 
 /** Turns what goes wrong into a DataError that names the field. */

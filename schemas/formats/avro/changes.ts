@@ -1,5 +1,5 @@
 /** The differences between a reader and a writer that Avro's rules allow, although they lose or change data. */
-import { misreadingOf } from '../meaning.ts'
+import { misreadingOf } from '../../../common/logical-types.ts'
 import { Comparison, matches, sourcesOf } from './compare.ts'
 import { meaningsOf } from './logical.ts'
 import { pathOf } from './misfit.ts'

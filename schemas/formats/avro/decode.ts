@@ -1,6 +1,6 @@
 /** Reads the writer's bytes as values of the reader's type. Each pair of types becomes a function once, and no code is generated. */
 import { setMember } from '../exact-json.ts'
-import { meaningChange } from '../meaning.ts'
+import { meaningChange } from '../../../common/logical-types.ts'
 import { Input } from './binary.ts'
 import { Comparison, matches, sourcesOf } from './compare.ts'
 import { encode } from './encode.ts'

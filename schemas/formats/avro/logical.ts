@@ -4,7 +4,7 @@
  */
 import { MAX_DIGITS, decimalText, unscaledBytes, unscaledOf } from '../decimal.ts'
 import { type Json, JsonNumber } from '../exact-json.ts'
-import { type Meaning, meaningOf } from '../meaning.ts'
+import { type Meaning, meaningOf } from '../../../common/logical-types.ts'
 import { Misfit } from './misfit.ts'
 import { branchName, cached, type Type } from './model.ts'
 

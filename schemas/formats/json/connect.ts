@@ -1,7 +1,13 @@
 /** What the annotations of Connect's JsonSchemaConverter say about records. Its schemas are trees without `$ref`. */
 import { type Json, type JsonObject, setMember } from '../exact-json.ts'
 import { DataError } from '../format.ts'
-import { type Meaning, meaningChange, meaningOf, misreadingOf } from '../meaning.ts'
+import {
+  type Meaning,
+  meaningChange,
+  meaningOf,
+  type Members,
+  misreadingOf,
+} from '../../../common/logical-types.ts'
 
 const NOTHING: JsonObject = new Map()
 
@@ -25,6 +31,15 @@ function meaningIn(schema: JsonObject): Meaning | undefined {
   if (!schema.has('connect.type') || !['integer', 'string'].includes(schema.get('type') as string))
     return undefined
   return meaningOf(schema.get('title'), objectOf(schema.get('connect.parameters')).get('scale'))
+}
+
+export function membersOf(struct: Json | undefined, field?: string): Members {
+  const properties = objectOf(withoutNull(struct).get('properties'))
+  if (field !== undefined) return membersOf(properties.get(field))
+  return Array.from(properties, ([name, json]) => [
+    name,
+    meaningIn(withoutNull(withoutNull(json).get('items') ?? json)),
+  ])
 }
 
 export type Convert = (value: unknown) => unknown

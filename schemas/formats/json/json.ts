@@ -13,7 +13,7 @@ import {
 } from '../format.ts'
 import { jsonCodec } from './codec.ts'
 import { compareSchemas } from './compare.ts'
-import { changesOf, type Convert, isStruct } from './connect.ts'
+import { changesOf, type Convert, isStruct, membersOf } from './connect.ts'
 import { Defaults } from './defaults.ts'
 import type { Node } from './model.ts'
 import { parseSchema } from './parse.ts'
@@ -55,11 +55,12 @@ export class JsonSchema implements Schema {
 
   codec({ reader }: CodecOptions = {}): Codec {
     const title = this.json instanceof Map ? this.json.get('title') : undefined
-    return jsonCodec(
+    const codec = jsonCodec(
       this.root,
       reader && conversionOf(checked(reader), this),
       typeof title === 'string' ? title : undefined,
     )
+    return { ...codec, membersOf: (_bytes, _start, field) => membersOf(checked(reader ?? this).json, field) }
   }
 }
 

@@ -8,7 +8,7 @@ import {
   ScalarType,
 } from '@bufbuild/protobuf'
 
-import { type Meaning, meaningOf } from '../meaning.ts'
+import { type Meaning, meaningOf } from '../../../common/logical-types.ts'
 
 /** A field or an enum value whose name has another number for the reader. A new name for the same number is only a rename. */
 export interface Renumbered {

@@ -3,12 +3,13 @@ import type { DescMessage } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import type { DescriptorProto } from '@bufbuild/protobuf/wkt'
 
+import type { Members } from '../../../common/logical-types.ts'
 import { JsonError, jsonOf, parseJson, printJson, setMember, type Json, JsonNumber } from '../exact-json.ts'
 import { DataError, SchemaError, type Codec, type CodecOptions } from '../format.ts'
 import { Decoder } from './decode.ts'
 import { Encoder } from './encode.ts'
 import type { LinkedFile } from './files.ts'
-import { MAX_DEPTH, Misfit, asDataError, type Fields } from './layout.ts'
+import { MAX_DEPTH, Misfit, asDataError, layoutOf, type Fields } from './layout.ts'
 import { present, type Style } from './present.ts'
 import { messagesOf } from './source.ts'
 
@@ -78,9 +79,10 @@ export class ProtobufCodec implements Codec {
     return this.#messageAt(new Decoder(bytes, start), bytes).typeName
   }
 
-  membersOf(bytes: Buffer, start: number, field: string): string[] | undefined {
-    const { fields } = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes))
-    return fields.find(({ name }) => name === field)?.message?.fields.map(({ name }) => name)
+  membersOf(bytes: Buffer, start: number, field?: string): Members {
+    const whole = this.#readerOf(this.#messageAt(new Decoder(bytes, start), bytes))
+    const message = field === undefined ? whole : layoutOf(whole).byName.get(field)?.message
+    return message ? layoutOf(message).slots.map(({ name, meaning }) => [name, meaning]) : []
   }
 
   /** For converters: the record's message, and its fields. Well-known types are objects of their fields here. */

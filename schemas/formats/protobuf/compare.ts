@@ -6,7 +6,7 @@ import {
 } from '@bufbuild/protobuf/wkt'
 
 import type { Problem } from '../format.ts'
-import { misreadingOf } from '../meaning.ts'
+import { misreadingOf } from '../../../common/logical-types.ts'
 import { meaningOfField, numbersText, renumbered } from './changes.ts'
 import { limitsOf, typeWord, within } from './source.ts'
 

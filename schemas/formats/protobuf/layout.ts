@@ -7,7 +7,7 @@ import {
 } from '@bufbuild/protobuf/wkt'
 
 import { DataError } from '../format.ts'
-import type { Meaning, MeaningChange } from '../meaning.ts'
+import type { Meaning, MeaningChange } from '../../../common/logical-types.ts'
 import { meaningOfField } from './changes.ts'
 import { limitsOf } from './source.ts'
 

@@ -6,7 +6,7 @@ import type { DescMessage } from '@bufbuild/protobuf'
 import { WireType } from '@bufbuild/protobuf/wire'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 
-import { meaningChange, type MeaningChange } from '../meaning.ts'
+import { meaningChange, type MeaningChange } from '../../../common/logical-types.ts'
 import { numbersText, renumbered } from './changes.ts'
 import { layoutOf, type Item, type Layout, type Slot } from './layout.ts'
 import { typeWord } from './source.ts'

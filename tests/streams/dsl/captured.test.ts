@@ -22,6 +22,8 @@ test.each<[string, object | undefined, unknown]>([
   ['["AQ==",null]', { type: 'array', items: DECIMAL }, ['0.01', null]],
   ['{"scale":3,"value":"AQ=="}', undefined, '0.001'],
   ['1234567.123456789012345678', undefined, '1234567.123456789012345678'],
+  ['2', { type: 'int32', name: 'io.debezium.time.Date' }, 172_800_000_000],
+  ['[2]', { type: 'array', items: { type: 'int64', name: 'io.debezium.time.Timestamp' } }, [2000]],
   ['1.5', undefined, 1.5],
   ['9007199254740993', { type: 'int64' }, 9007199254740993n],
   ['100000000000000000000', { type: 'double' }, 1e20],

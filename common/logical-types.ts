@@ -10,6 +10,9 @@ export interface Meaning {
   readonly time?: { readonly kind: TimeKind; readonly unit: bigint }
 }
 
+/** The fields of a record by their names. An array has the meaning of its items. */
+export type Members = readonly (readonly [name: string, meaning: Meaning | undefined])[]
+
 /** A date is a timestamp in days. A timestamp without a time zone counts as UTC. */
 type TimeKind = 'timestamp' | 'time of day' | 'duration'
 

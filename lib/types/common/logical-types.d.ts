@@ -1,0 +1,30 @@
+/**
+ * What a number or bytes stand for, by a logical type of Avro or a schema name of Connect. The compatibility rules ignore both, so a
+ * compatible version can change them. Our readers then convert the value or refuse it.
+ */
+export interface Meaning {
+    /** For messages. Two meanings with the same text are equal. */
+    readonly text: string;
+    /** `unit` is the nanoseconds of one count. */
+    readonly time?: {
+        readonly kind: TimeKind;
+        readonly unit: bigint;
+    };
+}
+/** The fields of a record by their names. An array has the meaning of its items. */
+export type Members = readonly (readonly [name: string, meaning: Meaning | undefined])[];
+/** A date is a timestamp in days. A timestamp without a time zone counts as UTC. */
+type TimeKind = 'timestamp' | 'time of day' | 'duration';
+/** `scale` counts only for a decimal. */
+export declare function meaningOf(name: unknown, scale?: unknown): Meaning | undefined;
+export interface MeaningChange {
+    /** Returns undefined if the reader's type cannot hold the value exactly. */
+    readonly convert: (value: unknown) => number | bigint | undefined;
+    /** Follows the field's name in the error for such a value. */
+    readonly refusal: string;
+}
+/** Undefined if the value stays as it is. It also stays if only one side has a meaning: a schema may leave out annotations, or add them later. */
+export declare function meaningChange(written: Meaning | undefined, read: Meaning | undefined): MeaningChange | undefined;
+/** The sentence for `Schema.misreadings`, if the two meanings differ. `path` is empty for the whole value. */
+export declare function misreadingOf(path: string, written: Meaning | undefined, read: Meaning | undefined): string[];
+export {};
