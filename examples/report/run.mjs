@@ -5,7 +5,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { Cluster, createTopics, listTopics } from 'brokerkit/client'
-import pg from 'pg'
+import { Client } from 'pg'
 
 const DEFAULTS = {
   BOOTSTRAP_SERVERS: 'localhost:9092',
@@ -107,7 +107,7 @@ async function printReport() {
 }
 
 async function query(database, sql) {
-  const client = new pg.Client({ database, connectionTimeoutMillis: 10_000 }).on('error', () => {})
+  const client = new Client({ database, connectionTimeoutMillis: 10_000 }).on('error', () => {})
   try {
     await client.connect().catch((error) => {
       throw new Error(
