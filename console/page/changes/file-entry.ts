@@ -21,7 +21,9 @@ export function fileEntryOf(user: string, rules: readonly Rule[]): string | null
   const applications = applicationsIn(allowed)
   lists.set('streams', new Set([...applications.keys()].map(scalar)))
   const ofApplications = new Set([...applications.values()].flat())
-  const others = allowed.filter((rule) => !ofApplications.has(rule))
+  const others = allowed.filter(
+    (rule) => !ofApplications.has(rule) && !(applications.size > 0 && describesInput(rule, allowed)),
+  )
   for (const { operation, resourceType, resourceName, patternType, host } of others) {
     const list = lists.get(LISTS.get(`${operation} ${resourceType}`) ?? '')
     if (list === undefined || host !== '*' || (patternType === 'literal' && /.\*$/s.test(resourceName)))
@@ -35,10 +37,18 @@ export function fileEntryOf(user: string, rules: readonly Rule[]): string | null
   return entry(fields.map(([list, names]) => `${list}: [${[...names].join(', ')}]`).join(', '))
 }
 
+/** `streams` includes DescribeConfigs on the topics in `read`. */
+function describesInput(rule: Rule, rules: readonly Rule[]): boolean {
+  if (rule.operation !== 'describeConfigs' || rule.resourceType !== 'Topic') return false
+  return rules.some((one) => keyOf(one) === keyOf({ ...rule, operation: 'read' }))
+}
+
+function keyOf(rule: Pick<Rule, 'operation' | 'resourceType' | 'patternType' | 'resourceName'>): string {
+  return `${rule.operation} ${rule.resourceType} ${rule.patternType} ${rule.resourceName}`
+}
+
 /** The Streams applications that have all their rights, each with its rules. */
 function applicationsIn(rules: readonly Rule[]): Map<string, Rule[]> {
-  const keyOf = (rule: Pick<Rule, 'operation' | 'resourceType' | 'patternType' | 'resourceName'>): string =>
-    `${rule.operation} ${rule.resourceType} ${rule.patternType} ${rule.resourceName}`
   const byKey = new Map(rules.filter(({ host }) => host === '*').map((rule) => [keyOf(rule), rule]))
   const applications = new Map<string, Rule[]>()
   for (const { resourceName: id } of rules) {

@@ -32,7 +32,9 @@ function mistakes(text: string): string[] {
 }
 
 describe('a valid cluster.yaml', () => {
-  const examples = readdirSync(path.resolve('examples')).filter((name) => !name.startsWith('compose'))
+  const examples = readdirSync(path.resolve('examples')).filter(
+    (name) => name.endsWith('.yaml') && !name.startsWith('compose'),
+  )
   test.each(examples)('is in examples/%s', async (example) => {
     const file = await readClusterFile(path.join('examples', example))
     expect(file.nodes.map(({ id }) => id)).toEqual([1, 2, 3])
