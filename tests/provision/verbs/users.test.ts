@@ -193,7 +193,7 @@ test('--streams gives the rights to run an application exactly once, and to rese
   expect(await tool(`streams-application-reset --application-id words --input-topics ${input}`)).toEqual({
     code: 0,
     stdout: expect.stringContaining('words-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog'),
-    stderr: '',
+    stderr: expect.stringMatching(/^.* WARN A reset does not change the output topics.*\n$/),
   })
 })
 
