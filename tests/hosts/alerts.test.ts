@@ -99,7 +99,12 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
       'the ports are taken',
     )
     const { remarks } = await trial.provision(PARTS)
-    expect(remarks).toEqual([expect.stringContaining('npm run provision -- alert-secret hook')])
+    expect(new Set(remarks)).toEqual(
+      new Set([
+        expect.stringContaining('there is no dataDevice'),
+        expect.stringContaining('npm run provision -- alert-secret hook'),
+      ]),
+    )
     await trial.waitUntilHealthy()
     await used.openLedger()
     expect((await planHosts(trial.target(PARTS), trial.place(PARTS))).differences).toEqual([])

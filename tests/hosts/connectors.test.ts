@@ -68,7 +68,10 @@ await describeWith(hostsWithEtcd, 'connectors on three hosts', (needed) => {
     expect(await withSecret(trial, receiver.url, 'alert-secret', 'hook')).toMatchObject({ exitCode: 0 })
     expect(await withSecret(trial, SECRET, 'connector-secret', 'word')).toMatchObject({ exitCode: 0 })
     const result = await applyAll(trial)
-    expect(result).toMatchObject({ restarted: [], remarks: [] })
+    expect(result).toMatchObject({
+      restarted: [],
+      remarks: [expect.stringContaining('there is no dataDevice')],
+    })
     expect(JSON.stringify(result)).not.toContain('very-secret')
     await waitForRecord(used, `0 ${SECRET}`)
     expect(await driftOf(trial)).toEqual([])

@@ -90,7 +90,9 @@ await describeWith(hostsWithEtcd, 'the consoles of three hosts', (needed) => {
     expect((await trial.commandLine('remove-user', 'brokerkit-console')).exitCode).toBe(1)
     const { changes, remarks } = await trial.provision()
     expect(changes.map(({ kind }) => kind)).toEqual([])
-    expect(remarks).toEqual([expect.stringContaining('add-user ann')])
+    expect(new Set(remarks)).toEqual(
+      new Set([expect.stringContaining('there is no dataDevice'), expect.stringContaining('add-user ann')]),
+    )
     await lookAtPage(trial, 1, 2, 3)
   })
 
