@@ -10376,7 +10376,7 @@ var Retries = class {
   #readers;
   #retry;
   #topic;
-  /** By the partition's name, so that the count outlasts a rebalance that returns the partition. */
+  /** The key is the partition's name, so a rebalance does not reset the number of attempts. */
   #failed = /* @__PURE__ */ new Map();
   #producer;
   constructor(background, readers, { retry, deadLetter }) {

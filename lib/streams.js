@@ -7893,7 +7893,7 @@ var CapturedInput = class {
   #nextOffset;
   /** It has received all tombstones that were written before this time, or has never seen their rows. */
   #currentMs;
-  /** The same for the committed offset. */
+  /** The value of `#currentMs` that is committed with the offset. */
   #markedMs;
   constructor(around2, start2, firstOffset, tombstonesMs) {
     const marks = new Map(decodeMetadata(start2.metadata ?? "")?.marks);
@@ -8040,7 +8040,7 @@ var TableInputs = class {
       `Topic ${topic} was emptied, and its table still has the former rows. If you have only turned its retention off, first let the connector take a snapshot. ${this.#around.topics.resetAdvice}`
     );
   }
-  /** A plain table may use retention to expire its rows. And whoever has set the offsets with a tool has accepted the loss. */
+  /** Only warns for a plain table, which may expire rows by retention, and for offsets that an operator has set with a tool. */
   #lacksBeginning({ topic, metadata }, cleanup) {
     const { topics } = this.#around;
     const problem = `Topic ${topic} has lost its beginning, so its table lacks the rows that have not been written since.`;

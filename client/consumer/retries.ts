@@ -46,7 +46,7 @@ export class Retries {
   readonly #readers: Readers
   readonly #retry: HandlerRetryOptions
   readonly #topic: string | undefined
-  /** By the partition's name, so that the count outlasts a rebalance that returns the partition. */
+  /** The key is the partition's name, so a rebalance does not reset the number of attempts. */
   readonly #failed = new Map<
     string,
     { readonly offset: number; readonly attempts: number; readonly timer: NodeJS.Timeout }

@@ -13,7 +13,7 @@ export interface Source {
   readonly references: References
 }
 
-/** Of a schema's words, a search gets this many from each end. */
+/** A search uses this many words from the start of a schema, and as many from its end. */
 const WORDS = 10
 const PROTOBUF_TOKEN = /\/\/.*|\/\*[^]*?\*\/|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\w+|\S/g
 

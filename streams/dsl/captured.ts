@@ -9,7 +9,7 @@ export interface CapturedOptions<K, V> extends Named {
   readonly store?: string
   /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's, with or without schemas. */
   readonly key?: Serde<unknown>
-  /** The same for the change events. */
+  /** Reads the converter's change events. Default: JsonConverter's, with or without schemas. */
   readonly value?: Serde<unknown>
   /** Gives a row's time in milliseconds. */
   readonly timestamp?: (row: NonNullable<V>, key: K, record: StreamRecord<K, V>) => number

@@ -21,7 +21,7 @@ export class CapturedInput implements TopicPartition {
   #nextOffset: number
   /** It has received all tombstones that were written before this time, or has never seen their rows. */
   #currentMs: number
-  /** The same for the committed offset. */
+  /** The value of `#currentMs` that is committed with the offset. */
   #markedMs: number
 
   constructor(around: Surroundings, start: PartitionOffset, firstOffset: number, tombstonesMs: number) {

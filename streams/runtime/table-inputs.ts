@@ -83,7 +83,7 @@ export class TableInputs {
     )
   }
 
-  /** A plain table may use retention to expire its rows. And whoever has set the offsets with a tool has accepted the loss. */
+  /** Only warns for a plain table, which may expire rows by retention, and for offsets that an operator has set with a tool. */
   #lacksBeginning({ topic, metadata }: PartitionOffset, cleanup: Cleanup | undefined): void {
     const { topics } = this.#around
     const problem = `Topic ${topic} has lost its beginning, so its table lacks the rows that have not been written since.`

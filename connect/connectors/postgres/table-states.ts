@@ -37,7 +37,7 @@ export type TableState = {
   readonly hasOwnTopic: boolean | null
   /** Since its topic began or was emptied, it has got only whole rows, and has had no retention. */
   readonly isWhole: boolean
-  /** Of its topic. */
+  /** The id and the partition count of the table's topic. */
   readonly topicId: string | null
   readonly partitions: number | null
 }

@@ -83,7 +83,7 @@ export class TableTopics {
     const problems = Map.groupBy(found, (facts) => this.#compare(tableOf.get(facts.name)!, facts))
     for (const problem of ['permission', 'cleanup', 'rows'] as const) {
       const names = problems.get(problem)?.map(({ name }) => name) ?? []
-      // A user mends these first, and then gets the next ones.
+      // The status names only the first topics. The others appear once these are fixed.
       for (let at = 0; at < MAX_NAMED_TOPICS; at += 1) {
         const topic = names[at]
         flag(`topic ${problem} ${at}`, topic && this.#textOf(problem, topic, tableOf.get(topic)!))
