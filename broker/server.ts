@@ -32,6 +32,7 @@ import { TopicCreator } from './metadata/topic-creator.ts'
 import { ClusterChanges } from './metadata/cluster-changes.ts'
 import { ClusterMetadata } from './metadata/cluster-metadata.ts'
 import { Controller } from './metadata/controller.ts'
+import { drainLeaders } from './metadata/drain-leaders.ts'
 import { endpointOf, peerEndpointOf, withFormerEndpoint } from './metadata/endpoints.ts'
 import { followDynamicSettings } from './metadata/follow-settings.ts'
 import { keepMetadata } from './metadata/kept-metadata.ts'
@@ -83,6 +84,8 @@ const QUORUM_WAIT_LOGGED_EVERY_MS = 5_000
 /** A broker that stops does not wait for a quorum that has been silent for this long. */
 const QUORUM_SILENT_MS = 2_000
 const SILENCE_CHECK_MS = 100
+/** The part of `controlled.shutdown.timeout.ms` in which followers may catch up. The rest is for the elections. */
+const DRAIN_SHARE = 2 / 3
 /** After handing over its leaderships, the broker serves clients for this long, to tell them the new leaders. */
 const FAREWELL_MS = 300
 /** Time for requests in process to finish when the broker stops. */
@@ -259,14 +262,20 @@ export class BrokerServer {
     this.#closers.push('cleaning', stopCleaning)
     this.#startCoordinators(parts)
     const { brokerId } = config
-    const controller = new Controller({ ...this.#options, logger: this.#logger, brokerId, metadata })
+    const controller = new Controller({
+      ...this.#options,
+      logger: this.#logger,
+      brokerId,
+      metadata,
+      drain: (image, decisions) => drainLeaders(image, decisions, parts),
+    })
     controller.start()
     this.#closers.push('controller', () => controller.close())
     // Pushed late, so that the connections of clients close before the parts that serve them.
     this.#closers.push('connections', () => this.#closeConnections())
     this.#stalls.start({ ...parts, listeners: this.#listeners, connections: this.#connections })
     this.#closers.push('watch for stalls', () => this.#stalls.close())
-    this.#closers.push('leaderships', () => this.#handOver(metadata, registration))
+    this.#closers.push('leaderships', () => this.#handOver(parts, registration))
     if (this.#backup) this.#closers.push('last restore point', () => this.#backup!.takeLastPoint())
     const listeners = this.#endpoints.map(({ listener, host, port }) => `${listener}://${host}:${port}`)
     const startMs = Math.round(this.#options.clock.monotonicMs() - startedMs)
@@ -564,6 +573,7 @@ export class BrokerServer {
       ...placeOf(config),
       ...replicas.unavailableReplicas(),
       completeSince: logs.completeSince(),
+      canDrain: true as const,
       ...(ends !== undefined && { logEnds: ends }),
     }
     const registration = await metadata.register(identity, config.get('quorum.session.timeout.ms'))
@@ -575,10 +585,12 @@ export class BrokerServer {
   }
 
   /** Waits, with a time limit, until other brokers lead every partition that they can lead. */
-  async #handOver(metadata: ClusterMetadata, registration: Registration): Promise<void> {
+  async #handOver({ metadata, replicas }: BrokerParts, registration: Registration): Promise<void> {
     const { config, clock } = this.#options
     const timeoutMs = config.get('controlled.shutdown.timeout.ms')
     if (!config.get('controlled.shutdown.enable') || timeoutMs === 0) return
+    const deadlineMs = clock.monotonicMs() + timeoutMs
+    await replicas.drainAll(timeoutMs * DRAIN_SHARE)
     const silent = new AbortController()
     let cancel = (): void => {}
     const watchQuorum = (): void => {
@@ -589,7 +601,7 @@ export class BrokerServer {
     const led = countToHandOver(metadata.image, config.brokerId)
     const isDone = (image: MetadataImage): boolean => countToHandOver(image, config.brokerId) === 0
     const requested = registration.requestShutdown()
-    const done = await metadata.waitFor(isDone, timeoutMs, silent.signal)
+    const done = await metadata.waitFor(isDone, Math.max(0, deadlineMs - clock.monotonicMs()), silent.signal)
     const giveUp = clock.after(QUORUM_SILENT_MS, () => silent.abort())
     await Promise.race([requested, aborted(silent.signal)])
     giveUp()

@@ -40,7 +40,10 @@ export const electLeaders: Handler<typeof ElectLeaders> = async (request, contex
   const elect = electionOf(request.electionType)
   const deadline = new Deadline(context.clock, request.timeoutMs)
   const items = await partitionsOf(request, context.metadata.image)
-  await commitEach({ items, decide: elect, atOnce: Infinity, deadline }, context)
+  await commitEach(
+    { items, decide: elect, atOnce: Infinity, deadline, undrainedError: 'PREFERRED_LEADER_NOT_AVAILABLE' },
+    context,
+  )
   const isShown = ({ failure }: PartitionToChange<number>): boolean =>
     request.topicPartitions !== null ||
     !(failure instanceof KafkaError && failure.error === 'ELECTION_NOT_NEEDED')

@@ -150,6 +150,8 @@ import {
   describeUserScramCredentialsFailed,
 } from './user-scram-credentials.ts'
 import { writeTxnMarkers, writeTxnMarkersFailed } from './write-txn-markers.ts'
+import { DrainLeaders } from '../metadata/drain-leaders.ts'
+import { drainLeaders, drainLeadersFailed } from './drain-leaders.ts'
 import { NotePositions } from '../bucket/points/note-positions.ts'
 import { notePositions, notePositionsFailed } from './note-positions.ts'
 
@@ -365,6 +367,7 @@ export const OWN_ROUTES: ReadonlyMap<number, Route> = new Map([
     NotePositions.key,
     handle(NotePositions, { cluster: 'clusterAction' }, notePositions, notePositionsFailed),
   ],
+  [DrainLeaders.key, handle(DrainLeaders, { cluster: 'clusterAction' }, drainLeaders, drainLeadersFailed)],
 ])
 
 /** An API in the response of ApiVersions. */

@@ -12,7 +12,8 @@ import type { Logger } from '../../common/runtime/logger.ts'
 import { repeat } from '../../common/runtime/repeat.ts'
 import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
-import { decideEach, decidePreferred, type Decision } from './controller-decisions.ts'
+import { decideEach, decidePreferred, type Decision, type TopicPartition } from './controller-decisions.ts'
+import { DRAIN_POLL_MS } from './drain-leaders.ts'
 import type { ControllerImage, MetadataImage } from './image.ts'
 import { brokerKey, CONTROLLER_EPOCH_KEY, CONTROLLER_KEY, encodeController } from './keys.ts'
 import { imbalanced } from './leader-imbalance.ts'
@@ -21,6 +22,8 @@ import { commitStates } from './state-commits.ts'
 import type { Condition } from './store.ts'
 
 const RETRY_MS = 500
+/** A planned change of leader that has waited this long is logged, and from then on tried at this interval. */
+const SLOW_DRAIN_MS = 10_000
 /** These take one or two milliseconds. */
 const DECISIONS_PER_TURN = 500
 
@@ -30,6 +33,11 @@ export interface ControllerOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly config: Pick<Config, 'get'>
+  /** See drainLeaders(). Default: no decision waits. */
+  readonly drain?: (
+    image: MetadataImage,
+    decisions: readonly Decision[],
+  ) => Promise<ReadonlyMap<Decision, string>>
 }
 
 export class Controller {
@@ -43,6 +51,11 @@ export class Controller {
   #running: Promise<void> | undefined
   #unsubscribe = (): void => {}
   #imbalanceIsDue = false
+  /** The partitions that get their preferred leader as soon as the present one is drained. */
+  #toPrefer: readonly TopicPartition[] = []
+  /** Set while planned changes wait for their leaders: when the last one was made, or the first one began to wait. */
+  #drainingSinceMs: number | undefined
+  #cancelRetry = (): void => {}
   #stopChecking = (): void => {}
 
   constructor(options: ControllerOptions) {
@@ -95,6 +108,7 @@ export class Controller {
     this.#unsubscribe()
     this.#stopChecking()
     await this.#running
+    this.#cancelRetry()
   }
 
   #reportElection(): void {
@@ -147,15 +161,53 @@ export class Controller {
       if (decisions.push(decision) % DECISIONS_PER_TURN === 0) await nextTurn()
     }
     await this.#commitAll(now, decisions)
-    const elected = this.#options.metadata.image
-    const reassigned = decideReassignments(elected, topics)
-    await this.#commitAll(elected, reassigned)
-    if (reassigned.length === MAX_REASSIGNED_AT_ONCE) this.#lookAtAll()
-    if (!this.#imbalanceIsDue) return
+    await this.#makePlannedChanges(topics)
+  }
+
+  /** Completes reassignments, and elects preferred leaders. A change whose leader is not drained waits for a later round. */
+  async #makePlannedChanges(topics: Iterable<string> | undefined): Promise<void> {
+    const { metadata, config } = this.#options
+    const reassigned = decideReassignments(metadata.image, topics)
+    const moving = await this.#commitDrained(metadata.image, reassigned)
+    if (reassigned.length === MAX_REASSIGNED_AT_ONCE && moving.size === 0) this.#lookAtAll()
+    if (moving.size > 0) this.#topics = 'all'
+    if (this.#imbalanceIsDue)
+      this.#toPrefer = imbalanced(metadata.image, config.get('leader.imbalance.per.broker.percentage'))
     this.#imbalanceIsDue = false
-    const later = this.#options.metadata.image
-    const percentage = this.#options.config.get('leader.imbalance.per.broker.percentage')
-    await this.#commitAll(later, decidePreferred(later, imbalanced(later, percentage)))
+    const electing = await this.#commitDrained(
+      metadata.image,
+      decidePreferred(metadata.image, this.#toPrefer),
+    )
+    this.#toPrefer = Array.from(electing.keys(), ({ topic, expected: { index } }) => ({ topic, index }))
+    this.#retryLater([...moving.values(), ...electing.values()])
+  }
+
+  /** Resolves to the decisions that must wait, with the reason. */
+  async #commitDrained(
+    image: MetadataImage,
+    decisions: readonly Decision[],
+  ): Promise<ReadonlyMap<Decision, string>> {
+    const waiting = (await this.#options.drain?.(image, decisions)) ?? new Map<Decision, string>()
+    if (waiting.size < decisions.length) this.#drainingSinceMs = undefined
+    await this.#commitAll(
+      image,
+      decisions.filter((decision) => !waiting.has(decision)),
+    )
+    return waiting
+  }
+
+  #retryLater(reasons: readonly string[]): void {
+    const { clock } = this.#options
+    this.#cancelRetry()
+    this.#drainingSinceMs = reasons.length === 0 ? undefined : (this.#drainingSinceMs ?? clock.monotonicMs())
+    if (this.#drainingSinceMs === undefined) return
+    const isSlow = clock.monotonicMs() - this.#drainingSinceMs >= SLOW_DRAIN_MS
+    if (isSlow)
+      this.#logger.warn(
+        { count: reasons.length, reason: reasons[0] },
+        'planned changes of leader are waiting',
+      )
+    this.#cancelRetry = clock.after(isSlow ? SLOW_DRAIN_MS : DRAIN_POLL_MS, () => this.#wake())
   }
 
   async #campaign(image: MetadataImage): Promise<void> {

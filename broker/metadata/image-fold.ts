@@ -432,6 +432,7 @@ function brokerImage(
     completeSince: completeSince ?? epoch,
     ...(logEnds !== undefined && { logEnds }),
     ...(value.stalled && { stalled: true }),
+    ...(value.canDrain && { canDrain: true }),
     ...(value.hasTopicKeys && { hasTopicKeys: true }),
     ...(value.missingKeys && { missingKeys: value.missingKeys }),
     revision: unreadable.modRevision,

@@ -3,7 +3,7 @@
  * the others mean what Kafka's users expect.
  *
  * Fields that znodes do not have: `node`, `shutting_down`, `short_of_space`, `stalled`, `offline_replicas`, `missing_replicas`,
- * `complete_since`, `log_ends`, `topic_keys` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
+ * `complete_since`, `log_ends`, `topic_keys`, `can_drain` and `missing_keys` of a broker; `isr_revision` and `eligible` of a
  * partition's state.
  */
 import type { AclResource } from '../../common/protocol/acl-codes.ts'
@@ -124,6 +124,7 @@ export interface BrokerValue extends Pick<
   | 'missingReplicas'
   | 'logEnds'
   | 'hasTopicKeys'
+  | 'canDrain'
   | 'missingKeys'
 > {
   /** undefined: since this registration. */
@@ -155,6 +156,7 @@ export function encodeBroker(broker: BrokerValue): string {
     ...(missingReplicas.size > 0 ? { missing_replicas: encodeReplicas(missingReplicas) } : {}),
     ...(completeSince === undefined ? {} : { complete_since: completeSince }),
     ...(logEnds === undefined || logEnds.size === 0 ? {} : { log_ends: encodeLogEnds(logEnds) }),
+    ...(broker.canDrain && { can_drain: true }),
     ...(broker.hasTopicKeys && { topic_keys: true }),
     ...(broker.missingKeys?.length ? { missing_keys: broker.missingKeys } : {}),
   })
@@ -174,6 +176,7 @@ export function decodeBroker(text: string): BrokerValue {
     missingReplicas: decodeReplicas(value, 'missing_replicas'),
     completeSince: typeof value['complete_since'] === 'number' ? value['complete_since'] : undefined,
     ...(value['log_ends'] === undefined ? {} : { logEnds: decodeLogEnds(value['log_ends']) }),
+    ...(value['can_drain'] === true && { canDrain: true }),
     ...(value['topic_keys'] === true && { hasTopicKeys: true }),
     ...(value['missing_keys'] !== undefined && { missingKeys: decodeMissingKeys(value['missing_keys']) }),
     timestampMs: Number(value['timestamp']),

@@ -31,6 +31,8 @@ export interface BrokerIdentity {
   /** As known at the first registration. undefined: since that registration. */
   readonly completeSince?: number | undefined
   readonly logEnds?: LogEnds
+  /** The broker serves DrainLeaders. */
+  readonly canDrain?: true
 }
 
 export interface RegistrationOptions {

@@ -25,6 +25,7 @@ import type { ProducerAppend } from '../storage/log/producer-state.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 import type { Follower } from './isr.ts'
 import { type FetchingReplica, hasEligible, Leadership, type PartitionMetadata } from './leadership.ts'
+import { LeaderDrain } from './leader-drain.ts'
 import { notLeader } from './not-leader.ts'
 import {
   checkPosition,
@@ -82,6 +83,7 @@ export class Partition {
   readonly #options: PartitionOptions
   readonly #logger: Logger
   readonly #acks: Acknowledgements
+  readonly #drain: LeaderDrain
   readonly #listeners = new Set<ProgressListener>()
   #changes = 0
   #role: Role = 'none'
@@ -106,6 +108,7 @@ export class Partition {
     this.#options = options
     this.#logger = options.logger.child({ topic: this.topic, partition: this.index })
     this.#acks = new Acknowledgements(this, options)
+    this.#drain = new LeaderDrain(this, options.clock)
     this.log.updateHighWatermark(Math.min(options.highWatermark, options.log.logEndOffset))
     this.log.onStartMoved(() => this.#notify())
   }
@@ -177,6 +180,22 @@ export class Partition {
     return this.highWatermark >= (this.#leadership?.epochStartOffset ?? 0)
   }
 
+  /**
+   * The replicas that would lead after this one have the records before this offset. These are the in-sync followers,
+   * or else the eligible replicas. It can be ahead of the high watermark, which stops below min.insync.replicas.
+   */
+  get successorsEndOffset(): number {
+    const { highWatermark, state } = this
+    if (this.#leadership === undefined || (state?.isr.length === 1 && hasEligible(state)))
+      return highWatermark
+    return Math.max(highWatermark, this.#leadership.replicatedOffset(highWatermark))
+  }
+
+  /** Prepares a planned end of `leaderEpoch`. Returns whether the leader can now change without a loss. */
+  drain(leaderEpoch: number): boolean {
+    return this.#drain.begin(leaderEpoch)
+  }
+
   subscribe(listener: ProgressListener): void {
     this.#listeners.add(listener)
   }
@@ -207,7 +226,7 @@ export class Partition {
     // Another broker has led in between. So the records that wait here must not be acknowledged in this later
     // epoch. Where only the logs decide who leads, a log with a record of the epoch in between would win over
     // this one (docs/design/nodes-and-recovery.md).
-    if (before !== undefined && state.leaderEpoch > before.leaderEpoch + 1) this.#acks.leadershipMoved()
+    if (before !== undefined && state.leaderEpoch > before.leaderEpoch + 1) this.#leadershipMoved()
     this.#takeOver = this.#lead(state)
     try {
       await this.#takeOver
@@ -263,8 +282,13 @@ export class Partition {
   #stepDown(role: Role): void {
     this.#role = role
     this.#endLeadership()
-    this.#acks.leadershipMoved()
+    this.#leadershipMoved()
     this.#notify()
+  }
+
+  #leadershipMoved(): void {
+    this.#acks.leadershipMoved()
+    this.#drain.leadershipMoved()
   }
 
   #endLeadership(): void {
@@ -326,8 +350,8 @@ export class Partition {
 
   /**
    * Appends one batch as leader. `outcome` resolves when the batch is acknowledged as `acks` asks: 0 and 1 need only
-   * this log, -1 needs the whole ISR. The batch is handed to the log before this returns, unless a take-over is under
-   * way.
+   * this log (but see leader-drain.ts), -1 needs the whole ISR. The batch is handed to the log before this returns,
+   * unless a take-over is under way.
    *
    * Rejects with the errors of the log, and with NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS,
    * NOT_ENOUGH_REPLICAS_AFTER_APPEND or REQUEST_TIMED_OUT. After the last two, the records are in the log and may
@@ -394,10 +418,21 @@ export class Partition {
     } catch (error) {
       return outcome.reject(error)
     }
+    const { acks, timeoutMs } = options
+    const endOffset = info.lastOffset + 1
+    if (acks === 0) return outcome.resolve(info)
+    if (acks === -1) return this.#acks.whenReplicated(endOffset, timeoutMs, info, outcome)
+    if (this.#drain.tryAcknowledge(endOffset)) return this.#resolveAfterPause(info, outcome)
+    this.#drain.whenReplicated(endOffset, timeoutMs, {
+      resolve: () => this.#resolveAfterPause(info, outcome),
+      reject: (error) => outcome.reject(error),
+    })
+  }
+
+  #resolveAfterPause(info: AppendInfo, outcome: Outcome<AppendInfo>): void {
     const { pause } = this.#options
-    if (options.acks === 1 && pause?.isOn === true) return pause.afterwards(() => outcome.resolve(info))
-    if (options.acks !== -1) return outcome.resolve(info)
-    this.#acks.whenReplicated(info.lastOffset + 1, options.timeoutMs, info, outcome)
+    if (pause?.isOn === true) pause.afterwards(() => outcome.resolve(info))
+    else outcome.resolve(info)
   }
 
   #afterTakeOver(goOn: () => void, outcome: Outcome<AppendInfo>): void {
@@ -583,6 +618,7 @@ export class Partition {
   }
 
   #advanceHighWatermark(): void {
+    this.#drain.review()
     if (this.#leadership === undefined || this.isUnderMinIsr || hasEligible(this.#state)) return
     const { pause } = this.#options
     if (pause?.isOn === true) return pause.afterwards(() => this.#advanceHighWatermark())

@@ -9,6 +9,7 @@
 
 import type { Config } from '../config/config.ts'
 import type { ClusterMetadata } from '../metadata/cluster-metadata.ts'
+import { DRAIN_POLL_MS } from '../metadata/drain-leaders.ts'
 import { findPartition } from '../metadata/find-partition.ts'
 import type {
   BrokerRegistration,
@@ -53,6 +54,8 @@ import { CANARY_TOPIC, namesWithoutCanary } from '../../common/canary.ts'
 const MAX_ISR_REVIEW_MS = 1000
 /** Delay before another attempt to set up a partition. */
 const RETRY_MS = 1000
+/** How many partitions a log line names. */
+const NAMED_PARTITIONS = 10
 /** Limit for the ids of deleted topics. The logs of a topic are deleted long before this many other topics are. */
 const DELETED_TOPICS_REMEMBERED = 100_000
 
@@ -99,6 +102,7 @@ export class ReplicaManager {
   readonly #stopListening: () => void
   readonly #cancelTimers: (() => void)[] = []
   #closed = false
+  #isStopping = false
   /**
    * Ids of topics that a user has deleted, latest last. Any other topic may be missing by mistake, so its
    * logs are kept.
@@ -238,6 +242,30 @@ export class ReplicaManager {
       this.#reconcile(partition.topic, partition.index)
     }
     return replaced.length > 0
+  }
+
+  /** See Partition.drain(). */
+  drain(topic: string, index: number, leaderEpoch: number): boolean {
+    return this.partition(topic, index)?.drain(leaderEpoch) ?? true
+  }
+
+  /** Drains all partitions before the broker stops, also those that it leads only later. Warns after `timeoutMs`. */
+  async drainAll(timeoutMs: number): Promise<void> {
+    const { clock } = this.#options
+    const deadlineMs = clock.monotonicMs() + timeoutMs
+    this.#isStopping = true
+    let left = [...this.#partitions.values()]
+    for (;;) {
+      left = left.filter((partition) => !partition.drain(Infinity))
+      if (left.length === 0) return
+      if (clock.monotonicMs() >= deadlineMs) break
+      await clock.sleep(DRAIN_POLL_MS)
+    }
+    const partitions = left.slice(0, NAMED_PARTITIONS).map(({ topic, index }) => keyOf(topic, index))
+    this.#logger.warn(
+      { count: left.length, partitions },
+      'stopping before the followers have all records that were acknowledged with acks=1: they are lost if another replica becomes the leader',
+    )
   }
 
   async #reviewIsrs(): Promise<void> {
@@ -522,6 +550,7 @@ export class ReplicaManager {
       clock,
       logger: this.#logger,
     })
+    if (this.#isStopping) partition.drain(Infinity)
     this.#partitions.add(partition)
     this.#moves.resume(partition)
   }

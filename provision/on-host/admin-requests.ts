@@ -39,7 +39,8 @@ export async function electPreferred(
     partitions: indexes,
   }))
   const request = { electionType: PREFERRED, topicPartitions, timeoutMs: TIMEOUT_MS }
-  const { replicaElectionResults } = await requestOfAny(route, ElectLeaders, request, TIMEOUT_MS)
+  // The broker may wait for followers until the request's timeout, and answers only then.
+  const { replicaElectionResults } = await requestOfAny(route, ElectLeaders, request, 1.5 * TIMEOUT_MS)
   for (const { topic, partitionResult } of replicaElectionResults) {
     for (const { partitionId, errorCode, errorMessage } of partitionResult) {
       if (NOT_FAILURES.has(errorName(errorCode))) continue

@@ -1,9 +1,10 @@
 /**
  * Commits changes of partitions that clients may request from any broker. Each change is decided on the current
  * metadata image and committed if the partition has not changed since. Otherwise it is decided again on a newer
- * image.
+ * image. A change of leader waits until the present leader is drained.
  */
 import type { Decision, TopicPartition } from '../../metadata/controller-decisions.ts'
+import { DRAIN_POLL_MS, drainLeaders, type DrainParts } from '../../metadata/drain-leaders.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { commitStates } from '../../metadata/state-commits.ts'
 import { KafkaError } from '../../../common/protocol/errors.ts'
@@ -48,13 +49,16 @@ export interface Changes<Item> {
   /** The most changes that are decided on one image. */
   readonly atOnce: number
   readonly deadline: Deadline
+  /** The error if a leader is not drained by the deadline. Default: REQUEST_TIMED_OUT. */
+  readonly undrainedError?: KafkaError['error']
 }
 
 /** Sets `failure` in each item that fails. Rejects with TooCostlyError. */
 export async function commitEach<Item extends PartitionToChange<unknown>>(
-  { items, decide, atOnce, deadline }: Changes<Item>,
-  { metadata, budget }: Pick<RequestContext, 'metadata' | 'budget'>,
+  { items, decide, atOnce, deadline, undrainedError = 'REQUEST_TIMED_OUT' }: Changes<Item>,
+  context: Pick<RequestContext, 'metadata' | 'budget' | 'clock'> & DrainParts,
 ): Promise<void> {
+  const { metadata, budget, clock } = context
   let waiting = items
   for (let attempt = 0; waiting.length > 0 && attempt < ATTEMPTS; attempt += 1) {
     const { image } = metadata
@@ -72,19 +76,31 @@ export async function commitEach<Item extends PartitionToChange<unknown>>(
       }
     }
     const others = waiting.slice(looked)
+    const undrained = await drainLeaders(image, [...decided.values()], context)
+    const ready = [...decided.values()].filter((decision) => !undrained.has(decision))
     try {
-      const committed = await quorumErrors(
-        () => commitStates(image, [...decided.values()], { metadata }),
-        deadline,
-      )
-      if (committed.size > 0) attempt = -1
+      const committed = await quorumErrors(() => commitStates(image, ready, { metadata }), deadline)
+      if (committed.size > 0 || undrained.size > 0) attempt = -1
       const late = [...decided].filter(([, decision]) => !committed.has(decision))
       waiting = others.concat(late.map(([item]) => item))
     } catch (error) {
       for (const item of [...decided.keys(), ...others]) item.failure = error
       return
     }
+    const [reason] = undrained.values()
+    if (reason === undefined) continue
+    if (deadline.leftMs <= DRAIN_POLL_MS)
+      return fail(waiting, undrainedError, `the leader has not changed: ${reason}`)
+    await clock.sleep(DRAIN_POLL_MS)
   }
-  const busy = new KafkaError('REQUEST_TIMED_OUT', 'others changed it meanwhile, again and again; try again')
-  for (const item of waiting) item.failure = busy
+  fail(waiting, 'REQUEST_TIMED_OUT', 'others changed it meanwhile, again and again')
+}
+
+function fail(
+  items: readonly PartitionToChange<unknown>[],
+  error: KafkaError['error'],
+  reason: string,
+): void {
+  const failure = new KafkaError(error, `${reason}; try again`)
+  for (const item of items) item.failure = failure
 }

@@ -16,13 +16,17 @@ export class Deadline {
     this.#atMs = clock.monotonicMs() + timeoutMs
   }
 
+  get leftMs(): number {
+    return Math.max(this.#atMs - this.#clock.monotonicMs(), 0)
+  }
+
   /**
    * Settles like `change`, or rejects with REQUEST_TIMED_OUT at the deadline. The change may still happen after that.
    */
   async race<T>(change: Promise<T>): Promise<T> {
     let cancel = (): void => {}
     const late = new Promise<never>((_, reject) => {
-      cancel = this.#clock.after(Math.max(this.#atMs - this.#clock.monotonicMs(), 0), () =>
+      cancel = this.#clock.after(this.leftMs, () =>
         reject(new KafkaError('REQUEST_TIMED_OUT', 'the change was not made in time; it may still be')),
       )
     })
