@@ -8,6 +8,8 @@ export interface Meaning {
   readonly text: string
   /** `unit` is the nanoseconds of one count. */
   readonly time?: { readonly kind: TimeKind; readonly unit: bigint }
+  /** The scale of a decimal that its serde returns as Base64. */
+  readonly base64Scale?: number
 }
 
 /** The fields of a record by their names. An array has the meaning of its items. */
@@ -18,6 +20,7 @@ type TimeKind = 'timestamp' | 'time of day' | 'duration'
 
 const UNITS = { days: 86_400_000_000_000n, milliseconds: 1_000_000n, microseconds: 1000n, nanoseconds: 1n }
 const CONNECT = 'org.apache.kafka.connect.data.'
+export const CONNECT_DECIMAL = `${CONNECT}Decimal`
 const DEBEZIUM = 'io.debezium.time.'
 
 function times(kind: TimeKind, unit: keyof typeof UNITS, ...names: string[]): [string, Meaning][] {
@@ -53,7 +56,7 @@ const TIMES = new Map([
 /** `scale` counts only for a decimal. */
 export function meaningOf(name: unknown, scale: unknown = '0'): Meaning | undefined {
   if (typeof name !== 'string') return undefined
-  if (name === 'decimal' || name === `${CONNECT}Decimal`) return { text: `the scale ${String(scale)}` }
+  if (name === 'decimal' || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` }
   return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` }
 }
 

@@ -1,7 +1,7 @@
 /** Decodes the keys and values of Debezium's change events. A column gets the same JavaScript value from each converter. */
 import { Buffer } from 'node:buffer'
 
-import { type Meaning, meaningOf, type Members } from '../common/logical-types.ts'
+import { CONNECT_DECIMAL, type Meaning, meaningOf, type Members } from '../common/logical-types.ts'
 import { refillAdvice } from './reset-advice.ts'
 import { ExactJson, exactNumber, type Serde, shown, text } from './serdes.ts'
 
@@ -31,7 +31,6 @@ class Digits {
   }
 }
 
-const DECIMAL = 'org.apache.kafka.connect.data.Decimal'
 const UNAVAILABLE = '__debezium_unavailable_value'
 const UNAVAILABLE_BYTES = Buffer.from(UNAVAILABLE)
 /** The placeholder in a column of text, bytes, UUIDs or hstore. */
@@ -42,10 +41,15 @@ const UNAVAILABLE_TEXTS = new Set([
   'b68a35a7-17ad-35b3-af2a-ae46edb4545a',
   JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE }),
 ])
+const WITHOUT_SCHEMA =
+  'The record has no schema, so captured() cannot tell a decimal from text, or days from milliseconds. Set schemas.enable=true for both converters, and take a snapshot with emptied=true. Or pass { schemaless: true }, and convert such columns yourself.'
 
 /** Without a serde, it reads what JsonConverter writes. */
-export function keyDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) => unknown {
-  const read = readerOf(serde)
+export function keyDecoder(
+  serde: Serde<unknown> | undefined,
+  isSchemaless: boolean,
+): (bytes: Buffer) => unknown {
+  const read = readerOf(serde, isSchemaless)
   return (bytes) => {
     const { schema, payload } = read(bytes)
     const key =
@@ -58,8 +62,11 @@ export function keyDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) =
 }
 
 /** The function returns null for a deleted row. */
-export function rowDecoder(serde: Serde<unknown> | undefined): (bytes: Buffer) => unknown {
-  const read = readerOf(serde)
+export function rowDecoder(
+  serde: Serde<unknown> | undefined,
+  isSchemaless: boolean,
+): (bytes: Buffer) => unknown {
+  const read = readerOf(serde, isSchemaless)
   return (bytes) => {
     const { schema, payload } = read(bytes)
     const { op, after, source } = Object(payload) as Fields
@@ -84,7 +91,7 @@ function refillOf(source: unknown): string {
   return `${refillAdvice(schema && table && `${schema}.${table}`)} Then reset the application.`
 }
 
-function readerOf(serde: Serde<unknown> | undefined): (bytes: Buffer) => Message {
+function readerOf(serde: Serde<unknown> | undefined, isSchemaless: boolean): (bytes: Buffer) => Message {
   if (serde !== undefined) return (bytes) => ({ payload: serde.decode(bytes) })
   // The schema is most of a record, and seldom changes.
   let last: { readonly prefix: string; readonly schema: Schema } | undefined
@@ -100,6 +107,8 @@ function readerOf(serde: Serde<unknown> | undefined): (bytes: Buffer) => Message
         payload: parse(written.slice(last.prefix.length, written.lastIndexOf('}'))),
       }
     const parsed = parse(written)
+    if (!isSchemaless && parsed !== null && !(hasSchema(parsed) && parsed.schema))
+      throw new TypeError(WITHOUT_SCHEMA)
     if (!hasSchema(parsed)) return { payload: parsed }
     const { schema } = JSON.parse(written) as { schema: Schema }
     last = { prefix: `{"schema":${JSON.stringify(schema)},"payload":`, schema }
@@ -130,8 +139,14 @@ function columnsOf(row: Fields, schema: Schema | undefined, members: Members = [
   const columns = new Map(
     Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))]),
   )
-  for (const [name, meaning] of members) columns.set(name, inMicroseconds(columns.get(name) ?? null, meaning))
+  for (const [name, meaning] of members) columns.set(name, valueOf(columns.get(name) ?? null, meaning))
   return Object.fromEntries(columns)
+}
+
+function valueOf(value: unknown, meaning: Meaning | undefined): unknown {
+  if (Array.isArray(value)) return value.map((item) => valueOf(item, meaning))
+  if (meaning?.base64Scale === undefined || typeof value !== 'string') return inMicroseconds(value, meaning)
+  return decimalOf(unscaledOf(value), meaning.base64Scale)
 }
 
 /** Events count days, milliseconds or microseconds by the column's type. With one unit, a migration of that type changes no result. */
@@ -139,7 +154,6 @@ function inMicroseconds(value: unknown, meaning: Meaning | undefined): unknown {
   const nanos = meaning?.time?.unit
   // Nanoseconds come only from other connectors, and keep their digits.
   if (nanos === undefined || nanos < 1000n) return value
-  if (Array.isArray(value)) return value.map((item) => inMicroseconds(item, meaning))
   if (typeof value !== 'bigint' && !Number.isInteger(value)) return value
   const micros = (BigInt(value as number) * nanos) / 1000n
   return Number.isSafeInteger(Number(micros)) ? Number(micros) : micros
@@ -148,7 +162,7 @@ function inMicroseconds(value: unknown, meaning: Meaning | undefined): unknown {
 /** Returns a value that JSON can keep, apart from bigints. */
 function plain(value: unknown, schema?: Schema): unknown {
   if (value instanceof Digits) return inMicroseconds(numberOf(value.source, schema), meaningOf(schema?.name))
-  if (typeof value === 'string' && schema?.name === DECIMAL)
+  if (typeof value === 'string' && schema?.name === CONNECT_DECIMAL)
     return decimalOf(unscaledOf(value), Number(schema.parameters?.scale))
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (ArrayBuffer.isView(value)) return Buffer.from(value as Uint8Array).toString('base64')
@@ -165,7 +179,7 @@ function plain(value: unknown, schema?: Schema): unknown {
 
 function numberOf(source: string, schema: Schema | undefined): unknown {
   if (schema?.type === 'float' || schema?.type === 'double') return Number(source)
-  const exact = schema?.name === DECIMAL ? undefined : exactNumber(Number(source), source, true)
+  const exact = schema?.name === CONNECT_DECIMAL ? undefined : exactNumber(Number(source), source, true)
   if (exact !== undefined) return exact
   const [, whole, fraction = '', exponent = 0] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(source)!
   return decimalOf(BigInt(whole + fraction), fraction.length - Number(exponent))

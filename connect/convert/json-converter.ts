@@ -2,11 +2,11 @@
 import { isUtf8 } from 'node:buffer'
 
 import { type Data, LOGICAL, type Schema, type Value } from '../plugin/data.ts'
-import { type Codec, defineConverter } from '../plugin/plugins.ts'
+import { type Codec, type ConverterContext, defineConverter } from '../plugin/plugins.ts'
 import { setting, type ValuesOf } from '../plugin/settings.ts'
 import { digitsOf, partOf, payloadReader, type Read } from './json-payload.ts'
 import { schemaFrom, schemaText } from './json-schema.ts'
-import { jsonText, jsonWriter, parseJson, withExactNumbers } from './json-text.ts'
+import { hasRoundedNumber, jsonText, jsonWriter, parseJson, withExactNumbers } from './json-text.ts'
 import { isFields, perSchema } from './values.ts'
 import { wrongFormat } from './wrong-format.ts'
 
@@ -47,7 +47,7 @@ export const jsonConverter = defineConverter({
   ignored: ['converter.type', 'schema.registry.url'],
   create: (options, part, context) => ({
     encode: encoder(options),
-    decode: decoder(options, part, context?.keepsDigits),
+    decode: decoder(options, part, context),
   }),
 })
 
@@ -65,12 +65,20 @@ function encoder(options: Options): Codec['encode'] {
   }
 }
 
-function decoder(options: Options, part: string, keepsDigits = false): Codec['decode'] {
+function decoder(options: Options, part: string, context: ConverterContext | undefined): Codec['decode'] {
   const { 'schemas.enable': hasSchemas, 'schema.content': content } = options
   const readings = new Readings(options)
-  const plain = (json: Value, text: string): Data => ({
-    value: keepsDigits ? withExactNumbers(json, text) : json,
-  })
+  let checksRounding = context?.keepsDigits === false
+  function plain(json: Value, text: string): Data {
+    if (checksRounding && hasRoundedNumber(text)) {
+      checksRounding = false
+      context!.flag(
+        `rounded ${part}`,
+        `A ${part} in plain JSON has a number with more digits than a JavaScript number keeps, so your plugin gets it rounded. Write such numbers as strings, or set ${part}.converter=StringConverter and parse them in the plugin.`,
+      )
+    }
+    return { value: context?.keepsDigits ? withExactNumbers(json, text) : json }
+  }
   return (bytes) => {
     if (bytes === null || bytes.length === 0) return { value: null }
     if (!isUtf8(bytes)) throw wrongFormat('The data is not JSON, because it is not UTF-8.', bytes, part)

@@ -62,6 +62,17 @@ export function withExactNumbers(json: Value, text: string): Value {
   }, text)
 }
 
+/** Whether `parseJson` loses digits of this text. */
+export function hasRoundedNumber(text: string): boolean {
+  let isFound = false
+  if (LONG_NUMBER.test(`[${text}`))
+    parseNumbersBy((number, source) => {
+      const isKept = typeof exactNumber(number, source) === 'bigint' || fitsFloat64(source)
+      isFound ||= !isKept && !new ExactNumber(source).isFloat
+    }, text)
+  return isFound
+}
+
 function exactNumber(number: number, source: string): number | bigint {
   if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number
   if (source.length <= MAX_NUMBER_LENGTH && /^-?\d+$/.test(source)) return BigInt(source)

@@ -17,6 +17,8 @@ const MAX_ENDS = 3000
 /** A partition without a leader must not hold up the others. */
 const TIMEOUT_MS = 5000
 const METADATA = 'caught-up-ms='
+const ADVICE =
+  'Stop the connector, empty its table, reset its offsets with DELETE /connectors/NAME/offsets, and resume it.'
 
 interface Progress extends TopicPartition {
   position: number | undefined
@@ -24,17 +26,21 @@ interface Progress extends TopicPartition {
   caughtUpMs: number
   /** A running task knows that time only to an interval or two. */
   slackMs: number
+  /** The offset was set by hand or by an earlier release, and the sink has not caught up since. */
+  isTimeUnknown: boolean
   readonly ends: { readonly offset: number; readonly timeMs: number }[]
 }
 
 export class MissedDeletes {
   readonly #cluster: Cluster
   readonly #health: Health
+  readonly #warn: (text: string) => unknown
   readonly #partitions = new Map<string, Progress>()
   readonly #cleanups = new Map<string, Cleanup | undefined>()
   #dueMs = 0
 
-  constructor(cluster: Cluster, health: Health) {
+  constructor(cluster: Cluster, health: Health, warn: (text: string) => unknown) {
+    this.#warn = warn
     this.#cluster = cluster
     this.#health = health
   }
@@ -58,6 +64,7 @@ export class MissedDeletes {
         position: start && Math.max(start.offset, ofGroup?.offset ?? 0),
         caughtUpMs: storedMs || Date.now(),
         slackMs: storedMs ? 0 : 2 * INTERVAL_MS,
+        isTimeUnknown: !storedMs && Boolean(start?.offset),
         ends: [],
       })
     }
@@ -71,7 +78,8 @@ export class MissedDeletes {
   /** For the commit of an offset. The next owner of the partition goes on from this time. */
   metadataOf(name: string): string {
     const progress = this.#partitions.get(name)
-    return progress && this.#cleanups.get(progress.topic)?.isCompacted ? METADATA + progress.caughtUpMs : ''
+    if (progress === undefined || progress.isTimeUnknown) return ''
+    return this.#cleanups.get(progress.topic)?.isCompacted ? METADATA + progress.caughtUpMs : ''
   }
 
   /** Takes the records of a poll, and the positions after it. Nothing was missed unless an offset has no record. */
@@ -86,6 +94,7 @@ export class MissedDeletes {
       progress.position = Math.max(position ?? 0, next.offset)
       while (ends[0] && ends[0].offset <= next.offset) {
         progress.caughtUpMs = ends.shift()!.timeMs
+        progress.isTimeUnknown = false
         progress.slackMs = 2 * INTERVAL_MS
       }
     }
@@ -96,12 +105,19 @@ export class MissedDeletes {
     if (performance.now() >= this.#dueMs) void this.#noteEnds().catch(() => {})
   }
 
-  #checkGap({ topic, caughtUpMs, slackMs }: Progress): void {
+  #checkGap(progress: Progress): void {
+    const { topic, caughtUpMs, slackMs } = progress
     const cleanup = this.#cleanups.get(topic)
-    if (!cleanup?.isCompacted || Date.now() - caughtUpMs <= cleanup.deleteRetentionMs + slackMs) return
+    if (!cleanup?.isCompacted) return
+    if (progress.isTimeUnknown)
+      this.#warn(
+        `The sink finds offsets without records in ${partitionName(progress)}, and cannot tell how long it has been behind, because its offset was set by hand or by an earlier release. If that was longer than the topic's delete.retention.ms of ${cleanup.deleteRetentionMs}, it may have missed deletes. ${ADVICE}`,
+      )
+    progress.isTimeUnknown = false
+    if (Date.now() - caughtUpMs <= cleanup.deleteRetentionMs + slackMs) return
     this.#health.reportLoss(
       `deletes of ${topic}`,
-      `The sink has been behind in the compacted topic ${topic} since ${new Date(caughtUpMs).toISOString()}, which is longer than its delete.retention.ms of ${cleanup.deleteRetentionMs}. It may have missed deletes, so the copy may have rows that are gone. Stop the connector, empty its table, reset its offsets with DELETE /connectors/NAME/offsets, and resume it.`,
+      `The sink has been behind in the compacted topic ${topic} since ${new Date(caughtUpMs).toISOString()}, which is longer than its delete.retention.ms of ${cleanup.deleteRetentionMs}. It may have missed deletes, so the copy may have rows that are gone. ${ADVICE}`,
     )
   }
 

@@ -107,7 +107,8 @@ class SinkTask {
       })
       this.#maxRecords = writer.firstBatchRecords ?? Infinity
       if (writer.needsWholeTopics && order.task.index === 0) await this.#checkFormerTopics()
-      if (writer.appliesDeletes) this.#deletes = new MissedDeletes(this.#cluster, health)
+      if (writer.appliesDeletes)
+        this.#deletes = new MissedDeletes(this.#cluster, health, (text) => link.log('WARN', text))
       this.#subscribe(writer)
       await this.#work(writer)
     } catch (error) {

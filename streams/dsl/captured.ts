@@ -7,10 +7,12 @@ import { type Named, SERDES, settingsOf } from './options.ts'
 export interface CapturedOptions<K, V> extends Named {
   /** The name of the store, for queries. */
   readonly store?: string
-  /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's, with or without schemas. */
+  /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's. */
   readonly key?: Serde<unknown>
-  /** Reads the converter's change events. Default: JsonConverter's, with or without schemas. */
+  /** Reads the converter's change events. Default: JsonConverter's. */
   readonly value?: Serde<unknown>
+  /** Also reads JSON without schemas. Decimals and times then stay as the connector has written them. */
+  readonly schemaless?: boolean
   /** Gives a row's time in milliseconds. */
   readonly timestamp?: (row: NonNullable<V>, key: K, record: StreamRecord<K, V>) => number
 }
@@ -30,23 +32,30 @@ export function isCaptured(value: Serde<unknown> | undefined): boolean {
  */
 export function captured<V = Record<string, unknown>, K = unknown>(
   options?: CapturedOptions<K, V>,
-): Omit<CapturedOptions<K, V>, 'key' | 'value'> & { readonly key: Serde<K>; readonly value: Serde<V> } {
-  const given = settingsOf('captured', options, [...SERDES, 'store', 'timestamp'])
-  const key = serdeOf<K>(given.key, keyDecoder, (id) => (typeof id === 'object' ? id : { id }))
-  const value = serdeOf<V>(given.value, rowDecoder, (after) => ({ op: 'c', after }))
+): Omit<CapturedOptions<K, V>, 'key' | 'value' | 'schemaless'> & {
+  readonly key: Serde<K>
+  readonly value: Serde<V>
+} {
+  const given = settingsOf('captured', options, [...SERDES, 'store', 'timestamp', 'schemaless'])
+  const { schemaless = false, ...others } = options ?? {}
+  const key = serdeOf<K>(given.key, keyDecoder(given.key, schemaless), (id) =>
+    typeof id === 'object' ? id : { id },
+  )
+  const value = serdeOf<V>(given.value, rowDecoder(given.value, schemaless), (after) => ({ op: 'c', after }))
   eventSerdes.add(value)
-  return { ...options, key, value }
+  return { ...others, key, value }
 }
 
 /** Only a TestDriver encodes with it. */
 function serdeOf<T>(
   inner: Serde<unknown> | undefined,
-  decoderOf: typeof keyDecoder,
+  decode: Serde<unknown>['decode'],
   messageOf: (value: T) => unknown,
 ): Serde<T> {
   return {
     schemas: inner?.schemas,
-    decode: decoderOf(inner) as Serde<T>['decode'],
-    encode: (value) => (inner ?? capturedRow).encode(messageOf(value)),
+    decode: decode as Serde<T>['decode'],
+    encode: (value) =>
+      inner ? inner.encode(messageOf(value)) : capturedRow.encode({ schema: {}, payload: messageOf(value) }),
   }
 }

@@ -71,6 +71,7 @@ export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold
     },
   )
   const store = new TableStore(layout)
+  let hasWarned = false
   const operator: Operator = (context) => {
     const writer = new TableWriter(context, store)
     return (record) => {
@@ -83,7 +84,22 @@ export function aggregateChanges({ flow, name: groupName }: Grouping, fold: Fold
         if (added !== null) sum = fold.add(sum ?? fold.initial(), added, record.key)
         return layout.values.packNullable(sum)
       }
-      const sum = sumAfter(context, change, sumWith)
+      function checkBothFail(value: unknown): void {
+        if (hasWarned || value === null) return
+        const [adds, subtracts] = [fold.add, fold.subtract!].map((combine) => {
+          const sum = () => layout.values.unpackNullable(row?.value) ?? fold.initial()
+          return (
+            attemptAgain(context, () => layout.values.packNullable(combine(sum(), value, record.key))) !==
+            undefined
+          )
+        })
+        hasWarned = adds !== subtracts
+        if (hasWarned)
+          context.warn(
+            `got a row that it can ${adds ? 'add, but not subtract' : 'subtract, but not add'}, so a change of that row makes the sum in store ${layout.name} wrong. Check rows in or before groupBy(), and reset the application.`,
+          )
+      }
+      const sum = sumAfter(context, change, sumWith, checkBothFail)
       if (sum !== undefined) writer.put(rowKey, sum, Math.max(record.timestamp, row?.timestamp ?? 0), record)
     }
   }
@@ -104,11 +120,14 @@ function sumAfter(
   context: NodeContext,
   { value, former }: Change,
   sumWith: (added: unknown, subtracted: unknown) => Packed | null,
+  checkBothFail: (value: unknown) => void,
 ): Packed | null | undefined {
   try {
     return sumWith(value, former)
   } catch (error) {
-    if (former === null || !context.skipsFailures) throw error
+    if (!context.skipsFailures) throw error
+    for (const one of [value, former]) checkBothFail(one)
+    if (former === null) throw error
     const rest = attemptAgain(context, () => sumWith(null, former))
     const wasNeverAdded =
       rest === undefined && attemptAgain(context, () => sumWith(former, null)) === undefined

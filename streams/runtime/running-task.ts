@@ -46,6 +46,7 @@ export class RunningTask {
   readonly #consumer: Consumer
   readonly #maxIdleMs: number
   readonly #paused: Set<Input>
+  readonly #history: StoreHistory | undefined
   readonly #historyMarks: ReadonlyMap<string, HistoryMarks | undefined>
   readonly #sorters = new Map<Input, Sorter>()
   readonly #waitingRows = new Map<Input, WaitingRows>()
@@ -80,6 +81,7 @@ export class RunningTask {
     captured: readonly CapturedInput[] = [],
   ) {
     this.captured = captured
+    this.#history = history
     this.#historyMarks = new Map(starts.map((start) => [start.topic, history?.marksFrom(start)]))
     this.task = task
     this.committed = starts
@@ -244,7 +246,9 @@ export class RunningTask {
       const history = this.#historyMarks.get(input.topic)?.(offset, input.hasProcessed) ?? []
       const full = this.task.metadataOf(input, [...needed, ...history])
       // A task whose other marks just fit must still be able to commit.
-      const metadata = full.length <= MAX_METADATA_CHARS ? full : this.task.metadataOf(input, needed)
+      const fits = full.length <= MAX_METADATA_CHARS
+      if (!fits) this.#history?.reportNoRoom(input.topic)
+      const metadata = fits ? full : this.task.metadataOf(input, needed)
       return { topic: input.topic, partition: input.partition, offset, metadata }
     })
   }

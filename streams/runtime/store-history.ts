@@ -32,6 +32,7 @@ export class StoreHistory {
   readonly #stores: readonly Store[]
   readonly #settings: Settings
   readonly #topicIds: ReadonlyMap<string, string>
+  readonly #topicsWithoutRoom = new Set<string>()
 
   constructor({ subtopologies }: Topology, settings: Settings, topicIds: ReadonlyMap<string, string>) {
     const nameOf = (topic: TopicPlan) => topicName(settings.applicationId, topic)
@@ -83,6 +84,15 @@ export class StoreHistory {
         [NO_LASTING_STATE, isTransient ? offset : -1],
       ]
     }
+  }
+
+  /** The topic's offsets are committed without these marks. */
+  reportNoRoom(topic: string): void {
+    if (this.#topicsWithoutRoom.has(topic)) return
+    this.#topicsWithoutRoom.add(topic)
+    this.#settings.warn(
+      `Topic ${topic} feeds too many stores to list them in the metadata of its offsets. So the next deploy cannot notice changed steps, or a store that returns. Reset the application after such a change.`,
+    )
   }
 
   #changeOf(store: Store, offsets: readonly GroupOffset[]): string | undefined {

@@ -16,8 +16,9 @@ await describeWith(postgres, 'a captured row', (programs) => {
   let server: PostgresServer
   beforeAll(async () => {
     server = await startPostgres(programs)
-    await server.query(`CREATE TABLE t (day date PRIMARY KEY, ms timestamp(3), us timestamp, days date[], at time(0), absent int);
-      INSERT INTO t VALUES ('2026-01-02', '2026-01-02', '2026-01-02', '{2026-01-02}', '00:00:01')`)
+    await server.query(`CREATE TABLE t (day date PRIMARY KEY, ms timestamp(3), us timestamp, days date[], at time(0),
+        price numeric(9, 2), prices numeric(9, 2)[], absent int);
+      INSERT INTO t VALUES ('2026-01-02', '2026-01-02', '2026-01-02', '{2026-01-02}', '00:00:01', -12.5, '{1}')`)
   }, 120_000)
   afterAll(() => server.stop())
 
@@ -27,7 +28,7 @@ await describeWith(postgres, 'a captured row', (programs) => {
     ['ProtobufConverter', protobuf],
     ['JsonSchemaConverter', jsonSchema],
   ])(
-    'has its nulls, and its times in microseconds, with %s',
+    'has its nulls, its decimals as digits, and its times in microseconds, with %s',
     async (converter, serdeOf) => {
       const { url } = scene.keep(await startTestRegistry(scene.bootstrap))
       const { rest } = await scene.worker('standalone', {
@@ -44,7 +45,16 @@ await describeWith(postgres, 'a captured row', (programs) => {
       const { key, value } = captured(serde && { key: serde, value: serde })
       expect([key.decode(record!.key!), value.decode(record!.value!)]).toEqual([
         DAY,
-        { day: DAY, ms: DAY, us: DAY, days: [DAY], at: 1_000_000, absent: null },
+        {
+          day: DAY,
+          ms: DAY,
+          us: DAY,
+          days: [DAY],
+          at: 1_000_000,
+          price: '-12.50',
+          prices: ['1.00'],
+          absent: null,
+        },
       ])
     },
     120_000,

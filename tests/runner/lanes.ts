@@ -20,7 +20,7 @@ export const SLOW = [
   'compat/mirror/*',
   'connect/connectors/{aborted,s3-and-http-under-fire}',
   'connect/connectors/jdbc/{crashes,mariadb,mysql}',
-  'connect/connectors/postgres/{newest,take-over}',
+  'connect/connectors/postgres/{newest,take-over,upgrade}',
   'connect/{copy/newest,kafkas-worker,public-files/delivery}',
   'console/{,changes/,picture/}apache-kafka',
   'console/{changes,messages}/browser',

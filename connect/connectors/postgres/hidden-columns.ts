@@ -214,8 +214,20 @@ function candidatesOf(names: readonly string[], known: readonly KnownColumn[], l
     if (column.isAlwaysSent && namesAt(column, Infinity).length > 0) first += 1
     last += 1
   }
+  if (!areInOrder(names, known, lsn)) return fitting
   return fitting.map((columns, at) => {
     const named = columns.filter((column) => namesAt(column, lsn).includes(names[at]!))
     return named.length > 0 ? named : columns
   })
+}
+
+/** Known names in another order than their columns were swapped, and swapped back before the task looked. */
+function areInOrder(names: readonly string[], known: readonly KnownColumn[], lsn: number): boolean {
+  let previous: number | undefined = 0
+  for (const name of names) {
+    const owners = known.filter((column) => namesAt(column, lsn).includes(name))
+    if (owners.length > 0) previous = owners.find(({ number }) => number > previous!)?.number
+    if (previous === undefined) return false
+  }
+  return true
 }

@@ -116,6 +116,10 @@ export class TableTopics {
     if (state && !preview) return
     this.#checked.add(record.valueSchema!)
     if (!state || !preview) return
+    if (preview.format === undefined)
+      this.#context.log.warn(
+        `A transform replaces the key of ${table}, so the task cannot check that its bytes stay the same. After a migration of that key's columns, empty the copies, and ${this.#drift.command([table], true)} To get the check, use message.key.columns instead.`,
+      )
     const keyFormat = preview.format ?? state.keyFormat
     const hasOwnTopic = preview.topic === record.topic && preview.format !== undefined && !mayBeNull(record)
     if (state.keyFormat && state.keyFormat !== keyFormat) this.#stale(table, 'has another key now')

@@ -2,6 +2,7 @@
 import { type Json, type JsonObject, setMember } from '../exact-json.ts'
 import { DataError } from '../format.ts'
 import {
+  CONNECT_DECIMAL,
   type Meaning,
   meaningChange,
   meaningOf,
@@ -30,7 +31,9 @@ export function isStruct(schema: Json): boolean {
 function meaningIn(schema: JsonObject): Meaning | undefined {
   if (!schema.has('connect.type') || !['integer', 'string'].includes(schema.get('type') as string))
     return undefined
-  return meaningOf(schema.get('title'), objectOf(schema.get('connect.parameters')).get('scale'))
+  const scale = objectOf(schema.get('connect.parameters')).get('scale')
+  const meaning = meaningOf(schema.get('title'), scale)
+  return schema.get('title') === CONNECT_DECIMAL ? { ...meaning!, base64Scale: Number(scale ?? 0) } : meaning
 }
 
 export function membersOf(struct: Json | undefined, field?: string): Members {

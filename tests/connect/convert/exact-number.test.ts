@@ -19,3 +19,13 @@ test.each([
   const record = transformOf(name, properties)({ topic: 'topic', value: exactJson(`{"n":${LONG}}`) })
   expect(jsonText(record!.value)).toBe(expected)
 })
+
+test.each([
+  ['{"a":1234567.123456789012345678}', 1],
+  ['1234567.123456789012345678', 1],
+  ['[0.30000000000000004,0.10000000000000001,12345678901234567890,1.10]', 0],
+])("a user's plugin gets %s with %i warnings", (text, count) => {
+  const subjects: string[] = []
+  exactJson(text, { keepsDigits: false, flag: (subject) => void subjects.push(subject) })
+  expect(subjects).toHaveLength(count)
+})

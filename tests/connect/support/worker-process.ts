@@ -11,7 +11,6 @@ import { RestClient } from './rest-client.ts'
 /** The variable lets the tests run the workers of another checkout. */
 export const WORKERS_CHECKOUT =
   process.env['BROKERKIT_WORKERS_FROM'] ?? path.resolve(import.meta.dirname, '../../..')
-const LAUNCHER = path.join(WORKERS_CHECKOUT, 'packaging/brokerkit.cjs')
 
 export type Mode = 'standalone' | 'distributed'
 
@@ -60,10 +59,12 @@ export async function startWorkerProcess(
   folder: string,
   settings: Properties,
   connectorFiles: readonly string[] = [],
+  checkout = WORKERS_CHECKOUT,
 ): Promise<WorkerProcess> {
   const file = path.join(folder, `worker-${(started += 1)}.properties`)
   writeFileSync(file, propertiesText({ ...usualSettings(mode, folder, settings['group.id']), ...settings }))
-  const child = execa(process.execPath, [LAUNCHER, `connect-${mode}`, file, ...connectorFiles], {
+  const launcher = path.join(checkout, 'packaging/brokerkit.cjs')
+  const child = execa(process.execPath, [launcher, `connect-${mode}`, file, ...connectorFiles], {
     cwd: folder,
     env: { AWS_EC2_METADATA_DISABLED: 'true' },
     reject: false,

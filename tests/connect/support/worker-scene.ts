@@ -70,8 +70,10 @@ export class WorkerScene {
     })
   }
 
-  async process(mode: Mode, settings: Properties = {}): Promise<WorkerProcess> {
-    return this.keep(await startWorkerProcess(mode, this.folder, { ...this.#settings(), ...settings }))
+  async process(mode: Mode, settings: Properties = {}, checkout?: string): Promise<WorkerProcess> {
+    return this.keep(
+      await startWorkerProcess(mode, this.folder, { ...this.#settings(), ...settings }, [], checkout),
+    )
   }
 
   keep<T extends { stop(): Promise<unknown> }>(started: T): T {

@@ -21,6 +21,7 @@ test.each([true, false])(
     const cases = [
       { kind: 'overdue', configs: compacted, days: 2, hasGap: true },
       { kind: 'recent', configs: compacted, days: 0.5, hasGap: true },
+      { kind: 'manual', configs: compacted, days: 0, hasGap: true },
       { kind: 'complete', configs: compacted, days: 2 },
       { kind: 'log', configs: {}, days: 2, hasGap: true },
       { kind: 'emptied', configs: compacted },
@@ -38,7 +39,7 @@ test.each([true, false])(
       if (days === undefined) await deleteRecords(scene.cluster, [{ ...place, offset: 1 }])
       else
         await alterGroupOffsets(scene.cluster, `connect-${name}`, [
-          { ...place, offset: 1, metadata: `caught-up-ms=${Date.now() - days * DAY_MS}` },
+          { ...place, offset: 1, metadata: days ? `caught-up-ms=${Date.now() - days * DAY_MS}` : '' },
         ])
     }
     await producer.close()
@@ -56,10 +57,11 @@ test.each([true, false])(
     expect(output().match(/(?<=compacted topic \S+\.)\w+|\w+(?=-0 begins at)/g)).toEqual(
       appliesDeletes ? ['expired', 'overdue'] : null,
     )
+    expect(output().match(/\w+(?=-0, and cannot tell)/g)).toEqual(appliesDeletes ? ['manual'] : null)
     const caughtUp = (await committed()).filter(
       ({ metadata }) => Number(metadata?.split('=')[1]) >= startedMs,
     )
-    expect(caughtUp).toHaveLength(appliesDeletes ? 4 : 0)
+    expect(caughtUp).toHaveLength(appliesDeletes ? 5 : 0)
   },
   120_000,
 )

@@ -13,7 +13,12 @@ function event(column: string, type?: object): Buffer {
   return Buffer.from(type ? `{"schema":${JSON.stringify(schema)},"payload":${payload}}` : payload)
 }
 
-const { key, value } = captured()
+const { key, value } = captured({ schemaless: true })
+
+test('JSON without schemas is refused by default', () => {
+  expect(() => captured().value.decode(event('"+x4="'))).toThrow('schemaless: true')
+  expect(() => captured().key.decode(Buffer.from('{"schema":null,"payload":1}'))).toThrow('schemaless: true')
+})
 
 test.each<[string, object | undefined, unknown]>([
   ['"+x4="', DECIMAL, '-12.50'],

@@ -41,3 +41,26 @@ test.each<[string, (rows: Table, other: Table) => unknown]>([
   expect(counts).toEqual(['1,1', '1,0', '1,1', '1,0', '2,0', '1,0'])
   expect(driver.badRecords).toMatchObject({ deadLetters: 2, null: 0 })
 })
+
+test.each([
+  ['only add', weightOf, () => 1, ['can subtract, but not add']],
+  ['only subtract', () => 1, weightOf, ['can add, but not subtract']],
+  ['both', weightOf, weightOf, []],
+])('a sum warns unless its functions fail alike: %s', (_, added, subtracted, words) => {
+  const warnings: string[] = []
+  const driver = drive(
+    (b) =>
+      b
+        .table('rows')
+        .groupBy(groupOf)
+        .aggregate(
+          () => 0,
+          (sum, one) => sum + added(one),
+          (sum, one) => sum - subtracted(one),
+          'counts',
+        ),
+    { onError: { deadLetter: 'dead' }, onWarning: (message) => warnings.push(message) },
+  )
+  for (const country of ['bad', 'fr', 'bad', null]) driver.input('rows').pipe(country, { key: 'a' })
+  expect(warnings.flatMap((one) => /can \w+, but not \w+/.exec(one) ?? [])).toEqual(words)
+})

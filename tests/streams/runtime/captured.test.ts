@@ -12,7 +12,7 @@ const WHOLE = { 'cleanup.policy': 'compact,delete', 'retention.ms': '-1' }
 function change(id: number, after: object | null, type = 'int32') {
   return {
     key: JSON.stringify({ schema: { type: 'struct', fields: [{ type, field: 'id' }] }, payload: { id } }),
-    value: JSON.stringify({ op: after ? 'u' : 'd', after }),
+    value: JSON.stringify({ schema: { type: 'struct' }, payload: { op: after ? 'u' : 'd', after } }),
   }
 }
 

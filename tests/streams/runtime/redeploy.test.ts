@@ -99,3 +99,8 @@ test('the fingerprint stays the same in each release, because offsets keep it', 
     .find(([{ name }]) => name === 'last')!
   expect(lineage.fingerprint).toBe('uiBJyH0Sl7Y9iv2zN2g79z5_EciFOzSXsU-lF0xUUOw')
 })
+
+test('a task with too many stores for its history says so, and commits', async () => {
+  await deploy(ofStream((stream) => Array.from({ length: 70 }, (_, at) => count(stream, `s${at}`))))
+  expect(scene.warnings).toEqual([expect.stringContaining('feeds too many stores')])
+}, 120_000)

@@ -11,6 +11,7 @@ export class MissingFields {
   readonly #warnedTables = new Set<string>()
   /** As `table.column`. */
   readonly #writtenColumns = new Set<string>()
+  readonly #loggedColumns = new Set<string>()
 
   constructor(database: Database, context: SinkContext<typeof SETTINGS>) {
     this.#database = database
@@ -22,11 +23,15 @@ export class MissingFields {
     const { table, keys, others, omitted } = changes[0]!.shape
     if (omitted === undefined || this.#warnedTables.has(table)) return
     for (const name of others) this.#writtenColumns.add(`${table}.${name}`)
-    // A column such as created_at has its value from the database.
+    // A column such as created_at has its value from the database. That is worth a line in the log, but no alert.
+    const mayBeDefault = new Set(
+      omitted
+        .flatMap(({ name, hasDefault }) => (hasDefault ? this.#database.quote(name) : []))
+        .filter((name) => !this.#writtenColumns.has(`${table}.${name}`)),
+    )
     const columns = omitted
-      .map(({ name, hasDefault }) => ({ name: this.#database.quote(name), hasDefault }))
-      .filter(({ name, hasDefault }) => !hasDefault || this.#writtenColumns.has(`${table}.${name}`))
-      .map(({ name }) => name)
+      .map(({ name }) => this.#database.quote(name))
+      .filter((name) => !(mayBeDefault.has(name) && this.#loggedColumns.has(`${table}.${name}`)))
     for (let from = 0; columns.length > 0 && from < changes.length; from += MAX_CONDITIONS) {
       const rows = changes
         .slice(from, from + MAX_CONDITIONS)
@@ -40,12 +45,17 @@ export class MissingFields {
         rows.flat(),
       )
       const kept = columns.filter((_, index) => Number(counts![index]) > 0)
-      if (kept.length === 0) continue
-      this.#warnedTables.add(table)
-      return this.#context.reportLoss(
-        `missing fields ${table}`,
-        `A record of ${changes[from]!.record.origin.topic} has no field for ${kept.join(', ')}, so a row of ${table} has kept its former value. If each record is a whole row, as from Streams, set missing.fields=null and reset the connector's offsets. If records are partial updates, set missing.fields=keep.`,
-      )
+      const textOf = (names: string): string =>
+        `A record of ${changes[from]!.record.origin.topic} has no field for ${names}, so a row of ${table} has kept its former value. If each record is a whole row, as from Streams, set missing.fields=null and reset the connector's offsets. If records are partial updates, or the database fills that column, set missing.fields=keep.`
+      const stale = kept.filter((name) => !mayBeDefault.has(name))
+      if (stale.length > 0) {
+        this.#warnedTables.add(table)
+        return this.#context.reportLoss(`missing fields ${table}`, textOf(stale.join(', ')))
+      }
+      for (const name of kept.filter((one) => !this.#loggedColumns.has(`${table}.${one}`))) {
+        this.#loggedColumns.add(`${table}.${name}`)
+        this.#context.log.warn(textOf(name))
+      }
     }
   }
 }

@@ -130,6 +130,7 @@ export function sinkCases(scene: Scene): void {
     await sink.write(recordsOf(table, [{ n: 2 }], { key: 1 }))
     expect(await scene.sql(`SELECT id, n, name FROM ${table}`)).toEqual([row])
     expect([...sink.context.flags.values()]).toEqual(warnings)
+    expect(sink.context.lines.filter((line) => /no field for .made/.test(line))).toHaveLength(warnings.length)
   })
 
   test('missing.fields=null leaves the columns outside of fields.whitelist alone', async () => {

@@ -376,6 +376,7 @@ export function driftCases(serverOf: () => PostgresServer): void {
         ['ALTER SCHEMA public RENAME TO other', ['r 1,5,***,plain'], true],
         [`${SWAP_NAMES}; ${UPDATE}`, ['u 1,5,***,***', 'r 1,5,***,***'], true],
         [`${SWAP_NAMES}; ${UPDATE}; ${SWAP_NAMES}`, ['u 1,5,***,***'], false],
+        [`${SWAP_NAMES}; ${UPDATE}; ${SWAP_NAMES}; ALTER TABLE t DROP n`, ['u 1,***'], false],
         [
           `ALTER TABLE t DROP n; ALTER TABLE t RENAME card TO old; ${UPDATE}; ALTER TABLE t DROP old`,
           ['u 1,***,plain'],

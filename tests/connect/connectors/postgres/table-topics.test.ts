@@ -33,6 +33,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
   let server: PostgresServer
   let db: Client
   let rest: RestClient
+  let output: () => string
   let [name, topic, count] = ['', '', 0]
 
   const keysOf = (more: Properties = {}): Properties =>
@@ -43,7 +44,9 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
       ...more,
     })
   const start = async (more: Properties = {}, ofWorker: Properties = {}): Promise<void> => {
-    rest = (await scene.worker('standalone', { 'task.restart.backoff.max.ms': '2000', ...ofWorker })).rest
+    const worker = await scene.worker('standalone', { 'task.restart.backoff.max.ms': '2000', ...ofWorker })
+    rest = worker.rest
+    output = worker.output
     await rest.put(name, keysOf(more))
     const isRead = async (): Promise<boolean> =>
       JSON.stringify(await rest.call('GET', `/connectors/${name}/offsets`)).includes('"read":null')
@@ -176,6 +179,7 @@ await describeWith(postgres, 'the topic of a table', (programs) => {
         isCompacted: false,
         hasRetention: true,
       })
+      expect(output().includes('A transform replaces the key')).toBe('transforms' in more)
     },
     120_000,
   )
