@@ -15,9 +15,13 @@ export interface GroupFacts {
     /** Since when the partition has had lag while `committed` has not moved. */
     readonly stillSinceMs: number | null
     readonly member: string | null
+    /** How long the group usually lets records wait in this topic. Default: as in its limits. */
+    readonly usualMs?: number
   }[]
   /** By how many records the lag grows in a second. */
   readonly lagRate: number | null
+  /** The topics that its members have. */
+  readonly assignedTopics?: ReadonlySet<string>
   /** When the group lately got new members. */
   readonly joinsMs?: readonly number[]
 }
@@ -34,6 +38,8 @@ export interface GroupLimits {
   readonly wasLate: boolean
   /** The options with which Kafka's tools reach the cluster. */
   readonly toolOptions: string
+  /** False if this kind of finding is not wanted for the topic. */
+  readonly counts?: (kind: string, topic: string) => boolean
 }
 
 export const STILL_MS = 60_000
@@ -68,14 +74,12 @@ export function isOfTool(id: string): boolean {
 export function groupProblems(group: GroupFacts, limits: GroupLimits): Problem[] {
   const { id, members } = group
   if (members.length === 0 && (limits.idleMs === Infinity || isOfTool(id))) return []
-  // A group keeps the offsets of topics that its members no longer read.
-  const read = new Set(group.offsets.flatMap(({ topic, member }) => (member === null ? [] : topic)))
-  const behind = group.offsets.filter(
-    ({ topic, lag }) => (lag ?? 0) > MARKER_LAG && (read.size === 0 || read.has(topic)),
-  )
-  if (behind.length === 0) return []
-  const still = stillProblems(group, behind, limits)
-  return [...still, ...lateProblems(group, behind, limits, still[0])]
+  const behind = (kind: string): GroupFacts['offsets'] =>
+    group.offsets.filter(
+      ({ topic, lag }) => (lag ?? 0) > MARKER_LAG && limits.counts?.(kind, topic) !== false,
+    )
+  const still = stillProblems(group, behind('group-still'), limits)
+  return [...still, ...lateProblems(group, behind('group-late'), limits, still[0])]
 }
 
 /** A group that hangs on old records looks like a group that begins at the end. A dead group looks like an abandoned group. */
@@ -84,18 +88,22 @@ export function unclearProblem(id: string, topic: string): Problem {
     kind: 'group-unclear',
     about: id,
     names: { groups: [id], topics: [topic] },
-    text: `the group ${shownName(id)} may have unread records in ${topic}, and was never seen to commit`,
+    text: `the group ${shownName(id)} may have unread records in ${topic}, and was never seen to commit there`,
   }
 }
 
 function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits: GroupLimits): Problem[] {
-  const { nowMs, usualMs = 0 } = limits
+  const { nowMs } = limits
   const still = behind.filter(
-    ({ stillSinceMs }) => stillSinceMs !== null && nowMs - stillSinceMs >= STILL_MS + patienceMs(usualMs),
+    ({ stillSinceMs, usualMs = limits.usualMs }) =>
+      stillSinceMs !== null && nowMs - stillSinceMs >= STILL_MS + patienceMs(usualMs),
   )
   if (still.length === 0) return []
   const first = still.reduce((a, b) => (b.stillSinceMs! < a.stillSinceMs! ? b : a))
-  const others = still.length === 1 ? '' : ` and ${counted(still.length - 1, 'more partition')}`
+  const usualMs = first.usualMs ?? limits.usualMs ?? 0
+  const topics = [...new Set([first, ...still].map(({ topic }) => topic))]
+  const further = topics.length === 1 ? '' : `, also of ${shownName(topics.slice(1).join(', '))}`
+  const others = still.length === 1 ? '' : ` and ${counted(still.length - 1, 'more partition')}${further}`
   const since =
     first.committed === null
       ? 'has never committed there'
@@ -104,10 +112,12 @@ function stillProblems(group: GroupFacts, behind: GroupFacts['offsets'], limits:
   const common = {
     kind: 'group-still',
     about: group.id,
-    names: { groups: [group.id], topics: [first.topic] },
+    names: { groups: [group.id], topics },
     text: `the group ${shownName(group.id)} stands still: ${recordsOf(still)} wait in ${first.topic}-${first.partition}${others}, and it ${since}${usual}`,
   } as const
   if (isDeserted(group, limits)) return [{ ...common, ...withoutMembers(group, limits) }]
+  if (group.assignedTopics?.size && !group.assignedTopics.has(first.topic))
+    return [{ ...common, ...withoutListener(group, first.topic, limits) }]
   const member = group.members.find(({ id }) => id === first.member)
   const who =
     member === undefined
@@ -149,10 +159,15 @@ function lateProblems(
   limits: GroupLimits,
   still: Problem | undefined,
 ): Problem[] {
-  const last = behind.reduce((a, b) => ((b.lagSeconds ?? 0) > (a.lagSeconds ?? 0) ? b : a))
+  const late = behind.filter(
+    ({ lagSeconds, usualMs = limits.usualMs }) =>
+      (lagSeconds ?? 0) * 1_000 > limits.behindMs + patienceMs(usualMs),
+  )
+  if (late.length === 0) return []
+  const last = late.reduce((a, b) => ((b.lagSeconds ?? 0) > (a.lagSeconds ?? 0) ? b : a))
   const lagMs = (last.lagSeconds ?? 0) * 1_000
   const isGrowing = (group.lagRate ?? 0) > 0
-  if (lagMs <= limits.behindMs + patienceMs(limits.usualMs) || !(isGrowing || limits.wasLate)) return []
+  if (!isGrowing && !limits.wasLate) return []
   return [
     {
       kind: 'group-late',
@@ -173,6 +188,18 @@ function withoutMembers({ id }: GroupFacts, limits: GroupLimits): Cure & { cause
   return {
     cause: WITHOUT_MEMBERS,
     ...cure`start its consumers. If nobody needs the group any more, delete it on its page. To see its offsets: [[${describing(id, limits)}]]`,
+  }
+}
+
+function withoutListener(
+  { id }: GroupFacts,
+  topic: string,
+  { toolOptions }: GroupLimits,
+): Cure & { cause: string } {
+  const deletion = `kafka-consumer-groups ${toolOptions} --delete-offsets --group ${typedName(id, 'GROUP')} --topic ${topic}`
+  return {
+    cause: `its members have other topics, but none has ${topic}. That consumer may have stopped, or may have been removed.`,
+    ...cure`read the application's log, and restart that consumer. Only if the group no longer needs ${topic}: [[${deletion}]]`,
   }
 }
 

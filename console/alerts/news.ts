@@ -96,11 +96,13 @@ function continued(episode: Episode, trouble: Trouble, moment: Moment): Episode 
   return Object.keys(sent).length === Object.keys(episode.sent).length ? episode : { ...episode, sent }
 }
 
-/** Whether further groups share the alert, or a loss has followed its warning. */
+/** Whether further groups share the alert, a group stands still in further topics, or a loss has followed its warning. */
 function hasGrown({ finding: before }: Episode, { isPresent, findings, sharing }: Trouble): boolean {
   const { kind, names } = clipped(findings[0]!)
   const hasMore = sharing !== undefined && names?.groups?.some((group) => !sharing.groups.has(group)) === true
-  return isPresent && (hasMore || (LOSSES.has(kind) && !LOSSES.has(before.kind)))
+  const hasSpread =
+    kind === 'group-still' && names?.topics?.some((topic) => !before.names?.topics?.includes(topic)) === true
+  return isPresent && (hasMore || hasSpread || (LOSSES.has(kind) && !LOSSES.has(before.kind)))
 }
 
 function isOver({ isFlapping }: Episode, trouble: Trouble, { nowMs, troubles }: Moment): boolean {

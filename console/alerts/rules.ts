@@ -371,6 +371,13 @@ export function ruleOfKind(kind: string): Rule {
   return RULE_OF_KIND.get(kind) ?? RULES.at(-1)!
 }
 
+/** An entry `GROUP/TOPIC` excepts a group in one topic. */
+export function isExcepted({ rules }: AlertSettings, kind: string, about: string, topic?: string): boolean {
+  const { except = [] } = rules[ruleOfKind(kind).name] ?? {}
+  const pairs = topic === undefined ? [] : except.filter((pattern) => pattern.includes('/'))
+  return matchesAny(except, about) || matchesAny(pairs, `${about}/${topic}`)
+}
+
 export function afterMs(rule: Rule, { rules }: AlertSettings): number {
   return durationOf(rules[rule.name]?.after ?? '') ?? durationOf(rule.after)!
 }

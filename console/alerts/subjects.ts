@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 
 import type { Finding } from '../../diagnosis/finding.ts'
 import { MANY_GROUPS } from '../../diagnosis/group-problems.ts'
-import { matchesAny, ruleOfKind } from './rules.ts'
+import { isExcepted, ruleOfKind } from './rules.ts'
 import type { AlertSettings } from './settings.ts'
 
 /** If one rule finds more groups than this, they share an alert. */
@@ -47,9 +47,10 @@ export function subjectsOf(
   return Map.groupBy(gathered.toSorted(bySeverity), keyOf)
 }
 
-export function isWatched({ kind, about }: Finding, { rules }: AlertSettings): boolean {
-  const { enabled = true, except } = rules[ruleOfKind(kind).name] ?? {}
-  return enabled && !(about !== undefined && matchesAny(except, about))
+export function isWatched({ kind, about, names }: Finding, settings: AlertSettings): boolean {
+  const { enabled = true } = settings.rules[ruleOfKind(kind).name] ?? {}
+  const topic = kind in MANY_GROUPS ? names?.topics?.[0] : undefined
+  return enabled && !(about !== undefined && isExcepted(settings, kind, about, topic))
 }
 
 export function bySeverity(a: Finding, b: Finding): number {

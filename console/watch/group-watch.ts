@@ -10,7 +10,7 @@ import {
   withPendingOffsets,
 } from '../../diagnosis/transaction-problems.ts'
 import { shellWord } from '../../diagnosis/words.ts'
-import { behindMs, matchesAny, ruleOfKind } from '../alerts/rules.ts'
+import { behindMs, isExcepted } from '../alerts/rules.ts'
 import type { Context, Neighbours } from '../parts.ts'
 import type { GroupPicture, Picture } from '../picture/picture.ts'
 import { Track, type Habit, type Limits } from './group-track.ts'
@@ -103,11 +103,11 @@ export class GroupWatch {
     return track?.isWell(kind, topic, this.#limits(this.#context.clock.now())) === true
   }
 
-  /** Whether the group was deleted, has expired, or has left the topic. That ends its alert, but is no recovery. */
+  /** Whether the group was deleted, has expired, or has no offsets in the topic. That ends its alert, but is no recovery. */
   isGone(id: string, topic?: string): boolean {
     if (this.#lookedMs - this.#wholeSinceMs < GONE_MS) return false
     const track = this.#tracks.get(id)
-    return track === undefined || (topic !== undefined && track.hasLeft(topic, GONE_MS))
+    return track === undefined || (topic !== undefined && track.hasLeft(topic))
   }
 
   /** Whether the transaction of this finding was seen to end. */
@@ -129,22 +129,20 @@ export class GroupWatch {
     const login =
       kafka.tls === undefined && kafka.login === undefined ? '' : ' --command-config client.properties'
     const toolOptions = `--bootstrap-server ${shellWord(kafka.bootstrap[0] ?? '')}${login}`
-    return { nowMs, behindMs: behindMs(settings.alerts), toolOptions }
+    const counts: Limits['counts'] = (kind, group, topic) => !isExcepted(settings.alerts, kind, group, topic)
+    return { nowMs, behindMs: behindMs(settings.alerts), toolOptions, counts }
   }
 
   #found({ groups, topics, transactions = [] }: Picture, limits: Limits): Problem[] {
-    const { rules } = this.#context.settings.alerts
-    const counts = (kind: string, id: string): boolean =>
-      !matchesAny(rules[ruleOfKind(kind).name]?.except, id)
     const tracks = [...groups.keys()]
       .map((id) => this.#tracks.get(id)!)
       .sort((a, b) => a.troubledMs - b.troubledMs)
     const offsetsPartitions = topics.get(OFFSETS_TOPIC)?.partitions.length ?? 1
     const problems = tracks
       .flatMap((track) => track.problems)
-      .filter(({ kind, about }) => counts(kind, about!))
+      .filter(({ kind, about }) => !isExcepted(this.#context.settings.alerts, kind, about!))
       .map((one) => withPendingOffsets(one, transactions, offsetsPartitions, limits.nowMs))
-    const holds = tracks.flatMap((track) => track.holds).filter(({ group }) => counts('group-still', group))
+    const holds = tracks.flatMap((track) => track.holds)
     return [
       ...transactionProblems(transactions, holds, limits).slice(0, MAX_GROUPS),
       ...Map.groupBy(problems, ({ kind, severity }) => `${kind} ${severity}`)

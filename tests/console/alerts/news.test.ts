@@ -462,3 +462,12 @@ test('a silent broker must answer for a minute before its alert is over', async 
   await cluster.pass(10)
   expect(cluster.told().at(-1)).toBe('over broker-silent/3')
 })
+
+test("a group's open alert does not hide that it stands still in a further topic", async () => {
+  const cluster = await AlertingConsoles.started(1)
+  for (const topics of [['old'], ['old', 'orders'], ['old']]) {
+    cluster.findings = [{ ...group('shop'), names: { groups: ['shop'], topics } }]
+    await cluster.pass(130)
+  }
+  expect(cluster.told()).toEqual(['begun group-still/cluster/shop', 'worse group-still/cluster/shop'])
+})

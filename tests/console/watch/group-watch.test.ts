@@ -44,22 +44,68 @@ test('a group that deletes the records which it has committed misses none', asyn
   expect(foundWith(scene, { committed: 400, startBefore: 400 })).toEqual([])
 })
 
-test('a job does not stand still in a topic that it has left', async () => {
-  const scene = await settled('other')
-  const orders = scene.picture.topics.get('orders')!
-  scene.set({
-    topics: new Map([
-      ['orders', orders],
-      ['new', { ...orders, name: 'new' }],
-    ]),
+describe('a group with the topics orders and retry', () => {
+  type Offset = Partial<OffsetPicture>
+
+  /** The function lets 10 s pass. Without an offset, the group keeps up in that topic. With null, it has no offset there. */
+  async function shop(except: string[] = [], isMirrored = false) {
+    const scene = await settled('other', { 'group-still': { except } })
+    const usual = scene.picture.topics.get('orders')!
+    let end = 1_000
+    function step(orders?: Offset | null, retry?: Offset): string[] {
+      const partitions = [partition({ end: (end += 10) })]
+      const topicOf = (name: string) => ({
+        ...usual,
+        name,
+        partitions,
+        isMirrored: isMirrored && name === 'retry',
+      })
+      scene.set({ topics: new Map(['orders', 'retry'].map((name) => [name, topicOf(name)])) })
+      const offsets = Object.entries({ orders, retry }).flatMap(
+        ([topic, offset = { committed: end, lag: 0 }]) =>
+          offset === null ? [] : group('shop', { topic, ...offset }).offsets,
+      )
+      scene.setGroups(group('shop', {}, { offsets }))
+      scene.skip(10_000)
+      return scene.found
+    }
+    const pass = (seconds: number, ...offsets: Parameters<typeof step>): string[] =>
+      Array.from({ length: seconds / 10 }, () => step(...offsets)).at(-1)!
+    return { scene, pass }
+  }
+
+  test('stands still in the topic of a dead listener, until its offsets are deleted', async () => {
+    const { scene, pass } = await shop()
+    pass(10)
+    expect(pass(100, { member: null })).toEqual(['group-still'])
+    const still = scene.finding('group-still')
+    expect(still.command).toMatch('--delete-offsets --group shop --topic orders')
+    expect(pass(10, { member: null, startBefore: 400 })).toContain('group-missed')
+    expect([pass(10, null), scene.watch.isGone(still)]).toEqual([[], true])
   })
-  const [old] = group('job', { member: null }).offsets
-  const fresh = { ...old!, topic: 'new', lag: 0 }
-  scene.setGroups(group('job'))
-  scene.setGroups(group('job', {}, { offsets: [old!, { ...fresh, member: 'm' }] }))
-  scene.setGroups(group('job', {}, { members: [], offsets: [old!, fresh] }))
-  scene.skip(HOUR_MS)
-  expect(scene.found).toEqual([])
+
+  test('gets only a notice for a topic in which it has never committed', async () => {
+    const { pass } = await shop()
+    expect(pass(600, undefined, { committed: null, lag: null })).toEqual(['group-unclear'])
+  })
+
+  test('learns the pause of one topic for that topic alone', async () => {
+    const { pass } = await shop()
+    expect([1, 2, 3].map((committed) => pass(280, undefined, { committed }).length)).toEqual([1, 1, 0])
+    expect(pass(70, {})).toEqual(['group-still'])
+  })
+
+  test('can be excepted in one topic', async () => {
+    const { scene, pass } = await shop(['shop/ret*', '*orders'])
+    expect(pass(100, undefined, {})).toEqual([])
+    pass(100, {}, {})
+    expect(scene.finding('group-still').names?.topics).toEqual(['orders'])
+  })
+
+  test('does not stand still in the topic that has not moved here yet', async () => {
+    const { pass } = await shop([], true)
+    expect([1, 2].flatMap((committed) => pass(100, undefined, { committed, member: null }))).toEqual([])
+  })
 })
 
 test('a new console takes the rhythm of a job from its neighbours', async () => {
