@@ -23,6 +23,12 @@ export interface UserSettings {
   readonly groups?: readonly string[]
   /** Transactional ids. */
   readonly transactions?: readonly string[]
+  /** The next five are topics, and each allows Kafka's operation of its name. */
+  readonly create?: readonly string[]
+  readonly delete?: readonly string[]
+  readonly alter?: readonly string[]
+  readonly describeConfigs?: readonly string[]
+  readonly alterConfigs?: readonly string[]
   /** The ids of Streams applications. They cannot be prefixes. */
   readonly streams?: readonly string[]
   /** The `group.id` of each cluster of Connect's workers that the user runs. */

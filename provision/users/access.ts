@@ -1,12 +1,18 @@
 /** Explains whether a user may do something. It decides with the brokers' own rule, from the ACLs that the cluster has now. */
 import path from 'node:path'
 
-import type { Acl, Operation, ResourceType } from '../../common/protocol/acl-codes.ts'
+import {
+  OPERATIONS_OF,
+  type Acl,
+  type Operation,
+  type ResourceType,
+} from '../../common/protocol/acl-codes.ts'
 import { decide } from '../../broker/security/acl-rule.ts'
 import { userText } from '../cluster-file/edit.ts'
 import type { UserSettings, UsersFile } from '../cluster-file/security.ts'
 import { scalarText } from '../cluster-file/yaml-edit.ts'
 import { quote } from '../commands/shell.ts'
+import { withQuixRights } from './new-user.ts'
 import { GRANTS, entryOf, ruleText, wantedAcls, withGroup } from './rights.ts'
 import { isSecure, superUsersOf, type UserCluster } from './user-cluster.ts'
 
@@ -29,6 +35,8 @@ export interface Verdict {
 
 /** An application's id may have dashes too, so the first word is only the shortest id that fits. */
 const INTERNAL_TOPIC = /^([^-]+)-.+-(?:changelog|repartition)$/
+/** The consumer group is between the kind and the first two dashes. */
+const QUIX_TOPIC = /^(?:changelog|repartition)__(.+?)--/
 
 export async function explainAccess(
   cluster: Pick<UserCluster, 'file' | 'properties' | 'image'>,
@@ -71,6 +79,8 @@ function cureFor(file: UsersFile, question: Question): string[] {
   if (listed !== undefined && allows(listed))
     return [`${fileName} allows it, but the cluster does not have that yet. Run: npm run provision`]
   const list = GRANTS.find((grant) => grant.type === question.type && allows({ [grant.list]: [name] }))?.list
+  if (list === undefined && question.type === 'Topic')
+    return [`No request needs this right. The operations on a topic are: ${OPERATIONS_OF.Topic.join(', ')}`]
   const role = allows({ monitor: true }) ? 'monitor' : 'admin'
   const warning =
     list === undefined && role === 'admin'
@@ -82,12 +92,13 @@ function cureFor(file: UsersFile, question: Question): string[] {
       listed === undefined
         ? `npm run provision -- add-user ${quote(user)} --streams ID`
         : `write streams: [ID] into the entry of ${user} in ${file.path}, and run npm run provision`
-    const advice = `The name looks like an internal topic of a Streams application. Give the user its application.id: ${how}`
-    if (list === undefined) return [advice]
-    warning.push(advice)
+    warning.push(
+      `The name looks like an internal topic of a Streams application. Give the user its application.id: ${how}`,
+    )
   }
   if (listed === undefined) {
-    const option = list === undefined ? `--${role}` : `--${list} ${quote(name)}`
+    const option =
+      list === undefined ? `--${role}` : `--${list.replace('Configs', '-configs')} ${quote(name)}`
     return [
       ...warning,
       `${fileName} has no user ${user}. To add one: npm run provision -- add-user ${quote(user)} ${option}${/[:|/]/.test(user) ? ' --login oauth' : ''}`,
@@ -95,9 +106,11 @@ function cureFor(file: UsersFile, question: Question): string[] {
   }
   const more =
     list === undefined ? { [role]: true } : { [list]: [...(withGroup(user, listed)[list] ?? []), name] }
+  const quixGroup = QUIX_TOPIC.exec(name)?.[1]
+  const forQuix = quixGroup === undefined ? listed : withQuixRights(listed, [quixGroup])
   return [
     ...warning,
     `Write this under users in ${file.path}, and run npm run provision:`,
-    `  ${scalarText(user)}: ${userText({ ...listed, ...more })}`,
+    `  ${scalarText(user)}: ${userText(allows(forQuix) ? forQuix : { ...listed, ...more })}`,
   ]
 }

@@ -6,7 +6,7 @@ import { quote } from '../commands/shell.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import { processesOf } from '../plan/plan.ts'
 import { PROTOCOL_MAP } from '../plan/security.ts'
-import { entryOf, withGroup } from './rights.ts'
+import { entryOf, matches, withGroup } from './rights.ts'
 import {
   mechanismOf,
   protocolOf,
@@ -120,9 +120,9 @@ function topicsOf({
   const topic = exampleOf([...write, ...read], 'hello')
   if (admin === true || write.length + read.length === 0) return { topic }
   if (write.length === 0 || read.length === 0) return { topic, only: read.length === 0 ? 'write' : 'read' }
-  const allows = (pattern: string): boolean =>
-    pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : pattern === topic
-  return read.some(allows) ? { topic } : { topic, readTopic: exampleOf(read, topic) }
+  return read.some((pattern) => matches(pattern, topic))
+    ? { topic }
+    : { topic, readTopic: exampleOf(read, topic) }
 }
 
 /** A name that the first of these patterns allows. */

@@ -20,6 +20,7 @@ import { ProvisionError } from '../operator/provision-error.ts'
 import { securityModeOf } from '../plan/security.ts'
 import { checkWishes, connect, type ClientSettings, type Wishes } from './connect.ts'
 import { rightsDifferences, topicDifferences, usesPassword, type Change } from './differences.ts'
+import { newEntry, newTopicRemarks, topicsToCreate } from './new-user.ts'
 import { aclsByUser, entryOf, rulesText } from './rights.ts'
 import { demandSecurity, noSuchUser, superUsersOf, type UserCluster } from './user-cluster.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
@@ -35,7 +36,7 @@ interface Changed {
 export interface Credentials extends ClientSettings, Changed {
   /** Only a password that was made here. */
   readonly password?: string
-  /** What a new password does not end. */
+  /** What a new password does not end, or which settings the topics of a new user get. */
   readonly remarks?: readonly string[]
 }
 
@@ -44,7 +45,7 @@ export interface PasswordWishes extends Wishes {
   readonly password?: string | undefined
 }
 
-/** Also creates the missing topics that the user may write, because the user may not create them. */
+/** Also creates the missing topics that the user may write, unless they are left to an application. */
 export async function addUser(
   cluster: UserCluster,
   name: string,
@@ -56,20 +57,21 @@ export async function addUser(
   const image = await cluster.image()
   if (image.credentials.has(name)) refuseOwnUser(cluster, name)
   const copied = (await cluster.copiedAcls?.(image)) ?? NONE_COPIED
-  refuseExisting(cluster, image, name, given, copied)
   const listed = entryOf(file, name)
-  const user = listed ?? given
+  const wanted = isDeepStrictEqual(listed, given) ? given : newEntry(name, given, wishes.client)
+  refuseExisting(cluster, image, name, wanted, copied)
+  const user = listed ?? wanted
   if (wishes.password !== undefined) demandPasswordLogin(name, user)
   checkWishes(cluster, user, wishes)
   if (listed === undefined)
     await cluster.edit((text) => withUser(text, name, user, path.basename(file.path), file.environment))
-  const topics = (user.write ?? []).filter(
-    (topic) => !topic.endsWith('*') && !topic.startsWith('__') && !image.topics.has(topic),
-  )
-  return admit(cluster, name, user, wishes, [
+  const exists = (topic: string): boolean => image.topics.has(topic)
+  const topics = topicsToCreate(file, user).filter((topic) => !exists(topic))
+  const credentials = await admit(cluster, name, user, wishes, [
     ...rightsDifferences(name, user, aclsByUser(image).get(name), copied),
     ...topics.flatMap((topic) => topicDifferences(topic, file.topics?.[topic] ?? {})),
   ])
+  return { ...credentials, remarks: newTopicRemarks(file, user, exists) }
 }
 
 /** A cluster without that companion may list a user of its name. */

@@ -12,7 +12,14 @@ export const GRANTS = [
   { list: 'write', operation: 'write', type: 'Topic' },
   { list: 'groups', operation: 'read', type: 'Group' },
   { list: 'transactions', operation: 'write', type: 'TransactionalId' },
+  { list: 'create', operation: 'create', type: 'Topic' },
+  { list: 'delete', operation: 'delete', type: 'Topic' },
+  { list: 'alter', operation: 'alter', type: 'Topic' },
+  { list: 'describeConfigs', operation: 'describeConfigs', type: 'Topic' },
+  { list: 'alterConfigs', operation: 'alterConfigs', type: 'Topic' },
 ] as const
+
+type List = (typeof GRANTS)[number]['list']
 
 /** For mirrors, lag monitors and web pages. They show no record, and change nothing. */
 export const TO_MONITOR: readonly Grant[] = [
@@ -31,6 +38,19 @@ export function entryOf({ users = {} }: Pick<UsersFile, 'users'>, name: string):
 /** Fills in the group of a reader, because most consumers cannot work without one. */
 export function withGroup(name: string, user: UserSettings): UserSettings {
   return user.groups === undefined && (user.read ?? []).length > 0 ? { ...user, groups: [name] } : user
+}
+
+/** Adds names to one list of an entry. */
+export function withNames(user: UserSettings, list: List, names: readonly string[]): UserSettings {
+  return names.length === 0 ? user : { ...user, [list]: [...new Set([...(user[list] ?? []), ...names])] }
+}
+
+export function isPrefix(pattern: string): boolean {
+  return pattern.endsWith('*')
+}
+
+export function matches(pattern: string, name: string): boolean {
+  return isPrefix(pattern) ? name.startsWith(pattern.slice(0, -1)) : pattern === name
 }
 
 export function wantedAcls(name: string, user: UserSettings): Acl[] {
@@ -76,11 +96,11 @@ function grantsForWorkers({ connect = [], read = [], write = [], groups = [] }: 
 export function aclsOf(user: string, grants: readonly Grant[]): Acl[] {
   const distinct = new Map(grants.map((grant) => [grant.join(' '), grant]))
   return [...distinct.values()].map(([operation, resourceType, pattern]) => {
-    const isPrefix = pattern !== '*' && pattern.endsWith('*')
+    const isPrefixed = pattern !== '*' && isPrefix(pattern)
     return {
       resourceType,
-      resourceName: isPrefix ? pattern.slice(0, -1) : pattern,
-      patternType: isPrefix ? 'prefixed' : 'literal',
+      resourceName: isPrefixed ? pattern.slice(0, -1) : pattern,
+      patternType: isPrefixed ? 'prefixed' : 'literal',
       operation,
       principal: `User:${user}`,
       host: '*',

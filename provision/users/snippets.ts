@@ -38,7 +38,7 @@ interface OauthLogin extends TokenWishes {
 /** Such a value needs no escaping in any language. */
 export const TOKEN_PARAMETER = /^[\w.:/@+=,|!*-]+( [\w.:/@+=,|!*-]+)*$/
 /** Kafka's Java client and librdkafka have no setting for the audience. */
-export const WITHOUT_AUDIENCE: readonly Client[] = ['java', 'kcat']
+export const WITHOUT_AUDIENCE: readonly Client[] = ['java', 'kcat', 'spring', 'quix']
 
 export interface RegistryAddress {
   readonly urls: readonly string[]
@@ -70,8 +70,9 @@ export const PASSWORD = 'KAFKA_PASSWORD'
 const TOKEN_URL = 'KAFKA_TOKEN_URL'
 const CLIENT_ID = 'KAFKA_CLIENT_ID'
 const CLIENT_SECRET = 'KAFKA_CLIENT_SECRET'
+const ALLOW_TOKEN_URL = `Start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=$${TOKEN_URL}`
 
-const WRITERS = { java, kcat, kafkajs, platformatic, python, go, brokerkit }
+const WRITERS = { java, kcat, kafkajs, platformatic, python, go, brokerkit, spring, quix }
 export type Client = keyof typeof WRITERS
 export const CLIENT_NAMES = Object.keys(WRITERS) as readonly Client[]
 
@@ -91,7 +92,7 @@ const LACKS_NEXT_AUTHORITY =
   'THIS LACKS THE NEXT AUTHORITY OF THE SCHEMA REGISTRY. Run connect on the machine that has run rotate-certs --new-ca.'
 
 function commentMarkOf(client: Client): string {
-  return ['java', 'kcat', 'python'].includes(client) ? '#' : '//'
+  return ['java', 'kcat', 'python', 'spring', 'quix'].includes(client) ? '#' : '//'
 }
 
 /** The settings for the schema registry, in the form that the usual library of the client's language takes. */
@@ -103,6 +104,7 @@ function registryLines(client: Client, { urls, trust: pem }: RegistryAddress, lo
   const user = login.by === 'password' ? login : undefined
   const needsToken =
     login.by === 'oauth' && `${mark} Send the registry your token as Authorization: Bearer TOKEN.`
+  if (client === 'spring') return forSpring(registryLines('java', { urls, trust }, login))
   if (client === 'java')
     return [
       `schema.registry.url=${list}`,
@@ -115,7 +117,7 @@ function registryLines(client: Client, { urls, trust: pem }: RegistryAddress, lo
     return [
       `# The schema registry is at ${list}.${trust === undefined ? '' : ' connect --json prints its authority.'}`,
     ]
-  if (client === 'python')
+  if (client === 'python' || client === 'quix')
     return [
       "\n# For confluent-kafka's SchemaRegistryClient(registry).",
       needsToken,
@@ -124,8 +126,7 @@ function registryLines(client: Client, { urls, trust: pem }: RegistryAddress, lo
       'registry = {',
       `    "url": "${list}",`,
       trust !== undefined && '    "ssl.ca.location": registry_authority.name,',
-      user !== undefined &&
-        `    "basic.auth.user.info": "${user.user}:" + ${user.password === undefined ? `os.environ["${PASSWORD}"]` : `"${user.password}"`},`,
+      user !== undefined && `    "basic.auth.user.info": "${user.user}:" + ${pythonPassword(user)},`,
       '}',
     ]
   if (client === 'go')
@@ -205,8 +206,7 @@ function java(connection: Connection): Lines {
       ...examples(connection, [`  kafka-console-producer.sh ${common} --topic ${topic} --sync`], (read) => [
         `  kafka-console-consumer.sh ${common} --topic ${read} --group ${quote(group)} --from-beginning`,
       ]),
-      login.by === 'oauth' &&
-        `Start Java with -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=$${TOKEN_URL}`,
+      login.by === 'oauth' && ALLOW_TOKEN_URL,
     ]),
     `bootstrap.servers=${bootstrap.join(',')}`,
     isOnlyGroup && `group.id=${javaValue(group)}`,
@@ -214,8 +214,41 @@ function java(connection: Connection): Lines {
     variablesOf(login).length > 0 &&
       'config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider',
     ...javaLogin(login),
-    trust !== undefined && `ssl.truststore.type=PEM\nssl.truststore.certificates=${oneLine(trust)}`,
+    javaTrust(trust),
   ]
+}
+
+function javaTrust(trust: string | undefined): string | false {
+  return trust !== undefined && `ssl.truststore.type=PEM\nssl.truststore.certificates=${oneLine(trust)}`
+}
+
+function spring(connection: Connection): Lines {
+  const { bootstrap, login, trust, topic, group, isOnlyGroup } = connection
+  return [
+    ...heading('#', login, [
+      'kafka.properties, for Spring Boot. Start the application with --spring.config.import=file:kafka.properties',
+      ...examples(
+        connection,
+        [`  kafkaTemplate.send(new ProducerRecord<>("${topic}", "first record")).get();`],
+        (read) => [
+          `  @KafkaListener(topics = "${read}"${isOnlyGroup ? '' : `, groupId = ${JSON.stringify(group)}`}) void consume(String value) {}`,
+        ],
+      ),
+      login.by === 'oauth' && ALLOW_TOKEN_URL,
+    ]),
+    `spring.kafka.bootstrap-servers=${bootstrap.join(',')}`,
+    isOnlyGroup && `spring.kafka.consumer.group-id=${javaValue(group)}`,
+    `spring.kafka.security.protocol=${protocolOf(login)}`,
+    ...forSpring([...javaLogin(login), javaTrust(trust)]),
+  ]
+}
+
+/** Spring resolves placeholders itself. It would read `${env:NAME}` as the property `env` with the default `NAME`. */
+function forSpring(javaLines: Lines): Lines {
+  return javaLines.map(
+    (lines) =>
+      lines !== false && lines.replaceAll(/^/gm, 'spring.kafka.properties.').replaceAll('${env:', '${'),
+  )
 }
 
 function javaLogin(login: ClientLogin): Lines {
@@ -480,10 +513,56 @@ with tempfile.TemporaryDirectory() as folder:
     login.by === 'password' &&
       `    "sasl_mechanism": "${login.mechanism}",
     "sasl_plain_username": "${login.user}",
-    "sasl_plain_password": ${login.password === undefined ? `os.environ["${PASSWORD}"]` : `"${login.password}"`},`,
+    "sasl_plain_password": ${pythonPassword(login)},`,
     login.by === 'oauth' &&
       '    "sasl_mechanism": "OAUTHBEARER",\n    "sasl_oauth_token_provider": Tokens(),',
     '}',
+  ]
+}
+
+function pythonPassword({ password }: PasswordLogin): string {
+  return password === undefined ? `os.environ["${PASSWORD}"]` : `"${password}"`
+}
+
+function quix(connection: Connection): Lines {
+  const { bootstrap, login, trust, topic, group, only } = connection
+  return [
+    ...heading('#', login, [
+      'kafka_config.py, for Quix Streams:',
+      '  from quixstreams import Application',
+      only !== 'read' && '  from quixstreams.models import TopicConfig',
+      '  from kafka_config import connection',
+      `  app = Application(connection${only === 'write' ? '' : `, consumer_group=${JSON.stringify(group)}`})`,
+      ...examples(
+        connection,
+        [
+          `  output = app.topic("${topic}", config=TopicConfig(num_partitions=-1, replication_factor=-1))  # to_topic(output) produces to it`,
+        ],
+        (read) => [`  records = app.dataframe(app.topic("${read}"))`],
+      ),
+      only !== 'read' &&
+        "-1 stands for the brokers' default. Without a TopicConfig, Quix creates a topic with only one replica.",
+    ]),
+    variablesOf(login).length > 0 && 'import os\n',
+    'from quixstreams.kafka import ConnectionConfig\n',
+    'connection = ConnectionConfig(',
+    `    bootstrap_servers="${bootstrap.join(',')}",`,
+    `    security_protocol="${protocolOf(login).toLowerCase()}",`,
+    login.by === 'password' &&
+      `    sasl_mechanism="${login.mechanism}",
+    sasl_username="${login.user}",
+    sasl_password=${pythonPassword(login)},`,
+    login.by === 'oauth' &&
+      `    sasl_mechanism="OAUTHBEARER",
+    sasl_oauthbearer_method="oidc",
+    sasl_oauthbearer_token_endpoint_url=os.environ["${TOKEN_URL}"],
+    sasl_oauthbearer_client_id=os.environ["${CLIENT_ID}"],
+    sasl_oauthbearer_client_secret=os.environ["${CLIENT_SECRET}"],`,
+    login.by === 'oauth' && login.scope !== undefined && `    sasl_oauthbearer_scope="${login.scope}",`,
+    login.by === 'certificate' &&
+      `    ssl_certificate_pem="""${login.certificate}""",\n    ssl_key_pem="""${login.key}""",`,
+    trust !== undefined && `    ssl_ca_pem="""${trust}""",`,
+    ')',
   ]
 }
 

@@ -78,6 +78,11 @@ const ENTRY_FIELDS = [
   'read',
   'groups',
   'transactions',
+  'create',
+  'delete',
+  'alter',
+  'describeConfigs',
+  'alterConfigs',
   'streams',
   'connect',
   'monitor',
@@ -89,8 +94,10 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
   name: 'add-user',
   summary: 'add a user with rights, and print the settings for a client',
   description:
-    'Adds a user to cluster.yaml and to the cluster, and waits until every broker knows the user. Creates the topics of --write ' +
-    'if they are missing. Prints the settings for a client, with a random password that is shown only this once.\n\n' +
+    'Adds a user to cluster.yaml and to the cluster, and waits until every broker knows the user. Prints the settings for a client, ' +
+    'with a random password that is shown only this once.\n\n' +
+    "Creates the missing topics of --write with the brokers' defaults. If the application declares a topic itself, name it in --create too. " +
+    '--client spring and --client quix do that for all of --write. The user may also create the topics of a prefix in --write.\n\n' +
     'Commas separate names, and a * at the end of a name makes it a prefix. For example:\n' +
     "add-user shop --write orders --read 'payments-*'",
   arguments: [new Argument('<user>', 'the name of the new user')],
@@ -102,6 +109,14 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
       "consumer groups that the user may join (default with --read: the user's name)",
     ),
     listOption('--transactions <ids>', 'transactional ids that the user may use'),
+    listOption(
+      '--create <topics>',
+      'topics that the user may create; add-user leaves them to the application',
+    ),
+    listOption('--delete <topics>', 'topics that the user may delete, or delete records from'),
+    listOption('--alter <topics>', 'topics that the user may add partitions to'),
+    listOption('--describe-configs <topics>', 'topics that the user may see the settings of'),
+    listOption('--alter-configs <topics>', 'topics that the user may change the settings of'),
     listOption('--streams <ids>', 'Streams applications that the user may run and reset'),
     listOption('--connect <ids>', 'the group.id of workers of Connect that the user may run'),
     new Option('--monitor', 'the user may see all topics, groups and settings, but no records'),
@@ -319,7 +334,7 @@ function clientOptions(): Option[] {
   return [
     new Option(
       '--client <name>',
-      'the client; python is kafka-python, go is franz-go, brokerkit is brokerkit/client',
+      'the client; spring is Spring Boot, quix is Quix Streams, python is kafka-python, go is franz-go, brokerkit is brokerkit/client',
     )
       .choices(CLIENT_NAMES)
       .default('java'),

@@ -16,7 +16,7 @@ import { SignJWT, exportJWK, generateKeyPair } from 'jose'
 import { stringify } from 'yaml'
 
 import { Cluster, clusterOptionsOf, listTopics, readClientProperties } from '../../client/api.ts'
-import { CLIENT_NAMES, type Client } from '../../provision/users/snippets.ts'
+import type { Client as AnyClient } from '../../provision/users/snippets.ts'
 import { confluentKafka } from '../setup/confluent-kafka.ts'
 import { buildWithFranzGo, franzGo } from '../setup/franz-go.ts'
 import { kafkaPython } from '../setup/kafka-python.ts'
@@ -46,6 +46,8 @@ const LOGINS = {
   certificate: 'sensor',
 }
 type Login = keyof typeof LOGINS | 'nothing'
+/** applications/journey.test.ts runs the frameworks with their files. */
+type Client = Exclude<AnyClient, 'spring' | 'quix'>
 const DIAGONAL: Readonly<Record<Client, Login>> = {
   java: 'SCRAM-SHA-512',
   kcat: 'certificate',
@@ -95,7 +97,7 @@ beforeAll(async () => {
   env.KAFKA_TOKEN_URL = `${url}/token`
   await secure.run('--secure')
   const rights = { write: ['by-*'], read: ['by-*'], groups: ['by-*'] }
-  const topics = CLIENT_NAMES.flatMap((client) =>
+  const topics = (Object.keys(DIAGONAL) as Client[]).flatMap((client) =>
     loginsOf(client).map((login) => [`by-${client}-${login}`, { partitions: 1 }] as const),
   )
   const file = {

@@ -7,6 +7,11 @@ const LISTS = new Map([
   ['read Topic', 'read'],
   ['read Group', 'groups'],
   ['write TransactionalId', 'transactions'],
+  ['create Topic', 'create'],
+  ['delete Topic', 'delete'],
+  ['alter Topic', 'alter'],
+  ['describeConfigs Topic', 'describeConfigs'],
+  ['alterConfigs Topic', 'alterConfigs'],
 ])
 
 /** Null if the file cannot say what these rules allow. The file has no say in rules that deny. */

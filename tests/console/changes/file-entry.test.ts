@@ -10,6 +10,7 @@ test.each<UserSettings>([
   { read: ['orders'], groups: [] },
   { read: ['orders'], streams: ['shop', 'shop-v2'] },
   { read: ['orders'], streams: ['billing'] },
+  { create: ['a*'], delete: ['b'], alter: ['c'], describeConfigs: ['d'], alterConfigs: ['e'] },
   { groups: ['a: "b", #c'] },
 ])('provisioning makes the same ACLs from the entry for %j', (user) => {
   const acls = wantedAcls('shop', user)
@@ -17,7 +18,7 @@ test.each<UserSettings>([
   expect(wantedAcls('shop', users!['shop']!)).toEqual(acls)
 })
 
-test.each([{ operation: 'delete' }, { host: '10.0.0.7' }, { resourceName: 'star*' }])(
+test.each([{ operation: 'all' }, { host: '10.0.0.7' }, { resourceName: 'star*' }])(
   'the file cannot say %j',
   (other) => {
     expect(fileEntryOf('shop', [{ ...wantedAcls('shop', { write: ['orders'] })[0]!, ...other }])).toBeNull()

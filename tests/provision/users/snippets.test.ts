@@ -51,3 +51,22 @@ test('the settings for a schema registry work in JavaScript, and name it in each
     },
   })
 })
+
+test('Spring gets its own keys, and its own placeholder for the password', () => {
+  const text = snippetOf('spring', {
+    bootstrap: ['a:9092'],
+    login: { by: 'password', mechanism: 'PLAIN', user: 'shop', password: undefined },
+    trust: 'FIRST\nSECOND',
+    topic: 't',
+    group: 'g',
+    isOnlyGroup: true,
+    registry: { urls: ['https://a:8081'] },
+  })
+  expect(Object.fromEntries(parseProperties(text))).toMatchObject({
+    'spring.kafka.bootstrap-servers': 'a:9092',
+    'spring.kafka.consumer.group-id': 'g',
+    'spring.kafka.properties.sasl.jaas.config': expect.stringContaining('password="${KAFKA_PASSWORD}"'),
+    'spring.kafka.properties.ssl.truststore.certificates': 'FIRST\nSECOND',
+    'spring.kafka.properties.schema.registry.url': 'https://a:8081',
+  })
+})

@@ -1,0 +1,232 @@
+/**
+ * Programs that start right after `add-user`, with the rights and topics of release 0.4 and of this checkout. Each program sends the
+ * requests of the client that it is named after. compat/applications/journey.test.ts runs the real frameworks.
+ */
+import path from 'node:path'
+
+import { jest } from '@jest/globals'
+
+import { ImageFold } from '../../../broker/metadata/image-fold.ts'
+import {
+  alterConfigs,
+  Cluster,
+  Consumer,
+  createTopics,
+  describeConfigs,
+  describeTopics,
+  KafkaError,
+  listTopics,
+  Producer,
+} from '../../../client/api.ts'
+import { silentLogger } from '../../../common/runtime/logger.ts'
+import { parseUsersFile } from '../../../provision/cluster-file/cluster-file.ts'
+import type { UserSettings } from '../../../provision/cluster-file/security.ts'
+import { carryOutRequest } from '../../../provision/on-host/users.ts'
+import { securityProperties } from '../../../provision/plan/security.ts'
+import { differencesFrom } from '../../../provision/users/differences.ts'
+import { addUser } from '../../../provision/users/manage.ts'
+import type { Client } from '../../../provision/users/snippets.ts'
+import type { UserCluster } from '../../../provision/users/user-cluster.ts'
+import { unpackFormerRelease } from '../../support/former-release.ts'
+import { InProcessCluster } from '../../support/in-process-cluster.ts'
+import { tempFolder } from '../../support/temp-folder.ts'
+
+jest.setTimeout(120_000)
+
+const newPath = tempFolder()
+const PASSWORD = 'secret'
+const REFUSED = 'TOPIC_AUTHORIZATION_FAILED'
+const CHANGELOG = 'changelog__app--input--default'
+let formerAddUser: typeof addUser
+
+beforeAll(async () => {
+  const folder = newPath('0.4')
+  unpackFormerRelease(folder, 'f7c6d63b')
+  formerAddUser = (await import(path.join(folder, 'provision/users/manage.ts'))).addUser
+})
+
+/** One broker. The operator's listener needs no login. */
+async function startCluster({ autoCreates = true, text = 'users: {}\n' } = {}) {
+  const brokers = new InProcessCluster(newPath('cluster'), {
+    listeners: 'PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0',
+    'sasl.enabled.mechanisms': 'SCRAM-SHA-512',
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+    'auto.create.topics.enable': String(autoCreates),
+  })
+  await brokers.start(1)
+  const bootstrap = [brokers.address(1)]
+  const users: UserCluster = {
+    get file() {
+      return parseUsersFile(text, 'users.yaml')
+    },
+    properties: securityProperties('demo', {
+      mode: 'required',
+      logins: {},
+      files: { trust: '', broker: '', usersTrust: '' },
+    }),
+    bootstrap: { CLIENTS: bootstrap },
+    howToSecure: '',
+    async image() {
+      const fold = new ImageFold(silentLogger)
+      const changes = [...brokers.quorum.backup().tree].map(([key, entry]) => ({ key, entry }))
+      fold.apply({ revision: brokers.quorum.revision, reset: true, changes })
+      return fold.image
+    },
+    trust: async () => undefined,
+    issue: async () => '',
+    edit: async (change) => void (text = change(text)),
+    async change(changes) {
+      for (const { request } of changes) await carryOutRequest({ bootstrap }, request)
+      return []
+    },
+  }
+  const operator = new Cluster({ bootstrap })
+  const app = new Cluster({
+    bootstrap: [`127.0.0.1:${brokers.server(1).endpoints[1]!.port}`],
+    login: { mechanism: 'SCRAM-SHA-512', user: 'app', password: PASSWORD },
+  })
+  await createTopics(operator, [{ name: 'input' }])
+  stops.push(() => {
+    app.close()
+    operator.close()
+    return brokers.stop()
+  })
+  return { users, operator, app }
+}
+
+const stops: (() => Promise<void>)[] = []
+afterEach(() => Promise.all(stops.splice(0).map((stop) => stop())))
+
+type Program = (app: Cluster, operator: Cluster) => Promise<unknown>
+
+function check(results: readonly { error?: Error | undefined }[]): void {
+  for (const { error } of results) if (error) throw error
+}
+
+const produces =
+  (allowAutoCreateTopics: boolean): Program =>
+  async (app) => {
+    const producer = new Producer(app, { allowAutoCreateTopics })
+    try {
+      await producer.send({ topic: 'orders', value: 'one' })
+    } finally {
+      await producer.close()
+    }
+  }
+const consumesFirst: Program = async (app, operator) => {
+  await describeTopics(app, ['orders'])
+  const consumer = new Consumer(app, { autoOffsetReset: 'earliest' })
+  consumer.assign([{ topic: 'orders', partition: 0 }])
+  await produces(false)(app, operator)
+  await consumer[Symbol.asyncIterator]().next()
+  await consumer.close()
+}
+const configures: Program = async (_app, operator) =>
+  check(
+    await alterConfigs(operator, [
+      {
+        type: 'topic',
+        name: 'orders',
+        changes: [{ name: 'cleanup.policy', operation: 'set', value: 'compact' }],
+      },
+    ]),
+  )
+const declares = async (app: Cluster, name = 'orders'): Promise<void> =>
+  check(await createTopics(app, [{ name, configs: { 'cleanup.policy': 'compact' } }]))
+const spring: Program = (app) => describeTopics(app, ['orders']).catch(() => declares(app))
+const quix: Program = async (app) => {
+  const existing = (await listTopics(app)).map(({ name }) => name)
+  for (const name of ['input', 'orders', CHANGELOG]) {
+    if (!existing.includes(name)) await declares(app, name)
+    check(await describeConfigs(app, [{ type: 'topic', name }]))
+  }
+}
+
+type Options = UserSettings & { client?: Client }
+const NAMED = { write: ['orders'], read: ['orders'] }
+const PREFIX = { write: ['ord*'], read: ['ord*'] }
+
+/** Returns the error of the program, or the cleanup policy of `orders`. */
+async function outcome(
+  add: typeof addUser,
+  { client = 'java', ...entry }: Options,
+  program: Program,
+  autoCreates: boolean,
+): Promise<string> {
+  const { users, operator, app } = await startCluster({ autoCreates })
+  const { remarks = [] } = await add(users, 'app', entry, { client, password: PASSWORD })
+  // `apply` of this checkout neither grants nor revokes anything, whichever release has added the user.
+  expect(differencesFrom(users.file, await users.image(), true)).toEqual([])
+  try {
+    await program(app, operator)
+  } catch (error) {
+    if (error instanceof KafkaError) return error.error
+    throw error
+  }
+  const policy = (await users.image()).topics.get('orders')!.configs.get('cleanup.policy') ?? 'delete'
+  return remarks.some((remark) => remark.startsWith('Warning: orders')) ? `${policy}, warned` : policy
+}
+
+type Row = [name: string, options: Options, program: Program, former: string, today: string]
+
+describe.each([true, false])('with auto.create.topics.enable=%s', (autoCreates) => {
+  const rsyslog: Row = ['a producer with a prefix', PREFIX, produces(true), REFUSED, 'delete']
+  test.each<Row>([
+    ['a producer', NAMED, produces(true), 'delete', 'delete, warned'],
+    ['a producer that asks for no creation', NAMED, produces(false), 'delete', 'delete, warned'],
+    ['the same, beside a prefix', { write: ['ord*', 'orders'] }, produces(false), 'delete', 'delete, warned'],
+    ['a consumer that starts first, like Flink', NAMED, consumesFirst, 'delete', 'delete, warned'],
+    ['kafka-configs', NAMED, configures, 'compact', 'compact, warned'],
+    ['CreateTopics', NAMED, (app) => declares(app), REFUSED, REFUSED],
+    [
+      'CreateTopics with --create',
+      { ...NAMED, create: ['orders'] },
+      (app) => declares(app),
+      REFUSED,
+      'compact',
+    ],
+    ['Spring', NAMED, spring, 'delete', 'delete, warned'],
+    ['Spring with --client', { ...NAMED, client: 'spring' }, spring, 'delete', 'compact'],
+    ['Spring with --create', { ...NAMED, create: ['ord*'] }, spring, 'delete', 'compact'],
+    ['Spring with a prefix', PREFIX, spring, REFUSED, 'compact'],
+    ['Quix with --client', { write: ['orders'], read: ['input'], client: 'quix' }, quix, REFUSED, 'compact'],
+    ...(autoCreates ? [rsyslog] : []),
+  ])('%s', async (_name, options, program, former, today) => {
+    const { create: _create, client: _client, ...formerOptions } = options
+    expect({
+      former: await outcome(formerAddUser, formerOptions, program, autoCreates),
+      today: await outcome(addUser, options, program, autoCreates),
+    }).toEqual({ former, today })
+  })
+})
+
+test("a second writer leaves a topic to its application, and the file's topics are created", async () => {
+  const { users } = await startCluster({
+    text: 'users: { crm: { create: [orders, listed, input] } }\ntopics: { listed: { partitions: 2 } }\n',
+  })
+  const { changes, remarks } = await addUser(
+    users,
+    'app',
+    { write: ['orders', 'listed', 'input'] },
+    { client: 'java' },
+  )
+  expect(changes.filter((change) => change.startsWith('created'))).toEqual([
+    'created topic listed: 2 partitions',
+  ])
+  expect(remarks).toEqual([
+    expect.stringMatching(/exist already.*: input\./),
+    expect.stringMatching(/left to the application.*: orders\./),
+  ])
+})
+
+test.each(['{ write: ["a*"] }', '{ write: ["a*"], create: ["a*"] }'])(
+  'add-user completes a run that has written %s, and keeps that entry',
+  async (entry) => {
+    const { users } = await startCluster({ text: `users: { app: ${entry} }\n` })
+    const before = users.file
+    await addUser(users, 'app', { write: ['a*'] }, { client: 'java' })
+    expect(users.file).toEqual(before)
+    expect(differencesFrom(before, await users.image(), true)).toEqual([])
+  },
+)
