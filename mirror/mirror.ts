@@ -7,10 +7,10 @@ import { ConfigError } from '../common/properties/config-error.ts'
 import { type Clock, systemClock } from '../common/runtime/clock.ts'
 import { type Logger, silentLogger } from '../common/runtime/logger.ts'
 import { SCHEMAS_TOPIC } from '../common/schemas-topic.ts'
-import { Notes } from './notes.ts'
 import { DEFAULTS, type MirrorOptions } from './settings.ts'
+import { MirrorStore } from './store.ts'
 
-/** Each cluster has its own. */
+/** Internal topics are never copied, because each cluster has its own. */
 const INTERNAL =
   /^(__(consumer_offsets|transaction_state|share_group_state|cluster_metadata)$|__brokerkit_|brokerkit-probe-)/
 /** Vendors and MirrorMaker keep their state in such topics. They come along only by their exact names. */
@@ -21,7 +21,7 @@ export class Mirror {
   readonly settings: Readonly<typeof DEFAULTS>
   readonly source: Cluster
   readonly target: Cluster
-  readonly notes: Notes
+  readonly store: MirrorStore
   readonly clock: Clock
   readonly logger: Logger
   readonly takesTopic: (name: string) => boolean
@@ -40,7 +40,7 @@ export class Mirror {
     this.takesGroup = (name) => isGroup(name) && !isExcludedGroup(name)
     this.source = new Cluster({ ...CLIENT, ...source })
     this.target = new Cluster({ ...CLIENT, ...target, clientId: MIRROR_CLIENT })
-    this.notes = new Notes(this.target, clock)
+    this.store = new MirrorStore(this.target, clock)
     this.clock = clock
     this.logger = logger
     setMaxListeners(0, this.signal)
@@ -50,13 +50,13 @@ export class Mirror {
     return this.#closing.signal
   }
 
-  /** A note or an answer that is older counts as silence. */
-  get patienceMs(): number {
+  /** After this time, a node without a new report counts as down, and a transient error is reported. */
+  get staleAfterMs(): number {
     return Math.max(4 * this.settings.intervalMs, 3000)
   }
 
   /** Ends early if the mirror is closed. */
-  async rest(intervals: number): Promise<void> {
+  async sleepIntervals(intervals: number): Promise<void> {
     await this.clock.sleep(intervals * this.settings.intervalMs, this.signal).catch(() => {})
   }
 

@@ -1,11 +1,11 @@
-/** The words for what stops a mirror. */
+/** Turns errors into problems for the operator. A problem says what has happened, and has a remedy. */
 import { partitionName } from '../client/admin/leaders.ts'
 import type { TopicPartition } from '../client/cluster.ts'
 import type { MirrorProblem, MirrorProblemKind } from '../common/mirror.ts'
 import { KafkaError } from '../common/protocol/errors.ts'
 import { shellWord } from '../diagnosis/words.ts'
 
-type Place = Pick<MirrorProblem, 'topic' | 'partition'>
+type ProblemScope = Pick<MirrorProblem, 'topic' | 'partition'>
 
 const LISTED = 10
 const CARE_WITH_ACLS =
@@ -13,21 +13,21 @@ const CARE_WITH_ACLS =
 export const OR_EXCLUDE = 'To leave the topic behind, add it to excludeTopics of the mirror.'
 
 /** Carries a problem to the code that reports it. */
-export class Stop extends Error {
+export class CopyError extends Error {
   readonly problem: MirrorProblem
   /** An election or a restart causes such errors, so they count only if they last. */
-  readonly mayPass: boolean
+  readonly isTransient: boolean
 
-  constructor(found: MirrorProblem, mayPass = false) {
+  constructor(found: MirrorProblem, isTransient = false) {
     super(found.what)
     this.problem = found
-    this.mayPass = mayPass
+    this.isTransient = isTransient
   }
 }
 
 export function problem(
   kind: MirrorProblemKind,
-  { topic, partition }: Place,
+  { topic, partition }: ProblemScope,
   what: string,
   remedy: string,
 ): MirrorProblem {
@@ -44,7 +44,7 @@ export function command(words: string, topic?: string): string {
   return `npm run provision -- mirror ${words}${topic === undefined ? '' : ` --topics ${patternOf(topic)}`}`
 }
 
-/** During a move, the operator's shell remembers the source's address. */
+/** A command line of a Kafka tool. It names the cluster, because the operator works with two during a migration. */
 export function toolHere(tool: string, words: string): string {
   return `${tool} --bootstrap-server THIS_CLUSTER ${words}`
 }
@@ -68,50 +68,54 @@ export function listed(names: readonly string[]): string {
   )
 }
 
-export function diverged(place: TopicPartition, offset: number): MirrorProblem {
+export function diverged(scope: TopicPartition, offset: number): MirrorProblem {
   return problem(
     'diverged',
-    place,
-    `${partitionName(place)} differs from the source at offset ${offset}. One of the clusters has lost records in an unclean election or a restore, or a fail-over was interrupted.`,
-    keepOrRecopy(place.topic),
+    scope,
+    `${partitionName(scope)} differs from the source at offset ${offset}. One of the clusters has lost records in an unclean election or a restore, or a fail-over was interrupted.`,
+    keepOrRecopy(scope.topic),
   )
 }
 
 /** The reason for a failed call of the source. */
-export function sourceStop(error: unknown, place: Place = {}): Stop {
-  if (error instanceof Stop) return error
+export function sourceError(error: unknown, scope: ProblemScope = {}): CopyError {
+  if (error instanceof CopyError) return error
   const [name, text] = [error instanceof KafkaError ? error.error : '', sentenceOf(error)]
   if (name.endsWith('AUTHORIZATION_FAILED')) {
     const remedy = `Give the mirror's user these rights at the source: Read and DescribeConfigs on the topics, Describe on the groups and on the cluster. ${CARE_WITH_ACLS}`
-    return new Stop(
-      problem('forbidden', place, `The source refuses to show ${nameOf(place, 'its data')}: ${text}`, remedy),
+    return new CopyError(
+      problem('forbidden', scope, `The source refuses to show ${nameOf(scope, 'its data')}: ${text}`, remedy),
     )
   }
   const remedy =
     name === 'SASL_AUTHENTICATION_FAILED'
       ? `Put a valid password into the source's properties file, and run: ${command('start --from FILE')}.`
       : "Check that the source runs, and that each node reaches every address that the source's brokers advertise."
-  const what = `The mirror cannot read ${nameOf(place, 'anything')} at the source. ${text}`
-  return new Stop(problem('unreachable', place, what.replace(' anything at', ''), remedy), mayPass(error))
+  const what = `The mirror cannot read ${nameOf(scope, 'anything')} at the source. ${text}`
+  return new CopyError(
+    problem('unreachable', scope, what.replace(' anything at', ''), remedy),
+    isTransient(error),
+  )
 }
 
-/** Calls of the source throw a Stop. So any other error comes from this cluster. */
-export function stopOf(error: unknown, place: Place = {}): Stop {
-  if (error instanceof Stop) return error
-  const what = `This cluster does not take ${nameOf(place, 'the requests')} from the mirror: ${sentenceOf(error)}`
+/** Blames this cluster for any error that is not a CopyError yet. Calls to the source go through `atSource`. */
+export function toCopyError(error: unknown, scope: ProblemScope = {}): CopyError {
+  if (error instanceof CopyError) return error
+  const what = `This cluster does not take ${nameOf(scope, 'the requests')} from the mirror: ${sentenceOf(error)}`
   const remedy = 'A running mirror tries again by itself. To find the cause: npm run provision -- doctor'
-  return new Stop(problem('refused', place, what, remedy), mayPass(error))
+  return new CopyError(problem('refused', scope, what, remedy), isTransient(error))
 }
 
-export async function atSource<T>(call: Promise<T>, place?: Place): Promise<T> {
+/** Wraps a call to the source, so that its failure is reported as the source's. */
+export async function atSource<T>(call: Promise<T>, scope?: ProblemScope): Promise<T> {
   try {
     return await call
   } catch (error) {
-    throw sourceStop(error, place)
+    throw sourceError(error, scope)
   }
 }
 
-/** Many partitions or nodes meet the same failure. */
+/** Removes duplicates. Many partitions or nodes report the same failure. */
 export function distinct(problems: readonly MirrorProblem[]): MirrorProblem[] {
   return [...new Map(problems.map((one) => [one.what, one])).values()]
 }
@@ -120,14 +124,14 @@ export function isError(error: unknown, ...names: KafkaError['error'][]): boolea
   return error instanceof KafkaError && names.includes(error.error)
 }
 
-function mayPass(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   return (
     (error instanceof KafkaError && error.retriable) ||
     isError(error, 'OFFSET_OUT_OF_RANGE', 'FENCED_STATE_EPOCH')
   )
 }
 
-function nameOf({ topic, partition }: Place, otherwise: string): string {
+function nameOf({ topic, partition }: ProblemScope, otherwise: string): string {
   return topic === undefined || partition === undefined
     ? (topic ?? otherwise)
     : partitionName({ topic, partition })
@@ -136,4 +140,13 @@ function nameOf({ topic, partition }: Place, otherwise: string): string {
 function sentenceOf(error: unknown): string {
   const text = error instanceof KafkaError ? error.text : String(error)
   return text.replace(/^\w+ did not succeed within \d+ ms\. /, '').replace(/\.?$/, '.')
+}
+
+/** Adds a sentence about the names, unless there are none. */
+export function addListed(
+  into: string[],
+  names: readonly string[],
+  sentence: (list: string) => string,
+): void {
+  if (names.length > 0) into.push(sentence(listed(names)))
 }

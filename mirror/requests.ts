@@ -16,7 +16,7 @@ const LAST_FETCH_WITH_NAMES = 12
 /** The broker may have to load the batch from tiered storage. */
 const ONE_READ_WAIT_MS = 2000
 
-/** One leadership of a partition. During it, the log only grows. */
+/** A partition's leader in one leader epoch. Within an epoch, the log is never truncated. */
 export interface Leadership extends TopicPartition {
   readonly topicId: string
   readonly epoch: number
@@ -41,15 +41,15 @@ export interface Append {
 /** Uses the latest metadata. Throws a retriable error if that has no leader, or another topic of this name. */
 export function leadershipOf(
   cluster: Cluster,
-  place: TopicPartition,
+  topicPartition: TopicPartition,
   lane = '',
   topicId?: string,
 ): Leadership {
-  const { topic, partition } = place
-  const [known, broker] = [cluster.topic(topic), cluster.leaderOf(place)]
+  const { topic, partition } = topicPartition
+  const [known, broker] = [cluster.topic(topic), cluster.leaderOf(topicPartition)]
   if (known !== undefined) checked(known)
   if (known === undefined || broker === undefined || (topicId ?? known.topicId) !== known.topicId)
-    throw new KafkaError('LEADER_NOT_AVAILABLE', `${partitionName(place)} has no leader.`)
+    throw new KafkaError('LEADER_NOT_AVAILABLE', `${partitionName(topicPartition)} has no leader.`)
   const epoch = known.partitions[partition]!.leaderEpoch
   return { topic, partition, topicId: known.topicId, epoch, connection: cluster.connection(broker, lane) }
 }
@@ -57,15 +57,15 @@ export function leadershipOf(
 /** Repeats `work` with new metadata while its error is retriable. */
 export function withLeader<T>(
   cluster: Cluster,
-  place: TopicPartition,
+  topicPartition: TopicPartition,
   work: (leadership: Leadership) => Promise<T>,
   topicId?: string,
 ): Promise<T> {
-  let isKnown = cluster.topic(place.topic) !== undefined
+  let isKnown = cluster.topic(topicPartition.topic) !== undefined
   return cluster.retry('Request', async () => {
-    if (!isKnown) await cluster.refresh([place.topic])
+    if (!isKnown) await cluster.refresh([topicPartition.topic])
     isKnown = false
-    return work(leadershipOf(cluster, place, 'single', topicId))
+    return work(leadershipOf(cluster, topicPartition, 'single', topicId))
   })
 }
 
@@ -130,7 +130,7 @@ export async function fetchOne(
   return fetched
 }
 
-/** An older broker would pass over the mirror's tagged fields. */
+/** Throws for a broker without mirror support, which would ignore the tagged fields with the conditions. */
 export async function mustTakeCopies(connection: Connection): Promise<void> {
   if ((await connection.versions()).takesCopies) return
   const { host, port } = connection.address

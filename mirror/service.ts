@@ -6,19 +6,21 @@ import { isBrokerOf } from '../common/broker-ids.ts'
 import type { MirrorStatus } from '../common/mirror.ts'
 import type { Report } from './commands/reports.ts'
 import { Copier } from './copy/copier.ts'
+import { measureLag } from './lag.ts'
 import { Mirror } from './mirror.ts'
-import type { Survey } from './notes.ts'
-import { distinct, stopOf } from './problems.ts'
+import type { LagSnapshot } from './notes.ts'
+import { distinct, toCopyError } from './problems.ts'
+import { readTopics, readTopicsOrThrow } from './read-topics.ts'
 import type { MirrorOptions } from './settings.ts'
-import { runningNodes, statusOf, survey } from './status.ts'
+import { runningNodes, statusOf } from './status.ts'
 import { syncAcls } from './sync/acls.ts'
 import { GroupSync } from './sync/groups.ts'
 import { followLogStarts } from './sync/log-starts.ts'
 import { syncTopics } from './sync/topics.ts'
-import { hasEnded, isLinked, isMirrored, look, lookAtBoth, type Pair, type Scene } from './topics.ts'
+import { hasEnded, isLinked, isMirrored, type TopicPair, type TopicSnapshot } from './topics.ts'
 
-/** In intervals. */
-const EVERY = { look: 0.4, report: 1, settings: 6 }
+/** How often each job runs, in multiples of `intervalMs`. */
+const EVERY = { metadata: 0.4, report: 1, settings: 6 }
 const MAX_REPORTED = 1000
 
 export interface RunningMirror {
@@ -38,17 +40,17 @@ class Service implements RunningMirror {
   /** The last result of each job. */
   readonly #reports = new Map<string, Partial<Report>>()
   readonly #jobs: Promise<void>[]
-  #scene: Scene | undefined
+  #snapshot: TopicSnapshot | undefined
   /** The last survey, while the cluster does not take it as a note. */
-  #unwritten: Survey | undefined
+  #unwritten: LagSnapshot | undefined
   #synced = { atMs: -Infinity, lacking: '' }
 
   constructor(mirror: Mirror) {
     this.#mirror = mirror
     this.#copier = new Copier(mirror)
     const groups = new GroupSync(mirror)
-    const leads = (): boolean => this.#scene !== undefined && this.#nodes[0] === mirror.settings.node
-    const copies = (): boolean => leads() && this.#scene!.pairs.some(isMirrored)
+    const leads = (): boolean => this.#snapshot !== undefined && this.#nodes[0] === mirror.settings.node
+    const copies = (): boolean => leads() && this.#snapshot!.pairs.some(isMirrored)
     this.#jobs = [
       this.#repeat(
         'report',
@@ -58,25 +60,25 @@ class Service implements RunningMirror {
       ),
       this.#repeat(
         'look',
-        EVERY.look,
+        EVERY.metadata,
         () => true,
         () => this.#assign(),
       ),
-      this.#repeat('lag', EVERY.report, leads, () => this.#survey()),
-      this.#repeat('topics', EVERY.look, leads, () => this.#syncTopics()),
+      this.#repeat('lag', EVERY.report, leads, () => this.#measureLag()),
+      this.#repeat('topics', EVERY.metadata, leads, () => this.#syncTopics()),
       this.#repeat('groups', EVERY.report, copies, () => groups.round(() => this.status()?.problems ?? [])),
       this.#repeat('acls', EVERY.settings, copies, async () => ({
-        remarks: await syncAcls(mirror, await lookAtBoth(mirror)),
+        remarks: await syncAcls(mirror, await readTopicsOrThrow(mirror)),
       })),
       this.#repeat('log starts', EVERY.settings, copies, async () => ({
-        remarks: await followLogStarts(mirror, (await lookAtBoth(mirror)).pairs.filter(isLinked)),
+        remarks: await followLogStarts(mirror, (await readTopicsOrThrow(mirror)).pairs.filter(isLinked)),
       })),
     ]
   }
 
   status(): MirrorStatus | undefined {
     const mirror = this.#mirror
-    const found = this.#unwritten ?? mirror.notes.get('survey')
+    const found = this.#unwritten ?? mirror.store.get('survey')
     return found && statusOf(mirror, found, runningNodes(mirror).set(mirror.settings.node, this.#own))
   }
 
@@ -103,6 +105,7 @@ class Service implements RunningMirror {
     }
   }
 
+  /** Runs a job periodically until the mirror closes. Its last result or lasting failure goes into this node's report. */
   async #repeat(
     name: string,
     intervals: number,
@@ -110,7 +113,7 @@ class Service implements RunningMirror {
     job: () => Promise<Partial<Report> | void>,
   ): Promise<void> {
     const mirror = this.#mirror
-    const { clock, signal, logger, patienceMs } = mirror
+    const { clock, signal, logger, staleAfterMs } = mirror
     let failingSinceMs: number | undefined
     while (!signal.aborted) {
       const [runs, begunMs] = [isDue(), clock.monotonicMs()]
@@ -118,51 +121,55 @@ class Service implements RunningMirror {
         this.#reports.set(name, (runs && (await job())) || {})
         failingSinceMs = undefined
       } catch (error) {
-        const { problem, mayPass } = stopOf(error)
+        const { problem, isTransient } = toCopyError(error)
         if (failingSinceMs === undefined && !signal.aborted)
           logger.warn({ job: name, reason: problem.what }, 'a job has failed, and is tried again')
         failingSinceMs ??= begunMs
-        if (!mayPass || clock.monotonicMs() - failingSinceMs >= patienceMs)
+        if (!isTransient || clock.monotonicMs() - failingSinceMs >= staleAfterMs)
           this.#reports.set(name, { problems: [problem] })
       }
-      await mirror.rest(runs ? Math.min(intervals, failingSinceMs === undefined ? Infinity : 1) : 0.1)
+      await mirror.sleepIntervals(
+        runs ? Math.min(intervals, failingSinceMs === undefined ? Infinity : 1) : 0.1,
+      )
     }
   }
 
+  /** Stores this node's problems. The note is also its heartbeat. */
   #report(): Promise<void> {
-    const { notes, clock, settings } = this.#mirror
-    return notes.write(['node', String(settings.node), { atMs: clock.now(), ...this.#own }])
+    const { store, clock, settings } = this.#mirror
+    return store.write(['node', String(settings.node), { atMs: clock.now(), ...this.#own }])
   }
 
+  /** Gives the copier the partitions that this node leads, and a share of those whose node runs no mirror. */
   async #assign(): Promise<void> {
-    const scene = (this.#scene = await look(this.#mirror))
+    const snapshot = (this.#snapshot = await readTopics(this.#mirror))
     const nodes = this.#nodes
     if (nodes[0] !== this.#mirror.settings.node) this.#unwritten = undefined
     const nodeOf = (broker: number): number | undefined =>
       nodes.find((node) => isBrokerOf(node, broker)) ?? nodes.at(broker % nodes.length)
-    const pairs = scene.pairs.filter(isLinked).filter(({ state }) => state === 'copying')
+    const pairs = snapshot.pairs.filter(isLinked).filter(({ state }) => state === 'copying')
     this.#copier.assign(pairs, (broker) => nodeOf(broker) === this.#mirror.settings.node)
   }
 
-  async #survey(): Promise<void> {
-    const found = (this.#unwritten = await survey(this.#mirror, await look(this.#mirror)))
-    await this.#mirror.notes.write(['survey', '', found])
+  async #measureLag(): Promise<void> {
+    const found = (this.#unwritten = await measureLag(this.#mirror, await readTopics(this.#mirror)))
+    await this.#mirror.store.write(['survey', '', found])
     this.#unwritten = undefined
   }
 
   /** New topics and partitions do not wait for the next comparison of all settings. */
   async #syncTopics(): Promise<Partial<Report> | undefined> {
     const mirror = this.#mirror
-    const lacks = (pair: Pair): boolean =>
+    const lacks = (pair: TopicPair): boolean =>
       !hasEnded(pair) && (!isMirrored(pair) || pair.ours.partitions < (pair.theirs?.partitions ?? 0))
-    const lacking = JSON.stringify(this.#scene!.pairs.filter(lacks))
+    const lacking = JSON.stringify(this.#snapshot!.pairs.filter(lacks))
     const atMs = mirror.clock.monotonicMs()
     if (
       lacking === this.#synced.lacking &&
       atMs - this.#synced.atMs < EVERY.settings * mirror.settings.intervalMs
     )
       return this.#reports.get('topics')
-    const { problems, remarks } = await syncTopics(mirror, (await lookAtBoth(mirror)).pairs)
+    const { problems, remarks } = await syncTopics(mirror, (await readTopicsOrThrow(mirror)).pairs)
     this.#synced = { atMs, lacking }
     return { problems, remarks }
   }

@@ -1,137 +1,19 @@
-/** Measures the lag, and sums up the notes of all nodes. */
-import { LATEST } from '../client/admin/offsets.ts'
-import type { MirroredTopic, MirrorProblem, MirrorStatus } from '../common/mirror.ts'
+/** Builds the answer to `mirror status` from the measured lag and the reports of all nodes. */
+import type { MirroredTopic, MirrorStatus } from '../common/mirror.ts'
 import { counted } from '../diagnosis/words.ts'
 import type { Report } from './commands/reports.ts'
 import { unverifiedGaps } from './copy/gaps.ts'
-import { isInternal, type Mirror } from './mirror.ts'
-import type { Survey, SurveyedPartition, SurveyedTopic } from './notes.ts'
-import { command, distinct, listed, problem } from './problems.ts'
+import type { Mirror } from './mirror.ts'
+import type { LagSnapshot, TopicLag } from './notes.ts'
+import { command, distinct, problem } from './problems.ts'
 import { aclText } from './sync/acls.ts'
 import { NO_GROUPS } from './sync/groups.ts'
 import { startDelayMs } from './sync/log-starts.ts'
-import {
-  hasEnded,
-  isMirrored,
-  isRepartition,
-  lateWrites,
-  lostCopy,
-  type Offsets,
-  offsetsOf,
-  type Pair,
-  type Scene,
-} from './topics.ts'
-
-/** A busy partition is never at the source's end. It has caught up if it reaches a goal within this time. */
-const CAUGHT_UP_MS = 30_000
-
-/** What a silent cluster does not tell stays as the last survey had it. */
-export async function survey(mirror: Mirror, { pairs, leftOut, sourceFailure }: Scene): Promise<Survey> {
-  const { source, target, notes, clock } = mirror
-  const nowMs = clock.now()
-  const offered = pairs.flatMap((pair) => (pair.problem && isMirrored(pair) ? [] : (pair.theirs ?? [])))
-  const sourceEnds = await offsetsOf(source, offered, LATEST).catch((): Offsets => new Map())
-  const ends = await offsetsOf(
-    target,
-    pairs.filter(isMirrored).map(({ ours }) => ours),
-    LATEST,
-  )
-  const last = notes.get('survey')
-  const former = new Map(last?.topics.map((topic) => [topic.name, topic]))
-  const topics = pairs.map(({ name, state, ours, theirs }): SurveyedTopic => {
-    const id = (state !== 'waiting' && ours?.id) || ''
-    const known = former.get(name)
-    const before = known && ['', id].includes(known.id) ? known.partitions : []
-    const sinceMs = notes.get('topic', name)?.sinceMs ?? nowMs
-    const length = Math.max(ours?.partitions ?? 0, theirs?.partitions ?? before.length)
-    const partitions = Array.from({ length }, (_, index) => {
-      const fresh = {
-        sourceEnd: 0,
-        end: 0,
-        completeAtMs: sinceMs,
-        completeEnd: 0,
-        isFirstCopy: true,
-        goal: [sinceMs, 0],
-      } as const
-      return advanced(before[index] ?? fresh, sourceEnds.get(name)?.[index], ends.get(name)?.[index], nowMs)
-    })
-    return { name, id, state, partitions }
-  })
-  const names = new Set(pairs.map(({ name }) => name))
-  if (sourceFailure)
-    topics.push(...[...former.values()].filter(({ name, state }) => state === 'waiting' && !names.has(name)))
-  const isOver = topics.length > 0 && topics.every(hasEnded)
-  const unwanted = pairs.filter(({ name }) => !mirror.takesTopic(name)).map(({ name }) => name)
-  const others = leftOut.filter((name) => !isInternal(name))
-  const remarks = [
-    ...(unwanted.length > 0
-      ? [
-          `The mirror's settings no longer name ${listed(unwanted)}. The copy goes on until you delete the topic here, or cut it over.`,
-        ]
-      : []),
-    ...(others.length > 0
-      ? [`The mirror leaves out ${counted(others.length, 'topic')} of the source: ${listed(others)}.`]
-      : []),
-  ]
-  return {
-    sourceSeenAtMs: sourceFailure ? (last?.sourceSeenAtMs ?? null) : nowMs,
-    topics,
-    problems: [
-      ...(sourceFailure && !isOver ? [withFailOver(sourceFailure.problem, pairs)] : []),
-      ...pairs.flatMap(
-        (pair) =>
-          pair.problem ??
-          lostCopy(mirror, pair) ??
-          unfinishedEnd(pair) ??
-          lateWrites(mirror, pair, sourceEnds),
-      ),
-    ],
-    remarks: sourceFailure ? (last?.remarks ?? []) : remarks,
-  }
-}
-
-function unfinishedEnd({ name: topic, state }: Pair): MirrorProblem | undefined {
-  if (state !== 'closing') return undefined
-  const what = `A cut-over or fail-over of ${topic} has begun and not ended. The topic gets neither copies nor clients' records.`
-  return problem(
-    'unfinished',
-    { topic },
-    what,
-    `If the command no longer runs, repeat it. To go on copying instead: ${command('resume', topic)}`,
-  )
-}
-
-function withFailOver(found: MirrorProblem, pairs: readonly Pair[]): MirrorProblem {
-  if (found.kind !== 'unreachable' || !pairs.some(isMirrored)) return found
-  return { ...found, remedy: `${found.remedy} If the source is lost: ${command('fail-over')}` }
-}
-
-function advanced(
-  before: SurveyedPartition,
-  sourceEnd: number | undefined,
-  found: number | undefined,
-  nowMs: number,
-): SurveyedPartition {
-  const end = found ?? before.end
-  if (sourceEnd === undefined || found === undefined)
-    return { ...before, sourceEnd: sourceEnd ?? before.sourceEnd, end }
-  const next = { ...before, sourceEnd, end, goal: [nowMs, sourceEnd] } as const
-  if (end >= sourceEnd) return { ...next, completeAtMs: nowMs, completeEnd: sourceEnd, isFirstCopy: false }
-  if (end === 0 && before.isFirstCopy) return { ...next, completeAtMs: nowMs, completeEnd: 0 }
-  const [goalAtMs, goalEnd] = before.goal
-  if (end < goalEnd) return { ...next, goal: before.goal }
-  const hasCaughtUp = goalEnd > 0 && nowMs - goalAtMs < CAUGHT_UP_MS
-  return {
-    ...next,
-    completeAtMs: goalAtMs,
-    completeEnd: goalEnd,
-    isFirstCopy: before.isFirstCopy && !hasCaughtUp,
-  }
-}
+import { hasEnded, isRepartition } from './topics.ts'
 
 /** The notes of the nodes whose mirrors run, by node number. */
-export function runningNodes({ notes, clock, patienceMs }: Mirror): Map<number, Report> {
-  const fresh = notes.all('node').filter(([, { atMs }]) => Math.abs(clock.now() - atMs) < patienceMs)
+export function runningNodes({ store, clock, staleAfterMs }: Mirror): Map<number, Report> {
+  const fresh = store.all('node').filter(([, { atMs }]) => Math.abs(clock.now() - atMs) < staleAfterMs)
   return new Map(fresh.map(([node, note]) => [Number(node), note]))
 }
 
@@ -142,9 +24,9 @@ export const NOT_RUNNING = problem(
   `To find the cause: npm run provision -- doctor. To start the mirror: ${command('start')}`,
 )
 
-export function statusOf(mirror: Mirror, found: Survey, nodes = runningNodes(mirror)): MirrorStatus {
-  const { notes, source, clock } = mirror
-  const { count, copiedAtMs, late, missing, early, lacking } = notes.get('groups') ?? NO_GROUPS
+export function statusOf(mirror: Mirror, found: LagSnapshot, nodes = runningNodes(mirror)): MirrorStatus {
+  const { store, source, clock } = mirror
+  const { count, copiedAtMs, late, missing, early, lacking } = store.get('groups') ?? NO_GROUPS
   const isOver = found.topics.length > 0 && found.topics.every(hasEnded)
   const open = new Set(found.topics.filter((topic) => !hasEnded(topic)).map(({ name }) => name))
   const reports = isOver ? [] : [...nodes.values()]
@@ -174,7 +56,7 @@ export function statusOf(mirror: Mirror, found: Survey, nodes = runningNodes(mir
     remarks: [
       ...new Set([
         ...found.remarks,
-        ...unverifiedGaps(notes, found.topics),
+        ...unverifiedGaps(store, found.topics),
         ...(early.length > 0 && !isOver ? [doubt] : []),
         ...reports.flatMap(({ remarks }) => remarks),
       ]),
@@ -182,24 +64,25 @@ export function statusOf(mirror: Mirror, found: Survey, nodes = runningNodes(mir
   }
 }
 
-function summaryOf({ notes, patienceMs }: Mirror, topic: SurveyedTopic, nowMs: number): MirroredTopic {
+function summaryOf({ store, staleAfterMs }: Mirror, topic: TopicLag, nowMs: number): MirroredTopic {
   const { name, state, partitions } = topic
   const known = { name, state, partitions: partitions.length }
   if (hasEnded(topic))
-    return { ...known, lag: notes.get('ended', name)?.lag ?? 0, lagMs: 0, isFirstCopy: false }
+    return { ...known, lag: store.get('ended', name)?.lag ?? 0, lagMs: 0, isFirstCopy: false }
   const lag = partitions.reduce((sum, { sourceEnd, end }) => sum + Math.max(0, sourceEnd - end), 0)
   const ageMs = partitions.reduce((most, { completeAtMs }) => Math.max(most, nowMs - completeAtMs), 0)
   return {
     ...known,
     lag,
-    lagMs: lag > 0 || ageMs > patienceMs ? ageMs : 0,
+    lagMs: lag > 0 || ageMs > staleAfterMs ? ageMs : 0,
     isFirstCopy: partitions.some(({ isFirstCopy }) => isFirstCopy),
   }
 }
 
+/** The source's destructive changes that wait for the delay: configs, deleted records and removed ACLs. */
 export function heldChanges(mirror: Mirror, topics: ReadonlySet<string>): MirrorStatus['held'] {
-  const { notes, settings } = mirror
-  const ofTopics = notes
+  const { store, settings } = mirror
+  const ofTopics = store
     .all('topic')
     .filter(([topic]) => topics.has(topic))
     .flatMap(([topic, { held, starts, written }]) => [
@@ -217,7 +100,7 @@ export function heldChanges(mirror: Mirror, topics: ReadonlySet<string>): Mirror
           dueAtMs: sinceMs + startDelayMs(mirror, topic),
         })),
     ])
-  const ofAcls = (topics.size > 0 && settings.acls ? (notes.get('acls') ?? []) : []).flatMap(
+  const ofAcls = (topics.size > 0 && settings.acls ? (store.get('acls') ?? []) : []).flatMap(
     ({ acl, goneSinceMs }) =>
       goneSinceMs === undefined
         ? []

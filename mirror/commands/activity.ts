@@ -8,10 +8,10 @@ import type { TopicPartition } from '../../client/cluster.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
 import { counted } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
-import { atSource, isError, listed, problem, sourceStop, Stop } from '../problems.ts'
-import { type GroupOffset, readGroups, UNSTABLE } from '../sync/group-offsets.ts'
-import { indexed, select } from '../sync/groups.ts'
-import { BRIEFLY, partitionsOf, type Topic } from '../topics.ts'
+import { atSource, CopyError, isError, listed, problem, sourceError } from '../problems.ts'
+import { filterOffsets, type GroupOffset, offsetLookup, readGroups, UNSTABLE } from '../sync/group-offsets.ts'
+import { SHORT_TIMEOUT } from '../topic-admin.ts'
+import { partitionsOf, type Topic } from '../topics.ts'
 
 interface PartitionActivity extends TopicPartition {
   readonly end: number
@@ -19,6 +19,7 @@ interface PartitionActivity extends TopicPartition {
   readonly producers: readonly ProducerState[]
 }
 
+/** The source's end offsets, producers and groups at one moment. */
 export interface Activity {
   readonly partitions: readonly PartitionActivity[]
   readonly groups: ReadonlyMap<string, readonly GroupOffset[]>
@@ -28,7 +29,7 @@ export interface Activity {
 
 const THEN = 'Then repeat the cut-over.'
 
-/** Throws a Stop unless the source answers for every partition and group. */
+/** Throws a CopyError unless the source answers for every partition and group. */
 export async function activityOf(
   mirror: Mirror,
   topics: readonly Topic[],
@@ -44,29 +45,31 @@ export async function activityOf(
     }),
   )
   for (const [group, error] of found.failures) {
-    const { problem: cause } = sourceStop(error)
-    throw new Stop({
+    const { problem: cause } = sourceError(error)
+    throw new CopyError({
       ...cause,
       what: `The source does not show the group ${group}: ${error.text}`,
       remedy: `To leave the group behind, add it to excludeGroups of the mirror. ${cause.remedy}`,
     })
   }
-  const groups = select(found.offsets, ({ topic }) => names.has(topic))
+  const groups = filterOffsets(found.offsets, ({ topic }) => names.has(topic))
   const members = await atSource(
     forEachKey(
       found.active,
       async (group) => [group, await membersOf(mirror, group, names, groups.has(group))] as const,
     ),
   )
-  const queries = topics.flatMap(partitionsOf).map((place) => ({ ...place, timestamp: LATEST }))
+  const queries = topics
+    .flatMap(partitionsOf)
+    .map((topicPartition) => ({ ...topicPartition, timestamp: LATEST }))
   const ends = await atSource(listOffsets(source, queries))
   const stable = await atSource(listOffsets(source, queries, { readCommitted: true }))
   // The producers only give the writers their names.
-  const described = await describeProducers(source, queries, BRIEFLY).catch(() => [])
+  const described = await describeProducers(source, queries, SHORT_TIMEOUT).catch(() => [])
   const producers = new Map(described.map((one) => [partitionName(one), one.error ? [] : one.producers]))
   const partitions = queries.map(({ topic, partition }, index) => {
     const [end, stableEnd] = [ends[index]!, stable[index]!].map((one) => {
-      if (one.error) throw sourceStop(one.error, one)
+      if (one.error) throw sourceError(one.error, one)
       return one.offset
     })
     return {
@@ -102,7 +105,7 @@ async function membersOf(
 }
 
 /** Names each writer, reader and open transaction. Both moments must have the same partitions. */
-export async function usersBetween(
+export async function activeClients(
   { source }: Mirror,
   before: Activity,
   after: Activity,
@@ -129,7 +132,9 @@ export async function usersBetween(
   ]
   const producerIds = idsOf([...written, ...open])
   const transactions =
-    producerIds.length > 0 ? await listTransactions(source, { producerIds }, BRIEFLY).catch(() => []) : []
+    producerIds.length > 0
+      ? await listTransactions(source, { producerIds }, SHORT_TIMEOUT).catch(() => [])
+      : []
   const labels = new Map(
     transactions.map(({ producerId, transactionalId }) => [
       producerId,
@@ -139,8 +144,8 @@ export async function usersBetween(
   const who = (partitions: readonly PartitionActivity[]): string =>
     listed(idsOf(partitions).map((id) => `producer ${id}${labels.get(id) ?? ''}`)) ||
     'a producer that the source does not name'
-  const former = indexed(before.groups)
-  const committing = select(
+  const former = offsetLookup(before.groups)
+  const committing = filterOffsets(
     after.groups,
     (one, group) =>
       !after.members.has(group) && (one.offset === UNSTABLE || former(group, one)?.offset !== one.offset),

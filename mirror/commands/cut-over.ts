@@ -5,56 +5,51 @@ import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
 import { counted } from '../../diagnosis/words.ts'
-import { continuation, tailOf } from '../copy/log-ends.ts'
 import { unverifiedGaps } from '../copy/gaps.ts'
-import { type EndedNote, type Entry, partitionKey } from '../notes.ts'
+import { continuation, tailOf } from '../copy/log-ends.ts'
+import { type EndedNote, type NoteUpdate, partitionKey } from '../notes.ts'
 import { atSource, command as commandText, diverged, listed, problem } from '../problems.ts'
+import { readTopics, readTopicsOrThrow } from '../read-topics.ts'
 import { withLeader } from '../requests.ts'
 import { NOT_RUNNING, runningNodes } from '../status.ts'
 import { syncAcls } from '../sync/acls.ts'
-import { mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
-import { noteEarly, select } from '../sync/groups.ts'
+import { filterOffsets, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
+import { noteEarly } from '../sync/groups.ts'
 import { syncTopics } from '../sync/topics.ts'
-import {
-  hasEnded,
-  isLinked,
-  lateWrites,
-  type Linked,
-  look,
-  lookAtBoth,
-  lostCopy,
-  offsetsOf,
-  type Pair,
-  partitionsOf,
-} from '../topics.ts'
-import { type Activity, activityOf, usersBetween } from './activity.ts'
+import { offsetsOf } from '../topic-admin.ts'
+import { lateWrites, lostCopy } from '../topic-problems.ts'
+import { hasEnded, isLinked, type LinkedPair, namesOf, partitionsOf, type TopicPair } from '../topics.ts'
+import { activeClients, type Activity, activityOf } from './activity.ts'
+import { type CommandContext, Refused, refuseFor, setState } from './context.ts'
 import { close, NOT_DONE, release, reportOf, unfinished } from './ending.ts'
-import { type Job, namesOf, Refused, refuseFor, setState } from './job.ts'
 import { commitLast, dropDeleted } from './last-offsets.ts'
 import type { EndReport } from './reports.ts'
 
 /** The source must be quiet for so many intervals. */
 const QUIET_INTERVALS = 2
 
-export async function cutOver(job: Job): Promise<EndReport> {
-  const { mirror, scene, chosen, command } = job
+export async function cutOver(context: CommandContext): Promise<EndReport> {
+  const { mirror, snapshot, chosen, command } = context
   const done = { groups: [] as string[], remarks: [] as string[] }
   try {
     refuseFor(chosen.flatMap((pair) => lostCopy(mirror, pair) ?? []))
     if (chosen.length === 0 || !chosen.every(hasEnded)) {
-      if (scene.sourceFailure) throw scene.sourceFailure
+      if (snapshot.sourceFailure) throw snapshot.sourceFailure
       if (chosen.length === 0)
         refuseFor([problem('not-running', {}, 'The mirror has no topic.', `See: ${commandText('check')}`)])
-      Object.assign(done, await move(job))
+      Object.assign(done, await move(context))
     }
   } catch (error) {
     return { ...NOT_DONE, problems: error instanceof Refused ? error.problems : [unfinished(error)] }
   }
-  const sourceSeenAtMs = scene.sourceFailure ? null : mirror.clock.now()
+  const sourceSeenAtMs = snapshot.sourceFailure ? null : mirror.clock.now()
   if (command.dryRun)
     return { ...NOT_DONE, ...done, sourceSeenAtMs, topics: chosen.map(({ name }) => ({ name, lag: 0 })) }
-  const report = reportOf(job, new Map(chosen.map(({ name }) => [name, mirror.notes.get('ended', name)!])))
-  const problems = scene.sourceFailure ? [] : await lastLook(job).catch(() => [])
+  const report = reportOf(
+    context,
+    new Map(chosen.map(({ name }) => [name, mirror.store.get('ended', name)!])),
+  )
+  const problems = snapshot.sourceFailure ? [] : await findLateWrites(context).catch(() => [])
   return {
     ...report,
     ...done,
@@ -65,15 +60,15 @@ export async function cutOver(job: Job): Promise<EndReport> {
   }
 }
 
-async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
-  const { mirror, command, progress } = job
-  const open = job.chosen.filter((pair) => !hasEnded(pair))
+async function move(context: CommandContext): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
+  const { mirror, command, progress } = context
+  const open = context.chosen.filter((pair) => !hasEnded(pair))
   refuseFor(open.flatMap((pair) => pair.problem ?? []))
   await mustSeeAllGroups(mirror)
   const topics = open.map(({ theirs }) => theirs!)
   const names = new Set(namesOf(topics))
   const known = new Set(
-    select((await readGroups(mirror, mirror.target)).offsets, ({ topic }) => names.has(topic)).keys(),
+    filterOffsets((await readGroups(mirror, mirror.target)).offsets, ({ topic }) => names.has(topic)).keys(),
   )
   const watch = async (): Promise<Activity> => {
     const activity = await activityOf(mirror, topics, known)
@@ -82,13 +77,13 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
   }
   progress(`watching the source for ${(QUIET_INTERVALS * mirror.settings.intervalMs) / 1000} s`)
   const first = await watch()
-  const [remarks] = await Promise.all([syncSettings(job), mirror.rest(QUIET_INTERVALS)])
+  const [remarks] = await Promise.all([syncSettings(context), mirror.sleepIntervals(QUIET_INTERVALS)])
   const quiet = await watch()
-  refuseFor(await usersBetween(mirror, first, quiet))
-  const pairs = await untilCopied(job, quiet)
+  refuseFor(await activeClients(mirror, first, quiet))
+  const pairs = await untilCopied(context, quiet)
   progress(`comparing the last batches of ${counted(quiet.partitions.length, 'partition')}`)
-  await compareTails(job, pairs)
-  remarks.push(...(await shorterLogs(job, pairs, quiet)))
+  await compareTails(context, pairs)
+  remarks.push(...(await shorterLogs(context, pairs, quiet)))
   const groups = [...quiet.groups.keys()].sort()
   if (command.dryRun)
     return {
@@ -96,7 +91,7 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
       remarks: [
         ...remarks,
         ...unverifiedGaps(
-          mirror.notes,
+          mirror.store,
           pairs.map(({ ours }) => ours),
         ),
       ],
@@ -106,26 +101,26 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
   await noteEarly(
     mirror,
     groups,
-    namesOf(job.scene.pairs.filter((pair) => !hasEnded(pair) && !names.has(pair.name))),
+    namesOf(context.snapshot.pairs.filter((pair) => !hasEnded(pair) && !names.has(pair.name))),
   )
   const { closed, problems } = await close(
-    job,
+    context,
     pairs.map(({ ours }) => ours),
   )
   let doubts: LateGroup[]
   try {
     refuseFor(problems)
     const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
-    doubts = await commitLast(job, quiet, ends)
-    remarks.push(...(await dropDeleted(job, quiet, known, names)))
-    refuseFor(await usersBetween(mirror, quiet, await watch()))
+    doubts = await commitLast(context, quiet, ends)
+    remarks.push(...(await dropDeleted(context, quiet, known, names)))
+    refuseFor(await activeClients(mirror, quiet, await watch()))
     refuseFor(
       quiet.partitions
         .filter(({ topic, partition, end }) => ends.get(topic)![partition] !== end)
-        .map((place) => diverged(place, place.end)),
+        .map((topicPartition) => diverged(topicPartition, topicPartition.end)),
     )
   } catch (error) {
-    await reopen(job, pairs)
+    await reopen(context, pairs)
     throw error
   }
   const noteOf = ({ name, id, source, ends, aborted }: (typeof closed)[number]): EndedNote => ({
@@ -139,21 +134,24 @@ async function move(job: Job): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
       quiet.groups.get(group)!.some(({ topic }) => topic === name),
     ),
   })
-  refuseFor(await release(job, closed, noteOf))
+  refuseFor(await release(context, closed, noteOf))
   return { groups, remarks }
 }
 
-async function syncSettings({ mirror, chosen, command }: Job): Promise<string[]> {
+async function syncSettings({ mirror, chosen, command }: CommandContext): Promise<string[]> {
   const { problems, remarks } = await syncTopics(mirror, chosen, command.dryRun)
   refuseFor(problems)
-  return command.dryRun ? remarks : [...remarks, ...(await syncAcls(mirror, await lookAtBoth(mirror)))]
+  return command.dryRun ? remarks : [...remarks, ...(await syncAcls(mirror, await readTopicsOrThrow(mirror)))]
 }
 
 /** Returns the topics as they are now. */
-async function untilCopied({ mirror, progress }: Job, { partitions }: Activity): Promise<Linked[]> {
+async function untilCopied(
+  { mirror, progress }: CommandContext,
+  { partitions }: Activity,
+): Promise<LinkedPair[]> {
   const counts = new Map(partitions.map(({ topic, partition }) => [topic, partition + 1]))
-  for (const endMs = mirror.clock.monotonicMs() + mirror.patienceMs; ; await mirror.rest(0.2)) {
-    const all = (await lookAtBoth(mirror)).pairs.filter(({ name }) => counts.has(name))
+  for (const endMs = mirror.clock.monotonicMs() + mirror.staleAfterMs; ; await mirror.sleepIntervals(0.2)) {
+    const all = (await readTopicsOrThrow(mirror)).pairs.filter(({ name }) => counts.has(name))
     refuseFor(all.flatMap((pair) => pair.problem ?? []))
     const pairs = all.filter(isLinked).filter(({ name, theirs }) => theirs.partitions === counts.get(name))
     const ends = await offsetsOf(
@@ -172,13 +170,13 @@ async function untilCopied({ mirror, progress }: Job, { partitions }: Activity):
       )
     progress(`waiting for the last ${lagOf(behind)}`)
     if (mirror.clock.monotonicMs() < endMs) continue
-    const [nodes, byTopic] = [runningNodes(mirror), Map.groupBy(behind, ({ topic }) => topic)]
+    const [nodes, behindByTopic] = [runningNodes(mirror), Map.groupBy(behind, ({ topic }) => topic)]
     refuseFor([
       ...(nodes.size === 0 ? [NOT_RUNNING] : []),
       ...[...nodes.values()]
         .flatMap((node) => node.problems)
-        .filter(({ topic }) => topic === undefined || byTopic.has(topic)),
-      ...[...byTopic].map(([topic, own]) => {
+        .filter(({ topic }) => topic === undefined || behindByTopic.has(topic)),
+      ...[...behindByTopic].map(([topic, own]) => {
         const stands = all.some(
           ({ name, state }) => name === topic && (state === 'paused' || state === 'closing'),
         )
@@ -198,26 +196,28 @@ async function untilCopied({ mirror, progress }: Job, { partitions }: Activity):
 
 /** Equal ends do not prove equal records. */
 async function compareTails(
-  { mirror: { source, target, notes } }: Job,
-  pairs: readonly Linked[],
+  { mirror: { source, target, store } }: CommandContext,
+  pairs: readonly LinkedPair[],
 ): Promise<void> {
-  const places = pairs.flatMap((pair) => partitionsOf(pair.ours).map((place) => ({ place, pair })))
-  const found = await forEachKey(places, async ({ place, pair }) => {
-    const tail = await withLeader(target, place, tailOf, pair.ours.id)
-    const key = partitionKey(pair.ours.id, place.partition)
+  const places = pairs.flatMap((pair) =>
+    partitionsOf(pair.ours).map((topicPartition) => ({ topicPartition, pair })),
+  )
+  const found = await forEachKey(places, async ({ topicPartition, pair }) => {
+    const tail = await withLeader(target, topicPartition, tailOf, pair.ours.id)
+    const key = partitionKey(pair.ours.id, topicPartition.partition)
     const { continues } = await atSource(
-      withLeader(source, place, (theirs) => continuation(notes, key, theirs, tail), pair.theirs.id),
-      place,
+      withLeader(source, topicPartition, (theirs) => continuation(store, key, theirs, tail), pair.theirs.id),
+      topicPartition,
     )
-    return continues ? [] : [diverged(place, tail.end - 1)]
+    return continues ? [] : [diverged(topicPartition, tail.end - 1)]
   })
   refuseFor(found.flat())
 }
 
 /** Retention removes whole segments, and the segments of the two clusters differ. A client may also have deleted records here. */
 async function shorterLogs(
-  { mirror }: Job,
-  pairs: readonly Linked[],
+  { mirror }: CommandContext,
+  pairs: readonly LinkedPair[],
   { partitions, groups }: Activity,
 ): Promise<string[]> {
   const topics = pairs.map(({ ours }) => ours)
@@ -227,8 +227,8 @@ async function shorterLogs(
   ])
   const lacksFrom = ({ topic, partition }: TopicPartition, offset = 0): boolean =>
     Math.max(offset, theirs.get(topic)![partition] ?? 0) < (ours.get(topic)![partition] ?? 0)
-  const shorter = partitions.filter((place) => lacksFrom(place)).map(partitionName)
-  const readers = [...select(groups, (one) => lacksFrom(one, one.offset)).keys()]
+  const shorter = partitions.filter((topicPartition) => lacksFrom(topicPartition)).map(partitionName)
+  const readers = [...filterOffsets(groups, (one) => lacksFrom(one, one.offset)).keys()]
   const unread = readers.length > 0 ? ` These groups have not read them: ${listed(readers)}.` : ''
   return shorter.length > 0
     ? [
@@ -238,23 +238,23 @@ async function shorterLogs(
 }
 
 /** Nothing was written to the topics yet, so their copy can go on. */
-async function reopen({ mirror }: Job, pairs: readonly Linked[]): Promise<void> {
+async function reopen({ mirror }: CommandContext, pairs: readonly LinkedPair[]): Promise<void> {
   const problems = [
     ...(await setState(mirror, namesOf(pairs.filter(({ state }) => state === 'paused')), 'paused')),
     ...(await setState(mirror, namesOf(pairs.filter(({ state }) => state !== 'paused')), 'copying')),
   ]
   refuseFor(problems)
-  await mirror.notes.write(...pairs.map(({ name }): Entry => ['ended', name, null]))
+  await mirror.store.write(...pairs.map(({ name }): NoteUpdate => ['ended', name, null]))
 }
 
-async function lastLook({ mirror, chooses }: Job): Promise<MirrorProblem[]> {
-  const pairs = (await look(mirror)).pairs.filter(({ name }) => chooses(name))
+async function findLateWrites({ mirror, chooses }: CommandContext): Promise<MirrorProblem[]> {
+  const pairs = (await readTopics(mirror)).pairs.filter(({ name }) => chooses(name))
   const ends = await offsetsOf(
     mirror.source,
     pairs.flatMap(({ theirs }) => theirs ?? []),
     LATEST,
   )
-  const newcomer = ({ name: topic }: Pair): MirrorProblem =>
+  const newcomer = ({ name: topic }: TopicPair): MirrorProblem =>
     problem(
       'late-writes',
       { topic },

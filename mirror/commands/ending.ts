@@ -1,20 +1,24 @@
-/** The last steps of a cut-over and of a fail-over. Each step can be repeated. */
+/**
+ * The last steps of a cut-over and of a fail-over. `close` fences the copiers, and `release` opens the topics for clients.
+ * Both are idempotent, so the operator can repeat an interrupted command.
+ */
 import { forEachKey } from '../../client/admin/coordinators.ts'
 import { LATEST } from '../../client/admin/offsets.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import { COPIED_PRODUCERS, type LateGroup, type MirrorProblem } from '../../common/mirror.ts'
 import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import { abortMarkers } from '../copy/batches.ts'
-import { openTransactionsAt } from '../copy/log-ends.ts'
 import { unverifiedGaps } from '../copy/gaps.ts'
+import { openTransactionsAt } from '../copy/log-ends.ts'
 import type { Mirror } from '../mirror.ts'
-import { type EndedNote, type Entry, partitionKey } from '../notes.ts'
-import { listed, stopOf } from '../problems.ts'
+import { type EndedNote, type NoteUpdate, partitionKey } from '../notes.ts'
+import { listed, toCopyError } from '../problems.ts'
 import { appendOne, offsetAt, withLeader } from '../requests.ts'
 import { heldChanges } from '../status.ts'
 import { aclText, covers } from '../sync/acls.ts'
-import { type OurTopic, type Pair, partitionsOf, standstillAfter } from '../topics.ts'
-import { type Job, namesOf, setState } from './job.ts'
+import { standstillAfter } from '../topic-problems.ts'
+import { namesOf, partitionsOf, type TargetTopic, type TopicPair } from '../topics.ts'
+import { type CommandContext, setState } from './context.ts'
 import type { EndReport } from './reports.ts'
 import { protectSchemas } from './schemas-topic.ts'
 
@@ -29,26 +33,26 @@ export const NOT_DONE: EndReport = {
   remarks: [],
 }
 
-export interface ClosedTopic extends OurTopic, Pick<EndedNote, 'ends' | 'aborted'> {}
+export interface ClosedTopic extends TargetTopic, Pick<EndedNote, 'ends' | 'aborted'> {}
 
 /** Afterwards no copier can add a record, and all in-sync replicas have the same end. A dry run only reads the ends. */
 export async function close(
-  { mirror, command }: Job,
-  topics: readonly OurTopic[],
+  { mirror, command }: CommandContext,
+  topics: readonly TargetTopic[],
 ): Promise<{ closed: ClosedTopic[]; problems: MirrorProblem[] }> {
   const problems = command.dryRun ? [] : await setState(mirror, namesOf(topics), 'closing')
   if (problems.length > 0) return { closed: [], problems }
   const closed = await forEachKey(topics, async (topic) => {
     try {
-      // The mirror may have added partitions since the look.
+      // The mirror may have added partitions since the snapshot.
       const partitions = Math.max(
         topic.partitions,
         (await mirror.target.metadata([topic.name])).topics[0]!.partitions.length,
       )
-      const found = await forEachKey(partitionsOf({ ...topic, partitions }), (place) =>
+      const found = await forEachKey(partitionsOf({ ...topic, partitions }), (topicPartition) =>
         withLeader(
           mirror.target,
-          place,
+          topicPartition,
           async (to) => {
             const end = await offsetAt(to, LATEST)
             if (!command.dryRun) await appendOne({ to, end }, 'closing')
@@ -56,7 +60,7 @@ export async function close(
             return {
               end,
               open: open.map((one) => ({
-                ...place,
+                ...topicPartition,
                 producerId: one.producerId - COPIED_PRODUCERS,
                 firstOffset: one.transactionStartOffset,
               })),
@@ -83,19 +87,19 @@ export async function close(
 
 /** Writes the notes, aborts the open transactions, and lets clients write. */
 export async function release(
-  { mirror, scene }: Job,
+  { mirror, snapshot }: CommandContext,
   topics: readonly ClosedTopic[],
   noteOf: (topic: ClosedTopic) => EndedNote,
 ): Promise<MirrorProblem[]> {
   try {
     for (const { name, ends } of topics) if (name === SCHEMAS_TOPIC) await protectSchemas(mirror, ends[0]!)
-    await mirror.notes.write(
-      ...topics.map((topic): Entry => ['ended', topic.name, noteOf(topic)]),
-      ...standstillAfter(mirror, scene, namesOf(topics), 'end'),
+    await mirror.store.write(
+      ...topics.map((topic): NoteUpdate => ['ended', topic.name, noteOf(topic)]),
+      ...standstillAfter(mirror, snapshot, namesOf(topics), 'end'),
     )
     await forEachKey(topics, async ({ id, aborted }) => {
-      for (const place of new Map(aborted.map((one) => [one.partition, one])).values())
-        await abortAt(mirror, place, id)
+      for (const topicPartition of new Map(aborted.map((one) => [one.partition, one])).values())
+        await abortAt(mirror, topicPartition, id)
     })
   } catch (error) {
     return [unfinished(error)]
@@ -105,19 +109,19 @@ export async function release(
 
 /** A repeated command reports the same, because the notes have it. */
 export function reportOf(
-  { mirror, chosen }: Job,
-  notes: ReadonlyMap<string, EndedNote>,
+  { mirror, chosen }: CommandContext,
+  ended: ReadonlyMap<string, EndedNote>,
 ): Pick<EndReport, 'topics' | 'aborted' | 'doubtfulGroups' | 'remarks'> {
-  const doubts = [...notes.values()].flatMap(({ doubtfulGroups }) => doubtfulGroups)
+  const doubts = [...ended.values()].flatMap(({ doubtfulGroups }) => doubtfulGroups)
   const lossy = withAcceptedLoss(mirror, chosen)
-  const names = [...notes.keys()]
-  const denials = (mirror.notes.get('acls') ?? []).filter(
+  const names = [...ended.keys()]
+  const denials = (mirror.store.get('acls') ?? []).filter(
     ({ acl }) =>
       acl.permission === 'deny' && (acl.resourceType !== 'Topic' || names.some((name) => covers(acl, name))),
   )
   return {
-    topics: [...notes].map(([name, { lag }]) => ({ name, lag })),
-    aborted: [...notes.values()].flatMap(({ aborted }) => aborted),
+    topics: [...ended].map(([name, { lag }]) => ({ name, lag })),
+    aborted: [...ended.values()].flatMap(({ aborted }) => aborted),
     doubtfulGroups: [
       ...new Map(doubts.map((one): [string, LateGroup] => [`${one.group} ${one.why}`, one])).values(),
     ],
@@ -128,7 +132,7 @@ export function reportOf(
       ),
       ...(lossy.length > 0 ? [`${ACCEPTED_LOSS}: ${listed(lossy)}.`] : []),
       ...unverifiedGaps(
-        mirror.notes,
+        mirror.store,
         chosen.flatMap(({ ours }) => ours ?? []),
       ),
       ...(denials.length > 0
@@ -143,21 +147,25 @@ export function reportOf(
 export const ACCEPTED_LOSS =
   'These topics may lack records or tombstones, because of an earlier resume --accept-loss'
 
-export function withAcceptedLoss({ notes }: Mirror, pairs: readonly Pair[]): string[] {
-  return namesOf(pairs.filter(({ ours }) => ours && notes.get('accepted', ours.id)))
+export function withAcceptedLoss({ store }: Mirror, pairs: readonly TopicPair[]): string[] {
+  return namesOf(pairs.filter(({ ours }) => ours && store.get('accepted', ours.id)))
 }
 
-function abortAt({ target, clock, notes }: Mirror, place: TopicPartition, topicId: string): Promise<void> {
+function abortAt(
+  { target, clock, store }: Mirror,
+  topicPartition: TopicPartition,
+  topicId: string,
+): Promise<void> {
   return withLeader(
     target,
-    place,
+    topicPartition,
     async (to) => {
       const end = await offsetAt(to, LATEST)
       const open = await openTransactionsAt(to)
       // If the command dies now, no copy may go on after these markers.
-      await notes.write([
+      await store.write([
         'stop',
-        partitionKey(topicId, place.partition),
+        partitionKey(topicId, topicPartition.partition),
         { end: end + open.length, kind: 'aborted' },
       ])
       await appendOne({ to, end, records: abortMarkers(open, end, clock.now()) }, 'closing')
@@ -167,7 +175,7 @@ function abortAt({ target, clock, notes }: Mirror, place: TopicPartition, topicI
 }
 
 export function unfinished(error: unknown, topic?: string): MirrorProblem {
-  const { problem } = stopOf(error, topic === undefined ? {} : { topic })
+  const { problem } = toCopyError(error, topic === undefined ? {} : { topic })
   return problem.kind === 'refused'
     ? { ...problem, remedy: 'Repeat the command. To find the cause: npm run provision -- doctor' }
     : problem

@@ -2,20 +2,21 @@
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST } from '../../client/admin/offsets.ts'
 import type { LateGroup } from '../../common/mirror.ts'
+import { measureLag } from '../lag.ts'
 import type { Mirror } from '../mirror.ts'
-import { type EndedNote, partitionKey, type Survey } from '../notes.ts'
+import { type EndedNote, type LagSnapshot, partitionKey } from '../notes.ts'
 import { command as commandText, listed, problem } from '../problems.ts'
-import { survey } from '../status.ts'
-import { type Groups, readGroups } from '../sync/group-offsets.ts'
-import { NO_GROUPS, select } from '../sync/groups.ts'
-import { hasEnded, isMirrored, offsetsOf } from '../topics.ts'
+import { filterOffsets, type Groups, readGroups } from '../sync/group-offsets.ts'
+import { NO_GROUPS } from '../sync/groups.ts'
+import { offsetsOf } from '../topic-admin.ts'
+import { hasEnded, isMirrored, namesOf } from '../topics.ts'
+import type { CommandContext } from './context.ts'
 import { close, type ClosedTopic, NOT_DONE, release, reportOf } from './ending.ts'
-import { type Job, namesOf } from './job.ts'
 import type { EndReport } from './reports.ts'
 
-export async function failOver(job: Job): Promise<EndReport> {
-  const { mirror, scene, chosen, command, progress } = job
-  const { notes } = mirror
+export async function failOver(context: CommandContext): Promise<EndReport> {
+  const { mirror, snapshot, chosen, command, progress } = context
+  const { store } = mirror
   if (!chosen.some((pair) => isMirrored(pair) || hasEnded(pair)))
     return {
       ...NOT_DONE,
@@ -30,24 +31,24 @@ export async function failOver(job: Job): Promise<EndReport> {
     }
   if (!command.dryRun) progress('ending the copy')
   const { closed, problems } = await close(
-    job,
+    context,
     chosen.filter(isMirrored).map(({ ours }) => ours),
   )
-  await notes.refresh()
-  const [found, groups] = await Promise.all([survey(mirror, scene), readGroups(mirror, mirror.target)])
+  await store.refresh()
+  const [found, groups] = await Promise.all([measureLag(mirror, snapshot), readGroups(mirror, mirror.target)])
   const doubtfulGroups = await doubtsAbout(mirror, closed, groups, found)
   const ended = new Map(
     chosen
       .filter(({ state }) => state === 'failed-over')
-      .map(({ name }) => [name, notes.get('ended', name)!]),
+      .map(({ name }) => [name, store.get('ended', name)!]),
   )
-  const surveyed = new Map(found.topics.map(({ name, partitions }) => [name, partitions]))
+  const measured = new Map(found.topics.map(({ name, partitions }) => [name, partitions]))
   for (const [index, { name, id, state, source, ends, aborted }] of closed.entries()) {
-    const lag = surveyed
+    const lag = measured
       .get(name)!
       .reduce((sum, { sourceEnd }, partition) => sum + Math.max(0, sourceEnd - (ends[partition] ?? 0)), 0)
     // An interrupted fail-over may have appended its markers already.
-    const first = state === 'closing' ? notes.get('ended', name) : undefined
+    const first = state === 'closing' ? store.get('ended', name) : undefined
     const note: EndedNote =
       first?.how === 'failed-over'
         ? first
@@ -60,16 +61,16 @@ export async function failOver(job: Job): Promise<EndReport> {
   }
   if (!command.dryRun) {
     progress('aborting the open transactions, and opening the topics for writers')
-    problems.push(...(await release(job, closed, ({ name }) => ended.get(name)!)))
+    problems.push(...(await release(context, closed, ({ name }) => ended.get(name)!)))
   }
-  const report = reportOf(job, ended)
+  const report = reportOf(context, ended)
   return {
     ...report,
     isDone: !command.dryRun && problems.length === 0,
     sourceSeenAtMs: found.sourceSeenAtMs,
-    groups: [...select(groups.offsets, ({ topic }) => ended.has(topic)).keys()].sort(),
+    groups: [...filterOffsets(groups.offsets, ({ topic }) => ended.has(topic)).keys()].sort(),
     problems,
-    remarks: [...remarksOn(job, found), ...report.remarks],
+    remarks: [...remarksOn(context, found), ...report.remarks],
   }
 }
 
@@ -77,21 +78,21 @@ async function doubtsAbout(
   mirror: Mirror,
   closed: readonly ClosedTopic[],
   groups: Groups,
-  found: Survey,
+  found: LagSnapshot,
 ): Promise<LateGroup[]> {
-  const { notes } = mirror
-  const { early, lacking, missing, late } = notes.get('groups') ?? NO_GROUPS
+  const { store } = mirror
+  const { early, lacking, missing, late } = store.get('groups') ?? NO_GROUPS
   const starts = await offsetsOf(mirror.target, closed, EARLIEST)
   const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
   // The ends of such a topic say nothing about the output that has arrived.
   const unsure = found.topics.filter(({ id, partitions }) =>
-    partitions.some((_, index) => notes.get('stop', partitionKey(id, index))?.kind === 'diverged'),
+    partitions.some((_, index) => store.get('stop', partitionKey(id, index))?.kind === 'diverged'),
   )
   const ahead = new Set([
     ...early,
-    ...(unsure.length > 0 ? select(groups.offsets, ({ topic }) => ends.has(topic)).keys() : []),
+    ...(unsure.length > 0 ? filterOffsets(groups.offsets, ({ topic }) => ends.has(topic)).keys() : []),
   ])
-  const outside = select(
+  const outside = filterOffsets(
     groups.offsets,
     ({ topic, partition, offset }) =>
       offset < (starts.get(topic)?.[partition] ?? 0) || offset > (ends.get(topic)?.[partition] ?? Infinity),
@@ -113,8 +114,8 @@ async function doubtsAbout(
   ]
 }
 
-function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): string[] {
-  const copiedAtMs = mirror.notes.get('groups')?.copiedAtMs ?? null
+function remarksOn({ mirror, snapshot, chosen, chooses }: CommandContext, found: LagSnapshot): string[] {
+  const copiedAtMs = mirror.store.get('groups')?.copiedAtMs ?? null
   const absent = namesOf(found.topics.filter(({ name, state }) => state === 'waiting' && chooses(name)))
   const stale = namesOf(
     found.topics.filter(
@@ -122,7 +123,7 @@ function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): stri
         !hasEnded(topic) &&
         chooses(topic.name) &&
         topic.partitions.some(
-          ({ completeAtMs }) => completeAtMs < (found.sourceSeenAtMs ?? 0) - 3 * mirror.patienceMs,
+          ({ completeAtMs }) => completeAtMs < (found.sourceSeenAtMs ?? 0) - 3 * mirror.staleAfterMs,
         ),
     ),
   )
@@ -132,7 +133,7 @@ function remarksOn({ mirror, scene, chosen, chooses }: Job, found: Survey): stri
       ? 'No group offsets were copied. Each group begins where its auto.offset.reset says.'
       : `The groups have their offsets of ${new Date(copiedAtMs).toISOString()}, so they process the later records again. A group that is younger has no offsets here.`,
     'Each partition was copied by itself. So one of the last transactions may be whole in one partition and missing in another.',
-    ...(scene.sourceFailure
+    ...(snapshot.sourceFailure
       ? []
       : ['The source still answers. Stop its writers, because their records no longer arrive here.']),
     ...(stale.length > 0

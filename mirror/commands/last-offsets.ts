@@ -2,19 +2,18 @@
 import { partitionName } from '../../client/admin/leaders.ts'
 import type { LateGroup } from '../../common/mirror.ts'
 import { listed, problem } from '../problems.ts'
-import { commitCopies, readGroups } from '../sync/group-offsets.ts'
-import { indexed, select } from '../sync/groups.ts'
+import { commitCopies, filterOffsets, offsetLookup, readGroups } from '../sync/group-offsets.ts'
 import type { Activity } from './activity.ts'
-import { type Job, refuseFor } from './job.ts'
+import { type CommandContext, refuseFor } from './context.ts'
 
 /** Returns the groups that do not get the source's offsets. */
 export async function commitLast(
-  { mirror }: Job,
+  { mirror }: CommandContext,
   { groups }: Activity,
   ends: ReadonlyMap<string, readonly number[]>,
 ): Promise<LateGroup[]> {
   const wanted = new Map(
-    [...select(groups, ({ topic, partition }) => partition < ends.get(topic)!.length)].map(
+    [...filterOffsets(groups, ({ topic, partition }) => partition < ends.get(topic)!.length)].map(
       ([group, offsets]) => [
         group,
         offsets.map((one) => ({
@@ -25,12 +24,12 @@ export async function commitLast(
     ),
   )
   const refusals = await commitOrRefuse(mirror, wanted)
-  const here = indexed(
+  const here = offsetLookup(
     (await readGroups(mirror, mirror.target, { known: refusals.map(({ group }) => group) })).offsets,
   )
   const refused = new Set(refusals.map(({ group }) => group))
   return [
-    ...select(
+    ...filterOffsets(
       groups,
       (one, group) =>
         (refused.has(group) || one.offset > ends.get(one.topic)![one.partition]!) &&
@@ -44,13 +43,13 @@ export async function commitLast(
 
 /** People delete a group to read its topics again. The offset -1 stands for none, and replaces only copied offsets. */
 export async function dropDeleted(
-  { mirror }: Job,
+  { mirror }: CommandContext,
   { groups }: Activity,
   asked: ReadonlySet<string>,
   topics: ReadonlySet<string>,
 ): Promise<string[]> {
-  const theirs = indexed(groups)
-  const stale = select(
+  const theirs = offsetLookup(groups)
+  const stale = filterOffsets(
     (await readGroups(mirror, mirror.target)).offsets,
     (one, group) => asked.has(group) && topics.has(one.topic) && !theirs(group, one),
   )
@@ -65,7 +64,10 @@ export async function dropDeleted(
 }
 
 /** Returns the groups that have run here. */
-async function commitOrRefuse(mirror: Job['mirror'], groups: Activity['groups']): Promise<LateGroup[]> {
+async function commitOrRefuse(
+  mirror: CommandContext['mirror'],
+  groups: Activity['groups'],
+): Promise<LateGroup[]> {
   const refusals = await commitCopies(mirror, groups, 'closing')
   const remedy = 'Repeat the cut-over. To leave the group behind, add it to excludeGroups of the mirror.'
   refuseFor(

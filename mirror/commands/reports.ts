@@ -78,3 +78,10 @@ export interface EndReport extends Report {
     readonly firstOffset: number
   }[]
 }
+
+/** A report that the parts of `check` still add to. */
+export type CheckDraft = {
+  -readonly [Key in keyof CheckReport]: CheckReport[Key] extends readonly (infer Item)[]
+    ? Item[]
+    : CheckReport[Key]
+}

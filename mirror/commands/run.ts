@@ -1,19 +1,21 @@
 /** Runs one command. It needs only Kafka's protocol, so it works on any node. */
 import { ConfigError } from '../../common/properties/config-error.ts'
+import { measureLag } from '../lag.ts'
 import { matcherOf, Mirror } from '../mirror.ts'
-import { listed, stopOf } from '../problems.ts'
+import { listed, toCopyError } from '../problems.ts'
+import { readTopics } from '../read-topics.ts'
 import type { MirrorOptions } from '../settings.ts'
-import { NOT_RUNNING, statusOf, survey } from '../status.ts'
-import { BRIEFLY, look } from '../topics.ts'
+import { NOT_RUNNING, statusOf } from '../status.ts'
+import { SHORT_TIMEOUT } from '../topic-admin.ts'
 import { check } from './check.ts'
+import type { CommandContext } from './context.ts'
 import { cutOver } from './cut-over.ts'
 import { failOver } from './fail-over.ts'
-import type { Job } from './job.ts'
 import type { Command, Progress, Reports } from './reports.ts'
 import { pause, resume } from './steer.ts'
 import { verify } from './verify.ts'
 
-const COMMANDS: { readonly [Name in keyof Reports]: (job: Job) => Promise<Reports[Name]> } = {
+const COMMANDS: { readonly [Name in keyof Reports]: (context: CommandContext) => Promise<Reports[Name]> } = {
   check,
   status,
   verify,
@@ -35,27 +37,27 @@ export async function runCommand<Name extends keyof Reports>(
   // `--keep` must not carry out a change that is already due.
   const mirror = new Mirror(command.keep ? { ...options, delayMs: Infinity } : options)
   try {
-    const scene = await look(mirror, NEEDS_SOURCE.has(command.name) ? {} : BRIEFLY)
-    const names = scene.pairs.map(({ name }) => name)
+    const snapshot = await readTopics(mirror, NEEDS_SOURCE.has(command.name) ? {} : SHORT_TIMEOUT)
+    const names = snapshot.pairs.map(({ name }) => name)
     const unused = patterns?.find((pattern) => !names.some(matcherOf([pattern])))
-    if (unused !== undefined && !(scene.sourceFailure && NEEDS_SOURCE.has(command.name)))
+    if (unused !== undefined && !(snapshot.sourceFailure && NEEDS_SOURCE.has(command.name)))
       throw new ConfigError(
         `No topic of the mirror matches the regular expression ${unused}. Its topics are: ${listed(names) || 'none'}.`,
       )
-    const chosen = scene.pairs.filter(({ name }) => chooses(name))
-    return await COMMANDS[command.name]({ mirror, command, scene, chosen, chooses, progress })
+    const chosen = snapshot.pairs.filter(({ name }) => chooses(name))
+    return await COMMANDS[command.name]({ mirror, command, snapshot, chosen, chooses, progress })
   } finally {
     mirror.close()
   }
 }
 
-async function status({ mirror, scene, chosen }: Job): Promise<Reports['status']> {
-  const found = statusOf(mirror, await survey(mirror, { ...scene, pairs: chosen }))
+async function status({ mirror, snapshot, chosen }: CommandContext): Promise<Reports['status']> {
+  const found = statusOf(mirror, await measureLag(mirror, { ...snapshot, pairs: chosen }))
   if (!found.problems.includes(NOT_RUNNING)) return found
   // A full disk also silences a mirror that runs.
-  const cause = await mirror.notes.probe().then(
+  const cause = await mirror.store.probe().then(
     () => NOT_RUNNING,
-    (error: unknown) => stopOf(error).problem,
+    (error: unknown) => toCopyError(error).problem,
   )
   return { ...found, problems: found.problems.map((one) => (one === NOT_RUNNING ? cause : one)) }
 }

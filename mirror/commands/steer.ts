@@ -2,23 +2,26 @@
 import { LATEST } from '../../client/admin/offsets.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { shellWord } from '../../diagnosis/words.ts'
-import { type Entry, postponed } from '../notes.ts'
+import { measureLag } from '../lag.ts'
+import { type NoteUpdate, postponed } from '../notes.ts'
 import { command as commandText, listed } from '../problems.ts'
-import { heldChanges, runningNodes, survey } from '../status.ts'
-import { hasEnded, isLinked, isMirrored, offsetsOf, standstillAfter } from '../topics.ts'
-import { type Job, namesOf, setState } from './job.ts'
+import { heldChanges, runningNodes } from '../status.ts'
+import { offsetsOf } from '../topic-admin.ts'
+import { standstillAfter } from '../topic-problems.ts'
+import { hasEnded, isLinked, isMirrored, namesOf } from '../topics.ts'
+import { type CommandContext, setState } from './context.ts'
 import { learnChanges, refuseHeld } from './keep.ts'
 import { recopy } from './recopy.ts'
 import type { SteerReport } from './reports.ts'
 
-export async function pause({ mirror, command, scene, chosen }: Job): Promise<SteerReport> {
+export async function pause({ mirror, command, snapshot, chosen }: CommandContext): Promise<SteerReport> {
   const topics = namesOf(chosen.filter(({ state }) => state === 'copying' || state === 'paused'))
   const problems = await setState(mirror, topics, 'paused')
   // A full disk is a reason to pause, and it refuses notes.
-  await mirror.notes
+  await mirror.store
     .write(
-      ['survey', '', await survey(mirror, scene)],
-      ...(command.topics ? [] : standstillAfter(mirror, scene, topics, 'pause')),
+      ['survey', '', await measureLag(mirror, snapshot)],
+      ...(command.topics ? [] : standstillAfter(mirror, snapshot, topics, 'pause')),
     )
     .catch(() => {})
   return {
@@ -31,24 +34,25 @@ export async function pause({ mirror, command, scene, chosen }: Job): Promise<St
   }
 }
 
-export async function resume(job: Job): Promise<SteerReport> {
-  const { mirror, command, scene, chosen } = job
+export async function resume(context: CommandContext): Promise<SteerReport> {
+  const { mirror, command, snapshot, chosen } = context
   if (command.recopy && !command.topics?.length)
     throw new ConfigError('--recopy deletes topics here, so it needs --topics.')
-  if (scene.sourceFailure && (command.recopy || command.acceptLoss))
-    return { topics: [], problems: [scene.sourceFailure.problem], remarks: [] }
-  if (command.recopy) return recopy(job)
+  if (snapshot.sourceFailure && (command.recopy || command.acceptLoss))
+    return { topics: [], problems: [snapshot.sourceFailure.problem], remarks: [] }
+  if (command.recopy) return recopy(context)
   const topics = namesOf(chosen.filter(isMirrored))
-  if (command.acceptLoss) await acceptLoss(job)
-  const unseen = command.keep ? await learnChanges(job) : []
+  if (command.acceptLoss) await acceptLoss(context)
+  const unseen = command.keep ? await learnChanges(context) : []
   const held = heldChanges(mirror, new Set(topics)).map(({ what }) => what)
-  const problems = command.keep ? await refuseHeld(job, topics) : []
-  await restartDelays(job)
+  const problems = command.keep ? await refuseHeld(context, topics) : []
+  await restartDelays(context)
   if (!command.topics || chosen.some(({ state }) => state === 'waiting' || state === 'closing'))
-    await mirror.notes.write(['standstill', '', null])
+    await mirror.store.write(['standstill', '', null])
   problems.push(...(await setState(mirror, topics, 'copying')))
   const still = new Set(heldChanges(mirror, new Set(topics)).map(({ what }) => what))
-  if (problems.length === 0) await mirror.notes.write(...topics.map((name): Entry => ['ended', name, null]))
+  if (problems.length === 0)
+    await mirror.store.write(...topics.map((name): NoteUpdate => ['ended', name, null]))
   const lasting = new Set(command.acceptLoss ? ['diverged'] : ['diverged', 'overtaken', 'missed-tombstones'])
   const stops = [...runningNodes(mirror).values()]
     .flatMap((node) => node.problems)
@@ -69,7 +73,7 @@ export async function resume(job: Job): Promise<SteerReport> {
 }
 
 /** The loss reaches up to the source's present ends. A topic without lag has none. */
-async function acceptLoss({ mirror: { source, target, notes }, chosen }: Job): Promise<void> {
+async function acceptLoss({ mirror: { source, target, store }, chosen }: CommandContext): Promise<void> {
   const linked = chosen.filter(isLinked)
   const theirs = await offsetsOf(
     source,
@@ -81,18 +85,18 @@ async function acceptLoss({ mirror: { source, target, notes }, chosen }: Job): P
     linked.map((pair) => pair.ours),
     LATEST,
   )
-  const entries = linked.flatMap(({ name, ours: { id } }): Entry[] => {
+  const entries = linked.flatMap(({ name, ours: { id } }): NoteUpdate[] => {
     const ends = theirs.get(name)!.map((end) => end ?? 0)
     return ends.some((end, index) => end > (ours.get(name)![index] ?? 0)) ? [['accepted', id, ends]] : []
   })
-  await notes.write(...entries)
+  await store.write(...entries)
 }
 
 /** The service does this too, but it may not have run during the pause. */
-function restartDelays({ mirror: { notes, clock }, chosen }: Job): Promise<void> {
-  return notes.change(() =>
-    chosen.flatMap(({ name, state }): Entry[] => {
-      const note = notes.get('topic', name)
+function restartDelays({ mirror: { store, clock }, chosen }: CommandContext): Promise<void> {
+  return store.change(() =>
+    chosen.flatMap(({ name, state }): NoteUpdate[] => {
+      const note = store.get('topic', name)
       return note && state !== 'copying' ? [['topic', name, postponed(note, clock.now())]] : []
     }),
   )

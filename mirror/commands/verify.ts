@@ -18,18 +18,20 @@ import { partitionKey } from '../notes.ts'
 import {
   atSource,
   command,
+  CopyError,
   distinct,
   diverged,
   isError,
   keepOrRecopy,
   listed,
   problem,
-  Stop,
 } from '../problems.ts'
 import { fetchOne, type Leadership, offsetAt, withLeader } from '../requests.ts'
-import { hasEnded, lateWrites, lostCopy, offsetsOf, type Pair, partitionsOf } from '../topics.ts'
+import { offsetsOf } from '../topic-admin.ts'
+import { lateWrites, lostCopy } from '../topic-problems.ts'
+import { hasEnded, partitionsOf, type TopicPair } from '../topics.ts'
+import type { CommandContext } from './context.ts'
 import { ACCEPTED_LOSS, unfinished, withAcceptedLoss } from './ending.ts'
-import type { Job } from './job.ts'
 import type { VerifyReport } from './reports.ts'
 
 const FETCH_BYTES = 2 * 2 ** 20
@@ -37,9 +39,9 @@ const AT_ONCE = 4
 const MAX_LONE_KEYS = 500_000
 const PROGRESS_MS = 5000
 
-export async function verify({ mirror, scene, chosen, progress }: Job): Promise<VerifyReport> {
-  if (scene.sourceFailure) return { topics: [], problems: [scene.sourceFailure.problem], remarks: [] }
-  const { clock, notes } = mirror
+export async function verify({ mirror, snapshot, chosen, progress }: CommandContext): Promise<VerifyReport> {
+  if (snapshot.sourceFailure) return { topics: [], problems: [snapshot.sourceFailure.problem], remarks: [] }
+  const { clock, store } = mirror
   const ends = await offsetsOf(
     mirror.source,
     chosen.flatMap(({ theirs }) => theirs ?? []),
@@ -51,17 +53,19 @@ export async function verify({ mirror, scene, chosen, progress }: Job): Promise<
       lostCopy(mirror, pair) ??
       (pair.state === 'waiting' ? notCopied(pair.name) : lateWrites(mirror, pair, ends)),
   )
-  const isGone = (pair: Pair): boolean =>
+  const isGone = (pair: TopicPair): boolean =>
     hasEnded(pair) &&
-    (pair.ours?.id !== notes.get('ended', pair.name)?.id ||
-      pair.theirs?.source !== notes.get('ended', pair.name)?.source)
+    (pair.ours?.id !== store.get('ended', pair.name)?.id ||
+      pair.theirs?.source !== store.get('ended', pair.name)?.source)
   const pairs = chosen.filter((pair) => !pair.problem && pair.state !== 'waiting' && !isGone(pair))
   const topics = new Map(pairs.map(({ name }) => [name, { name, records: 0, lag: 0 }]))
-  const places = pairs.flatMap((pair) => partitionsOf(pair.theirs!).map((place) => ({ pair, place })))
+  const places = pairs.flatMap((pair) =>
+    partitionsOf(pair.theirs!).map((topicPartition) => ({ pair, topicPartition })),
+  )
   const [shorter, crowded] = [[] as string[], [] as string[]]
   const rate = new ByteRate(clock, () => mirror.settings.maxBytesPerSecond)
   let [done, records, toldAtMs] = [0, 0, clock.monotonicMs()]
-  await atOnce(AT_ONCE, places, async ({ pair, place }) => {
+  await atOnce(AT_ONCE, places, async ({ pair, topicPartition }) => {
     const sums = topics.get(pair.name)!
     const count = (more: number): void => {
       sums.records += more
@@ -74,10 +78,12 @@ export async function verify({ mirror, scene, chosen, progress }: Job): Promise<
     }
     try {
       const found =
-        place.partition < pair.ours!.partitions ? await compare(mirror, pair, place, rate, count) : undefined
-      sums.lag += Math.max(0, (ends.get(pair.name)![place.partition] ?? 0) - (found?.end ?? 0))
-      if (found?.isShorter) shorter.push(partitionName(place))
-      if (found?.isCrowded) crowded.push(partitionName(place))
+        topicPartition.partition < pair.ours!.partitions
+          ? await compare(mirror, pair, topicPartition, rate, count)
+          : undefined
+      sums.lag += Math.max(0, (ends.get(pair.name)![topicPartition.partition] ?? 0) - (found?.end ?? 0))
+      if (found?.isShorter) shorter.push(partitionName(topicPartition))
+      if (found?.isCrowded) crowded.push(partitionName(topicPartition))
     } catch (error) {
       problems.push(unfinished(error, pair.name))
     }
@@ -102,30 +108,30 @@ export async function verify({ mirror, scene, chosen, progress }: Job): Promise<
   }
 }
 
-/** Throws a Stop at the first difference. */
+/** Throws a CopyError at the first difference. */
 async function compare(
   mirror: Mirror,
-  pair: Pair,
-  place: TopicPartition,
+  pair: TopicPair,
+  topicPartition: TopicPartition,
   rate: ByteRate,
   count: (records: number) => void,
 ) {
-  const { source, target, notes, signal } = mirror
+  const { source, target, store, signal } = mirror
   const at =
     (cluster: Cluster, id: string) =>
     <T>(work: (from: Leadership) => Promise<T>): Promise<T> => {
-      const call = withLeader(cluster, place, work, id)
-      return cluster === source ? atSource(call, place) : call
+      const call = withLeader(cluster, topicPartition, work, id)
+      return cluster === source ? atSource(call, topicPartition) : call
     }
   const ours = new Reader(at(target, pair.ours!.id), async (records) => splitBatches(records))
   const theirs = new Reader(at(source, pair.theirs!.id), (records) =>
-    rate.take(records.length, signal).then(() => takeBatches(place, records)),
+    rate.take(records.length, signal).then(() => takeBatches(topicPartition, records)),
   )
   await ours.findBounds()
   await theirs.findBounds()
-  const end = hasEnded(pair) ? (notes.get('ended', pair.name)!.ends[place.partition] ?? 0) : ours.end
-  if (theirs.end < end) throw new Stop(diverged(place, theirs.end))
-  const lone = (notes.get('topic', pair.name)?.wasCompacted ?? true) ? new LoneRecords() : undefined
+  const end = hasEnded(pair) ? (store.get('ended', pair.name)!.ends[topicPartition.partition] ?? 0) : ours.end
+  if (theirs.end < end) throw new CopyError(diverged(topicPartition, theirs.end))
+  const lone = (store.get('topic', pair.name)?.wasCompacted ?? true) ? new LoneRecords() : undefined
   for (let offset = 0; ;) {
     offset = Math.max(offset, ours.start, theirs.start)
     const [here, there] = await Promise.all([ours.batchAt(offset, end), theirs.batchAt(offset, end)])
@@ -140,7 +146,7 @@ async function compare(
     )
     const isEqual = second !== undefined && areEqual(first, second)
     if (!isEqual && (lone === undefined || (second && !haveOneOrigin(first, second))))
-      throw new Stop(diverged(place, first.baseOffset))
+      throw new CopyError(diverged(topicPartition, first.baseOffset))
     if (!isEqual || lone?.first !== undefined) lone?.take(first, second)
     if (second && !first.isControl)
       count(Math.min(first.recordCount, second.recordCount, first.lastOffset + 1 - offset))
@@ -157,12 +163,12 @@ async function compare(
       lone!.take(batch, batch)
   }
   if (lone?.first !== undefined) {
-    const what = `Only one cluster has the record at offset ${lone.first} of ${partitionName(place)}, and no later record has its key.`
-    throw new Stop(problem('diverged', place, what, keepOrRecopy(place.topic)))
+    const what = `Only one cluster has the record at offset ${lone.first} of ${partitionName(topicPartition)}, and no later record has its key.`
+    throw new CopyError(problem('diverged', topicPartition, what, keepOrRecopy(topicPartition.topic)))
   }
-  const key = partitionKey(pair.ours!.id, place.partition)
-  const coversGaps = (): boolean => (notes.get('gaps', key)?.end ?? Infinity) <= end
-  if (coversGaps() && !lone?.isCrowded) await notes.change(() => (coversGaps() ? [['gaps', key, null]] : []))
+  const key = partitionKey(pair.ours!.id, topicPartition.partition)
+  const coversGaps = (): boolean => (store.get('gaps', key)?.end ?? Infinity) <= end
+  if (coversGaps() && !lone?.isCrowded) await store.change(() => (coversGaps() ? [['gaps', key, null]] : []))
   return { end, isShorter: ours.start > theirs.start, isCrowded: lone?.isCrowded }
 }
 

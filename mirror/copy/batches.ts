@@ -15,7 +15,7 @@ import {
 } from '../../common/protocol/record-batch.ts'
 import { decodeRecords, withHeader } from '../../common/protocol/record-codec.ts'
 import { formatBytes } from '../../common/units.ts'
-import { command, problem, Stop } from '../problems.ts'
+import { command, CopyError, problem } from '../problems.ts'
 
 export const MAX_BATCH_BYTES = 64 * 2 ** 20
 /** All message formats have their number before this byte. */
@@ -26,15 +26,16 @@ const PRODUCER_ID_BITS = 52
 
 /**
  * Returns the whole batches of a fetch up to the first bad one, and gives them our producer ids in place. They must begin at `end`
- * or later. Throws a Stop if the first batch is bad.
+ * or later. Throws a CopyError if the first batch is bad.
  */
-export function takeBatches(place: TopicPartition, records: Buffer, end = 0): BatchView[] {
+export function takeBatches(topicPartition: TopicPartition, records: Buffer, end = 0): BatchView[] {
   const batches: BatchView[] = []
   for (let [position, next] = [0, end]; position < records.length;) {
     const batch = new BatchView(records, position)
     const flaw = flawOf(batch, next)
     if (flaw !== undefined && batches.length > 0) break
-    if (flaw !== undefined) throw badBatch(place, records.length < AFTER_MAGIC ? end : batch.baseOffset, flaw)
+    if (flaw !== undefined)
+      throw badBatch(topicPartition, records.length < AFTER_MAGIC ? end : batch.baseOffset, flaw)
     if (batch.producerId >= 0) {
       const id = BigInt.asUintN(PRODUCER_ID_BITS, records.readBigInt64BE(position + PRODUCER_ID_AT))
       batch.setProducerId(COPIED_PRODUCERS + Number(id))
@@ -102,11 +103,11 @@ function flawOf(batch: BatchView, end: number): string | undefined {
   return headerProblem(batch) ?? whyNotCopyable(batch, end)
 }
 
-function badBatch(place: TopicPartition, offset: number, flaw: string): Stop {
-  const what = `The mirror cannot copy the batch at offset ${offset} of ${partitionName(place)}: ${flaw}.`
+function badBatch(topicPartition: TopicPartition, offset: number, flaw: string): CopyError {
+  const what = `The mirror cannot copy the batch at offset ${offset} of ${partitionName(topicPartition)}: ${flaw}.`
   const first = flaw.includes('message format')
     ? 'Set message.format.version=2.8 for the topic at the source. MirrorMaker can copy the old records, with new offsets.'
     : 'If the batch is damaged, let another replica lead the partition at the source.'
-  const remedy = `${first} To go on without the batch, remove it at the source with kafka-delete-records, and run: ${command('resume --accept-loss', place.topic)}`
-  return new Stop(problem('bad-batch', place, what, remedy))
+  const remedy = `${first} To go on without the batch, remove it at the source with kafka-delete-records, and run: ${command('resume --accept-loss', topicPartition.topic)}`
+  return new CopyError(problem('bad-batch', topicPartition, what, remedy))
 }

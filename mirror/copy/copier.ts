@@ -8,9 +8,9 @@ import { atOnce } from '../../common/runtime/at-once.ts'
 import { ByteRate } from '../../common/runtime/byte-rate.ts'
 import { countGarbage } from '../../common/runtime/minor-gc.ts'
 import type { Mirror } from '../mirror.ts'
-import { atSource, stopOf } from '../problems.ts'
+import { atSource, toCopyError } from '../problems.ts'
 import { appendAll, fetchAll } from '../requests.ts'
-import { type Linked, partitionsOf } from '../topics.ts'
+import { type LinkedPair, partitionsOf } from '../topics.ts'
 import { PartitionCopy } from './partition-copy.ts'
 
 /** One lane fetches while the other appends. */
@@ -39,17 +39,17 @@ export class Copier {
   }
 
   /** Copies these topics from now on, as far as `isOurs` accepts the broker that leads a partition here. */
-  assign(pairs: readonly Linked[], isOurs: (broker: number) => boolean): void {
+  assign(pairs: readonly LinkedPair[], isOurs: (broker: number) => boolean): void {
     const { source, target } = this.#mirror
-    const leaderAt = (cluster: typeof source, place: TopicPartition): number =>
-      cluster.leaderOf(place)?.nodeId ?? -1
+    const leaderAt = (cluster: typeof source, topicPartition: TopicPartition): number =>
+      cluster.leaderOf(topicPartition)?.nodeId ?? -1
     const [wanted, begun] = [new Set<string>(), new Set(this.#lanes.keys())]
     for (const pair of pairs)
-      for (const place of partitionsOf(pair.ours).filter((one) => isOurs(leaderAt(target, one)))) {
-        const name = `${leaderAt(source, place)} ${leaderAt(target, place)} ${(place.partition + pair.name.length) % LANES_PER_ROUTE}`
-        const key = `${name} ${pair.ours.id} ${pair.theirs.id} ${place.partition}`
+      for (const topicPartition of partitionsOf(pair.ours).filter((one) => isOurs(leaderAt(target, one)))) {
+        const name = `${leaderAt(source, topicPartition)} ${leaderAt(target, topicPartition)} ${(topicPartition.partition + pair.name.length) % LANES_PER_ROUTE}`
+        const key = `${name} ${pair.ours.id} ${pair.theirs.id} ${topicPartition.partition}`
         const lane = this.#lanes.get(name) ?? new Map<string, PartitionCopy>()
-        if (!lane.has(key)) lane.set(key, new PartitionCopy(this.#mirror, pair, place.partition))
+        if (!lane.has(key)) lane.set(key, new PartitionCopy(this.#mirror, pair, topicPartition.partition))
         this.#lanes.set(name, lane)
         wanted.add(key)
       }
@@ -66,7 +66,7 @@ export class Copier {
       const due = [...lane.values()].filter(({ position, retryAtMs }) => !position && retryAtMs <= nowMs)
       due.sort((one, other) => one.retryAtMs - other.retryAtMs)
       await atOnce(LOCATED.atOnce, due.slice(0, LOCATED.inOneRound), (copy) =>
-        copy.locate(name).catch((error: unknown) => this.#fail(copy, error, copy.place)),
+        copy.locate(name).catch((error: unknown) => this.#fail(copy, error, copy.topicPartition)),
       )
       // A broker that has closed its connection may have lost records since.
       for (const copy of lane.values())
@@ -104,7 +104,7 @@ export class Copier {
       if (fetched.records.length > 0 && lane.delete(key)) lane.set(key, copy)
       const append = await copy
         .take(fetched, askedAtMs)
-        .catch((error: unknown) => this.#fail(copy, error, copy.place))
+        .catch((error: unknown) => this.#fail(copy, error, copy.topicPartition))
       if (append) appends.push({ ...append, copy, isBehind: append.newEnd < fetched.highWatermark })
     }
     if (appends.length === 0) return false
@@ -114,12 +114,12 @@ export class Copier {
     const errors = await appendAll(appends, 'copying')
     for (const [index, { copy, newEnd }] of appends.entries()) {
       if (errors[index] === undefined) copy.advanceTo(newEnd)
-      else this.#fail(copy, errors[index], copy.place)
+      else this.#fail(copy, errors[index], copy.topicPartition)
     }
     return appends.some(({ isBehind }) => isBehind)
   }
 
-  #fail(copy: PartitionCopy, error: unknown, place?: TopicPartition): void {
-    if (!this.#mirror.signal.aborted) copy.fail(stopOf(error, place))
+  #fail(copy: PartitionCopy, error: unknown, topicPartition?: TopicPartition): void {
+    if (!this.#mirror.signal.aborted) copy.fail(toCopyError(error, topicPartition))
   }
 }

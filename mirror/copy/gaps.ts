@@ -5,47 +5,48 @@
 import type { TopicPartition } from '../../client/cluster.ts'
 import { allChecked } from '../../client/errors.ts'
 import type { Mirror } from '../mirror.ts'
-import { describes, type Notes, partitionKey, type SurveyedPartition } from '../notes.ts'
+import { describes, partitionKey, type PartitionLag } from '../notes.ts'
 import { atSource, command, listed } from '../problems.ts'
+import type { MirrorStore } from '../store.ts'
 import { wantedSettings } from '../sync/settings.ts'
-import { settingsOf } from '../sync/topics.ts'
+import { settingsOf } from '../topic-admin.ts'
 
 export class Gaps {
-  /** The copy had all records of the source at this time and with this end. The survey learns it later. */
+  /** The copy had all records of the source at this time and with this end. The stored lag shows it later. */
   complete = { completeAtMs: 0, completeEnd: 0 }
   readonly #mirror: Mirror
-  readonly #place: TopicPartition
+  readonly #topicPartition: TopicPartition
   readonly #topicId: string
   #read = { atMs: -Infinity, settings: {} as Record<string, string> }
 
-  constructor(mirror: Mirror, place: TopicPartition, topicId: string) {
+  constructor(mirror: Mirror, topicPartition: TopicPartition, topicId: string) {
     this.#mirror = mirror
-    this.#place = place
+    this.#topicPartition = topicPartition
     this.#topicId = topicId
   }
 
   /** Whether the copy may cross a gap after its `end`. If the answer rests on settings of the past, a note asks for `verify`. */
-  async mayCross(end: number, sourceEnd: number, surveyed: SurveyedPartition | undefined): Promise<boolean> {
-    const { notes, clock, patienceMs } = this.#mirror
-    const note = notes.get('topic', this.#place.topic)
+  async mayCross(end: number, sourceEnd: number, measured: PartitionLag | undefined): Promise<boolean> {
+    const { store, clock, staleAfterMs } = this.#mirror
+    const note = store.get('topic', this.#topicPartition.topic)
     const noted = describes(note, this.#topicId)
-      ? [surveyed ?? { completeAtMs: note!.sinceMs, completeEnd: 0 }]
+      ? [measured ?? { completeAtMs: note!.sinceMs, completeEnd: 0 }]
       : []
     const completeAtMs = Math.max(
       ...[this.complete, ...noted].map((one) => (one.completeEnd <= end ? one.completeAtMs : 0)),
     )
-    const keptMs = Math.min(note?.tombstonesMs ?? Infinity, await this.#keptMs(surveyed?.isFirstCopy ?? true))
+    const keptMs = Math.min(note?.tombstonesMs ?? Infinity, await this.#keptMs(measured?.isFirstCopy ?? true))
     const behindMs = clock.now() - completeAtMs
     if (behindMs > keptMs || completeAtMs < (note?.tombstonesFromMs ?? 0)) return false
-    if (behindMs > patienceMs) await this.askForVerify(end, sourceEnd)
+    if (behindMs > staleAfterMs) await this.askForVerify(end, sourceEnd)
     return true
   }
 
   /** Notes the offsets up to `end`, unless the note already covers `offset`. */
   async askForVerify(offset: number, end: number): Promise<void> {
-    const { notes } = this.#mirror
-    const key = partitionKey(this.#topicId, this.#place.partition)
-    if ((notes.get('gaps', key)?.end ?? 0) <= offset) await notes.write(['gaps', key, { end }])
+    const { store } = this.#mirror
+    const key = partitionKey(this.#topicId, this.#topicPartition.partition)
+    if ((store.get('gaps', key)?.end ?? 0) <= offset) await store.write(['gaps', key, { end }])
   }
 
   /** Asks the source, because the topic's note may be from before an outage of the mirror. */
@@ -53,8 +54,11 @@ export class Gaps {
     const { source, clock, settings } = this.#mirror
     const atMs = clock.monotonicMs()
     if (atMs - this.#read.atMs > settings.intervalMs) {
-      const asked = settingsOf(source, [{ name: this.#place.topic }]).then(allChecked)
-      this.#read = { atMs, settings: wantedSettings((await atSource(asked, this.#place))[0]!.entries) }
+      const asked = settingsOf(source, [{ name: this.#topicPartition.topic }]).then(allChecked)
+      this.#read = {
+        atMs,
+        settings: wantedSettings((await atSource(asked, this.#topicPartition))[0]!.entries),
+      }
     }
     const { 'cleanup.policy': policy, 'delete.retention.ms': keptMs = Infinity } = this.#read.settings
     // After the first copy, a gap proves that the source has compacted, whatever its policy is now.
@@ -63,8 +67,11 @@ export class Gaps {
 }
 
 /** The remark about the topics that have crossed gaps since their last `verify`. `id` is a topic's id here. */
-export function unverifiedGaps(notes: Notes, topics: readonly { name: string; id: string }[]): string[] {
-  const keys = notes.all('gaps').map(([key]) => key)
+export function unverifiedGaps(
+  store: MirrorStore,
+  topics: readonly { name: string; id: string }[],
+): string[] {
+  const keys = store.all('gaps').map(([key]) => key)
   const names = topics.flatMap(({ name, id }) => (id && keys.some((key) => key.startsWith(id)) ? name : []))
   if (names.length === 0) return []
   return [

@@ -7,11 +7,12 @@ import { DescribeProducers } from '../../common/protocol/apis/describe-producers
 import { OffsetForLeaderEpoch } from '../../common/protocol/apis/offset-for-leader-epoch.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { type BatchView, splitBatches } from '../../common/protocol/record-batch.ts'
-import type { Notes } from '../notes.ts'
 import { isError } from '../problems.ts'
 import { fetchOne, type Leadership, offsetAt } from '../requests.ts'
+import type { MirrorStore } from '../store.ts'
 import { areEqual, haveOneOrigin, takeBatches } from './batches.ts'
 
+/** A log's end offset and last batch. */
 export interface Tail {
   readonly end: number
   /** Undefined if retention has removed it. */
@@ -29,23 +30,23 @@ export async function tailOf(ours: Leadership): Promise<Tail> {
 
 /** Whether the source's log continues ours. Also returns its log start offset. `key` names the partition in the notes. */
 export async function continuation(
-  notes: Notes,
+  store: MirrorStore,
   key: string,
   theirs: Leadership,
   tail: Tail,
 ): Promise<{ continues: boolean; start: number; match: Match }> {
-  const found = await matchAt(theirs, tail, notes.get('topic', theirs.topic)?.wasCompacted ?? true)
+  const found = await matchAt(theirs, tail, store.get('topic', theirs.topic)?.wasCompacted ?? true)
   if (found.match === 'equal' || found.match === 'different')
     return { ...found, continues: found.match === 'equal' }
-  const stop = notes.get('stop', key)
+  const stop = store.get('stop', key)
   if (stop?.end === tail.end && stop.kind !== 'missed-tombstones') return { ...found, continues: false }
   const isCut = async (): Promise<boolean> =>
-    (await endOfEpoch(theirs, notes.get('epoch', key)?.epoch)) < tail.end
+    (await endOfEpoch(theirs, store.get('epoch', key)?.epoch)) < tail.end
   // Another node may just have copied in a later epoch.
-  return { ...found, continues: !((await isCut()) && (await notes.refresh().then(isCut))) }
+  return { ...found, continues: !((await isCut()) && (await store.refresh().then(isCut))) }
 }
 
-/** Where the source's next leader began. Infinity if that is not known. */
+/** The end offset of a leader epoch at the source, as a follower asks for it. Infinity if it is not known. */
 async function endOfEpoch(
   { connection, topic, partition, epoch }: Leadership,
   leaderEpoch = epoch,

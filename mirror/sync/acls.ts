@@ -6,8 +6,8 @@ import { type Acl, ANY_ACL } from '../../common/protocol/acl-codes.ts'
 import { counted } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
 import type { CopiedAcl } from '../notes.ts'
-import { isError, listed, problem, sourceStop, Stop } from '../problems.ts'
-import { isMirrored, type Pair, type Scene } from '../topics.ts'
+import { CopyError, isError, listed, problem, sourceError } from '../problems.ts'
+import { isMirrored, type TopicPair, type TopicSnapshot } from '../topics.ts'
 
 const AT_ONCE = 500
 /** Provisioning gives these users their rights. */
@@ -100,10 +100,10 @@ export async function sourceAcls({ source, settings }: Mirror): Promise<Acl[]> {
   try {
     return (settings.acls && (await aclsOf(source))) || []
   } catch (error) {
-    if (!isError(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw sourceStop(error)
+    if (!isError(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw sourceError(error)
     const remedy =
       "Give the mirror's user Describe on the cluster at the source, or set acls: false for the mirror."
-    throw new Stop(problem('forbidden', {}, 'The source refuses to show its ACLs.', remedy))
+    throw new CopyError(problem('forbidden', {}, 'The source refuses to show its ACLs.', remedy))
   }
 }
 
@@ -112,9 +112,9 @@ export function withoutAuthorizer(count: number): string {
 }
 
 /** Returns remarks. An ACL goes only after the delay, because operators revoke rights at the source to stop its writers. */
-export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<string[]> {
-  const { target, notes, clock, settings, logger } = mirror
-  const namesOf = (fits: (pair: Pair) => unknown): string[] => pairs.filter(fits).map(({ name }) => name)
+export async function syncAcls(mirror: Mirror, { pairs, own }: TopicSnapshot): Promise<string[]> {
+  const { target, store, clock, settings, logger } = mirror
+  const namesOf = (fits: (pair: TopicPair) => unknown): string[] => pairs.filter(fits).map(({ name }) => name)
   const mirrored = namesOf(isMirrored)
   if (!settings.acls || mirrored.length === 0) return []
   const theirs = await sourceAcls(mirror)
@@ -132,7 +132,7 @@ export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<s
   // Clients that have moved here keep their rights, whatever the source does.
   const hasMoved = concerning(
     found,
-    notes
+    store
       .all('ended')
       .map(([name]) => name)
       .filter((name) => !mirrored.includes(name)),
@@ -143,8 +143,8 @@ export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<s
   )
   const nowMs = clock.now()
   const note = (added: readonly Acl[]): Promise<void> =>
-    notes.change(() => {
-      const former = (notes.get('acls') ?? []).filter(({ acl }) => present.has(aclText(acl)) || isWanted(acl))
+    store.change(() => {
+      const former = (store.get('acls') ?? []).filter(({ acl }) => present.has(aclText(acl)) || isWanted(acl))
       const all = new Map(
         [...added.map((acl): CopiedAcl => ({ acl })), ...former].map((one) => [aclText(one.acl), one]),
       )
@@ -163,7 +163,7 @@ export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<s
     })
 
   const created = new Set(
-    notes.get('acls')?.flatMap(({ acl, wasCreated }) => (wasCreated ? aclText(acl) : [])),
+    store.get('acls')?.flatMap(({ acl, wasCreated }) => (wasCreated ? aclText(acl) : [])),
   )
   const absent = [...wanted.values()].filter((acl) => !present.has(aclText(acl)))
   const lateDenials = absent.filter(
@@ -181,7 +181,7 @@ export async function syncAcls(mirror: Mirror, { pairs, own }: Scene): Promise<s
     await createAcls(target, missing.slice(from, from + AT_ONCE))
   for (const acl of missing) present.add(aclText(acl))
   // A denial goes a round after the revoked rights that it limits.
-  const revoked = notes.get('acls')!.filter(({ goneSinceMs }) => goneSinceMs !== undefined)
+  const revoked = store.get('acls')!.filter(({ goneSinceMs }) => goneSinceMs !== undefined)
   const due = revoked
     .flatMap(({ acl, goneSinceMs }) => (goneSinceMs! + settings.delayMs <= nowMs ? acl : []))
     .filter((acl) => !isPaused(acl) && !revoked.some((right) => limits(acl, right.acl)))

@@ -1,7 +1,7 @@
 /** Reads the offsets of all groups of a cluster, and commits copies of them here. */
 import { askCoordinator, forEachKey } from '../../client/admin/coordinators.ts'
 import { type alterGroupOffsets, listGroupOffsets } from '../../client/admin/groups.ts'
-import { byTopic } from '../../client/admin/leaders.ts'
+import { byTopic, partitionName } from '../../client/admin/leaders.ts'
 import { type FetchedOffsets, fetchOffsetsOfGroups } from '../../client/admin/many-groups.ts'
 import type { Cluster, RetryOptions, TopicPartition } from '../../client/cluster.ts'
 import { checked, errorOf } from '../../client/errors.ts'
@@ -11,7 +11,7 @@ import { OffsetCommit } from '../../common/protocol/apis/offset-commit.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { shellWord } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
-import { atSource, isError, problem, Stop, toolHere } from '../problems.ts'
+import { atSource, CopyError, isError, problem, toolHere } from '../problems.ts'
 import { mustTakeCopies } from '../requests.ts'
 import { aclsOf } from './acls.ts'
 
@@ -19,7 +19,7 @@ const GROUPS_AT_ONCE = 200
 /** Workers, registries and share groups commit no offsets. */
 const WITHOUT_OFFSETS = new Set(['connect', 'sr', 'share'])
 const OFFSETS_TOPIC = '__consumer_offsets'
-/** Their hashes follow each other, so they reach each coordinator of up to 94 partitions. Kafka's default is 50. */
+/** Group ids with consecutive hashes. They reach every coordinator if the offsets topic has up to 94 partitions (default: 50). */
 const PROBES = Array.from(
   { length: 94 },
   (_, index) => `brokerkit-any-group${String.fromCodePoint(33 + index)}`,
@@ -41,7 +41,10 @@ export interface Groups {
   readonly unlisted: KafkaError | undefined
 }
 
-/** No broker lists a group while its coordinator changes. So this also asks for the `known` groups. */
+/**
+ * Reads the committed offsets of all mirrored groups. ListGroups omits a group while its coordinator moves, so the `known`
+ * groups are also fetched by name.
+ */
 export async function readGroups(
   mirror: Mirror,
   cluster: Cluster,
@@ -52,10 +55,12 @@ export async function readGroups(
 ): Promise<Groups> {
   const [offsets, failures] = [new Map<string, GroupOffset[]>(), new Map<string, KafkaError>()]
   const [ids, active] = [new Set(known), new Set<string>()]
-  const [store] = (await cluster.metadata([OFFSETS_TOPIC])).topics
+  const [offsetsTopic] = (await cluster.metadata([OFFSETS_TOPIC])).topics
   // An answer about named topics may also list brokers that have just left.
   const { brokers } = await cluster.metadata([])
-  const offline = store!.partitions.find(({ leaderId }) => !brokers.some(({ nodeId }) => nodeId === leaderId))
+  const offline = offsetsTopic!.partitions.find(
+    ({ leaderId }) => !brokers.some(({ nodeId }) => nodeId === leaderId),
+  )
   let unlisted =
     offline &&
     new KafkaError(
@@ -118,7 +123,7 @@ export async function mustSeeAllGroups({ source, settings }: Mirror): Promise<vo
   if (!(await isRefused(listGroupOffsets(source, 'brokerkit-any-group')))) return
   const remedy =
     "Give the mirror's user Describe on all groups at the source. Or list the groups that it may describe under groups of the mirror."
-  throw new Stop(
+  throw new CopyError(
     problem(
       'forbidden',
       {},
@@ -209,7 +214,28 @@ function refusalOf(group: string, error: KafkaError): Refusal {
 }
 
 /** Thousands of groups may wait for the same broker. So they share the time for their retries. */
-function deadline({ clock, patienceMs }: Mirror): () => { timeoutMs: number } {
-  const endMs = clock.monotonicMs() + patienceMs
+function deadline({ clock, staleAfterMs }: Mirror): () => { timeoutMs: number } {
+  const endMs = clock.monotonicMs() + staleAfterMs
   return () => ({ timeoutMs: Math.ceil(Math.max(1000, endMs - clock.monotonicMs())) })
+}
+
+export type ByGroup = ReadonlyMap<string, readonly GroupOffset[]>
+
+/** Leaves out the groups that keep no offset. */
+export function filterOffsets(
+  groups: ByGroup,
+  keeps: (offset: GroupOffset, group: string) => boolean,
+): Map<string, GroupOffset[]> {
+  const kept = [...groups].map(
+    ([group, offsets]) => [group, offsets.filter((one) => keeps(one, group))] as const,
+  )
+  return new Map(kept.filter(([, offsets]) => offsets.length > 0))
+}
+
+/** Returns a function that finds a group's offset of the same partition. */
+export function offsetLookup(groups: ByGroup): (group: string, like: GroupOffset) => GroupOffset | undefined {
+  const all = new Map(
+    [...groups].map(([group, offsets]) => [group, new Map(offsets.map((one) => [partitionName(one), one]))]),
+  )
+  return (group, like) => all.get(group)?.get(partitionName(like))
 }

@@ -7,21 +7,14 @@ import { LATEST } from '../../client/admin/offsets.ts'
 import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
 import type { Mirror } from '../mirror.ts'
 import { type GroupsNote, partitionKey } from '../notes.ts'
-import { atSource, listed, sourceStop } from '../problems.ts'
-import {
-  BRIEFLY,
-  hasEnded,
-  isLinked,
-  lateWrites,
-  lookAtBoth,
-  type Offsets,
-  offsetsOf,
-  type Pair,
-  partitionsOf,
-} from '../topics.ts'
-import { commitCopies, type GroupOffset, readGroups } from './group-offsets.ts'
+import { atSource, listed, sourceError } from '../problems.ts'
+import { readTopicsOrThrow } from '../read-topics.ts'
+import { type Offsets, offsetsOf, SHORT_TIMEOUT } from '../topic-admin.ts'
+import { lateWrites } from '../topic-problems.ts'
+import { hasEnded, isLinked, partitionsOf, type TopicPair } from '../topics.ts'
+import { commitCopies, filterOffsets, type GroupOffset, offsetLookup, readGroups } from './group-offsets.ts'
 
-/** After so many intervals, old offsets do more harm than early ones. */
+/** How long a round waits for lagging partitions. It then commits anyway, and marks the groups as `early`. */
 const WAIT_INTERVALS = 12
 /** The offsets of a group without members expire, so the mirror commits all of them again. */
 const RENEW_MS = 3_600_000
@@ -44,13 +37,13 @@ export class GroupSync {
     this.#mirror = mirror
   }
 
-  /** `stopped` returns the problems of all nodes. */
+  /** Copies the offsets once. `stopped` returns the problems of all nodes, so that it does not wait for a stopped partition. */
   async round(stopped: () => readonly MirrorProblem[]): Promise<void> {
     const mirror = this.#mirror
-    const { source, target, notes, clock } = mirror
-    const [readAtMs, { early, earlyCommits }] = [clock.now(), notes.get('groups') ?? NO_GROUPS]
+    const { source, target, store, clock } = mirror
+    const [readAtMs, { early, earlyCommits }] = [clock.now(), store.get('groups') ?? NO_GROUPS]
     const theirs = await atSource(readGroups(mirror, source, { known: this.#known }))
-    const all = (await lookAtBoth(mirror)).pairs
+    const all = (await readTopicsOrThrow(mirror)).pairs
     const pairs = all.filter((pair) => !hasEnded(pair))
     const goals = await atSource(
       offsetsOf(
@@ -60,17 +53,17 @@ export class GroupSync {
       ),
     )
     const names = new Set(pairs.flatMap((pair) => pair.theirs?.name ?? []))
-    const groups = select(theirs.offsets, ({ topic }) => names.has(topic))
+    const groups = filterOffsets(theirs.offsets, ({ topic }) => names.has(topic))
     this.#known = [...groups.keys(), ...theirs.failures.keys()]
-    const present = indexed((await readGroups(mirror, target)).offsets)
-    const missing = [...select(groups, (one, group) => !present(group, one)).keys()]
+    const present = offsetLookup((await readGroups(mirror, target)).offsets)
+    const missing = [...filterOffsets(groups, (one, group) => !present(group, one)).keys()]
     await changeNote(mirror, () => ({ count: groups.size, missing }))
 
     const lacking = groups.size + early.length === 0 ? [] : await this.#waitFor(pairs, goals, stopped)
     lacking.push(...all.filter((pair) => lateWrites(mirror, pair, goals).length > 0).map(({ name }) => name))
     const isWhole = lacking.length === 0
     // The last whole offsets are the best for a fail-over. So this throws if the source has died meanwhile.
-    const now = isWhole ? pairs : (await lookAtBoth(mirror)).pairs
+    const now = isWhole ? pairs : (await readTopicsOrThrow(mirror)).pairs
     const copying = new Map(
       now
         .filter(isLinked)
@@ -79,18 +72,18 @@ export class GroupSync {
     )
     const ends = await offsetsOf(target, [...copying.values()], LATEST)
     const endOf = ({ topic, partition }: GroupOffset): number | undefined =>
-      notes.get('stop', partitionKey(copying.get(topic)?.id, partition))?.kind === 'diverged'
+      store.get('stop', partitionKey(copying.get(topic)?.id, partition))?.kind === 'diverged'
         ? undefined
         : ends.get(topic)?.[partition]
     const wanted = new Map(
-      [...select(groups, (one) => endOf(one) !== undefined)].map(([group, offsets]) => [
+      [...filterOffsets(groups, (one) => endOf(one) !== undefined)].map(([group, offsets]) => [
         group,
         offsets.map((one) => ({ ...one, offset: Math.min(one.offset, endOf(one)!) })),
       ]),
     )
     const differs = (one: GroupOffset, group: string): boolean =>
       present(group, one)?.offset !== one.offset || present(group, one)?.metadata !== one.metadata
-    const changed = select(wanted, differs)
+    const changed = filterOffsets(wanted, differs)
     await noteEarly(mirror, [...changed.keys()], lacking)
     const renews = clock.monotonicMs() >= this.#renewAtMs
     const refusals = (await commitCopies(mirror, renews ? wanted : changed, 'copying')).filter(({ group }) =>
@@ -98,7 +91,10 @@ export class GroupSync {
     )
     if (renews) this.#renewAtMs = clock.monotonicMs() + RENEW_MS
 
-    const waiting = select(groups, (one, group) => differs(one, group) && (endOf(one) ?? -1) < one.offset)
+    const waiting = filterOffsets(
+      groups,
+      (one, group) => differs(one, group) && (endOf(one) ?? -1) < one.offset,
+    )
     const late: LateGroup[] = [
       ...[...theirs.failures].map(([group, error]) => ({
         group,
@@ -116,12 +112,12 @@ export class GroupSync {
       missing: [],
       ...(isWhole && note.earlyCommits === earlyCommits && { early: [] }),
     }))
-    if (theirs.unlisted !== undefined) throw sourceStop(theirs.unlisted)
+    if (theirs.unlisted !== undefined) throw sourceError(theirs.unlisted)
   }
 
   /** Returns the partitions that do not reach their goals. The last stable offset counts, because a fail-over aborts the open transactions. */
   async #waitFor(
-    pairs: readonly Pair[],
+    pairs: readonly TopicPair[],
     goals: Offsets,
     stopped: () => readonly MirrorProblem[],
   ): Promise<string[]> {
@@ -129,11 +125,11 @@ export class GroupSync {
     const { target, clock, settings } = mirror
     const endMs = clock.monotonicMs() + WAIT_INTERVALS * settings.intervalMs
     let open = pairs.flatMap((pair) =>
-      partitionsOf(pair.theirs ?? pair.ours!).map((place) => ({ ...place, pair })),
+      partitionsOf(pair.theirs ?? pair.ours!).map((topicPartition) => ({ ...topicPartition, pair })),
     )
     for (;;) {
       const topics = new Set(open.flatMap(({ pair }) => (isLinked(pair) ? pair.ours : [])))
-      const stable = await offsetsOf(target, [...topics], LATEST, { ...BRIEFLY, readCommitted: true })
+      const stable = await offsetsOf(target, [...topics], LATEST, { ...SHORT_TIMEOUT, readCommitted: true })
       open = open.filter(
         ({ topic, partition }) =>
           (stable.get(topic)?.[partition] ?? 0) < (goals.get(topic)?.[partition] ?? Infinity),
@@ -144,7 +140,7 @@ export class GroupSync {
           isLinked(pair) && pair.state === 'copying' && !stuck.has(`${topic} ${partition}`),
       )
       if (!mayArrive || clock.monotonicMs() >= endMs) return open.map(partitionName)
-      await mirror.rest(0.2)
+      await mirror.sleepIntervals(0.2)
     }
   }
 }
@@ -163,30 +159,9 @@ export async function noteEarly(
   }))
 }
 
-function changeNote({ notes }: Mirror, change: (note: GroupsNote) => Partial<GroupsNote>): Promise<void> {
-  return notes.change(() => {
-    const note = notes.get('groups') ?? NO_GROUPS
+function changeNote({ store }: Mirror, change: (note: GroupsNote) => Partial<GroupsNote>): Promise<void> {
+  return store.change(() => {
+    const note = store.get('groups') ?? NO_GROUPS
     return [['groups', '', { ...note, ...change(note) }]]
   })
-}
-
-type ByGroup = ReadonlyMap<string, readonly GroupOffset[]>
-
-/** Leaves out the groups that keep no offset. */
-export function select(
-  groups: ByGroup,
-  keeps: (offset: GroupOffset, group: string) => boolean,
-): Map<string, GroupOffset[]> {
-  const kept = [...groups].map(
-    ([group, offsets]) => [group, offsets.filter((one) => keeps(one, group))] as const,
-  )
-  return new Map(kept.filter(([, offsets]) => offsets.length > 0))
-}
-
-/** Returns a function that finds a group's offset of the same partition. */
-export function indexed(groups: ByGroup): (group: string, like: GroupOffset) => GroupOffset | undefined {
-  const all = new Map(
-    [...groups].map(([group, offsets]) => [group, new Map(offsets.map((one) => [partitionName(one), one]))]),
-  )
-  return (group, like) => all.get(group)?.get(partitionName(like))
 }

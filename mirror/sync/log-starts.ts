@@ -1,12 +1,18 @@
-/** Repeats the source's DeleteRecords after the delay. The mirror sees it only as a log start offset that has risen. */
+/**
+ * Repeats the source's DeleteRecords here, after the delay that protects a standby from mistakes.
+ *
+ * Kafka does not report a DeleteRecords call. The mirror only sees that a log start offset has risen, and retention has the same
+ * effect. It counts as a deletion if it has passed a record that is too young to expire.
+ */
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
 import type { Mirror } from '../mirror.ts'
-import { describes, type Entry, partitionKey, type TopicNote } from '../notes.ts'
+import { describes, type NoteUpdate, partitionKey, type TopicNote } from '../notes.ts'
 import { atSource, listed } from '../problems.ts'
 import { appendOne, withLeader } from '../requests.ts'
-import { BRIEFLY, isRepartition, type Linked, offsetsOf, partitionsOf } from '../topics.ts'
+import { offsetsOf, SHORT_TIMEOUT } from '../topic-admin.ts'
+import { isRepartition, type LinkedPair, partitionsOf } from '../topics.ts'
 
 /** A topic's note has at most so many log starts that wait. */
 const SAMPLES = 24
@@ -15,7 +21,7 @@ const REPARTITION_DELAY_MS = 600_000
 const AT_ONCE = 16
 const RETENTION = ['retention.ms', 'retention.bytes', 'cleanup.policy']
 
-/** The mirror then follows neither the log starts that wait nor the `present` ones. */
+/** Keeps the records that the source has deleted so far: cancels the waiting log start offsets, and ignores the `present` ones. */
 export function refuseStarts(
   note: TopicNote,
   present: readonly (number | undefined)[],
@@ -34,11 +40,11 @@ export function startDelayMs({ settings }: Mirror, topic: string): number {
   return isRepartition(topic) ? Math.min(settings.delayMs, REPARTITION_DELAY_MS) : settings.delayMs
 }
 
-/** Returns remarks. */
-export async function followLogStarts(mirror: Mirror, linked: readonly Linked[]): Promise<string[]> {
-  const { source, target, notes, clock } = mirror
+/** Records the source's new deletions, and applies those whose delay has passed. Returns remarks. */
+export async function followLogStarts(mirror: Mirror, linked: readonly LinkedPair[]): Promise<string[]> {
+  const { source, target, store, clock } = mirror
   const pairs = linked.filter(
-    ({ name, state, ours }) => state === 'copying' && describes(notes.get('topic', name), ours.id),
+    ({ name, state, ours }) => state === 'copying' && describes(store.get('topic', name), ours.id),
   )
   const topics = pairs.map(({ ours }) => ours)
   const [theirs, starts, ends] = await Promise.all([
@@ -55,27 +61,30 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
         (theirs.get(topic)![partition] ?? 0) >
         Math.max(
           starts.get(topic)![partition] ?? Infinity,
-          notes.get('topic', topic)!.refusedStarts?.[partition] ?? 0,
+          store.get('topic', topic)!.refusedStarts?.[partition] ?? 0,
         ),
     )
-  const queries = risen.map((place) => ({
-    ...place,
-    timestamp: Math.max(0, nowMs - (notes.get('topic', place.topic)!.retentionMs ?? nowMs)),
+  const queries = risen.map((topicPartition) => ({
+    ...topicPartition,
+    timestamp: Math.max(0, nowMs - (store.get('topic', topicPartition.topic)!.retentionMs ?? nowMs)),
   }))
-  const young = (await listOffsets(target, queries, BRIEFLY)).filter(
+  const young = (await listOffsets(target, queries, SHORT_TIMEOUT)).filter(
     (one) => !one.error && one.offset >= 0 && one.offset < theirs.get(one.topic)![one.partition]!,
   )
   // A log has only one start, so a later deletion would take the kept records along.
   const { kept = [], gone = [] } = Object.groupBy(young, ({ topic, partition, ...one }) =>
     !isRepartition(topic) &&
     !one.error &&
-    one.offset < (notes.get('topic', topic)!.refusedStarts?.[partition] ?? 0)
+    one.offset < (store.get('topic', topic)!.refusedStarts?.[partition] ?? 0)
       ? 'kept'
       : 'gone',
   )
   const deleted = new Set(gone.map(partitionName))
 
-  const startsOf = ({ name, ours }: Linked, note: TopicNote): Pick<TopicNote, 'starts' | 'refusedStarts'> => {
+  const startsOf = (
+    { name, ours }: LinkedPair,
+    note: TopicNote,
+  ): Pick<TopicNote, 'starts' | 'refusedStarts'> => {
     // A held retention has removed these records. Ours removes them too, unless the source takes the change back.
     if (RETENTION.some((key) => key in note.held)) return refuseStarts(note, theirs.get(name)!)
     // The operator keeps another history here than the source does.
@@ -85,8 +94,8 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
         (!isOwn || sinceMs === 0) &&
         offsets.some((offset, index) => offset > (starts.get(name)![index] ?? 0)),
     )
-    const offsets = partitionsOf(ours).map((place) =>
-      deleted.has(partitionName(place)) ? theirs.get(name)![place.partition]! : 0,
+    const offsets = partitionsOf(ours).map((topicPartition) =>
+      deleted.has(partitionName(topicPartition)) ? theirs.get(name)![topicPartition.partition]! : 0,
     )
     const last = open.at(-1)
     const isNews = offsets.some(
@@ -96,9 +105,9 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
       return { starts: open }
     return { starts: [...open.slice(-SAMPLES), { sinceMs: nowMs, offsets }] }
   }
-  await notes.change(() =>
-    pairs.flatMap((pair): Entry[] => {
-      const note = notes.get('topic', pair.name)
+  await store.change(() =>
+    pairs.flatMap((pair): NoteUpdate[] => {
+      const note = store.get('topic', pair.name)
       return note?.source === pair.ours.source && note
         ? [['topic', pair.name, { ...note, ...startsOf(pair, note) }]]
         : []
@@ -106,22 +115,22 @@ export async function followLogStarts(mirror: Mirror, linked: readonly Linked[])
   )
   const raises = pairs.flatMap(({ name, ours }) => {
     const due =
-      notes
+      store
         .get('topic', name)
         ?.starts.filter(({ sinceMs }) => sinceMs + startDelayMs(mirror, name) <= nowMs) ?? []
-    return partitionsOf(ours).flatMap((place) => {
-      const { partition } = place
+    return partitionsOf(ours).flatMap((topicPartition) => {
+      const { partition } = topicPartition
       const offset = Math.max(0, ...due.map(({ offsets }) => offsets[partition] ?? 0))
       // A stopped partition keeps its records until the operator decides.
       const isStopped =
-        offset > (ends.get(name)![partition] ?? 0) || notes.get('stop', partitionKey(ours.id, partition))
+        offset > (ends.get(name)![partition] ?? 0) || store.get('stop', partitionKey(ours.id, partition))
       return !isStopped && offset > (starts.get(name)![partition] ?? Infinity)
-        ? { place, offset, id: ours.id }
+        ? { topicPartition, offset, id: ours.id }
         : []
     })
   })
-  await atOnce(AT_ONCE, raises, ({ place, offset, id }) =>
-    withLeader(target, place, (to) => appendOne({ to, logStartOffset: offset }, 'copying'), id),
+  await atOnce(AT_ONCE, raises, ({ topicPartition, offset, id }) =>
+    withLeader(target, topicPartition, (to) => appendOne({ to, logStartOffset: offset }, 'copying'), id),
   )
   if (kept.length === 0) return []
   return [

@@ -1,31 +1,31 @@
 /** Creates the mirrored topics, and keeps their partitions and settings like the source's. */
-import { describeConfigs } from '../../client/admin/configs.ts'
 import { askAllBrokers } from '../../client/admin/coordinators.ts'
 import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
 import { createPartitions, createTopics, type TopicResult } from '../../client/admin/topic-changes.ts'
-import type { Cluster } from '../../client/cluster.ts'
 import { type MirrorProblem, SOURCE_KEY, STATE_KEY } from '../../common/mirror.ts'
 import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import type { Mirror } from '../mirror.ts'
-import { describes, type Entry, postponed, type TopicNote } from '../notes.ts'
-import { deletionOf, atSource, isError, OR_EXCLUDE, problem, sourceStop, stopOf } from '../problems.ts'
+import { describes, type NoteUpdate, postponed, type TopicNote } from '../notes.ts'
+import { atSource, deletionOf, isError, OR_EXCLUDE, problem, sourceError, toCopyError } from '../problems.ts'
 import { mustTakeCopies } from '../requests.ts'
-import { changeSettings, hasEnded, offsetsOf, type Pair, type TheirTopic } from '../topics.ts'
+import { changeSettings, offsetsOf, settingsOf } from '../topic-admin.ts'
+import { hasEnded, type SourceTopic, type TopicPair } from '../topics.ts'
 import { leftOutSettings, overridesOf, planSettings, wantedSettings } from './settings.ts'
 
 const TOPICS_AT_ONCE = 100
 const SECOND_COPY_SHOWN_MS = 86_400_000
 const KEY_SETTING = 'encryption.key'
 
-type Offered = Pair & { readonly theirs: TheirTopic }
+type CopyablePair = TopicPair & { readonly theirs: SourceTopic }
 
 export interface Synced {
   readonly problems: MirrorProblem[]
   readonly remarks: string[]
 }
 
+/** The config changes for one topic, and the note to store before they are applied. */
 export interface TopicPlan {
-  readonly pair: Offered
+  readonly pair: CopyablePair
   readonly note: TopicNote
   readonly changes: Readonly<Record<string, string | null>>
   readonly leftOut: readonly string[]
@@ -34,53 +34,43 @@ export interface TopicPlan {
 /** With `validateOnly`, the brokers only check the changes. */
 export async function syncTopics(
   mirror: Mirror,
-  pairs: readonly Pair[],
+  pairs: readonly TopicPair[],
   validateOnly = false,
 ): Promise<Synced & { readonly plans: TopicPlan[] }> {
   const offered = pairs.filter(
-    (pair): pair is Offered => pair.theirs !== undefined && !pair.problem && !hasEnded(pair),
+    (pair): pair is CopyablePair => pair.theirs !== undefined && !pair.problem && !hasEnded(pair),
   )
   if (offered.some(({ state }) => state === 'waiting'))
     await askAllBrokers(mirror.target, 'ApiVersions', {}, (broker) => mustTakeCopies(broker).then(() => []))
   const synced = { problems: [] as MirrorProblem[], remarks: [], plans: [] as TopicPlan[] }
   for (let from = 0; from < offered.length; from += TOPICS_AT_ONCE) {
     const some = offered.slice(from, from + TOPICS_AT_ONCE)
-    const notes = (): string => JSON.stringify(some.map(({ name }) => mirror.notes.get('topic', name)))
-    const before = notes()
+    const storedText = (): string => JSON.stringify(some.map(({ name }) => mirror.store.get('topic', name)))
+    const before = storedText()
     const plans = await plansOf(mirror, some, synced)
-    const entries = plans.map(({ pair, note }): Entry => ['topic', pair.name, note])
+    const entries = plans.map(({ pair, note }): NoteUpdate => ['topic', pair.name, note])
     let isOutdated = false
     if (!validateOnly)
-      await mirror.notes.change(() => {
-        isOutdated = notes() !== before
+      await mirror.store.change(() => {
+        isOutdated = storedText() !== before
         return isOutdated ? [] : entries
       })
     // Another process has just done the same work.
-    if (!isOutdated) synced.problems.push(...(await carryOut(mirror, plans, validateOnly)))
+    if (!isOutdated) synced.problems.push(...(await applyPlans(mirror, plans, validateOnly)))
     synced.plans.push(...plans)
   }
   return synced
 }
 
-export function settingsOf(
-  cluster: Cluster,
-  topics: readonly { readonly name: string }[],
-): ReturnType<typeof describeConfigs> {
-  return describeConfigs(
-    cluster,
-    topics.map(({ name }) => ({ type: 'topic', name })),
-  )
-}
-
 async function plansOf(
   mirror: Mirror,
-  pairs: readonly Offered[],
+  pairs: readonly CopyablePair[],
   { problems, remarks }: Synced,
 ): Promise<TopicPlan[]> {
-  const { source, target, notes, settings, clock } = mirror
+  const { source, target, store, settings, clock } = mirror
   const waiting = pairs.filter(({ state }) => state === 'waiting')
   const unnoted = pairs.filter(
-    ({ name, state, ours }) => state === 'waiting' || !describes(notes.get('topic', name), ours!.id),
+    ({ name, state, ours }) => state === 'waiting' || !describes(store.get('topic', name), ours!.id),
   )
   const [theirs, ours, ends, starts] = await Promise.all([
     atSource(settingsOf(source, pairs)),
@@ -102,12 +92,12 @@ async function plansOf(
   return pairs.flatMap((pair, index): TopicPlan[] => {
     const [{ name: topic, state }, there, here] = [pair, theirs[index]!, ours[index]!]
     const refuse = (found: MirrorProblem): [] => (problems.push(found), [])
-    if (there.error) return refuse(sourceStop(there.error, { topic }).problem)
+    if (there.error) return refuse(sourceError(there.error, { topic }).problem)
     if (ends.get(topic)?.some((end) => end !== undefined && end > 0)) return refuse(occupied(topic))
-    // The topic has come or gone since the look, or has no leader yet.
+    // The topic has come or gone since the snapshot, or has no leader yet.
     if (!here.error !== (pair.ours !== undefined) || ends.get(topic)?.includes(undefined)) return []
     const [former, wanted, overrides] = [
-      notes.get('topic', topic),
+      store.get('topic', topic),
       wantedSettings(there.entries),
       overridesOf(here.entries),
     ]
@@ -146,7 +136,7 @@ async function plansOf(
 
 /** The note of a new copy, or of a copy that a restore has brought back. Undefined until the source tells all log `starts` of the latter. */
 function firstNote(
-  { state, ours, theirs }: Offered,
+  { state, ours, theirs }: CopyablePair,
   former: TopicNote | undefined,
   wanted: Readonly<Record<string, string>>,
   starts: readonly (number | undefined)[],
@@ -184,7 +174,7 @@ function firstNote(
   }
 }
 
-async function carryOut(
+async function applyPlans(
   { target, logger }: Mirror,
   plans: readonly TopicPlan[],
   validateOnly: boolean,
@@ -196,7 +186,7 @@ async function carryOut(
   })
   const problemsOf = (results: readonly TopicResult[]): MirrorProblem[] =>
     results.flatMap(({ name, error }) =>
-      error && !isError(error, 'TOPIC_ALREADY_EXISTS') ? stopOf(error, { topic: name }).problem : [],
+      error && !isError(error, 'TOPIC_ALREADY_EXISTS') ? toCopyError(error, { topic: name }).problem : [],
     )
   const created = changed
     .filter(({ pair }) => !pair.ours)
@@ -224,6 +214,7 @@ async function carryOut(
   return [...problems, ...problemsOf(await createPartitions(target, grown))]
 }
 
+/** When `delete.retention.ms` changes, remembers which tombstones the former value may have removed. */
 function lostTombstones(
   former: TopicNote,
   next: number | null,

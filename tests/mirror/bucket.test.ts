@@ -19,11 +19,12 @@ import { newPrivateKey, publicKeyOf } from '../../common/security/age.ts'
 import type { Command, Reports } from '../../mirror/commands/reports.ts'
 import { runCommand } from '../../mirror/commands/run.ts'
 import { Mirror } from '../../mirror/mirror.ts'
+import { readTopics } from '../../mirror/read-topics.ts'
 import { startMirror } from '../../mirror/service.ts'
 import type { MirrorOptions } from '../../mirror/settings.ts'
 import { followLogStarts } from '../../mirror/sync/log-starts.ts'
 import { syncTopics } from '../../mirror/sync/topics.ts'
-import { isLinked, look } from '../../mirror/topics.ts'
+import { isLinked } from '../../mirror/topics.ts'
 import { catchUp } from '../../provision/recovery/bucket/catch-up.ts'
 import { checkBackup } from '../../provision/recovery/bucket/check-backup.ts'
 import { restoreCluster } from '../../provision/recovery/bucket/restore-cluster.ts'
@@ -284,7 +285,7 @@ test.each([
 ])('a restored copy keeps the records that a later copy has lacked, %s', async (_, rounds, delayMs) => {
   const follow = async (): Promise<void> => {
     const own = new Mirror({ ...options(), delayMs })
-    const { pairs } = await look(own)
+    const { pairs } = await readTopics(own)
     await syncTopics(own, pairs)
     await followLogStarts(own, pairs.filter(isLinked))
     own.close()

@@ -19,7 +19,8 @@ import type { Plant } from './simulation.ts'
 import { TransactionCoordinator } from '../../broker/coordinator/transaction-coordinator.ts'
 import { AcknowledgementPause } from '../../broker/replication/acknowledgement-pause.ts'
 import { TieredStart } from '../../broker/storage/log/tiered-start.ts'
-import { type GroupsNote, Notes } from '../../mirror/notes.ts'
+import type { GroupsNote } from '../../mirror/notes.ts'
+import { MirrorStore } from '../../mirror/store.ts'
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
   /** The new leader may lack acknowledged records, which are then lost. */
@@ -44,7 +45,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   /** With --mirror. */
   'the mirror forgets early offsets': () =>
-    replace(Notes.prototype, 'get', (get) => {
+    replace(MirrorStore.prototype, 'get', (get) => {
       return function getWithoutEarly(kind, name) {
         const note = get.call(this, kind, name)
         return kind === 'groups' && note ? { ...(note as GroupsNote), early: [] } : note

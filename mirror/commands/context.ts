@@ -3,15 +3,17 @@ import { askAllBrokers } from '../../client/admin/coordinators.ts'
 import { type MirrorProblem, type MirrorState, SOURCE_KEY, STATE_KEY } from '../../common/mirror.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import type { Mirror } from '../mirror.ts'
-import { distinct, stopOf } from '../problems.ts'
-import { changeSettings, mirrorKeysOf, type Pair, type Scene } from '../topics.ts'
+import { distinct, toCopyError } from '../problems.ts'
+import { changeSettings, mirrorKeysOf } from '../topic-admin.ts'
+import type { TopicPair, TopicSnapshot } from '../topics.ts'
 import type { Command, Progress } from './reports.ts'
 
-export interface Job {
+export interface CommandContext {
   readonly mirror: Mirror
   readonly command: Command
-  readonly scene: Scene
-  readonly chosen: readonly Pair[]
+  readonly snapshot: TopicSnapshot
+  /** The mirror's topics that match `--topics`. */
+  readonly chosen: readonly TopicPair[]
   readonly chooses: (topic: string) => boolean
   readonly progress: Progress
 }
@@ -28,10 +30,6 @@ export class Refused extends Error {
 
 export function refuseFor(problems: readonly MirrorProblem[]): void {
   if (problems.length > 0) throw new Refused(distinct(problems))
-}
-
-export function namesOf(topics: readonly { readonly name: string }[]): string[] {
-  return topics.map(({ name }) => name)
 }
 
 /** Without a state, the topics become ordinary topics. Resolves when every running broker knows the change. */
@@ -61,7 +59,7 @@ export async function setState(
   } catch (error) {
     return [
       {
-        ...stopOf(error).problem,
+        ...toCopyError(error).problem,
         remedy: 'Repeat the command. To find the cause: npm run provision -- doctor',
       },
     ]

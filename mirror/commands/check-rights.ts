@@ -1,0 +1,89 @@
+/** The part of `check` about ACLs, users and quotas. */
+import { describeQuotas } from '../../client/admin/quotas.ts'
+import { describeUsers } from '../../client/admin/users.ts'
+import type { Cluster } from '../../client/cluster.ts'
+import { addListed } from '../problems.ts'
+import {
+  aclsOf,
+  aclText,
+  copiesOf,
+  covers,
+  OUR_PRINCIPALS,
+  sourceAcls,
+  withoutAuthorizer,
+} from '../sync/acls.ts'
+import { SHORT_TIMEOUT } from '../topic-admin.ts'
+import { namesOf } from '../topics.ts'
+import type { CommandContext } from './context.ts'
+import type { CheckDraft } from './reports.ts'
+
+export async function checkRights(
+  { mirror, snapshot }: CommandContext,
+  topics: readonly string[],
+  report: CheckDraft,
+): Promise<void> {
+  const { source, target, settings } = mirror
+  const { staysBehind, remarks } = report
+  const usersOf = (cluster: Cluster): Promise<string[]> =>
+    describeUsers(cluster, null, SHORT_TIMEOUT).then(namesOf, () => [])
+  const [acls, here, theirs, ours, quotas] = await Promise.all([
+    sourceAcls(mirror),
+    aclsOf(target),
+    usersOf(source),
+    usersOf(target),
+    describeQuotas(source, {}, SHORT_TIMEOUT).catch(() => undefined),
+  ])
+  const { login } = source.settings
+  const own = typeof login === 'object' && 'user' in login ? login.user : undefined
+  const copies = copiesOf(acls, topics, snapshot.own, mirror.takesGroup)
+  const taken = copies.filter(({ made }) => made.length > 0)
+  if (quotas?.length !== 0)
+    staysBehind.push(
+      `The source's quotas stay behind${quotas ? `. It has ${quotas.length}` : ', if it has any'}.`,
+    )
+  if (!settings.acls) staysBehind.push("The source's ACLs stay behind, because the mirror has acls: false.")
+  if (here === undefined && taken.length > 0) staysBehind.push(withoutAuthorizer(taken.length))
+  if (here !== undefined) {
+    report.acls = taken.length
+    const allowing = taken.filter(
+      ({ acl }) =>
+        acl.resourceType === 'Topic' && acl.permission === 'allow' && acl.principal !== `User:${own}`,
+    )
+    addListed(
+      remarks,
+      topics.filter((name) => !allowing.some(({ acl }) => covers(acl, name))),
+      (list) => `No ACL comes along for ${list}. Give their clients rights with add-user.`,
+    )
+    addListed(
+      staysBehind,
+      copies.filter(({ made }) => made.length === 0).map(({ acl }) => aclText(acl)),
+      (list) => `ACLs of the cluster, of other topics and of clients without a login stay behind: ${list}.`,
+    )
+    addListed(
+      remarks,
+      taken.filter(({ acl, made }) => made[0] !== acl).map(({ acl }) => aclText(acl)),
+      (list) => `These ACLs count only for the mirrored topics here: ${list}.`,
+    )
+    staysBehind.push(
+      'Passwords, super users and rights that are no ACLs stay behind. Each client needs a user with rights here.',
+    )
+  }
+  const entitled = new Set(
+    taken.flatMap(({ acl }) => /^User:(?!\*$|ANONYMOUS$)(.+)/s.exec(acl.principal)?.[1] ?? []),
+  )
+  const users = [...new Set([...theirs, ...entitled])]
+    .filter((name) => name !== own && !ours.includes(name) && !OUR_PRINCIPALS.test(`User:${name}`))
+    .sort()
+  if (here === undefined)
+    addListed(
+      staysBehind,
+      users,
+      (list) => `This cluster checks no rights, so these users stay behind: ${list}.`,
+    )
+  else report.users = users
+  addListed(
+    remarks,
+    ours.filter((name) => entitled.has(name)),
+    (list) => `These users exist here, and get the rights of the source's users of the same name: ${list}.`,
+  )
+}
