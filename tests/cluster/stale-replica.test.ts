@@ -186,3 +186,20 @@ test('a coordinator gives stable offsets without the quorum, also after the othe
   }
   expect(await cluster.world.until(play(), LIMIT_MS, 'it has answered')).toEqual([1, 1])
 })
+
+test('a replica that is registered but unreachable delays only the first requests for offsets', async () => {
+  const play = async () => {
+    await create()
+    await commit(1)
+    const id = (await coordinator().find())!
+    cluster.network.cut(cluster.brokers[id - 1]!.host, cluster.brokers[id % 3]!.host)
+    let slow = 0
+    for (let count = 0; count < 50; count++, await cluster.world.sleep(200)) {
+      const askedMs = cluster.world.nowMs
+      expect(await committedAt(id)).toBe(1)
+      if (cluster.world.nowMs - askedMs > 500) slow += 1
+    }
+    return slow
+  }
+  expect(await cluster.world.until(play(), LIMIT_MS, 'it has answered')).toBe(2)
+})
