@@ -34,9 +34,9 @@ export async function ensureProcess(
   boundOutput(files)
   const areSame = await Promise.all(texts.map(async ([file, text]) => (await textOf(file)) === text))
   if (areSame.every(Boolean) && (await wanted.isReady())) return false
-  await stopProcess(files)
+  const wasRunning = await stopProcess(files)
   const { port } = wanted
-  if (port !== undefined && (await listenError(port)) === 'EADDRINUSE')
+  if (port !== undefined && (await staysTaken(port, wasRunning ? STOP_TIMEOUT_MS : 0)))
     throw new Error(
       `port ${port} of its ${name} is taken by ${describePortOwner(port) ?? 'another process'}. Stop that process, or give ${name} another port in services.yaml`,
     )
@@ -55,6 +55,16 @@ export async function ensureProcess(
     if (performance.now() > deadline) throw new Error(`its ${name} does not listen yet. See ${files.output}`)
   }
   return true
+}
+
+/** A process counts as ended when its main thread has. Its other threads may hold the port a little longer. */
+async function staysTaken(port: number, waitMs: number): Promise<boolean> {
+  const deadline = performance.now() + waitMs
+  while ((await listenError(port)) === 'EADDRINUSE') {
+    if (performance.now() >= deadline) return true
+    await sleep(POLL_MS)
+  }
+  return false
 }
 
 /** Returns whether it was running. */
