@@ -17,6 +17,8 @@ export interface Log {
   append(entries: readonly Entry[]): Promise<void>
   /** Resolves when the reader has got what any worker has written so far. */
   readToEnd(): Promise<void>
+  /** Whether the entries are a mirror's copies from another cluster. */
+  isMirrored?(): Promise<boolean>
   close(): Promise<void>
 }
 

@@ -9,6 +9,7 @@ import type { Cluster } from '../../client/cluster.ts'
 import { Consumer } from '../../client/consumer/consumer.ts'
 import { placeOf } from '../../client/consumer/partition-reader.ts'
 import { Producer } from '../../client/producer/producer.ts'
+import { STATE_KEY } from '../../common/mirror.ts'
 import { ConfigError } from '../../common/properties/config-error.ts'
 import { KafkaError } from '../../common/protocol/errors.ts'
 import { ensureTopic } from './ensure-topic.ts'
@@ -91,6 +92,17 @@ export class TopicLog implements Log {
           )
       }
     }
+  }
+
+  async isMirrored(): Promise<boolean> {
+    const { name } = this.#topic
+    const { error, entries } = (await describeConfigs(this.#cluster, [{ type: 'topic', name }]))[0]!
+    if (error?.error === 'TOPIC_AUTHORIZATION_FAILED')
+      this.#warn(
+        `The worker lacks DescribeConfigs on ${name}. If that topic is mirrored from another cluster, its connectors run twice.`,
+      )
+    else if (error !== undefined) throw error
+    return entries.some((entry) => entry.name === STATE_KEY && entry.value)
   }
 
   async close(): Promise<void> {

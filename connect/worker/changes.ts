@@ -1,6 +1,7 @@
 /** Creates, changes and removes connectors. All workers of a group make their changes one after the other. */
 import { isDeepStrictEqual } from 'node:util'
 
+import { KafkaError } from '../../common/protocol/errors.ts'
 import { SerialQueue } from '../../common/runtime/queue.ts'
 import { type Admission, admit } from '../config/admission.ts'
 import { conflictsOf } from '../config/conflicts.ts'
@@ -8,6 +9,7 @@ import { named, type NewConnector } from '../config/connector-file.ts'
 import { resolve } from '../config/references.ts'
 import type { Problem, Properties } from '../plugin/settings.ts'
 import { type StoredConnector, type Target, withoutNulls } from '../store/configs.ts'
+import { STANDBY_REASON } from './standby.ts'
 import { Refusal, type WorkerParts } from './worker-parts.ts'
 
 const MAX_WAITING = 100
@@ -66,7 +68,14 @@ export class Changes {
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const { log, turns } = this.#parts.configs
     // While Kafka is away, the calls wait side by side, and fail together.
-    return log.readToEnd().then(() => this.#queue.run(() => turns.run(work)))
+    return log
+      .readToEnd()
+      .then(() => this.#queue.run(() => turns.run(work)))
+      .catch(async (error: unknown) => {
+        const isStandby =
+          error instanceof KafkaError && error.error === 'POLICY_VIOLATION' && (await log.isMirrored?.())
+        throw isStandby ? new Refusal(409, STANDBY_REASON) : error
+      })
   }
 
   async #put(wanted: NewConnector): Promise<boolean> {

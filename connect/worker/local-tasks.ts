@@ -5,6 +5,7 @@ import type { Restart } from '../store/configs.ts'
 import { splitTaskId, type TaskId } from './assignment.ts'
 import { Launcher } from './launcher.ts'
 import { RestartingTask } from './restarting-task.ts'
+import { Standby } from './standby.ts'
 import type { WorkerParts } from './worker-parts.ts'
 
 interface Running {
@@ -16,6 +17,7 @@ interface Running {
 
 export class LocalTasks extends EventEmitter<{ change: [] }> {
   readonly launcher: Launcher
+  readonly standby: Standby
   share: ReadonlySet<TaskId> = new Set()
   generation = 0
   readonly #parts: WorkerParts
@@ -26,6 +28,7 @@ export class LocalTasks extends EventEmitter<{ change: [] }> {
     super()
     this.#parts = parts
     this.launcher = new Launcher(parts)
+    this.standby = new Standby(parts)
     // One change has several records, and the worker reads them in one turn.
     parts.configs.on('change', () => queueMicrotask(() => this.#reconcile()))
     parts.configs.on('restart', (name, restart) => this.#restart(name, restart))
@@ -86,7 +89,10 @@ export class LocalTasks extends EventEmitter<{ change: [] }> {
     loggers.say('INFO', 'The task starts.', name, index)
     const task = new RestartingTask(
       {
-        attempt: (...args) => this.launcher.attempt(connector, index, ...args),
+        attempt: async (signal, ...args) => {
+          await this.standby.wait(signal)
+          if (!signal.aborted) await this.launcher.attempt(connector, index, signal, ...args)
+        },
         log: (level, message) => loggers.say(level, message, name, index),
         onChange: () => this.emit('change'),
       },

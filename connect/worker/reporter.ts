@@ -47,7 +47,8 @@ export class Reporter {
     for (let isLast = false; !isLast;) {
       await this.#bell.wait(COMPARE_MS)
       isLast = this.#isClosed
-      const entries = this.#differences()
+      // On a standby, the status topic has the states of the source's workers, and refuses ours.
+      const entries = this.#tasks.standby.isOn ? [] : this.#differences()
       if (entries.length > 0)
         await statuses.log
           .write(entries)
