@@ -41,11 +41,15 @@ export type MirrorProblemKind =
   | 'refused'
   /** A client has written to the source after a cut-over or a fail-over. */
   | 'late-writes'
+  /** A group has read at the source after a cut-over. */
+  | 'late-reads'
   | 'not-running'
   /** A cut-over or a fail-over was interrupted. */
   | 'unfinished'
   /** Records of the source are not here, and nothing is broken. */
   | 'behind'
+  /** A cut-over has found a difference that the operator can accept. */
+  | 'differs'
   /** The next three only keep a cut-over from beginning. */
   | 'writer'
   | 'reader'

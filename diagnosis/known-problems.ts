@@ -780,7 +780,7 @@ const ENTRIES = {
   'mirror-late-writes': {
     severity: 'critical',
     cause: 'a client still has the address of the source.',
-    why: 'these records do not arrive here, so the consumers of this cluster never get them.',
+    why: 'nothing is copied any more, so consumers in one cluster never get the records written to the other.',
     cure: () => run(`${PROVISION} mirror status`),
   },
   'mirror-stopped': {

@@ -50,10 +50,13 @@ function reported(alike: readonly MirrorProblem[], verb: Verb): Problem {
     verb(words),
   )
   return {
-    ...(kind === 'late-writes'
+    ...(kind === 'late-writes' || kind === 'late-reads'
       ? {
           kind: 'mirror-late-writes',
-          text: `the source has records in ${where ?? 'a topic'} that did not arrive here`,
+          text:
+            kind === 'late-reads'
+              ? `a group still reads ${where} at the source`
+              : `the source has records in ${where ?? 'a topic'} that did not arrive here`,
         }
       : { kind: 'mirror-stopped', text: `the mirror cannot copy ${where ?? 'from the source'}` }),
     about: kind,

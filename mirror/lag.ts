@@ -2,6 +2,7 @@
 import { LATEST } from '../client/admin/offsets.ts'
 import type { MirrorProblem } from '../common/mirror.ts'
 import { counted } from '../diagnosis/words.ts'
+import { isChangelog } from './application-topics.ts'
 import { isInternal, type Mirror } from './mirror.ts'
 import type { LagSnapshot, PartitionLag, TopicLag } from './notes.ts'
 import { command, listed } from './problems.ts'
@@ -66,6 +67,7 @@ export async function measureLag(
   return {
     sourceSeenAtMs: sourceFailure ? (last?.sourceSeenAtMs ?? null) : nowMs,
     topics,
+    leftOutChangelogs: sourceFailure ? last?.leftOutChangelogs : others.filter(isChangelog),
     problems: [
       ...(sourceFailure && !isOver ? [withFailOver(sourceFailure.problem, pairs)] : []),
       ...pairs.flatMap(

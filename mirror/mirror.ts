@@ -25,6 +25,7 @@ export class Mirror {
   readonly clock: Clock
   readonly logger: Logger
   readonly takesTopic: (name: string) => boolean
+  readonly excludesTopic: (name: string) => boolean
   readonly takesGroup: (name: string) => boolean
   readonly #closing = new AbortController()
 
@@ -37,6 +38,7 @@ export class Mirror {
       !isInternal(name) &&
       !isExcludedTopic(name) &&
       (OF_TOOLS.test(name) ? topics.includes(name) : isTopic(name))
+    this.excludesTopic = isExcludedTopic
     this.takesGroup = (name) => isGroup(name) && !isExcludedGroup(name)
     this.source = new Cluster({ ...CLIENT, ...source })
     this.target = new Cluster({ ...CLIENT, ...target, clientId: MIRROR_CLIENT })

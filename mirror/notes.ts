@@ -34,6 +34,8 @@ export interface TopicLag extends Pick<MirroredTopic, 'name' | 'state'> {
 export interface LagSnapshot {
   readonly sourceSeenAtMs: number | null
   readonly topics: readonly TopicLag[]
+  /** The source's changelog topics that are not mirrored. */
+  readonly leftOutChangelogs?: readonly string[] | undefined
   readonly problems: readonly MirrorProblem[]
   readonly remarks: readonly string[]
 }
@@ -95,6 +97,8 @@ export interface EndedNote extends Pick<EndReport, 'aborted' | 'doubtfulGroups'>
   /** Where the copy of each partition ended. */
   readonly ends: readonly number[]
   readonly lag: number
+  /** The groups at the source at a cut-over (see `offsetSums`). Release 0.4 did not store them. */
+  readonly offsetSums?: readonly (readonly [group: string, sum: number])[]
 }
 
 export interface CopiedAcl {
@@ -118,6 +122,8 @@ export interface NoteTypes {
   groups: GroupsNote
   /** The ACLs that the mirror has created. */
   acls: readonly CopiedAcl[]
+  /** The source's SCRAM users. A fail-over names those that are missing here. */
+  users: readonly string[]
   /** All topics are paused or have ended. The mirror takes no further topic while it has this source and these patterns. */
   standstill: { readonly why: 'pause' | 'end'; readonly clusterId: string; readonly patterns: string }
   /** The next two are for each topic's name. */

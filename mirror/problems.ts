@@ -10,6 +10,7 @@ type ProblemScope = Pick<MirrorProblem, 'topic' | 'partition'>
 const LISTED = 10
 const CARE_WITH_ACLS =
   'If the source has allow.everyone.if.no.acl.found=true, an ACL for * locks its other clients out.'
+export const FAIL_OVER_RUNBOOK = 'docs/runbooks/fail-over.md'
 export const OR_EXCLUDE = 'To leave the topic behind, add it to excludeTopics of the mirror.'
 
 /** Carries a problem to the code that reports it. */
@@ -51,10 +52,6 @@ export function toolHere(tool: string, words: string): string {
 
 export function deletionOf(topic: string): string {
   return toolHere('kafka-topics', `--delete --topic ${patternOf(topic)}`)
-}
-
-function patternOf(topic: string): string {
-  return shellWord(topic.replaceAll('.', String.raw`\.`))
 }
 
 export function keepOrRecopy(topic: string): string {
@@ -149,4 +146,9 @@ export function addListed(
   sentence: (list: string) => string,
 ): void {
   if (names.length > 0) into.push(sentence(listed(names)))
+}
+
+/** A shell word with the regular expression for exactly this name. A comma would separate two patterns. */
+export function patternOf(name: string): string {
+  return shellWord(name.replaceAll(/[\\^$.*+?()[\]|{}]/g, String.raw`\$&`).replaceAll(',', String.raw`\x2c`))
 }

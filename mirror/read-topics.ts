@@ -4,7 +4,7 @@ import type { Mirror } from './mirror.ts'
 import { atSource, CopyError, sourceError } from './problems.ts'
 import { mirrorKeysOf, topicsOf } from './topic-admin.ts'
 import { mismatchOf, sameClusterError, standstillOf } from './topic-problems.ts'
-import { clusterOf, hasEnded, type TopicPair, type TopicSnapshot } from './topics.ts'
+import { clusterOf, hasEnded, namesOf, type TopicPair, type TopicSnapshot } from './topics.ts'
 
 /**
  * Also refreshes the store. A cut-over writes its `ended` note first, and removes the topic's mirror configs afterwards. This
@@ -39,6 +39,20 @@ export async function readTopics(mirror: Mirror, sourceRetries: RetryOptions = {
       .all('ended')
       .filter(([, note]) => source instanceof CopyError || clusterOf(note.source) === source.clusterId),
   )
+  // On the way back, the source mirrors this cluster. Its copies of our topics are neither new topics nor late writes.
+  const suspects = [...theirs.values()].filter(
+    (one) =>
+      ended.size > 0 &&
+      ours.has(one.name) &&
+      !ours.get(one.name)!.state &&
+      one.source !== ended.get(one.name)?.source,
+  )
+  for (const name of await copiesAtSource(
+    mirror,
+    namesOf(suspects).filter(mirror.takesTopic),
+    here.clusterId,
+  ))
+    theirs.delete(name)
   const names = new Set([
     ...[...theirs.keys(), ...ended.keys()].filter(mirror.takesTopic),
     ...[...ours.values()].filter(({ state }) => state !== undefined).map(({ name }) => name),
@@ -69,4 +83,15 @@ export async function readTopicsOrThrow(mirror: Mirror): Promise<TopicSnapshot> 
   const snapshot = await readTopics(mirror)
   if (snapshot.sourceFailure !== undefined) throw snapshot.sourceFailure
   return snapshot
+}
+
+/** Those of the source's topics that it mirrors from the cluster with this id. */
+async function copiesAtSource(
+  { source }: Mirror,
+  names: readonly string[],
+  clusterId: string,
+): Promise<string[]> {
+  if (names.length === 0) return []
+  const keys = await mirrorKeysOf(source, names).catch(() => undefined)
+  return names.filter((name) => clusterOf(keys?.get(name)?.source ?? '') === clusterId)
 }

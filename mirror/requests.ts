@@ -4,14 +4,17 @@ import type { Cluster, TopicPartition } from '../client/cluster.ts'
 import type { Connection } from '../client/connection.ts'
 import { checked, errorOf } from '../client/errors.ts'
 import type { MirrorState } from '../common/mirror.ts'
+import { DescribeProducers } from '../common/protocol/apis/describe-producers.ts'
 import { Fetch } from '../common/protocol/apis/fetch.ts'
 import { ListOffsets } from '../common/protocol/apis/list-offsets.ts'
+import { Metadata } from '../common/protocol/apis/metadata.ts'
 import { Produce } from '../common/protocol/apis/produce.ts'
 import { KafkaError } from '../common/protocol/errors.ts'
 import { ZERO_UUID } from '../common/protocol/schema.ts'
 
 const NOTHING = Buffer.alloc(0)
 const REPLICATION_TIMEOUT_MS = 10_000
+const FIRST_METADATA_WITH_IDS = 10
 const LAST_FETCH_WITH_NAMES = 12
 /** The broker may have to load the batch from tiered storage. */
 const ONE_READ_WAIT_MS = 2000
@@ -177,4 +180,12 @@ export async function appendOne(append: Append, state: MirrorState | ''): Promis
   if (error === undefined) return
   const isCondition = error.error === 'OFFSET_OUT_OF_RANGE' || error.error === 'FENCED_STATE_EPOCH'
   throw isCondition ? new KafkaError('OFFSET_NOT_AVAILABLE', error.detail) : error
+}
+
+/** Kafka 2.8 added DescribeProducers and topic ids. Compatible products may have only one of the two. */
+export async function isBeforeKafka28(connection: Connection): Promise<boolean> {
+  return !(await connection.versions()).apiKeys.some(
+    ({ apiKey, maxVersion }) =>
+      apiKey === DescribeProducers.key || (apiKey === Metadata.key && maxVersion >= FIRST_METADATA_WITH_IDS),
+  )
 }

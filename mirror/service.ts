@@ -11,12 +11,14 @@ import { Mirror } from './mirror.ts'
 import type { LagSnapshot } from './notes.ts'
 import { distinct, toCopyError } from './problems.ts'
 import { readTopics, readTopicsOrThrow } from './read-topics.ts'
+import { lateReaders } from './readers.ts'
 import type { MirrorOptions } from './settings.ts'
 import { runningNodes, statusOf } from './status.ts'
 import { syncAcls } from './sync/acls.ts'
 import { GroupSync } from './sync/groups.ts'
 import { followLogStarts } from './sync/log-starts.ts'
 import { syncTopics } from './sync/topics.ts'
+import { missingUsersRemarks, recordSourceUsers } from './sync/users.ts'
 import { hasEnded, isLinked, isMirrored, type TopicPair, type TopicSnapshot } from './topics.ts'
 
 /** How often each job runs, in multiples of `intervalMs`. */
@@ -69,6 +71,13 @@ class Service implements RunningMirror {
       this.#repeat('groups', EVERY.report, copies, () => groups.round(() => this.status()?.problems ?? [])),
       this.#repeat('acls', EVERY.settings, copies, async () => ({
         remarks: await syncAcls(mirror, await readTopicsOrThrow(mirror)),
+      })),
+      this.#repeat('users', EVERY.settings, copies, async () => {
+        await recordSourceUsers(mirror)
+        return { remarks: await missingUsersRemarks(mirror) }
+      }),
+      this.#repeat('late readers', EVERY.settings, leads, async () => ({
+        problems: await lateReaders(mirror, this.#snapshot!.pairs),
       })),
       this.#repeat('log starts', EVERY.settings, copies, async () => ({
         remarks: await followLogStarts(mirror, (await readTopicsOrThrow(mirror)).pairs.filter(isLinked)),

@@ -1,6 +1,7 @@
 /** Builds the answer to `mirror status` from the measured lag and the reports of all nodes. */
 import type { MirroredTopic, MirrorStatus } from '../common/mirror.ts'
 import { counted } from '../diagnosis/words.ts'
+import { isRepartition } from './application-topics.ts'
 import type { Report } from './commands/reports.ts'
 import { unverifiedGaps } from './copy/gaps.ts'
 import type { Mirror } from './mirror.ts'
@@ -9,7 +10,7 @@ import { command, distinct, problem } from './problems.ts'
 import { aclText } from './sync/acls.ts'
 import { NO_GROUPS } from './sync/groups.ts'
 import { startDelayMs } from './sync/log-starts.ts'
-import { hasEnded, isRepartition } from './topics.ts'
+import { hasEnded } from './topics.ts'
 
 /** The notes of the nodes whose mirrors run, by node number. */
 export function runningNodes({ store, clock, staleAfterMs }: Mirror): Map<number, Report> {
@@ -52,6 +53,7 @@ export function statusOf(mirror: Mirror, found: LagSnapshot, nodes = runningNode
       ...(nodes.size === 0 && !isOver ? [NOT_RUNNING] : []),
       ...found.problems,
       ...ofNodes,
+      ...[...nodes.values()].flatMap(({ problems }) => problems).filter(({ kind }) => kind === 'late-reads'),
     ]),
     remarks: [
       ...new Set([
@@ -80,7 +82,11 @@ function summaryOf({ store, staleAfterMs }: Mirror, topic: TopicLag, nowMs: numb
 }
 
 /** The source's destructive changes that wait for the delay: configs, deleted records and removed ACLs. */
-export function heldChanges(mirror: Mirror, topics: ReadonlySet<string>): MirrorStatus['held'] {
+export function heldChanges(
+  mirror: Mirror,
+  topics: ReadonlySet<string>,
+  isTrimmed: (topic: string) => boolean = () => false,
+): MirrorStatus['held'] {
   const { store, settings } = mirror
   const ofTopics = store
     .all('topic')
@@ -92,7 +98,7 @@ export function heldChanges(mirror: Mirror, topics: ReadonlySet<string>): Mirror
         dueAtMs: sinceMs + settings.delayMs,
       })),
       ...starts
-        .filter(({ sinceMs }) => sinceMs > 0 && !isRepartition(topic))
+        .filter(({ sinceMs }) => sinceMs > 0 && !isRepartition(topic) && !isTrimmed(topic))
         .slice(0, 1)
         .map(({ sinceMs }) => ({
           topic,

@@ -2,6 +2,7 @@
 import type { Address } from '../client/address.ts'
 import { askAnyBroker } from '../client/admin/any-broker.ts'
 import { alterConfigs, describeConfigs, RESOURCE_TYPES } from '../client/admin/configs.ts'
+import { describeLogDirs, type LogDir } from '../client/admin/log-dirs.ts'
 import { listOffsets } from '../client/admin/offsets.ts'
 import type { Cluster, RetryOptions } from '../client/cluster.ts'
 import { checked, errorOf } from '../client/errors.ts'
@@ -99,5 +100,15 @@ export function settingsOf(
   return describeConfigs(
     cluster,
     topics.map(({ name }) => ({ type: 'topic', name })),
+  )
+}
+
+/** Undefined if the cluster does not show them. */
+export function logDirsOf(cluster: Cluster): Promise<(LogDir & { readonly nodeId: number })[] | undefined> {
+  const ofBroker = async ({ nodeId }: { nodeId: number }) =>
+    (await describeLogDirs(cluster, nodeId)).map((dir) => ({ ...dir, nodeId }))
+  return Promise.all(cluster.brokers.map(ofBroker)).then(
+    (all) => all.flat(),
+    () => undefined,
   )
 }

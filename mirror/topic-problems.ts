@@ -2,9 +2,10 @@
 import type { MirrorProblem } from '../common/mirror.ts'
 import { ZERO_UUID } from '../common/protocol/schema.ts'
 import { SCHEMAS_TOPIC } from '../common/schemas-topic.ts'
+import { isDerived } from './application-topics.ts'
 import type { Mirror } from './mirror.ts'
 import type { NoteUpdate } from './notes.ts'
-import { command, CopyError, deletionOf, keepOrRecopy, listed, OR_EXCLUDE, problem } from './problems.ts'
+import { command, CopyError, deletionOf, keepOrRecopy, OR_EXCLUDE, problem } from './problems.ts'
 import type { Offsets } from './topic-admin.ts'
 import { clusterOf, hasEnded, isMirrored, type TopicPair, type TopicSnapshot } from './topics.ts'
 
@@ -87,6 +88,8 @@ export function standstillOf(
 export function lostCopy({ store }: Mirror, pair: TopicPair): MirrorProblem | undefined {
   const { name: topic, ours, theirs } = pair
   if (!hasEnded(pair) || theirs === undefined || ours?.id === store.get('ended', topic)?.id) return undefined
+  // After a reset, an application creates its topics again.
+  if (ours !== undefined && isDerived(topic)) return undefined
   const what = `${topic} was deleted here after its mirror had ended, so this cluster lacks the source's records.`
   return problem(
     'behind',
@@ -108,13 +111,24 @@ export function lateWrites({ store }: Mirror, pair: TopicPair, sourceEnds: Offse
     end > (copied[index] ?? 0) ? `offsets ${copied[index] ?? 0} to ${end - 1} of partition ${index}` : [],
   )
   if (ranges.length === 0) return []
-  const what = `The source has records of ${topic} that did not arrive before the ${note.how === 'cut-over' ? 'cut-over' : 'fail-over'}: ${listed(ranges)}.`
+  const what = `The source has records of ${topic} that did not arrive before the ${note.how === 'cut-over' ? 'cut-over' : 'fail-over'}: ${ranges.join(', ')}.`
   const remedy =
     topic === SCHEMAS_TOPIC
       ? "Move the registry's clients here, and bring the new schemas with: npm run provision -- schemas import"
-      : 'Move their writer here. Read them at the source with kafka-console-consumer --partition --offset, and send them again'
+      : isDerived(topic)
+        ? 'Stop their application at the source. Do not send them again, because it computes them from its input'
+        : 'Move their writer here. Read them at the source with kafka-console-consumer --partition --offset, and send them again'
+  const caution =
+    theirs?.source === note.source
+      ? ''
+      : 'The topic was created again at the source. If you have moved it back there, remove this mirror, and send nothing again. Otherwise: '
   return [
-    problem('late-writes', { topic }, what, `${remedy}. Then add the topic to excludeTopics of the mirror.`),
+    problem(
+      'late-writes',
+      { topic },
+      what,
+      `${caution}${remedy}. Then add the topic to excludeTopics of the mirror.`,
+    ),
   ]
 }
 

@@ -79,11 +79,6 @@ export function hasEnded({ state }: Pick<TopicPair, 'state'>): boolean {
   return state === 'cut-over' || state === 'failed-over'
 }
 
-/** Kafka Streams deletes the records of such a topic as soon as it has processed them. */
-export function isRepartition(topic: string): boolean {
-  return topic.endsWith('-repartition')
-}
-
 export function partitionsOf({ name, partitions }: Topic): TopicPartition[] {
   return Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition }))
 }

@@ -1,6 +1,5 @@
 /** Finds the clients that still use topics at the source. Kafka does not list its writers, so this compares two moments. */
 import { forEachKey } from '../../client/admin/coordinators.ts'
-import { describeGroup } from '../../client/admin/groups.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
 import { LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { describeProducers, listTransactions, type ProducerState } from '../../client/admin/transactions.ts'
@@ -8,8 +7,16 @@ import type { TopicPartition } from '../../client/cluster.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
 import { counted } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
-import { atSource, CopyError, isError, listed, problem, sourceError } from '../problems.ts'
-import { filterOffsets, type GroupOffset, offsetLookup, readGroups, UNSTABLE } from '../sync/group-offsets.ts'
+import { atSource, CopyError, listed, problem, sourceError } from '../problems.ts'
+import { membersOf } from '../readers.ts'
+import {
+  type ByGroup,
+  filterOffsets,
+  type Groups,
+  offsetLookup,
+  readAllGroups,
+  UNSTABLE,
+} from '../sync/group-offsets.ts'
 import { SHORT_TIMEOUT } from '../topic-admin.ts'
 import { partitionsOf, type Topic } from '../topics.ts'
 
@@ -22,7 +29,9 @@ interface PartitionActivity extends TopicPartition {
 /** The source's end offsets, producers and groups at one moment. */
 export interface Activity {
   readonly partitions: readonly PartitionActivity[]
-  readonly groups: ReadonlyMap<string, readonly GroupOffset[]>
+  /** The offsets in these topics. */
+  readonly groups: ByGroup
+  readonly allGroups: Groups
   /** For each group, its members that read these topics. */
   readonly members: ReadonlyMap<string, readonly string[]>
 }
@@ -37,13 +46,7 @@ export async function activityOf(
 ): Promise<Activity> {
   const { source } = mirror
   const names = new Set(topics.map(({ name }) => name))
-  const found = await atSource(
-    source.retry('ListGroups', async () => {
-      const groups = await readGroups(mirror, source, { known, requireStable: true })
-      if (groups.unlisted !== undefined) throw groups.unlisted
-      return groups
-    }),
-  )
+  const found = await atSource(readAllGroups(mirror, source, { known, requireStable: true }))
   for (const [group, error] of found.failures) {
     const { problem: cause } = sourceError(error)
     throw new CopyError({
@@ -80,27 +83,11 @@ export async function activityOf(
       producers: producers.get(partitionName({ topic, partition })) ?? [],
     }
   })
-  return { partitions, groups, members: new Map(members.filter(([, own]) => own.length > 0)) }
-}
-
-async function membersOf(
-  { source }: Mirror,
-  group: string,
-  topics: ReadonlySet<string>,
-  hasOffsets: boolean,
-): Promise<string[]> {
-  try {
-    const { members, state } = await describeGroup(source, group)
-    // A group has no assignment while it rebalances.
-    const isUnclear = state !== 'Stable' || members.every(({ assignment }) => assignment.length === 0)
-    return members
-      .filter(
-        ({ assignment }) => (isUnclear && hasOffsets) || assignment.some(({ topic }) => topics.has(topic)),
-      )
-      .map(({ clientId, host }) => `${clientId} on ${host.replace(/^\//, '')}`)
-  } catch (error) {
-    if (!isError(error, 'GROUP_ID_NOT_FOUND')) throw error
-    return hasOffsets ? ['clients of another group protocol'] : []
+  return {
+    partitions,
+    groups,
+    allGroups: found,
+    members: new Map(members.filter(([, own]) => own.length > 0)),
   }
 }
 

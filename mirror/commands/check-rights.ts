@@ -1,19 +1,9 @@
 /** The part of `check` about ACLs, users and quotas. */
 import { describeQuotas } from '../../client/admin/quotas.ts'
-import { describeUsers } from '../../client/admin/users.ts'
-import type { Cluster } from '../../client/cluster.ts'
 import { addListed } from '../problems.ts'
-import {
-  aclsOf,
-  aclText,
-  copiesOf,
-  covers,
-  OUR_PRINCIPALS,
-  sourceAcls,
-  withoutAuthorizer,
-} from '../sync/acls.ts'
+import { aclsOf, aclText, copiesOf, covers, sourceAcls, withoutAuthorizer } from '../sync/acls.ts'
+import { applicationUsers, isAccountNumber, mirrorUser, usersIn, usersOf } from '../sync/users.ts'
 import { SHORT_TIMEOUT } from '../topic-admin.ts'
-import { namesOf } from '../topics.ts'
 import type { CommandContext } from './context.ts'
 import type { CheckDraft } from './reports.ts'
 
@@ -24,8 +14,6 @@ export async function checkRights(
 ): Promise<void> {
   const { source, target, settings } = mirror
   const { staysBehind, remarks } = report
-  const usersOf = (cluster: Cluster): Promise<string[]> =>
-    describeUsers(cluster, null, SHORT_TIMEOUT).then(namesOf, () => [])
   const [acls, here, theirs, ours, quotas] = await Promise.all([
     sourceAcls(mirror),
     aclsOf(target),
@@ -33,8 +21,7 @@ export async function checkRights(
     usersOf(target),
     describeQuotas(source, {}, SHORT_TIMEOUT).catch(() => undefined),
   ])
-  const { login } = source.settings
-  const own = typeof login === 'object' && 'user' in login ? login.user : undefined
+  const own = mirrorUser(mirror)
   const copies = copiesOf(acls, topics, snapshot.own, mirror.takesGroup)
   const taken = copies.filter(({ made }) => made.length > 0)
   if (quotas?.length !== 0)
@@ -68,12 +55,15 @@ export async function checkRights(
       'Passwords, super users and rights that are no ACLs stay behind. Each client needs a user with rights here.',
     )
   }
-  const entitled = new Set(
-    taken.flatMap(({ acl }) => /^User:(?!\*$|ANONYMOUS$)(.+)/s.exec(acl.principal)?.[1] ?? []),
+  const copied = taken.map(({ acl }) => acl)
+  const entitled = new Set(usersIn(copied))
+  const users = applicationUsers(mirror, theirs, copied).filter((name) => !ours.includes(name))
+  addListed(
+    staysBehind,
+    [...entitled].filter((name) => isAccountNumber(name) && !theirs.includes(name)),
+    (list) =>
+      `The source's ACLs name these accounts by number, as Confluent Cloud does: ${list}. Clients log in with other names, so give each application a user and its rights with add-user.`,
   )
-  const users = [...new Set([...theirs, ...entitled])]
-    .filter((name) => name !== own && !ours.includes(name) && !OUR_PRINCIPALS.test(`User:${name}`))
-    .sort()
   if (here === undefined)
     addListed(
       staysBehind,

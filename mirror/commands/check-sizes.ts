@@ -2,7 +2,6 @@
 import { describeConfigs } from '../../client/admin/configs.ts'
 import { forEachKey } from '../../client/admin/coordinators.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
-import { describeLogDirs, type LogDir } from '../../client/admin/log-dirs.ts'
 import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
 import type { Cluster, TopicPartition } from '../../client/cluster.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
@@ -14,6 +13,7 @@ import type { Mirror } from '../mirror.ts'
 import { atSource, problem, sourceError } from '../problems.ts'
 import { fetchOne, offsetAt, withLeader } from '../requests.ts'
 import type { TopicPlan } from '../sync/topics.ts'
+import { logDirsOf } from '../topic-admin.ts'
 import { partitionsOf, type Topic } from '../topics.ts'
 import type { CheckDraft } from './reports.ts'
 
@@ -149,16 +149,6 @@ async function trialRate(
     }
   })
   return bytes === 0 ? undefined : (1000 * bytes) / Math.max(1, clock.monotonicMs() - begunMs)
-}
-
-/** Undefined if the cluster does not show them. */
-function logDirsOf(cluster: Cluster): Promise<(LogDir & { readonly nodeId: number })[] | undefined> {
-  const ofBroker = async ({ nodeId }: { nodeId: number }) =>
-    (await describeLogDirs(cluster, nodeId)).map((dir) => ({ ...dir, nodeId }))
-  return Promise.all(cluster.brokers.map(ofBroker)).then(
-    (all) => all.flat(),
-    () => undefined,
-  )
 }
 
 function sum(numbers: readonly number[]): number {

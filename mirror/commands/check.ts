@@ -2,12 +2,14 @@
 import { listGroups } from '../../client/admin/groups.ts'
 import { ZERO_UUID } from '../../common/protocol/schema.ts'
 import { counted } from '../../diagnosis/words.ts'
-import { isInternal, matcherOf, type Mirror } from '../mirror.ts'
+import { neededTopics } from '../application-topics.ts'
+import { isInternal, matcherOf } from '../mirror.ts'
 import { addListed, atSource, distinct, listed, sourceError } from '../problems.ts'
 import { filterOffsets, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
 import { syncTopics, type TopicPlan } from '../sync/topics.ts'
 import { lostCopy } from '../topic-problems.ts'
 import { hasEnded, namesOf } from '../topics.ts'
+import { checkBrokers } from './check-brokers.ts'
 import { checkRights } from './check-rights.ts'
 import { checkSizes } from './check-sizes.ts'
 import type { CommandContext } from './context.ts'
@@ -59,7 +61,8 @@ export async function check(context: CommandContext): Promise<CheckReport> {
   checkTopics(context, synced?.plans ?? [], report)
   progress('reading groups, ACLs and users')
   await step(mustSeeAllGroups(mirror))
-  await step(checkGroups(mirror, new Set(namesOf(topics)), report))
+  await step(checkBrokers(mirror, report))
+  await step(checkGroups(context, new Set(namesOf(topics)), report))
   await step(checkRights(context, namesOf(topics), report))
   return { ...report, problems: distinct(report.problems) }
 }
@@ -114,9 +117,20 @@ function checkTopics(
   )
 }
 
-async function checkGroups(mirror: Mirror, topics: ReadonlySet<string>, report: CheckDraft): Promise<void> {
-  const [all, { offsets, failures, unlisted }] = await atSource(
+async function checkGroups(
+  { mirror, snapshot }: CommandContext,
+  topics: ReadonlySet<string>,
+  report: CheckDraft,
+): Promise<void> {
+  const [all, found] = await atSource(
     Promise.all([listGroups(mirror.source), readGroups(mirror, mirror.source)]),
+  )
+  const { offsets, failures, unlisted } = found
+  // These come first, because the printed list is cut off.
+  report.staysBehind.unshift(
+    ...neededTopics(topics, snapshot.leftOut, found).map(
+      ({ why }) => `${why} The mirror's settings leave that topic out. To copy it, add it to --topics.`,
+    ),
   )
   const groups = filterOffsets(offsets, ({ topic }) => topics.has(topic))
   const idsOf = (fits: (group: (typeof all)[number]) => boolean): string[] =>

@@ -1,28 +1,42 @@
-/** Ends the mirror of topics whose clients have left the source. It loses nothing, or it refuses. */
+/**
+ * Ends the mirror of topics whose clients have left the source. It loses nothing, or it refuses.
+ *
+ *   1. Watch the source for writers and readers, and wait for the last records.
+ *   2. Compare the clusters (compare/). A dry run ends here.
+ *   3. Fence the copiers, and commit the last offsets.
+ *   4. Watch and compare once more. After a refusal, the copy continues.
+ *   5. Open the topics for clients.
+ */
 import { forEachKey } from '../../client/admin/coordinators.ts'
 import { partitionName } from '../../client/admin/leaders.ts'
-import { EARLIEST, LATEST } from '../../client/admin/offsets.ts'
-import type { TopicPartition } from '../../client/cluster.ts'
+import { LATEST } from '../../client/admin/offsets.ts'
 import type { LateGroup, MirrorProblem } from '../../common/mirror.ts'
 import { counted } from '../../diagnosis/words.ts'
+import { compareClusters } from '../compare/compare.ts'
 import { unverifiedGaps } from '../copy/gaps.ts'
-import { continuation, tailOf } from '../copy/log-ends.ts'
-import { type EndedNote, type NoteUpdate, partitionKey } from '../notes.ts'
-import { atSource, command as commandText, diverged, listed, problem } from '../problems.ts'
+import type { Mirror } from '../mirror.ts'
+import type { EndedNote, NoteUpdate } from '../notes.ts'
+import { command as commandText, listed, problem } from '../problems.ts'
 import { readTopics, readTopicsOrThrow } from '../read-topics.ts'
-import { withLeader } from '../requests.ts'
+import { offsetSums } from '../readers.ts'
+import { appendOne, withLeader } from '../requests.ts'
 import { NOT_RUNNING, runningNodes } from '../status.ts'
 import { syncAcls } from '../sync/acls.ts'
-import { filterOffsets, mustSeeAllGroups, readGroups } from '../sync/group-offsets.ts'
+import {
+  type ByGroup,
+  commitCopies,
+  filterOffsets,
+  mustSeeAllGroups,
+  readGroups,
+} from '../sync/group-offsets.ts'
 import { noteEarly } from '../sync/groups.ts'
 import { syncTopics } from '../sync/topics.ts'
 import { offsetsOf } from '../topic-admin.ts'
 import { lateWrites, lostCopy } from '../topic-problems.ts'
-import { hasEnded, isLinked, type LinkedPair, namesOf, partitionsOf, type TopicPair } from '../topics.ts'
+import { hasEnded, isLinked, type LinkedPair, namesOf, type TopicPair } from '../topics.ts'
 import { activeClients, type Activity, activityOf } from './activity.ts'
 import { type CommandContext, Refused, refuseFor, setState } from './context.ts'
 import { close, NOT_DONE, release, reportOf, unfinished } from './ending.ts'
-import { commitLast, dropDeleted } from './last-offsets.ts'
 import type { EndReport } from './reports.ts'
 
 /** The source must be quiet for so many intervals. */
@@ -30,7 +44,7 @@ const QUIET_INTERVALS = 2
 
 export async function cutOver(context: CommandContext): Promise<EndReport> {
   const { mirror, snapshot, chosen, command } = context
-  const done = { groups: [] as string[], remarks: [] as string[] }
+  const done = { groups: [] as string[], remarks: [] as string[], trimmed: [] as string[] }
   try {
     refuseFor(chosen.flatMap((pair) => lostCopy(mirror, pair) ?? []))
     if (chosen.length === 0 || !chosen.every(hasEnded)) {
@@ -51,8 +65,8 @@ export async function cutOver(context: CommandContext): Promise<EndReport> {
   )
   const problems = snapshot.sourceFailure ? [] : await findLateWrites(context).catch(() => [])
   return {
-    ...report,
     ...done,
+    ...report,
     remarks: [...done.remarks, ...report.remarks],
     isDone: true,
     sourceSeenAtMs,
@@ -60,7 +74,9 @@ export async function cutOver(context: CommandContext): Promise<EndReport> {
   }
 }
 
-async function move(context: CommandContext): Promise<Pick<EndReport, 'groups' | 'remarks'>> {
+async function move(
+  context: CommandContext,
+): Promise<Pick<EndReport, 'groups' | 'remarks' | 'doubtfulGroups' | 'trimmed'>> {
   const { mirror, command, progress } = context
   const open = context.chosen.filter((pair) => !hasEnded(pair))
   refuseFor(open.flatMap((pair) => pair.problem ?? []))
@@ -81,21 +97,28 @@ async function move(context: CommandContext): Promise<Pick<EndReport, 'groups' |
   const quiet = await watch()
   refuseFor(await activeClients(mirror, first, quiet))
   const pairs = await untilCopied(context, quiet)
-  progress(`comparing the last batches of ${counted(quiet.partitions.length, 'partition')}`)
-  await compareTails(context, pairs)
-  remarks.push(...(await shorterLogs(context, pairs, quiet)))
   const groups = [...quiet.groups.keys()].sort()
-  if (command.dryRun)
-    return {
-      groups,
-      remarks: [
-        ...remarks,
-        ...unverifiedGaps(
-          mirror.store,
-          pairs.map(({ ours }) => ours),
-        ),
-      ],
-    }
+  progress(
+    `comparing ${counted(quiet.partitions.length, 'partition')} and ${counted(groups.length, 'group')}`,
+  )
+  let comparison = await compareClusters(context, pairs, quiet)
+  refuseFor(comparison.problems)
+  const planned = comparison.remarks
+  const result = () => ({
+    groups,
+    remarks: [...new Set([...planned, ...comparison.remarks, ...remarks])],
+    doubtfulGroups: comparison.doubtfulGroups,
+    trimmed: comparison.trims.map(partitionName),
+  })
+  if (command.dryRun) {
+    remarks.push(
+      ...unverifiedGaps(
+        mirror.store,
+        pairs.map(({ ours }) => ours),
+      ),
+    )
+    return result()
+  }
 
   progress(`copying the last offsets of ${counted(groups.length, 'group')}`)
   await noteEarly(
@@ -107,17 +130,20 @@ async function move(context: CommandContext): Promise<Pick<EndReport, 'groups' |
     context,
     pairs.map(({ ours }) => ours),
   )
-  let doubts: LateGroup[]
   try {
     refuseFor(problems)
-    const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
-    doubts = await commitLast(context, quiet, ends)
-    remarks.push(...(await dropDeleted(context, quiet, known, names)))
+    await commitLast(mirror, comparison.commits)
+    const closing = pairs.map((pair) => ({ ...pair, ours: { ...pair.ours, state: 'closing' as const } }))
+    comparison = await compareClusters(context, closing, quiet)
     refuseFor(await activeClients(mirror, quiet, await watch()))
-    refuseFor(
-      quiet.partitions
-        .filter(({ topic, partition, end }) => ends.get(topic)![partition] !== end)
-        .map((topicPartition) => diverged(topicPartition, topicPartition.end)),
+    refuseFor([
+      ...comparison.problems,
+      ...[...comparison.outdated].map((group) =>
+        notCommitted({ group, why: 'has changed here during the cut-over.' }),
+      ),
+    ])
+    await forEachKey(comparison.trims, (trim) =>
+      withLeader(mirror.target, trim, (to) => appendOne({ to, logStartOffset: trim.offset }, 'closing')),
     )
   } catch (error) {
     await reopen(context, pairs)
@@ -130,12 +156,28 @@ async function move(context: CommandContext): Promise<Pick<EndReport, 'groups' |
     ends,
     aborted,
     lag: 0,
-    doubtfulGroups: doubts.filter(({ group }) =>
+    offsetSums: offsetSums(quiet.groups, name),
+    doubtfulGroups: comparison.doubtfulGroups.filter(({ group }) =>
       quiet.groups.get(group)!.some(({ topic }) => topic === name),
     ),
   })
   refuseFor(await release(context, closed, noteOf))
-  return { groups, remarks }
+  return result()
+}
+
+/** If a group refuses because it runs here, the next comparison judges its offsets. */
+async function commitLast(mirror: Mirror, commits: ByGroup): Promise<void> {
+  const refusals = await commitCopies(mirror, commits, 'closing')
+  refuseFor(refusals.filter(({ isOurs }) => !isOurs).map(notCommitted))
+}
+
+function notCommitted({ group, why }: LateGroup): MirrorProblem {
+  return problem(
+    'refused',
+    {},
+    `The group ${group} ${why}`,
+    'Repeat the cut-over. To leave the group behind, add it to excludeGroups of the mirror.',
+  )
 }
 
 async function syncSettings({ mirror, chosen, command }: CommandContext): Promise<string[]> {
@@ -192,49 +234,6 @@ async function untilCopied(
       }),
     ])
   }
-}
-
-/** Equal ends do not prove equal records. */
-async function compareTails(
-  { mirror: { source, target, store } }: CommandContext,
-  pairs: readonly LinkedPair[],
-): Promise<void> {
-  const places = pairs.flatMap((pair) =>
-    partitionsOf(pair.ours).map((topicPartition) => ({ topicPartition, pair })),
-  )
-  const found = await forEachKey(places, async ({ topicPartition, pair }) => {
-    const tail = await withLeader(target, topicPartition, tailOf, pair.ours.id)
-    const key = partitionKey(pair.ours.id, topicPartition.partition)
-    const { continues } = await atSource(
-      withLeader(source, topicPartition, (theirs) => continuation(store, key, theirs, tail), pair.theirs.id),
-      topicPartition,
-    )
-    return continues ? [] : [diverged(topicPartition, tail.end - 1)]
-  })
-  refuseFor(found.flat())
-}
-
-/** Retention removes whole segments, and the segments of the two clusters differ. A client may also have deleted records here. */
-async function shorterLogs(
-  { mirror }: CommandContext,
-  pairs: readonly LinkedPair[],
-  { partitions, groups }: Activity,
-): Promise<string[]> {
-  const topics = pairs.map(({ ours }) => ours)
-  const [ours, theirs] = await Promise.all([
-    offsetsOf(mirror.target, topics, EARLIEST),
-    atSource(offsetsOf(mirror.source, topics, EARLIEST)),
-  ])
-  const lacksFrom = ({ topic, partition }: TopicPartition, offset = 0): boolean =>
-    Math.max(offset, theirs.get(topic)![partition] ?? 0) < (ours.get(topic)![partition] ?? 0)
-  const shorter = partitions.filter((topicPartition) => lacksFrom(topicPartition)).map(partitionName)
-  const readers = [...filterOffsets(groups, (one) => lacksFrom(one, one.offset)).keys()]
-  const unread = readers.length > 0 ? ` These groups have not read them: ${listed(readers)}.` : ''
-  return shorter.length > 0
-    ? [
-        `Retention or a client has removed old records of ${listed(shorter)} here, which the source still has.${unread}`,
-      ]
-    : []
 }
 
 /** Nothing was written to the topics yet, so their copy can go on. */

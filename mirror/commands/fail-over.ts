@@ -2,13 +2,17 @@
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST } from '../../client/admin/offsets.ts'
 import type { LateGroup } from '../../common/mirror.ts'
+import { shellWord } from '../../diagnosis/words.ts'
+import { isChangelog, isConnectConfigs, isOfQuix, ownersOf } from '../application-topics.ts'
 import { measureLag } from '../lag.ts'
 import type { Mirror } from '../mirror.ts'
 import { type EndedNote, type LagSnapshot, partitionKey } from '../notes.ts'
-import { command as commandText, listed, problem } from '../problems.ts'
+import { command as commandText, FAIL_OVER_RUNBOOK, listed, problem, toolHere } from '../problems.ts'
 import { filterOffsets, type Groups, readGroups } from '../sync/group-offsets.ts'
 import { NO_GROUPS } from '../sync/groups.ts'
-import { offsetsOf } from '../topic-admin.ts'
+import { keptRecordsRemarks } from '../sync/log-starts.ts'
+import { missingUsersRemarks } from '../sync/users.ts'
+import { type Offsets, offsetsOf } from '../topic-admin.ts'
 import { hasEnded, isMirrored, namesOf } from '../topics.ts'
 import type { CommandContext } from './context.ts'
 import { close, type ClosedTopic, NOT_DONE, release, reportOf } from './ending.ts'
@@ -36,7 +40,11 @@ export async function failOver(context: CommandContext): Promise<EndReport> {
   )
   await store.refresh()
   const [found, groups] = await Promise.all([measureLag(mirror, snapshot), readGroups(mirror, mirror.target)])
-  const doubtfulGroups = await doubtsAbout(mirror, closed, groups, found)
+  const starts = await offsetsOf(mirror.target, closed, EARLIEST)
+  const doubtfulGroups = [
+    ...statefulGroups(mirror, closed, groups, found),
+    ...doubtsAbout(mirror, closed, starts, groups, found),
+  ]
   const ended = new Map(
     chosen
       .filter(({ state }) => state === 'failed-over')
@@ -70,19 +78,53 @@ export async function failOver(context: CommandContext): Promise<EndReport> {
     sourceSeenAtMs: found.sourceSeenAtMs,
     groups: [...filterOffsets(groups.offsets, ({ topic }) => ended.has(topic)).keys()].sort(),
     problems,
-    remarks: [...remarksOn(context, found), ...report.remarks],
+    remarks: [
+      ...remarksOn(context, found),
+      ...keptRecordsRemarks(mirror, starts),
+      ...(await missingUsersRemarks(mirror)),
+      ...report.remarks,
+    ],
   }
 }
 
-async function doubtsAbout(
-  mirror: Mirror,
+/** A changelog is copied independently of the offsets. So the state may include records that the application processes again. */
+function statefulGroups(
+  { store }: Mirror,
   closed: readonly ClosedTopic[],
   groups: Groups,
   found: LagSnapshot,
-): Promise<LateGroup[]> {
+): LateGroup[] {
+  const ending = new Set(namesOf(closed))
+  const ids = [...groups.offsets.keys(), ...(store.get('groups')?.missing ?? [])]
+  const changelogs = [
+    ...namesOf(found.topics.filter((topic) => !hasEnded(topic))).filter(isChangelog),
+    ...(found.leftOutChangelogs ?? []),
+  ]
+  return [...Map.groupBy(changelogs, (topic) => ownersOf(topic, ids)[0])].flatMap(([group, own]) => {
+    if (group === undefined) return []
+    const read = [...new Set(groups.offsets.get(group)?.map(({ topic }) => topic))]
+    if (![...own, ...read].some((topic) => ending.has(topic))) return []
+    const inputs = read.filter((topic) => ownersOf(topic, [group]).length === 0)
+    const how = own.some(isOfQuix)
+      ? ''
+      : `, with: ${toolHere('kafka-streams-application-reset', `--application-id ${shellWord(group)} --input-topics ${inputs.join() || 'TOPICS'}`)}`
+    return {
+      group,
+      why: `must rebuild its state. ${listed(own)} may not match its offsets, so counts and sums would stay wrong, also with exactly-once. Reset it as ${FAIL_OVER_RUNBOOK} describes${how}`,
+    }
+  })
+}
+
+function doubtsAbout(
+  mirror: Mirror,
+  closed: readonly ClosedTopic[],
+  starts: Offsets,
+  groups: Groups,
+  found: LagSnapshot,
+): LateGroup[] {
   const { store } = mirror
   const { early, lacking, missing, late } = store.get('groups') ?? NO_GROUPS
-  const starts = await offsetsOf(mirror.target, closed, EARLIEST)
+
   const ends = new Map(closed.map(({ name, ends: own }) => [name, own]))
   // The ends of such a topic say nothing about the output that has arrived.
   const unsure = found.topics.filter(({ id, partitions }) =>
@@ -148,6 +190,12 @@ function remarksOn({ mirror, snapshot, chosen, chooses }: CommandContext, found:
           `The source offsets of Connect in ${listed(ofConnect)} may be ahead of the records that have arrived.`,
         ]
       : []),
+    ...namesOf(chosen)
+      .filter(isConnectConfigs)
+      .map(
+        (topic) =>
+          `After the fail-over, Connect workers here start the connectors in ${topic}. The source's workers must not run any more.`,
+      ),
     ...found.remarks,
   ]
 }

@@ -21,6 +21,11 @@ export interface Command<Name extends keyof Reports = keyof Reports> {
   readonly keep?: boolean | undefined
   /** `resume` deletes the topics here, so that they are copied again. It needs `topics`. */
   readonly recopy?: boolean | undefined
+  /** `cut-over` accepts the differences of these topics and groups. Like `trimTopics`, they are regular expressions. */
+  readonly acceptTopics?: readonly string[] | undefined
+  readonly acceptGroups?: readonly string[] | undefined
+  /** `cut-over` deletes the records of these topics that the source has deleted. */
+  readonly trimTopics?: readonly string[] | undefined
   /** `cut-over` and `fail-over` report what they would do, and change nothing. */
   readonly dryRun?: boolean | undefined
 }
@@ -52,6 +57,8 @@ export interface CheckReport extends Report {
 }
 
 export interface VerifyReport extends Report {
+  /** The partitions whose logs begin at another offset than at the source. */
+  readonly otherStarts?: readonly string[]
   /** `records` were compared. `lag` offsets are not here yet. */
   readonly topics: readonly { readonly name: string; readonly records: number; readonly lag: number }[]
 }
@@ -68,8 +75,10 @@ export interface EndReport extends Report {
   readonly sourceSeenAtMs: number | null
   /** The groups that have offsets here for these topics. */
   readonly groups: readonly string[]
-  /** Groups that may be ahead of their output, or that do not have the source's offsets. */
+  /** Groups that may be ahead of their output, that must rebuild their state, or that do not have the source's offsets. */
   readonly doubtfulGroups: readonly LateGroup[]
+  /** The partitions whose log start a cut-over raises. Hosts with release 0.4 leave it out. */
+  readonly trimmed?: readonly string[]
   /** The transactions that were open here. `producerId` is the id at the source. */
   readonly aborted: readonly {
     readonly topic: string

@@ -4,6 +4,7 @@ import { measureLag } from '../lag.ts'
 import { matcherOf, Mirror } from '../mirror.ts'
 import { listed, toCopyError } from '../problems.ts'
 import { readTopics } from '../read-topics.ts'
+import { lateReaders } from '../readers.ts'
 import type { MirrorOptions } from '../settings.ts'
 import { NOT_RUNNING, statusOf } from '../status.ts'
 import { SHORT_TIMEOUT } from '../topic-admin.ts'
@@ -52,7 +53,16 @@ export async function runCommand<Name extends keyof Reports>(
 }
 
 async function status({ mirror, snapshot, chosen }: CommandContext): Promise<Reports['status']> {
-  const found = statusOf(mirror, await measureLag(mirror, { ...snapshot, pairs: chosen }))
+  const [lag, readers] = await Promise.all([
+    measureLag(mirror, { ...snapshot, pairs: chosen }),
+    lateReaders(mirror, chosen),
+  ])
+  const stored = statusOf(mirror, lag)
+  // The service looks for readers only now and then.
+  const found = {
+    ...stored,
+    problems: [...stored.problems.filter(({ kind }) => kind !== 'late-reads'), ...readers],
+  }
   if (!found.problems.includes(NOT_RUNNING)) return found
   // A full disk also silences a mirror that runs.
   const cause = await mirror.store.probe().then(

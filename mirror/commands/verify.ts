@@ -12,6 +12,7 @@ import { decodeRecords } from '../../common/protocol/record-codec.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
 import { ByteRate } from '../../common/runtime/byte-rate.ts'
 import { counted } from '../../diagnosis/words.ts'
+import { isRepartition } from '../application-topics.ts'
 import { areEqual, haveOneOrigin, takeBatches } from '../copy/batches.ts'
 import type { Mirror } from '../mirror.ts'
 import { partitionKey } from '../notes.ts'
@@ -62,7 +63,7 @@ export async function verify({ mirror, snapshot, chosen, progress }: CommandCont
   const places = pairs.flatMap((pair) =>
     partitionsOf(pair.theirs!).map((topicPartition) => ({ pair, topicPartition })),
   )
-  const [shorter, crowded] = [[] as string[], [] as string[]]
+  const [shorter, longer, crowded] = [[] as string[], [] as string[], [] as string[]]
   const rate = new ByteRate(clock, () => mirror.settings.maxBytesPerSecond)
   let [done, records, toldAtMs] = [0, 0, clock.monotonicMs()]
   await atOnce(AT_ONCE, places, async ({ pair, topicPartition }) => {
@@ -83,6 +84,7 @@ export async function verify({ mirror, snapshot, chosen, progress }: CommandCont
           : undefined
       sums.lag += Math.max(0, (ends.get(pair.name)![topicPartition.partition] ?? 0) - (found?.end ?? 0))
       if (found?.isShorter) shorter.push(partitionName(topicPartition))
+      if (found?.isLonger && !isRepartition(pair.name)) longer.push(partitionName(topicPartition))
       if (found?.isCrowded) crowded.push(partitionName(topicPartition))
     } catch (error) {
       problems.push(unfinished(error, pair.name))
@@ -90,6 +92,7 @@ export async function verify({ mirror, snapshot, chosen, progress }: CommandCont
     done += 1
   })
   const remarks = [
+    [longer, 'These partitions still have records here that retention or a client has deleted at the source'],
     [
       shorter,
       'These partitions begin later here than at the source, because retention or a client has removed records here',
@@ -103,6 +106,7 @@ export async function verify({ mirror, snapshot, chosen, progress }: CommandCont
   ] as const
   return {
     topics: [...topics.values()],
+    otherStarts: [...shorter, ...longer],
     problems: distinct(problems),
     remarks: remarks.flatMap(([names, text]) => (names.length > 0 ? `${text}: ${listed(names)}.` : [])),
   }
@@ -169,7 +173,12 @@ async function compare(
   const key = partitionKey(pair.ours!.id, topicPartition.partition)
   const coversGaps = (): boolean => (store.get('gaps', key)?.end ?? Infinity) <= end
   if (coversGaps() && !lone?.isCrowded) await store.change(() => (coversGaps() ? [['gaps', key, null]] : []))
-  return { end, isShorter: ours.start > theirs.start, isCrowded: lone?.isCrowded }
+  return {
+    end,
+    isShorter: ours.start > theirs.start,
+    isLonger: ours.start < theirs.start,
+    isCrowded: lone?.isCrowded,
+  }
 }
 
 /** Reads one side of a partition. */

@@ -12,18 +12,20 @@ import { KafkaError } from '../../common/protocol/errors.ts'
 import { shellWord } from '../../diagnosis/words.ts'
 import type { Mirror } from '../mirror.ts'
 import { atSource, CopyError, isError, problem, toolHere } from '../problems.ts'
-import { mustTakeCopies } from '../requests.ts'
+import { isBeforeKafka28, mustTakeCopies } from '../requests.ts'
 import { aclsOf } from './acls.ts'
 
 const GROUPS_AT_ONCE = 200
 /** Workers, registries and share groups commit no offsets. */
 const WITHOUT_OFFSETS = new Set(['connect', 'sr', 'share'])
+const WITHOUT_MEMBERS = /^(empty|dead)$/i
 const OFFSETS_TOPIC = '__consumer_offsets'
 /** Group ids with consecutive hashes. They reach every coordinator if the offsets topic has up to 94 partitions (default: 50). */
 const PROBES = Array.from(
   { length: 94 },
   (_, index) => `brokerkit-any-group${String.fromCodePoint(33 + index)}`,
 )
+const UNKNOWN_MEMBER = { memberId: 'brokerkit-mirror-probe', generationIdOrMemberEpoch: 0 }
 const COMMIT_WITH_NAMES = { minVersion: 9, maxVersion: 9 }
 
 export interface GroupOffset extends TopicPartition {
@@ -35,7 +37,13 @@ export interface Groups {
   /** For each group. */
   readonly offsets: ReadonlyMap<string, readonly GroupOffset[]>
   readonly failures: ReadonlyMap<string, KafkaError>
-  /** The groups that may have members. */
+  /** All groups, also those that are excluded or commit no offsets. `protocolType` is empty until a member has joined. */
+  readonly listing: readonly {
+    readonly groupId: string
+    readonly protocolType: string
+    readonly hasMembers: boolean
+  }[]
+  /** The mirrored groups that may have members. */
   readonly active: readonly string[]
   /** A coordinator has not listed its groups, so some may be missing. */
   readonly unlisted: KafkaError | undefined
@@ -55,6 +63,7 @@ export async function readGroups(
 ): Promise<Groups> {
   const [offsets, failures] = [new Map<string, GroupOffset[]>(), new Map<string, KafkaError>()]
   const [ids, active] = [new Set(known), new Set<string>()]
+  const listing: Groups['listing'][number][] = []
   const [offsetsTopic] = (await cluster.metadata([OFFSETS_TOPIC])).topics
   // An answer about named topics may also list brokers that have just left.
   const { brokers } = await cluster.metadata([])
@@ -85,12 +94,15 @@ export async function readGroups(
   const asked = brokers.map(async (broker) => {
     const connection = cluster.connection(broker, 'groups')
     const { groups } = checked(await connection.request(ListGroups, { statesFilter: [], typesFilter: [] }))
+    for (const { groupId, protocolType, groupState } of groups)
+      listing.push({ groupId, protocolType, hasMembers: !WITHOUT_MEMBERS.test(groupState) })
+    if (await isBeforeKafka28(connection)) for (const id of namedGroups(mirror)) ids.add(id)
     const own = groups.filter(
       ({ groupId, protocolType }) => mirror.takesGroup(groupId) && !WITHOUT_OFFSETS.has(protocolType),
     )
     for (const { groupId, groupState } of own) {
       ids.add(groupId)
-      if (!/^(empty|dead)$/i.test(groupState)) active.add(groupId)
+      if (!WITHOUT_MEMBERS.test(groupState)) active.add(groupId)
     }
     for (let from = 0; from < own.length; from += GROUPS_AT_ONCE) {
       const some = own.slice(from, from + GROUPS_AT_ONCE).map(({ groupId }) => groupId)
@@ -108,7 +120,23 @@ export async function readGroups(
         take(id, (await fetchOffsetsOfGroups(coordinator, [id], { requireStable })).get(id)!),
       ).catch((error: KafkaError) => failures.set(id, error)),
   )
-  return { offsets, failures, active: [...active], unlisted }
+  return { offsets, failures, listing, active: [...active], unlisted }
+}
+
+/** Like `readGroups`, but it retries until every coordinator has listed its groups. */
+export function readAllGroups(...[mirror, cluster, options]: Parameters<typeof readGroups>): Promise<Groups> {
+  return cluster.retry('ListGroups', async () => {
+    const groups = await readGroups(mirror, cluster, options)
+    if (groups.unlisted !== undefined) throw groups.unlisted
+    return groups
+  })
+}
+
+/** The patterns under `groups` that are plain names. A service with an old protocol may list only the groups that have members. */
+function namedGroups({ settings, takesGroup }: Mirror): string[] {
+  return settings.groups
+    .map((pattern) => pattern.replaceAll(/\\(.)/g, '$1'))
+    .filter((name) => /^[\w$.-]+$/.test(name) && takesGroup(name))
 }
 
 /** Without Describe on the cluster, the source lists only the groups that the user may describe, and gives no error. */
@@ -180,8 +208,8 @@ export function commitCopy(
   groupId: string,
   offsets: Parameters<typeof alterGroupOffsets>[2],
   mirrorState: string,
-  options: RetryOptions = {},
-): Promise<{ partition: number; error: KafkaError }[]> {
+  { member, ...options }: RetryOptions & { readonly member?: typeof UNKNOWN_MEMBER } = {},
+): Promise<(TopicPartition & { error: KafkaError })[]> {
   const topics = byTopic(offsets, ({ partition, offset, metadata }) => ({
     partitionIndex: partition,
     committedOffset: offset,
@@ -189,16 +217,39 @@ export function commitCopy(
   }))
   return askCoordinator(cluster, 'OffsetCommit', ['group', groupId], options, async (coordinator) => {
     await mustTakeCopies(coordinator)
-    const request = { groupId, memberId: '', topics, mirrorState }
+    const request = { groupId, memberId: '', ...member, topics, mirrorState }
     const response = await coordinator.request(OffsetCommit, request, COMMIT_WITH_NAMES)
     return response.topics
-      .flatMap(({ partitions }) => partitions)
+      .flatMap(({ name, partitions }) => partitions.map((answer) => ({ ...answer, topic: name })))
       .flatMap((answer) => {
         const error = errorOf(answer)
         if (error?.retriable) throw error
-        return error ? { partition: answer.partitionIndex, error } : []
+        return error ? { topic: answer.topic, partition: answer.partitionIndex, error } : []
       })
   })
+}
+
+/**
+ * Returns those of a group's offsets here that a client has committed. OffsetFetch does not tell them from copies, but the broker
+ * refuses to replace them, and checks that before the membership. So a commit from an unknown member finds them, and stores nothing.
+ */
+export async function committedByClients(
+  target: Cluster,
+  group: string,
+  offsets: readonly GroupOffset[],
+  states: ReadonlyMap<string, MirrorState>,
+): Promise<TopicPartition[]> {
+  const found: TopicPartition[] = []
+  for (const [state, some] of Map.groupBy(offsets, ({ topic }) => states.get(topic))) {
+    if (state === undefined) continue
+    for (const { error, ...partition } of await commitCopy(target, group, some, state, {
+      member: UNKNOWN_MEMBER,
+    })) {
+      if (isError(error, 'POLICY_VIOLATION')) found.push(partition)
+      else if (!isError(error, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'GROUP_ID_NOT_FOUND')) throw error
+    }
+  }
+  return found
 }
 
 function refusalOf(group: string, error: KafkaError): Refusal {

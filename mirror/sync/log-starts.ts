@@ -7,12 +7,13 @@
 import { partitionName } from '../../client/admin/leaders.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/admin/offsets.ts'
 import { atOnce } from '../../common/runtime/at-once.ts'
+import { isRepartition } from '../application-topics.ts'
 import type { Mirror } from '../mirror.ts'
 import { describes, type NoteUpdate, partitionKey, type TopicNote } from '../notes.ts'
 import { atSource, listed } from '../problems.ts'
 import { appendOne, withLeader } from '../requests.ts'
-import { offsetsOf, SHORT_TIMEOUT } from '../topic-admin.ts'
-import { isRepartition, type LinkedPair, partitionsOf } from '../topics.ts'
+import { type Offsets, offsetsOf, SHORT_TIMEOUT } from '../topic-admin.ts'
+import { type LinkedPair, partitionsOf } from '../topics.ts'
 
 /** A topic's note has at most so many log starts that wait. */
 const SAMPLES = 24
@@ -132,8 +133,24 @@ export async function followLogStarts(mirror: Mirror, linked: readonly LinkedPai
   await atOnce(AT_ONCE, raises, ({ topicPartition, offset, id }) =>
     withLeader(target, topicPartition, (to) => appendOne({ to, logStartOffset: offset }, 'copying'), id),
   )
-  if (kept.length === 0) return []
+  if (kept.length === 0) return keptRecordsRemarks(mirror, starts)
   return [
     `The source has deleted more records of ${listed(kept.map(partitionName))}. The mirror does not follow while it keeps older records that the source has deleted. To remove them here, use kafka-delete-records.`,
+  ]
+}
+
+/** Names the records that the source has deleted, and that the mirror keeps for good. `starts` are the log start offsets here. */
+export function keptRecordsRemarks({ store }: Mirror, starts: Offsets): string[] {
+  const ranges = [...starts].flatMap(([topic, offsets]) =>
+    offsets.flatMap((start = Infinity, partition) => {
+      const sourceStart = store.get('topic', topic)?.refusedStarts?.[partition] ?? 0
+      return start < sourceStart && !isRepartition(topic)
+        ? `offsets ${start} to ${sourceStart - 1} of ${partitionName({ topic, partition })}`
+        : []
+    }),
+  )
+  if (ranges.length === 0) return []
+  return [
+    `This cluster keeps records that the source has deleted: ${listed(ranges)}. If consumers must not get them, remove them here with kafka-delete-records.`,
   ]
 }

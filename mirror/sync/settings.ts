@@ -28,6 +28,7 @@ const IF_SET =
   /^(segment\.(bytes|ms|jitter\.ms)|min\.cleanable\.dirty\.ratio|compression\.(gzip|lz4|zstd)\.level)$/
 /** Before Kafka 3.6, this key has both limits. */
 const BOTH_TIME_LIMITS = 'message.timestamp.difference.max.ms'
+const CENTURY_MS = 100 * 365 * 86_400_000
 const MIN_SEGMENT_BYTES = 2 ** 20
 
 /** The settings that a topic has itself. */
@@ -48,6 +49,9 @@ export function wantedSettings(entries: readonly ConfigValue[]): Record<string, 
       wanted[name] = value
   }
   if (Number(wanted['segment.bytes']) < MIN_SEGMENT_BYTES) wanted['segment.bytes'] = String(MIN_SEGMENT_BYTES)
+  // In Redpanda, a negative value means no limit. Kafka has no such value for these settings.
+  for (const key of ['delete.retention.ms', 'max.compaction.lag.ms'])
+    if (Number(wanted[key]) < 0) wanted[key] = String(CENTURY_MS)
   // A source that hides its retention must not get ours, which may be shorter.
   for (const key of ['retention.ms', 'retention.bytes']) if (!(Number(wanted[key]) >= 0)) wanted[key] = '-1'
   return wanted

@@ -6,7 +6,16 @@ import { type MirrorProblem, SOURCE_KEY, STATE_KEY } from '../../common/mirror.t
 import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import type { Mirror } from '../mirror.ts'
 import { describes, type NoteUpdate, postponed, type TopicNote } from '../notes.ts'
-import { atSource, deletionOf, isError, OR_EXCLUDE, problem, sourceError, toCopyError } from '../problems.ts'
+import {
+  atSource,
+  deletionOf,
+  FAIL_OVER_RUNBOOK,
+  isError,
+  OR_EXCLUDE,
+  problem,
+  sourceError,
+  toCopyError,
+} from '../problems.ts'
 import { mustTakeCopies } from '../requests.ts'
 import { changeSettings, offsetsOf, settingsOf } from '../topic-admin.ts'
 import { hasEnded, type SourceTopic, type TopicPair } from '../topics.ts'
@@ -220,7 +229,7 @@ function lostTombstones(
   next: number | null,
   nowMs: number,
 ): Pick<TopicNote, 'tombstonesFromMs'> {
-  if (former.tombstonesMs === null || former.tombstonesMs === next) return {}
+  if (former.tombstonesMs === null || former.tombstonesMs < 0 || former.tombstonesMs === next) return {}
   return { tombstonesFromMs: Math.max(former.tombstonesFromMs ?? 0, nowMs - former.tombstonesMs) }
 }
 
@@ -243,7 +252,7 @@ function occupied(topic: string): MirrorProblem {
     'occupied',
     { topic },
     `${topic} has had records of its own here, so it cannot get the source's offsets.`,
-    remedy,
+    `If you are moving back after a fail-over, follow ${FAIL_OVER_RUNBOOK} first. ${remedy}`,
   )
 }
 

@@ -21,6 +21,8 @@ export interface Options extends Omit<Command, 'name'> {
   readonly yes?: boolean
 }
 
+const NOT_COMPARED =
+  "The release on the hosts does not check for deleted records or an application's own topics, and ignores --trim-topics. To get that: npm run provision -- upgrade"
 const NOT_CONFIRMED: Outcome = {
   exitCode: EXIT_CODES.failed,
   text: '0 changed: you did not confirm.',
@@ -51,8 +53,11 @@ export async function act(
       (report) => steerText(recopy ? 'recopy' : name, report),
       EXIT_CODES.failed,
     )
+  const { acceptTopics, acceptGroups, trimTopics } = options
+  const ended = await run(site, { name, topics, dryRun, acceptTopics, acceptGroups, trimTopics })
+  const isOfOldRelease = name === 'cut-over' && ended.topics.length > 0 && ended.trimmed === undefined
   return outcome(
-    await run(site, { name, topics, dryRun }),
+    isOfOldRelease ? { ...ended, remarks: [NOT_COMPARED, ...ended.remarks] } : ended,
     (report) => endText(name, report, site.bootstrap),
     dryRun ? EXIT_CODES.unwell : EXIT_CODES.failed,
     { bootstrap: site.bootstrap },
@@ -176,13 +181,26 @@ async function run<Name extends keyof Reports>(
   throw new ProvisionError(answer.failure)
 }
 
-function deedOf({ name, topics, acceptLoss, keep, recopy, dryRun }: Command): string | undefined {
+function deedOf({
+  name,
+  topics,
+  acceptLoss,
+  keep,
+  recopy,
+  dryRun,
+  acceptTopics,
+  acceptGroups,
+  trimTopics,
+}: Command): string | undefined {
   if (dryRun || ['check', 'status', 'verify'].includes(name)) return undefined
   return [
     name,
     acceptLoss && '--accept-loss',
     keep && '--keep',
     recopy && '--recopy',
+    acceptTopics && `--accept-topics ${acceptTopics.join()}`,
+    acceptGroups && `--accept-groups ${acceptGroups.join()}`,
+    trimTopics && `--trim-topics ${trimTopics.join()}`,
     'of',
     topics?.join() ?? 'all topics',
   ]

@@ -104,7 +104,9 @@ export function verifyText(report: VerifyReport): string {
         .map((one) => [one.name, number(one.records), number(one.lag)]),
     ),
     `Compared ${amount(sum(topics, 'records'), 'record')} of ${counted(topics.length, 'topic')}.` +
-      (problems.length === 0 && topics.length > 0 ? ' They are the same in both clusters.' : '') +
+      (problems.length === 0 && topics.length > 0
+        ? ` They are the same in both clusters${report.otherStarts?.length ? ', but one cluster also has older records' : ''}.`
+        : '') +
       (lag === 0 ? '' : ` This cluster still lacks ${amount(lag, 'offset')}.`),
     notes(report),
   )

@@ -27,6 +27,9 @@ const ONLY_FOR: readonly (readonly [keyof Options, string, readonly Action[]])[]
   ['acceptLoss', '--accept-loss', ['resume']],
   ['keep', '--keep', ['resume']],
   ['recopy', '--recopy', ['resume']],
+  ['acceptTopics', '--accept-topics', ['cut-over']],
+  ['acceptGroups', '--accept-groups', ['cut-over']],
+  ['trimTopics', '--trim-topics', ['cut-over']],
   ['dryRun', '--dry-run', ['cut-over', 'fail-over']],
 ]
 
@@ -52,6 +55,18 @@ export const mirror = verb<Options>({
       "resume: refuse the source's deletions and settings that status lists as following later",
     ),
     new Option('--recopy', 'resume: delete the --topics here, and copy them again'),
+    new Option(
+      '--accept-topics <patterns>',
+      'cut-over: accept the reported differences of these topics',
+    ).argParser(parsePatterns),
+    new Option(
+      '--accept-groups <patterns>',
+      'cut-over: accept the reported differences of these groups',
+    ).argParser(parsePatterns),
+    new Option(
+      '--trim-topics <patterns>',
+      'cut-over: delete the records of these topics that the source has deleted',
+    ).argParser(parsePatterns),
     new Option('--dry-run', 'cut-over, fail-over: only say what would happen'),
     new Option('--yes', 'do not ask'),
     clusterNameOption(),

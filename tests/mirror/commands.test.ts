@@ -144,17 +144,6 @@ test('fail-over aborts open transactions, and names the lag and a group that is 
   )
 })
 
-test('cut-over says which records only the source still has', async () => {
-  const two = await twoClusters()
-  await two.source.write('orders', 'a', 'b')
-  await two.source.commit('slow', 'orders', 0)
-  two.start()
-  await two.copied('orders')
-  await two.target.deleteBefore('orders', 1)
-  const { remarks } = await two.run('cut-over', { dryRun: true })
-  expect(remarks).toEqual([expect.stringMatching(/old records of orders-0 here.* have not read them: slow/)])
-})
-
 test('after a rehearsal, the mirror takes no new topic and reports no false success', async () => {
   const two = await twoClusters()
   const { source, target } = two

@@ -78,7 +78,10 @@ test('pause, resume and cut-over take the chosen topics', async () => {
   expect((await attempt('mirror status')).stdout).toMatch(/^clicks +paused.*\norders +copying/m)
   expect(await attempt('mirror resume --recopy --topics clicks')).toMatchObject(refusal('--yes'))
   await run('mirror resume')
-  expect(await run('mirror cut-over --topics orders')).toContain(`bootstrap.servers=${bootstrap.join()}`)
+  expect(await attempt('mirror fail-over --trim-topics orders')).toMatchObject({ exitCode: 64 })
+  expect(await run('mirror cut-over --topics orders --trim-topics orders --accept-groups g')).toContain(
+    `bootstrap.servers=${bootstrap.join()}`,
+  )
   await shop.write('orders', 0, ['three'])
 })
 

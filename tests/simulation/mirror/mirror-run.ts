@@ -40,7 +40,7 @@ const HOSTS = ['operator', ...NODES.map((node) => `mirror-${node}`)]
 const LIMIT_MS = 900_000
 const INTERVAL_MS = 2000
 /** A command sends fewer requests than this, unless it has to retry. */
-const REQUESTS = { 'cut-over': 260, 'fail-over': 90 }
+const REQUESTS = { 'cut-over': 340, 'fail-over': 90 }
 const TRIES_WHEN_CALM = 6
 
 export class MirrorRun extends Cluster {
