@@ -5,7 +5,7 @@
 import { forEachKey } from '../../client/admin/coordinators.ts'
 import type { MirrorProblem } from '../../common/mirror.ts'
 import type { Activity } from '../commands/activity.ts'
-import type { CommandContext } from '../commands/context.ts'
+import { type CommandContext, refuseFor } from '../commands/context.ts'
 import type { Report } from '../commands/reports.ts'
 import { continuation, tailOf } from '../copy/log-ends.ts'
 import { matcherOf, type Mirror } from '../mirror.ts'
@@ -43,7 +43,8 @@ export async function compareClusters(
 ): Promise<Comparison> {
   const { mirror, command } = context
   const findings: Findings = { differences: [], remarks: [] }
-  const problems = await compareLogEnds(mirror, pairs, activity)
+  // Offsets mean nothing in logs that differ.
+  refuseFor(await compareLogEnds(mirror, pairs, activity))
   const groupsHere = await readAllGroups(mirror, mirror.target, { known: activity.groups.keys() })
   for (const error of groupsHere.failures.values()) throw error
   compareApplications(context, pairs, activity, groupsHere, findings)
@@ -55,6 +56,7 @@ export async function compareClusters(
     groups: matcherOf(command.acceptGroups ?? []),
   }
   const { differences, remarks } = findings
+  const problems: MirrorProblem[] = []
   for (const { subject, what, remedy } of differences) {
     const [kind, name] =
       'topic' in subject ? (['topics', subject.topic] as const) : (['groups', subject.group] as const)

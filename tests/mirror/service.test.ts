@@ -1,5 +1,7 @@
 import { deleteGroup, listGroupOffsets } from '../../client/admin/groups.ts'
 import { createPartitions, deleteTopics } from '../../client/admin/topic-changes.ts'
+import { systemClock } from '../../common/runtime/clock.ts'
+import { MirrorStore } from '../../mirror/store.ts'
 import { waitUntil } from '../support/wait-until.ts'
 import { COMPACTED, DAY_MS, type Settings, type TwoClusters, useTwoClusters } from './two-clusters.ts'
 
@@ -39,6 +41,7 @@ test('records keep their offsets and transactions, and each log begins where it 
     'it grows',
   )
   expect(await two.run('verify')).toEqual({
+    otherStarts: [],
     topics: [
       { name: 'emptied', records: 1, lag: 0 },
       { name: 'orders', records: 3, lag: 0 },
@@ -340,7 +343,12 @@ async function missTombstone(before: Settings, after: Record<string, string | nu
   await source.write('users', 'anna=1')
   await source.write('users', 'cleo=1')
   two.start()
-  await two.until(({ topics }) => topics[0]?.isFirstCopy === false)
+  // The status shows a measurement before it is stored.
+  const store = new MirrorStore(two.target.client, systemClock)
+  await waitUntil(
+    () => store.refresh().then(() => store.get('survey')?.topics[0]?.partitions[0]?.isFirstCopy === false),
+    'the end of the first copy is stored',
+  )
   await two.stop()
   await source.set('users', { ...COMPACTED, 'delete.retention.ms': '1' })
   await source.write('users', 'anna=')
