@@ -42,6 +42,8 @@ const INTERVAL_MS = 2000
 /** A command sends fewer requests than this, unless it has to retry. */
 const REQUESTS = { 'cut-over': 340, 'fail-over': 90 }
 const TRIES_WHEN_CALM = 6
+/** The source has deleted records of the diary by mistake. */
+const KEEP_DIARY = { acceptTopics: ['diary'] }
 
 export class MirrorRun extends Cluster {
   readonly #seed: number
@@ -156,8 +158,9 @@ export class MirrorRun extends Cluster {
       program.onDeath(() => resolve(undefined))
       program.run(
         () =>
-          void runCommand(this.#optionsOf(program), command).then(resolve, (error: Error) =>
-            error instanceof KafkaError ? resolve(undefined) : reject(error),
+          void runCommand(this.#optionsOf(program), { ...command, ...KEEP_DIARY }).then(
+            resolve,
+            (error: Error) => (error instanceof KafkaError ? resolve(undefined) : reject(error)),
           ),
       )
     })
