@@ -279,7 +279,9 @@ await describeWith(both(hostsWithEtcd, ext4Disks), 'alerts on three hosts', ([ne
     await used.trial.onHost(3, 'mount /home/kafka/logs; systemctl start broker')
     await used.trial.waitUntilHealthy()
     await calm()
-    expect(since(atMs).map(named)).toEqual([])
+    // The power may have gone before the consoles had stored the last test's delivery. They then send it again.
+    const messages = since(atMs).map(named)
+    expect(messages.filter((name) => !/^node-gone . resolved$/.test(name))).toEqual([])
   })
 
   test('with a blocked port between the consoles, apply and status succeed, and no node counts as gone', async () => {
