@@ -1,38 +1,67 @@
 /**
  * AlterConfigs: replaces all settings of a topic, group or broker. Settings that the request does not name return to
- * their defaults, except `security.optional.listeners` and `encryption.key`.
+ * their defaults, except those that protect records (support/kept-settings.ts).
  */
 import type { AlterConfigs } from '../../common/protocol/apis/alter-configs.ts'
 import type { RequestOf } from '../../common/protocol/schema.ts'
-import { alterResources, type ResourceChange } from './support/config-resources.ts'
+import { alterResources, RESOURCE, type ResourceChange } from './support/config-resources.ts'
 import { failedResources } from './support/config-resources.ts'
-import type { ErrorResponse, Handler } from './context.ts'
-import { OWN_TOPIC_KEYS } from '../config/topic-keys.ts'
+import type { ErrorResponse, Handler, RequestContext } from './context.ts'
+import { keptBrokerKeys, keptTopicKeys } from './support/kept-settings.ts'
+import type { Settings } from '../metadata/alter-settings.ts'
+import { isWithoutBackup } from '../bucket/left-out.ts'
 
 type Resource = RequestOf<typeof AlterConfigs>['resources'][number]
 
-/**
- * Without the first, a broker that started with an optional listener would accept plain text again. Without the second, a
- * topic would store plain records.
- */
-const KEPT_KEYS = new Set(['security.optional.listeners', ...OWN_TOPIC_KEYS])
-
 export const alterConfigs: Handler<typeof AlterConfigs> = async (request, context) => ({
   throttleTimeMs: 0,
-  responses: await alterResources(request.resources, replacement, request.validateOnly, context),
+  responses: await alterResources(
+    request.resources,
+    (resource) => replacement(resource, context),
+    request.validateOnly,
+    context,
+  ),
 })
 
-function replacement({ resourceType, resourceName, configs }: Resource): ResourceChange {
+function keptKeys(
+  { resourceType, resourceName }: Resource,
+  current: Settings,
+  context: RequestContext,
+): readonly string[] {
+  if (resourceType !== RESOURCE.broker) return keptTopicKeys(current)
+  const cluster = context.metadata.image.brokerConfigs.get('') ?? new Map<string, string>()
+  return keptBrokerKeys(context.config, current, resourceName === '' ? undefined : cluster)
+}
+
+function replacement(resource: Resource, context: RequestContext): ResourceChange {
+  const { resourceType, resourceName, configs } = resource
+  const { logger, clientId } = context
+  let kept: string[] = []
+  let startsBackup = false
   return {
     resourceType,
     resourceName,
     keys: configs.map(({ name }) => name),
     keyWithoutValue: configs.find(({ value }) => value === null)?.name,
-    apply: (current) =>
-      new Map([
-        ...current.entries().filter(([key]) => KEPT_KEYS.has(key)),
-        ...configs.map(({ name, value }) => [name, value!] as const),
-      ]),
+    apply(current) {
+      const next = new Map(configs.map(({ name, value }) => [name, value!]))
+      kept = keptKeys(resource, current, context).filter((key) => current.has(key) && !next.has(key))
+      for (const key of kept) next.set(key, current.get(key)!)
+      startsBackup = !next.has('backup.enable') && isWithoutBackup({ configs: Object.fromEntries(current) })
+      return next
+    },
+    onStored() {
+      if (kept.length > 0)
+        logger.warn(
+          { resourceName, kept, clientId },
+          'AlterConfigs left out settings that protect records, so they stay; to remove one, run kafka-configs --alter --delete-config',
+        )
+      if (startsBackup)
+        logger.warn(
+          { topic: resourceName, clientId },
+          'AlterConfigs removed backup.enable=false, so the backup now includes the topic',
+        )
+    },
   }
 }
 

@@ -44,6 +44,8 @@ export interface ResourceChange {
   readonly keyWithoutValue: string | undefined
   /** Returns the new settings. `rowOf` returns the table row of a key of this resource. Throws KafkaError. */
   readonly apply: (current: Settings, rowOf: (key: string) => KeyRow | undefined) => Settings
+  /** Called when the last result of `apply` is stored. */
+  readonly onStored?: () => void
 }
 
 export interface ResourceResponse {
@@ -109,6 +111,7 @@ async function alterResource(
       resource.guards()
     } else {
       await quorumErrors(() => alterSettings(context.metadata, resource.key, next, resource.guards))
+      change.onStored?.()
       if (endedKey !== undefined) {
         const fields = { topic: resourceName, master: endedKey, user: context.identity.user, clientId }
         logger.warn(fields, 'encryption.key was removed, so new records of the topic are not encrypted')

@@ -49,6 +49,33 @@ describe('AlterConfigs', () => {
     expect(broker.config.get(key)).toEqual(['CLIENTS'])
   })
 
+  test.each([
+    ['log.retention.ms', '2592000000', true],
+    ['log.retention.ms', '-1', true],
+    ['log.retention.ms', '1000', false],
+    ['log.retention.bytes', '1000', false],
+    ['log.cleanup.policy', 'compact', true],
+    ['log.cleanup.policy', 'compact,delete', false],
+    ['min.insync.replicas', '2', true],
+    ['log.flush.interval.messages', '1', true],
+    ['unclean.leader.election.enable', 'true', false],
+  ])('keeps %s=%s of the brokers only if that protects records: %s', async (key, value, isKept) => {
+    expect(await alter(BROKER, '', { [key]: value })).toBe('NONE')
+    expect(await alter(BROKER, '', { 'message.max.bytes': '10' })).toBe('NONE')
+    expect(broker.metadata.image.brokerConfigs.get('')!.get(key)).toBe(isKept ? value : undefined)
+  })
+
+  test('shortens the retention of the brokers if the request names it', async () => {
+    for (const value of ['-1', '1000']) await alter(BROKER, '', { 'log.retention.ms': value })
+    expect(broker.config.get('log.retention.ms')).toBe(1000)
+  })
+
+  test('removes backup.enable, and keeps the grace', async () => {
+    await alter(TOPIC, 't', { 'backup.enable': 'false', 'backup.grace.ms': '0' })
+    expect(await alter(TOPIC, 't', {})).toBe('NONE')
+    expect(overrides()).toEqual({ 'backup.grace.ms': '0' })
+  })
+
   test.each<[string, number, string, Record<string, string | null>, string]>([
     ['no value', TOPIC, 't', { 'retention.ms': null }, 'INVALID_REQUEST'],
     ['a wrong value', TOPIC, 't', { 'retention.ms': 'x' }, 'INVALID_CONFIG'],
