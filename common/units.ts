@@ -10,7 +10,7 @@ export const UNIT_MS: Readonly<Record<string, number>> = {
 }
 /** Only lower case: "1M" may mean a month, and a retention of one minute would delete the records. */
 const PART = /(\d+(?:\.\d+)?) ?(ms|min|[smhd]) ?/gy
-const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?)?$/i
+const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d?:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d(?::?\d\d)?)?)?$/i
 /** Seconds since 1970 have ten digits. Taken as milliseconds, they would silently mean January 1970. */
 const MILLISECONDS = /^(?:0|\d{12,15})$/
 const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB']
@@ -35,7 +35,7 @@ export function timeOf(text: string, nowMs: number, zone: 'local' | 'utc' = 'loc
   const [, day, time = '00:00', offset = zone === 'utc' ? 'Z' : ''] = DATE.exec(text) ?? []
   // Date.parse takes the 30th of February for a day in March.
   if (day === undefined || new Date(day).getUTCDate() !== Number(day.slice(-2))) return undefined
-  return whole(Date.parse(`${day}T${time}${offset}`))
+  return whole(Date.parse(`${day}T${time.replace(/^\d:/, '0$&')}${offset.replace(/^.\d\d$/, '$&:00')}`))
 }
 
 /** The bytes of a text such as `512KiB` or `1.5 GB`. Undefined for other text. */

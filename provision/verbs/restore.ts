@@ -7,8 +7,9 @@ import type { Outcome } from '../operator/outcome.ts'
 import { ProvisionError, UsageError } from '../operator/provision-error.ts'
 import type { Source } from '../recovery/gather.ts'
 import { runRecovery, recoveryOptions, type RecoveryOptions } from './recovery-outcome.ts'
+import { describeTime, pastTime } from './restore-time.ts'
 import { hostsOnly, verb, type Place } from './verb.ts'
-import { durationOf, timeOf } from '../../common/units.ts'
+import { durationOf } from '../../common/units.ts'
 
 export interface RestoreOptions extends RecoveryOptions {
   readonly from?: string
@@ -57,17 +58,6 @@ function way(flags: string, description: string): Option {
   return option.conflicts([...WAYS, 'from', 'keepUsers'].filter((name) => name !== option.attributeName()))
 }
 
-/** A time of day alone means today. */
-function pastTime(text: string): number {
-  const now = new Date()
-  const ms = timeOf(/^\d\d:\d\d/.test(text) ? `${now.toLocaleDateString('sv')} ${text}` : text, now.getTime())
-  if (ms === undefined)
-    throw new InvalidArgumentError('Write 14:02, "2026-03-01 14:02", 2026-03-01T14:02Z, "2h ago" or now.')
-  if (ms > now.getTime())
-    throw new InvalidArgumentError(`That is ${new Date(ms).toISOString()}, which is in the future.`)
-  return ms
-}
-
 function duration(text: string): number {
   const ms = durationOf(text)
   if (ms === undefined) throw new InvalidArgumentError('Write a time such as 15m or 2h.')
@@ -96,7 +86,7 @@ export const restore = verb<RestoreOptions>({
     new Option('--id <id>', 'with --topic: choose among deleted topics of one name'),
     new Option('--purge', 'with --topic: remove it from the bucket for good instead'),
     new Option('--at <time>', 'go back to the last restore point up to this local time, as 14:02 or "2h ago"')
-      .argParser(pastTime)
+      .argParser((text) => pastTime(text, Date.now()))
       .conflicts('purge'),
     new Option(
       '--with-later',
@@ -158,6 +148,7 @@ async function perform(place: Place, options: RestoreOptions): Promise<Outcome> 
   }
   if (options.at !== undefined && options.withLater && options.topic === undefined)
     throw new UsageError('--at works together with --with-later only for --topic')
+  if (options.at !== undefined) place.progress.line(`  ${describeTime(options.at, Date.now())}`)
   if (WAYS.some((name) => options[name] !== undefined))
     return (await import('./restore-from-bucket.ts')).restoreFromBucket(place, options)
   if (place.kind === 'local') {
