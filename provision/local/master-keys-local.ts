@@ -43,6 +43,14 @@ export function changeKeyHere(
   })
 }
 
+/** After a restore: gives the brokers the retired versions that the restored data keys need. */
+export async function restoreRetiredVersions(cluster: LocalCluster): Promise<void> {
+  for (const kept of KeptKey.allIn(cluster.folder, await readUsersFile(cluster))) {
+    const key = await completed(cluster, kept)
+    if (key !== undefined && key.text !== kept.text) await put(cluster, key)
+  }
+}
+
 /** Adds retired versions that data keys need. Returns undefined if the key is lost. */
 function completed(cluster: LocalCluster, key: KeptKey): Promise<KeptKey | undefined> {
   return key.with({ inUse: [], left: [] }, async () => dataKeysIn(await treeOf(cluster)))

@@ -35,7 +35,7 @@ import {
   readLocalCluster,
   writing,
 } from './local-cluster.ts'
-import { linkMasterKeys } from './master-keys-local.ts'
+import { linkMasterKeys, restoreRetiredVersions } from './master-keys-local.ts'
 import { assertPortsFree } from './preflight.ts'
 import { type ProvisionLocalOptions, type ProvisionLocalResult, wanted } from './provision-local.ts'
 import { stopAll } from './stop-local.ts'
@@ -119,6 +119,7 @@ export async function restoreHere(
       const { cluster, configs } = await configsHere(place)
       setMetadataAside(cluster)
       await loadEntries(configs[0]!, entries)
+      await restoreRetiredVersions(cluster)
     },
   }
   const restored = await withFolderLock(place.folder, () => restoreCluster(site, consent))

@@ -33,6 +33,7 @@ await describeWith(both(seaweedfs, kafkaTools), 'a restore on this machine', ([p
   let old: ProvisionLocalResult
   let restored: RestoredCluster
   let client: WireClient
+  let beforeDeletion: string
 
   /** Resolves to "OFFSET VALUE" of each record that the tool reports. */
   async function verifiable(tool: KafkaTool, count: number, ...more: string[]): Promise<string[]> {
@@ -148,10 +149,23 @@ await describeWith(both(seaweedfs, kafkaTools), 'a restore on this machine', ([p
       expect(await cluster.attempt('restore --purge --yes')).toMatchObject({ exitCode: 64 })
       await cluster.run('backup')
       expect(await cluster.run('restore --check')).toContain('The bucket has all records of the cluster')
+      beforeDeletion = new Date().toISOString()
+      await client.deleteTopic('orders')
+      for (const step of ['rotate', 'retire']) await cluster.run(`master-key main --${step}`)
+      await cluster.run('backup')
       await cluster.run('stop')
       expect(await cluster.run('restore --check')).toContain('does not answer here')
       await cluster.run('destroy --yes')
       expect(existsSync(cluster.folder)).toBe(false)
+    },
+    TIMEOUT_MS,
+  )
+
+  slowTest(
+    'a restore to an earlier time brings back the retired master key that its topics need',
+    async () => {
+      await cluster.run(`${bucket()} restore --from-bucket --at ${beforeDeletion} --yes`)
+      expect(await client.readAll('orders', 0)).toHaveLength(RECORDS)
     },
     TIMEOUT_MS,
   )
