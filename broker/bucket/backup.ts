@@ -42,9 +42,6 @@ export const FINAL_UPLOADS_MS = 300_000
 const POLL_MS = 20
 /** A broker that stops has one attempt at a restore point. */
 const LAST_POINT = { withinMs: 1_000, pauseMs: 300 }
-/** How long retention and DeleteRecords wait for an upload. */
-const DELETION_WAITS_MS = 5_000
-const REPEATED_DELETION_MS = 120_000
 /** Beyond the interval. A broker that has just started needs this long to see whether its uploads work. */
 const LATE_MS = 60_000
 /** How long the metrics name records that a leader has lacked. */
@@ -84,9 +81,6 @@ export class Backup {
   readonly #totals = { uploadedBytes: 0, missedRecords: 0 }
   /** Each ends a timer, a subscription or a chore. */
   readonly #ends = new Set<() => void>()
-  readonly #deletedMs = new WeakMap<Partition, number>()
-  /** From the last look. */
-  #isUnwell = false
   #owner: Owner | undefined
   /** Set while the bucket is away, or the prefix is not this cluster's. */
   #problem: Problem | undefined
@@ -129,6 +123,11 @@ export class Backup {
       const leftMs = Math.ceil(this.#points.dueMs - clock.monotonicMs())
       return leftMs > 0 ? Math.min(leftMs, lookEveryMs()) : lookEveryMs()
     }
+    // The last process may have kept deleted records for their upload. They stay until the partition has a leader.
+    for (const log of logs.logs()) {
+      const hasDeleted = (log.segments()[1]?.baseOffset ?? Infinity) <= log.logStartOffset
+      if (hasDeleted && log.spareBytes > 0) log.keepSegmentsFrom(0)
+    }
     logs.onDelete((log, remains) => this.#uploadRemains(log, remains))
     const ends = [
       replicas.onLeadership(({ topic, index }) => this.#follow(topic, index)),
@@ -151,30 +150,6 @@ export class Backup {
   /** If this broker leads the partition, it compares the manifest with the objects, and uploads what is missing. */
   recheck({ topic, index }: Partition): void {
     this.#led.get(partitionDirectoryName(topic, index))?.chore.hurry(true)
-  }
-
-  /**
-   * Lets the bucket have the records that DeleteRecords will remove. Streams deletes all the time, and that must not multiply the
-   * uploads. So a repeated call waits only for the records of the last restore point.
-   */
-  async beforeDeletion(partition: Partition, patienceMs: number): Promise<void> {
-    const nowMs = this.#options.clock.monotonicMs()
-    const isRepeated = nowMs - (this.#deletedMs.get(partition) ?? -Infinity) < REPEATED_DELETION_MS
-    this.#deletedMs.set(partition, nowMs)
-    await this.#upload(partition, isRepeated ? 0 : partition.highWatermark, patienceMs)
-  }
-
-  /** Waits for the records before `offset`, and for those of the last point. It does not wait for a backup that fails or is late. */
-  async #upload({ topic, index }: Partition, offset: number, patienceMs = Infinity): Promise<void> {
-    const { clock } = this.#options
-    const key = partitionDirectoryName(topic, index)
-    const chore = this.#led.get(key)?.chore
-    if (chore === undefined || this.#isUnwell) return
-    if ((chore.manifest?.endOffset ?? 0) < offset) chore.hurry(false)
-    if (chore.hasUrgentRecords) void this.#queue.look()
-    const deadlineMs = clock.monotonicMs() + Math.min(patienceMs, DELETION_WAITS_MS)
-    const waits = (): boolean => this.#mayRun && this.#led.get(key)?.chore === chore && chore.hasUrgentRecords
-    while (waits() && clock.monotonicMs() < deadlineMs) await clock.sleep(POLL_MS)
   }
 
   /** Call this before the broker hands over its partitions. The whole cluster may be stopping. */
@@ -273,6 +248,7 @@ export class Backup {
     this.#led.get(key)?.end()
     this.#led.delete(key)
     const partition = replicas.partition(name, index)
+    if (partition?.state?.leader !== -1) partition?.log.keepSegmentsFrom(Infinity)
     const first = metadata.image.topics.get(name)
     if (name === TRANSACTION_STATE || name === CANARY_TOPIC) return
     if (partition?.isLeader !== true || first?.id !== partition.topicId) return
@@ -289,7 +265,6 @@ export class Backup {
       onDamage: (offset) => replicas.repairs.suspect(partition, offset),
     })
     this.#led.set(key, { ...running, partition })
-    partition.log.beforeRetention = (offset) => this.#upload(partition, offset)
   }
 
   #run(own: Omit<PartitionBackupOptions, keyof BackupOptions | 'signal' | 'totals'>): Running {
@@ -372,7 +347,6 @@ export class Backup {
   #remember(): Promise<void> {
     const { clock } = this.#options
     const { behindMs, isUnwell } = this.#lag()
-    this.#isUnwell = isUnwell
     if (isUnwell) this.#memory.behindSinceMs ??= Math.round(clock.now() - behindMs)
     else if (this.#mayRun && clock.monotonicMs() - this.#startedMs > LATE_MS)
       this.#memory.behindSinceMs = undefined

@@ -1,6 +1,7 @@
 /** Makes the manifest that a leader has found agree with its log. */
 import { asNewEdition, editionOf, isLoss } from './grace.ts'
 import { manifestKey } from './layout.ts'
+import { isWithoutBackup } from './left-out.ts'
 import { cutAt, emptyAt, withStart } from './manifest-changes.ts'
 import type { Manifest } from './manifest.ts'
 import { BucketError } from './object-store.ts'
@@ -26,7 +27,11 @@ export function fitted(
   }
   const isCut = next !== former
   if (next.segments.length > 0) return isCut ? asNewEdition(former, next, 'lost', nowMs) : former
-  if (!isCut && localStart >= former.endOffset) return withStart(former, localStart)
+  if (!isCut && localStart >= former.endOffset) {
+    // A backup that continues also gets the deleted records that the disk still has.
+    const begins = isNew || isWithoutBackup(former.topic)
+    return withStart(former, begins ? localStart : log.firstSegmentOffset)
+  }
   const why = isCut && former.endOffset > log.logStartOffset ? 'lost' : 'removed'
   return asNewEdition(former, emptyAt(next, localStart, nowMs), why, nowMs)
 }

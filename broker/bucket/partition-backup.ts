@@ -2,6 +2,7 @@
 import { dirname } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { TopicImage } from '../metadata/image.ts'
+import { isCompacted } from '../storage/cleaner/log-cleaner.ts'
 import { whenInMemory } from '../storage/cold-reads.ts'
 import { offsetFileName } from '../storage/file-names.ts'
 import type { Files } from '../storage/files.ts'
@@ -9,6 +10,7 @@ import { Backlog } from './backlog.ts'
 import type { ByteRate } from '../../common/runtime/byte-rate.ts'
 import type { Chore, ChoreOptions } from './chore.ts'
 import { Claim, type Claimant } from './claim.ts'
+import { isWithoutBackup } from './left-out.ts'
 import { segmentKey } from './layout.ts'
 import { emptyAt, forkOf, withEpochs, withSegment, withStart } from './manifest-changes.ts'
 import type { Manifest, TopicDescription } from './manifest.ts'
@@ -41,6 +43,8 @@ import { forkByBytes } from './same-bytes.ts'
 
 /** A new claim compares the manifest with the objects. */
 const CLAIM_LASTS_MS = 24 * 3_600_000
+/** How long an upload may be overdue before the disk gives up the deleted records that wait for it. */
+const KEEP_DELETED_MS = 3_600_000
 /** The ids under which compaction knows the bucket's copies. It keeps the tombstones that they still need. */
 const [PRESENT_COPY, NEW_COPY] = [-10, -11]
 
@@ -62,6 +66,7 @@ export class PartitionBackup implements Chore {
   readonly #options: PartitionBackupOptions
   readonly #claimant: Claimant
   readonly #backlog = new Backlog()
+  readonly #startedMs: number
   #claim: Claim | undefined
   #claimEndsMs = 0
   /** A copy of the compacted log that replaces all segments at once, when it is complete. */
@@ -83,6 +88,9 @@ export class PartitionBackup implements Chore {
     this.#claimant = { topicId, partition, clusterId: options.clusterId, leaderEpoch: options.leaderEpoch }
     // Nobody knows how long these records have waited at the former leader.
     this.hurry(false)
+    this.#startedMs = options.clock.monotonicMs()
+    this.#keepDeleted()
+    options.signal.addEventListener('abort', () => options.source().log.keepSegmentsFrom(Infinity))
   }
 
   /** What this leader wrote last. It has only records of this leader's log. */
@@ -137,7 +145,21 @@ export class PartitionBackup implements Chore {
     this.#lastLook = []
   }
 
+  /** Deleted records stay on the disk until the bucket has them, unless space is short or the upload is long overdue. */
+  #keepDeleted(): void {
+    const { source, clock, logger } = this.#options
+    const { log } = source()
+    const waitedMs =
+      clock.monotonicMs() - (this.manifest === undefined ? this.#startedMs : this.waitingSinceMs)
+    const keeps = !this.#isLeftOut && log.spareBytes > 0 && waitedMs < this.#intervalMs + KEEP_DELETED_MS
+    log.keepSegmentsFrom(keeps ? (this.manifest?.endOffset ?? 0) : Infinity)
+    log
+      .removeReleasedSegments()
+      .catch((error: unknown) => logger.debug({ error }, 'deleted segments stay for now'))
+  }
+
   look(): boolean {
+    this.#keepDeleted()
     const { log, segments } = this.#options.source()
     const { configs, revision } = this.#options.topic()
     const active = segments.at(-1)!
@@ -183,10 +205,17 @@ export class PartitionBackup implements Chore {
     this.#newCopy = undefined
     // If the bucket has lost records, they do not wait a second time.
     this.#urgentEnd = Math.max(this.#urgentEnd, this.manifest?.endOffset ?? 0)
-    const fit = (found: Manifest | undefined) => this.#plan(() => this.#fit(found))
+    const isFirst = this.#claim === undefined
+    let formerEnd = Infinity
+    const fit = (found: Manifest | undefined) => {
+      formerEnd = found === undefined || isWithoutBackup(found.topic) ? Infinity : found.endOffset
+      return this.#plan(() => this.#fit(found))
+    }
     this.#claimEndsMs = this.#erasesFromMs = 0
     this.#claim = await Claim.take(store, this.#claimant, fit, { signal }, this.manifest)
     this.#claimEndsMs = clock.monotonicMs() + CLAIM_LASTS_MS
+    // Followers keep no deleted records. So a gap at a change of leader is no sign of a backup that is failing.
+    this.#noteGap(formerEnd, this.#claim.manifest.endOffset, !isFirst)
     return this.#claim
   }
 
@@ -253,14 +282,25 @@ export class PartitionBackup implements Chore {
     return { ...next, localStartOffset, updatedMs: clock.now(), topic: this.#description(manifest) }
   }
 
+  /** The start passes the bucket's end only if the disk no longer has the records there. */
   #fromLogStart(manifest: Manifest): Manifest {
     const { clock, source } = this.#options
     if (this.#wasLeftOut) return manifest
-    return withRemoved(manifest, withStart(manifest, source().log.logStartOffset), clock.now())
+    const { logStartOffset, firstSegmentOffset } = source().log
+    const start = Math.min(logStartOffset, Math.max(manifest.endOffset, firstSegmentOffset))
+    return withRemoved(manifest, withStart(manifest, start), clock.now())
   }
 
   async #commit(claim: Claim, next: Manifest): Promise<void> {
     await claim.commit(this.#stamped(next), next.segments)
+    this.#noteGap(next.endOffset, claim.manifest.endOffset)
+  }
+
+  #noteGap(from: number, upTo: number, isCounted = true): void {
+    const missed = upTo - from
+    if (missed <= 0) return
+    if (isCounted) this.#options.totals.missedRecords += missed
+    this.#options.logger.warn({ from, missed }, 'records were deleted before their upload')
   }
 
   /** Follows the log's start, its end, and the topic. Resolves to whether the manifest has changed. */
@@ -274,18 +314,27 @@ export class PartitionBackup implements Chore {
     const next = upload === undefined ? trimmed : await this.#upload(claim, trimmed, upload)
     const isSameStart =
       this.#wasLeftOut || manifest.localStartOffset === this.#options.source().log.localStartOffset
-    if (next === manifest && isSameStart && isDeepStrictEqual(manifest.topic, this.#description(manifest)))
-      return false
-    const missed = this.#waitedIntervals > 2 ? trimmed.endOffset - manifest.endOffset : 0
+    const canWait = upload === undefined && next.endOffset === manifest.endOffset && this.#startCanWait
+    const isUpToDate = canWait || (next === manifest && isSameStart)
+    if (isUpToDate && isDeepStrictEqual(manifest.topic, this.#description(manifest))) return false
     await this.#commit(claim, next)
     const damaged = upload?.afterDamage === undefined ? 0 : upload.afterDamage - upload.from
     if (damaged > 0)
       logger.error({ from: upload!.from, damaged }, 'the backup goes on without damaged records')
     if (upload !== undefined && next.endOffset > (this.#damage?.offset ?? 0)) this.#damage = undefined
-    totals.missedRecords += missed + damaged
-    if (missed > 0)
-      logger.warn({ from: manifest.endOffset, missed }, 'records were deleted before their upload')
+    totals.missedRecords += damaged
+    this.#noteGap(manifest.endOffset, trimmed.endOffset)
     return true
+  }
+
+  /**
+   * Streams deletes records all the time. A new start needs no write of its own if an upload follows within the
+   * interval. Tiered storage and new copies depend on the start, so they get it at once.
+   */
+  get #startCanWait(): boolean {
+    const { log } = this.#options.source()
+    const isPlain = !log.mayBeTiered && !log.hasTieredRecords && !isCompacted(log)
+    return isPlain && this.waitingSinceMs < Infinity && !this.#isTailDue
   }
 
   #nextUpload(manifest: Manifest): Upload | undefined {
@@ -461,8 +510,10 @@ export class PartitionBackup implements Chore {
       await this.#options.tieredRate?.take(reading.sizeBytes, this.#options.signal)
     const segment = { ...(await claim.upload(from, reading, others)), ...(compactedBy && { compactedBy }) }
     totals.uploadedBytes += reading.sizeBytes
+    const next = withRemoved(manifest, withSegment(manifest, segment), clock.now())
     return {
-      ...withRemoved(manifest, withSegment(manifest, segment), clock.now()),
+      // The log has forgotten the epochs before its start.
+      ...(from < source.log.logStartOffset ? withEpochs(next, reading.epochs) : next),
       maxProducerId: Math.max(manifest.maxProducerId, reading.maxProducerId),
       removedUpTo: upload.from < removedUpTo ? Math.min(removedUpTo, endOffset) : manifest.removedUpTo,
     }

@@ -9,6 +9,7 @@ import { crc32 } from 'node:zlib'
 import { readInt64, writeInt64 } from '../../common/protocol/int64.ts'
 import { BATCH_HEADER_BYTES, BatchView, headerProblem } from '../../common/protocol/record-batch.ts'
 import { whenInMemory } from '../storage/cold-reads.ts'
+import type { EpochStart } from '../storage/log/leader-epochs.ts'
 import type { Segment } from '../storage/segment/segment.ts'
 import { encodeAborted } from '../storage/segment/transaction-index.ts'
 import type { LargeContent } from './object-store.ts'
@@ -61,6 +62,7 @@ export class SegmentReading {
   crc32 = 0
   records = 0
   lastBatch: BatchMark | undefined
+  readonly epochs: EpochStart[] = []
   readonly #stretch: Stretch
   readonly #start: number
   readonly #md5 = createHash('md5')
@@ -182,7 +184,17 @@ export class SegmentReading {
 
   #take(batches: readonly BatchView[]): void {
     const before = this.sizeBytes
-    for (const { baseOffset, lastOffset, maxTimestamp, recordCount, producerId, sizeBytes } of batches) {
+    for (const {
+      baseOffset,
+      lastOffset,
+      maxTimestamp,
+      recordCount,
+      producerId,
+      sizeBytes,
+      leaderEpoch,
+    } of batches) {
+      if (leaderEpoch > (this.epochs.at(-1)?.epoch ?? -1))
+        this.epochs.push({ epoch: leaderEpoch, startOffset: baseOffset })
       this.fileOffset = Math.min(this.fileOffset, baseOffset)
       if (recordCount > 0 && maxTimestamp > this.maxTimestamp) {
         this.maxTimestamp = maxTimestamp

@@ -38,7 +38,6 @@ function deleteOf(
       if (isInternalTopic(topic)) {
         throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${topic} is the brokers' own: its records stay`)
       }
-      await context.backup?.()?.beforeDeletion(partition, timeoutMs / 2)
       return {
         partitionIndex,
         lowWatermark: await partition.deleteRecords(offset, timeoutMs),

@@ -128,7 +128,7 @@ export const METRICS = {
   kafka_bucket_uploaded_bytes_total: { type: 'counter', help: 'Bytes of records that were uploaded.' },
   kafka_bucket_missed_records_total: {
     type: 'counter',
-    help: 'Records that were deleted while their upload was overdue, or that stayed damaged on the disk.',
+    help: 'Records that were removed from the disk before their upload, or that stayed damaged on the disk.',
   },
   kafka_bucket_set_aside_seconds: {
     type: 'gauge',

@@ -6,7 +6,7 @@ import { readManifest } from '../manifest.ts'
 import type { ObjectStore } from '../object-store.ts'
 import { listPoints, type Position, readPoint, type RestorePoint } from '../points/restore-point.ts'
 import { editionsOf, type WholeEdition } from '../editions.ts'
-import { fits, isUnfinished } from './moment.ts'
+import { fits, gapAt, isUnfinished } from './moment.ts'
 import { CALLS_AT_ONCE, partitionsOf, storedTopicIds, unlessDamaged } from './survey.ts'
 
 /** With the default interval, these are the points of more than five days. */
@@ -38,6 +38,8 @@ export async function findPoint(store: ObjectStore, search: PointSearch): Promis
   if (names.length === 0) return found
   const stored = await readEditions(store, search)
   let last: RestorePoint | undefined
+  /** Counts if no point is complete. The restore then reports its gaps as losses. */
+  let lastWithGap: RestorePoint | undefined
   /** A point from before their first record would fit, and would be of no use. */
   let givenUp: string[] | undefined
   for (const name of names.slice(-POINTS_TRIED).reverse()) {
@@ -51,9 +53,15 @@ export async function findPoint(store: ObjectStore, search: PointSearch): Promis
     last ??= point
     givenUp ??= misfits.flatMap(([key, position]) => (isUnfinished(stored.get(key)!, position) ? [] : key))
     if (givenUp.some((key) => !filled.has(key))) break
-    if (misfits.length === 0) return { ...found, point }
+    if (misfits.length > 0) continue
+    const gaps = [...filled].flatMap(
+      ([key, position]) => (stored.has(key) && gapAt(stored.get(key)!, position)) || [],
+    )
+    // If the grace of the wanted time may be over, an earlier point is no better.
+    if (gaps.length === 0 || (atMs !== undefined && !gaps.includes('inner'))) return { ...found, point }
+    lastWithGap ??= point
   }
-  return { ...found, point: atMs === undefined ? undefined : last }
+  return { ...found, point: lastWithGap ?? (atMs === undefined ? undefined : last) }
 }
 
 /** The positions of the partitions that had records. */

@@ -1,4 +1,5 @@
 /** Puts a partition together as it was at an earlier moment, from its manifest and the segments that are set aside. All is pure. */
+import { GUARD_KEY } from '../../../common/schemas-topic.ts'
 import type { BucketSegment, Manifest } from '../manifest.ts'
 import { EMPTY, type Position, type RestorePoint } from '../points/restore-point.ts'
 import { editionsOf, partOf, type PartOfEdition, type Range, type WholeEdition } from '../editions.ts'
@@ -10,6 +11,8 @@ export interface Moment {
   readonly atMs?: number | undefined
   /** Logs begin as at `atMs`, and have all records that followed. */
   readonly withLater?: boolean | undefined
+  /** A topic with schemas does not end at the point, because records outside of the restore need the later ones. */
+  readonly withLaterSchemas?: boolean | undefined
 }
 
 export interface View {
@@ -25,20 +28,26 @@ export interface View {
   readonly misfit?: string
 }
 
-export function viewOf(manifest: Manifest, { point, atMs, withLater }: Moment): View {
+export function viewOf(manifest: Manifest, { point, atMs, withLater, withLaterSchemas }: Moment): View {
   const editions = editionsOf(manifest)
   const newest = editions.at(-1)!
   const then = point?.topics.find(({ id }) => id === manifest.topicId)
   const position = then?.positions[manifest.partition]
-  const part =
-    point !== undefined && withLater !== true
-      ? partAt(editions, position ?? EMPTY)
-      : atMs === undefined
-        ? partOf(newest, newest.startOffset, newest.endOffset)
-        : partSince(editions, atMs, position?.[0])
-  const { log, ...facts } = part
   let topic = manifest.rewound?.topic ?? manifest.topic
-  if (then !== undefined && atMs !== undefined) {
+  const schemas =
+    withLaterSchemas === true && GUARD_KEY in topic.configs
+      ? editions.findLast((edition) => continues(edition, position ?? EMPTY))
+      : undefined
+  const part =
+    schemas !== undefined
+      ? partOf(schemas, schemas.startOffset, schemas.endOffset)
+      : point !== undefined && withLater !== true
+        ? partAt(editions, position ?? EMPTY)
+        : atMs === undefined
+          ? partOf(newest, newest.startOffset, newest.endOffset)
+          : partSince(editions, atMs, position?.[0])
+  const { log, ...facts } = part
+  if (then !== undefined && atMs !== undefined && schemas === undefined) {
     // Encryption that came later stays on.
     const { 'encryption.key': key } = topic.configs
     const configs = { ...then.configs, ...(key && { 'encryption.key': key }) }
@@ -62,19 +71,38 @@ export function isUnfinished(editions: readonly WholeEdition[], position: Positi
   return editions.some(({ history }) => history === position[3])
 }
 
+/**
+ * For a position that fits: where the bucket lacks some of its records. The grace ends for the oldest records first. So
+ * an `inner` gap was never uploaded, while a `leading` one may also have expired.
+ */
+export function gapAt(
+  editions: readonly WholeEdition[],
+  position: Position,
+): 'leading' | 'inner' | undefined {
+  const [from] = partAt(editions, position).gaps.at(-1) ?? []
+  if (from === undefined) return undefined
+  const hasEarlier = having(editions, position).some(
+    ({ segments: [first] }) => first && first.baseOffset < from,
+  )
+  return hasEarlier ? 'inner' : 'leading'
+}
+
 type Part = PartOfEdition & Pick<View, 'misfit'>
 
 function missing({ gaps }: Part): number {
   return gaps.reduce((sum, [from, upTo]) => sum + upTo - from, 0)
 }
 
-function reaching(editions: readonly WholeEdition[], [, end, epoch, history]: Position): WholeEdition[] {
-  return editions
-    .filter((each) => each.history === history && each.endOffset >= end)
-    .filter(
-      ({ epochs }) =>
-        epoch < 0 || epoch === (epochs.findLast((one) => one.startOffset < end)?.epoch ?? epoch),
-    )
+function reaching(editions: readonly WholeEdition[], position: Position): WholeEdition[] {
+  return editions.filter((each) => each.history === position[3] && continues(each, position))
+}
+
+/** Whether the edition has the position's last offset, in the same epoch. */
+function continues({ endOffset, epochs }: WholeEdition, [, end, epoch]: Position): boolean {
+  return (
+    endOffset >= end &&
+    (epoch < 0 || epoch === (epochs.findLast((one) => one.startOffset < end)?.epoch ?? epoch))
+  )
 }
 
 /** The editions that reach the position, and have lost no record to a later one. The newest comes first. */
@@ -92,7 +120,12 @@ function partAt(editions: readonly WholeEdition[], position: Position): Part {
   if (start === end) return partOf(editions.at(-1)!, start, end)
   const parts = having(editions, position).map((edition) => partOf(edition, start, end))
   const [best] = parts.sort((a, b) => missing(a) - missing(b))
-  if (best !== undefined) return best
+  if (best?.gaps.length === 0) return best
+  if (best !== undefined)
+    return {
+      ...best,
+      misfit: `the restore point lacks ${missing(best)} of its offsets, from ${best.gaps[0]![0]} on. They were deleted before their upload, or their grace is over. Another time (--at) may be complete`,
+    }
   const same = editions.filter((each) => each.history === history)
   const near = same.find(({ endOffset }) => endOffset >= end) ?? same.at(-1)
   const isCompacted = near?.segments.some(({ compactedBy = 0 }) => compactedBy > end) === true

@@ -18,7 +18,6 @@ import { type BucketAccess, LostObjectError, SegmentObjects } from './segment-ob
 import { expired, localExpiry, tieredEnd } from './tiered-retention.ts'
 import { compare } from '../same-bytes.ts'
 import { bringBack } from './bring-back.ts'
-import { afterUpload } from '../../storage/cleaner/retention.ts'
 
 const PARTITIONS_AT_ONCE = 8
 const NOT_ENABLED =
@@ -122,14 +121,14 @@ export class TierUpkeep {
     const start = Math.min(manifest.startOffset, log.localStartOffset, log.highWatermark)
     if (start > log.logStartOffset) return log.removeSegmentsBefore(start, 'the bucket begins here')
     const time = clock.timeOfDay()
-    const [due] = await afterUpload(log, () => {
+    const due = await whenInMemory(() => {
       const isTiered = log.isUsable && log.hasTieredRecords && isEnabled(log)
-      const found =
+      return (
         isTiered &&
         partition.isLeader &&
         manifest.endOffset >= log.localStartOffset &&
         expired(log, manifest, time)
-      return found ? [found] : []
+      )
     })
     return due && log.removeSegmentsBefore(due.beforeOffset, due.reason)
   }

@@ -119,7 +119,7 @@ function bytesOf(segments: readonly RetainedSegment[]): number {
  */
 export async function applyRetention(log: PartitionLog, time: PossibleTimes): Promise<number> {
   let removed = 0
-  const due = await afterUpload(log, () =>
+  const due = await whenInMemory(() =>
     log.isUsable && !log.hasTieredRecords ? removals(retainedLog(log), rulesOf(log, time)) : [],
   )
   for (const { beforeOffset, reason } of due) {
@@ -128,11 +128,8 @@ export async function applyRetention(log: PartitionLog, time: PossibleTimes): Pr
   return removed
 }
 
-/** Lets the backup have the records that `find` would remove. The log may change meanwhile, so `find` runs again. */
-export async function afterUpload(log: PartitionLog, find: () => Removal[]): Promise<Removal[]> {
-  const due = await whenInMemory(find)
-  if (due.length === 0 || log.beforeRetention === undefined) return due
-  await log.beforeRetention(due.at(-1)!.beforeOffset)
+/** @deprecated Retention does not wait for the backup: see PartitionLog.keepSegmentsFrom(). */
+export async function afterUpload(_log: PartitionLog, find: () => Removal[]): Promise<Removal[]> {
   return whenInMemory(find)
 }
 

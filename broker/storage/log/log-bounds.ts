@@ -40,6 +40,8 @@ export interface LogBoundsOptions {
 }
 
 export class LogBounds {
+  /** Segments with records from this offset on stay, even if they are before the log start offset. */
+  keptFrom = Infinity
   readonly #options: LogBoundsOptions
   #logStartOffset: number
 
@@ -241,8 +243,14 @@ export class LogBounds {
     return removed
   }
 
-  #removeSegmentsBelow(offset: number): number {
+  /** Removes the segments before the log start offset that `keptFrom` no longer keeps. */
+  removeReleased(): void {
+    this.#removeSegmentsBelow(this.#logStartOffset)
+  }
+
+  #removeSegmentsBelow(wanted: number): number {
     const { segments, snapshots } = this.#options
+    const offset = wanted > this.#logStartOffset ? wanted : Math.min(wanted, this.keptFrom)
     const kept = segments.all.findIndex(
       (_, index) => (segments.all[index + 1]?.baseOffset ?? Infinity) > offset,
     )

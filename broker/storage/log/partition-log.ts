@@ -144,8 +144,6 @@ export class PartitionLog {
   /** The replicas that fetch this log from this broker, its leader. */
   readonly copies: LogCopies
   readonly sealing: Sealing
-  /** Retention waits for this before it removes the records before `offset`. It must end soon, and never reject. */
-  beforeRetention: ((offset: number) => Promise<void>) | undefined
   readonly #options: PartitionLogOptions
   readonly #epochs: LeaderEpochs
   readonly #snapshots: ProducerSnapshots
@@ -592,7 +590,7 @@ export class PartitionLog {
   /** -1 if no record on disk has a timestamp. */
   maxLocalTimestamp(): number {
     this.#guard.mustBeUsable()
-    return this.#guard.run(() => largestTimestamp(this))
+    return this.#guard.run(() => largestTimestamp(this, this.logStartOffset))
   }
 
   // Producers and transactions
@@ -723,6 +721,20 @@ export class PartitionLog {
   /** Makes the records before `offset` unreadable, and removes the segments that hold no others. */
   raiseLogStartOffset(offset: number): Promise<void> {
     return this.#guard.exclusive(() => this.#bounds.raiseStartTo(offset))
+  }
+
+  /**
+   * Keeps the segments with records from `offset` on for the backup, even after retention or DeleteRecords has made
+   * them unreadable. Infinity keeps none. `removeReleasedSegments` or the next check of retention removes the others.
+   */
+  keepSegmentsFrom(offset: number): void {
+    this.#bounds.keptFrom = offset
+  }
+
+  async removeReleasedSegments(): Promise<void> {
+    const firstEnd = this.#segments.all[1]?.baseOffset ?? Infinity
+    if (this.isUsable && firstEnd <= Math.min(this.logStartOffset, this.#bounds.keptFrom))
+      await this.#guard.exclusive(async () => this.#bounds.removeReleased())
   }
 
   /** The segments, oldest first. The last one is active. */

@@ -99,12 +99,16 @@ function findInRecords(batch: BatchView, timestamp: number, range: OffsetRange):
   return undefined
 }
 
-export function largestTimestamp(log: SearchedLog): number {
-  return log.segments().reduce((max, segment) => Math.max(max, segment.maxTimestamp), -1)
+/** Segments that end by `startOffset` do not count. They only wait for their upload or removal. */
+export function largestTimestamp(log: SearchedLog, startOffset = 0): number {
+  return log
+    .segments()
+    .filter((_, index, all) => (all[index + 1]?.baseOffset ?? Infinity) > startOffset)
+    .reduce((max, segment) => Math.max(max, segment.maxTimestamp), -1)
 }
 
 /** Returns the first record with the largest timestamp, or undefined if the log is empty. */
 export function findMaxTimestamp(log: SearchedLog, range: OffsetRange): FoundRecord | undefined {
-  const largest = largestTimestamp(log)
+  const largest = largestTimestamp(log, range.startOffset)
   return largest < 0 ? undefined : findByTimestamp(log, largest, range)
 }

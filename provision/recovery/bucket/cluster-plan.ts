@@ -1,5 +1,6 @@
 /** Decides which topics a restored cluster has, and what its quorum gets. All is pure. */
 import { METADATA_KEY, SECRETS_KEY } from '../../../broker/bucket/layout.ts'
+import type { RestorePoint } from '../../../broker/bucket/points/restore-point.ts'
 import { largerOwnId } from '../../../common/mirror.ts'
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
 import { isKeyFile } from '../../../broker/encryption/key-file.ts'
@@ -78,7 +79,7 @@ export function planCluster(backup: OpenedBackup, own: Secrets = new Map()): Clu
     .sort((a, b) => a.seenMs - b.seenMs)
   const isPast = moment.atMs !== undefined
   const present = alive.map(({ topic }) => topic)
-  // A topic with schemas that is newer than the point comes back empty, so that its ids are not given again.
+  // A topic with schemas that is newer than the point comes back too, for the records of newer topics.
   const chosen = isPast
     ? [...present.filter(hasSchemas), ...topicsAt(backup, (id) => byId.get(id)?.topic)].map(withPausedMirror)
     : present
@@ -107,6 +108,7 @@ export function planCluster(backup: OpenedBackup, own: Secrets = new Map()): Clu
           ({ name }) =>
             `WITHOUT ${name}, RECORDS LACK THEIR SCHEMAS. You can bring it back until somebody registers a schema: restore --topic ${name}`,
         ),
+      ...(isPast ? topics.filter(hasSchemas).flatMap((topic) => laterSchemas(topic, moment.point!)) : []),
       ...(isPast ? newerDefaults(moment.point!.inherited, ofSnapshot) : []),
       ...all.flatMap(({ topic, inSnapshotMs }) => {
         const { name, id } = topic
@@ -121,6 +123,16 @@ export function planCluster(backup: OpenedBackup, own: Secrets = new Map()): Clu
       }),
     ],
   }
+}
+
+/** The deletion of a schema may be the mistake that the restore is to undo. */
+function laterSchemas({ id, name, stored }: PlannedTopic, { topics, takenMs }: RestorePoint): string[] {
+  const { endOffset = 0, later = 0 } = stored.partitions[0] ?? {}
+  if (later > 0) return [`${name} LACKS LATER SCHEMAS, so the records of newer topics may be unreadable`]
+  if (endOffset <= (topics.find((topic) => topic.id === id)?.positions[0]?.[1] ?? Infinity)) return []
+  return [
+    `${name} keeps its later changes, so A SCHEMA THAT WAS DELETED SINCE STAYS DELETED. For the schemas of that time, add --without ${name}, and then run: restore --topic ${name} --at ${isoOf(takenMs)}`,
+  ]
 }
 
 /** The quorum gets the newest settings of the brokers. One of them may be the mistake that the restore is to undo. */

@@ -41,7 +41,7 @@ export function openBackup(site: Site, wish: MomentWish = {}): Promise<OpenedBac
     const keys = await ownKeys()
     const [shared, snapshot] = [await openSecrets(top, keys), await openMetadata(top, keys)]
     if (wish.atMs !== undefined) refuseEarlierRelease(top, '--at')
-    const moment = top.knowsPoints && (await chooseMoment(site, wish))
+    const moment = top.knowsPoints && { ...(await chooseMoment(site, wish)), withLaterSchemas: true }
     const stored = await ask('survey', { depth: 'listing', moment })
     if (top.metadata === undefined && stored.length === 0)
       throw new ProvisionError(

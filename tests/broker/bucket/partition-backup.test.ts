@@ -112,10 +112,8 @@ class Replica extends CompactedLog {
     const point = { clusterId: CLUSTER_ID, takenMs: 0, intervalMs: 0, inherited: {}, committing: [], topics }
     return () => {
       const { manifest, misfit, gaps } = viewOf(this.manifest, { point })
-      return (
-        misfit ??
-        (gaps.length > 0 ? `lacks ${gaps.join()}` : batchesIn(this.bucket.objects, manifest).map(textOf))
-      )
+      if (gaps.length > 0 && misfit?.includes('restore point lacks')) return `lacks ${gaps.join()}`
+      return misfit ?? batchesIn(this.bucket.objects, manifest).map(textOf)
     }
   }
 
@@ -168,7 +166,7 @@ test('a quiet partition keeps few objects, and an idle one costs no request', as
   await one.upload()
 })
 
-test('the bucket follows the log start offset, and counts records that were deleted while they were overdue', async () => {
+test('the bucket follows the log start offset', async () => {
   const one = await leader()
   await one.write(20)
   await one.upload()
@@ -179,7 +177,72 @@ test('the bucket follows the log start offset, and counts records that were dele
   await one.log.raiseLogStartOffset(30)
   await one.upload(3 * INTERVAL_MS)
   expect(one.inBucket).toEqual(one.inLog)
-  expect(one.totals.missedRecords).toBe(10)
+  expect(one.totals.missedRecords).toBe(0)
+})
+
+describe('records that are deleted before their upload', () => {
+  /** A point needs the offsets 0 to 29, which have two epochs. The bucket has none of them. */
+  async function deleted(settings: Record<string, string> = PLAIN, before = async (_one: Replica) => {}) {
+    const one = await leader(settings)
+    await one.upload()
+    await one.write(10)
+    one.log.assignEpoch(2, 10)
+    await one.write(20)
+    const [atPoint, batches] = [one.note(), one.inLog]
+    await before(one)
+    await one.log.removeSegmentsBefore(30, 'a test')
+    expect(() => one.log.readableBytes(29, 30)).toThrow('the log has 30 to 30')
+    expect(one.log.maxLocalTimestamp()).toBe(-1)
+    return { one, atPoint, batches }
+  }
+
+  async function bytesOnDisk(one: Replica): Promise<number> {
+    one.backup.look()
+    await one.log.rollAt(-1)
+    return one.log.sizeBytes
+  }
+
+  test.each([PLAIN, ONE_SEGMENT])('stay on the disk until the bucket has them: %j', async (settings) => {
+    const { one, atPoint, batches } = await deleted(settings)
+    expect(await one.upload()).toMatchObject({ startOffset: 30, segments: [] })
+    expect(one.manifest.epochs.map(({ startOffset }) => startOffset)).toEqual([0, 10])
+    expect([atPoint(), one.totals.missedRecords, await bytesOnDisk(one)]).toEqual([batches, 0, 0])
+  })
+
+  test('are uploaded by the next leader if it has them', async () => {
+    let two!: Replica
+    const { atPoint, batches } = await deleted(PLAIN, async (one) => {
+      two = await new Replica(ONE_SEGMENT, one).open()
+      await two.copy(one)
+      await two.log.raiseLogStartOffset(30)
+    })
+    await two.lead(3).upload()
+    expect(atPoint()).toEqual(batches)
+  })
+
+  test.each<[string, (one: Replica) => unknown]>([
+    ['the bucket is away for more than an hour', (one) => one.clock.advance(2 * 3_600_000)],
+    ['the disk is nearly full', (one) => Object.defineProperty(one.log, 'spareBytes', { value: -1 })],
+  ])('are given up and counted if %s', async (_title, happen) => {
+    const { one, atPoint } = await deleted()
+    expect(await bytesOnDisk(one)).toBeGreaterThan(0)
+    happen(one)
+    expect(await bytesOnDisk(one)).toBe(0)
+    await one.upload()
+    expect([atPoint(), one.totals.missedRecords]).toEqual(['lacks 0,30', 30])
+  })
+
+  test('cost no write of their own', async () => {
+    const one = await leader(ONE_SEGMENT)
+    await one.write(2)
+    const { sequence } = await one.upload()
+    for (let round = 1; round <= 8; round++) {
+      await one.write(2)
+      await one.log.raiseLogStartOffset(one.log.logEndOffset - 1)
+      await one.upload(INTERVAL_MS / 8)
+    }
+    expect(one.manifest).toMatchObject({ sequence: sequence + 1, startOffset: 17, endOffset: 18 })
+  })
 })
 
 test.each([
@@ -304,6 +367,8 @@ test('a new leader with other segments goes on, and the former one can change no
   await one.log.raiseLogStartOffset(21)
   await expect(one.upload()).rejects.toThrow('has changed')
   await expect(one.upload()).rejects.toThrow('has leader epoch 2, and this broker leads in 1')
+  // The next claim removes the object that the former leader has uploaded in vain.
+  await two.upload(DAY_MS)
   expect(two.inBucket).toEqual(two.inLog)
 })
 

@@ -54,7 +54,8 @@ export async function checkRestore(objects: ReadonlyMap<string, Buffer>, atMs?: 
       const taken = await takeManifest(store, at, clusterId)
       if (taken === undefined) continue
       const { misfit, gaps } = viewOf(taken, moment)
-      assert.deepEqual([misfit, name === 'diary' ? [] : gaps], [undefined, []], `${name} is not whole`)
+      const isAccepted = name === 'diary' && misfit?.includes('the restore point lacks') === true
+      if (!isAccepted) assert.deepEqual([misfit, gaps], [undefined, []], `${name} is not whole`)
       await rewind(store, at, moment, point.takenMs)
       topics.get(name)![partition] = committed(
         await downloaded(store, (await readManifest(store, at))!.value),

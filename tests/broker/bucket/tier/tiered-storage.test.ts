@@ -102,13 +102,24 @@ tieredTest(
 
 for (const way of ['retention', 'DeleteRecords']) {
   const setup = { topic: KEEP, broker: { 'bucket.backup.interval.ms': '240000' } }
-  tieredTest(`records go up before ${way} removes them`, setup, async (t) => {
-    await waitUntil(() => t.bucket.keys('points/').length > 0, 'the first point is taken')
-    await t.write(['in time'])
-    await (way === 'retention' ? t.set({ 'retention.ms': '1' }) : t.deleteBefore(-1))
-    await t.reaches(EARLIEST, 1)
-    expect(t.logKeys().map((key) => t.bucket.objects.get(key)!.includes('in time'))).toEqual([true])
-  })
+  tieredTest(
+    `records go up although ${way} has removed them while the bucket was away, also after a restart`,
+    setup,
+    async (t) => {
+      await waitUntil(() => t.bucket.keys('points/').length > 0, 'the first point is taken')
+      await waitUntil(async () => (await t.manifest()) !== undefined, 'the leader has written the manifest')
+      const { carry } = t.bucket
+      t.bucket.carry = () => Promise.reject(new Error('the store is away'))
+      await t.write(['in time'])
+      await (way === 'retention' ? t.set({ 'retention.ms': '1' }) : t.deleteBefore(-1))
+      await t.reaches(EARLIEST, 1)
+      await t.cluster.stop()
+      t.bucket.carry = carry
+      await t.cluster.start(1)
+      await waitUntil(async () => (await t.manifest())?.endOffset === 1, 'the bucket has caught up')
+      expect(t.logKeys().map((key) => t.bucket.objects.get(key)!.includes('in time'))).toEqual([true])
+    },
+  )
 }
 
 describe('reading', () => {

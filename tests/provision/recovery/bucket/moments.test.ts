@@ -4,6 +4,8 @@ import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
 
 import { manifestKey, SECRETS_KEY } from '../../../../broker/bucket/layout.ts'
+import { withRemoved } from '../../../../broker/bucket/grace.ts'
+import { withStart } from '../../../../broker/bucket/manifest-changes.ts'
 import { BucketError } from '../../../../broker/bucket/object-store.ts'
 import {
   listPoints,
@@ -181,6 +183,30 @@ clusterTest(
     expect([(await next.t.manifest())!.topic.configs, next.bucket.keys('deleted/')]).toEqual([{}, []])
   },
 )
+
+clusterTest('a point with a gap is not complete', {}, async (old) => {
+  await old.t.write(['a'])
+  await old.point()
+  const manifest = (await old.t.manifest())!
+  await old.t.write(['b', 'c'])
+  const atMs = await old.point()
+  await old.stop()
+  // As a leader of 0.4 leaves it, if DeleteRecords comes before the upload of b and c.
+  const skipped = withRemoved(manifest, withStart(manifest, 3), atMs)
+  old.bucket.objects.set(manifestKey(manifest), encodeDocument(skipped))
+  const next = old.other()
+  for (const wish of [{}, { atMs }]) {
+    const { point } = await next.site.ask('findPoint', wish)
+    expect(point!.topics.find(({ name }) => name === 't')!.positions[0]![1]).toBe(1)
+  }
+  for (const name of await listPoints(old.bucket))
+    if (name.takenMs < atMs) old.bucket.objects.delete(pointKey(name))
+  expect((await checkBackup(next.site, { readAll: false })).exitCode).toBe(3)
+  await expect(restoreCluster(next.site, YES)).rejects.toThrow(
+    't-0: the restore point lacks 2 of its offsets',
+  )
+  expect((await restoreCluster(next.site, { ...YES, acceptLoss: true })).losses).toHaveLength(1)
+})
 
 clusterTest('a point that is much older than the uploads needs a choice', {}, async (old) => {
   await old.t.write(['a'])
@@ -566,14 +592,15 @@ clusterTest('each restore has the schemas of its records, and gives no id again'
   expect(given.pop()).toBeGreaterThan(100_000)
   await foreign.stop()
   for (const [moment, records, subjects] of [
-    [atMs, ['of s0'], ['s0']],
-    [atMs, ['of s0'], ['s0']],
-    [beforeSchemas, [], []],
+    [atMs, ['of s0'], ['s0', 's1']],
+    [atMs, ['of s0'], ['s0', 's1', 's2']],
+    [beforeSchemas, [], ['s0', 's1', 's2', 's3']],
   ] as const) {
     const next = old.other()
     await restoreCluster(next.site, { ...YES, takeOver: true, atMs: moment })
     await next.start()
     expect([await next.t.read(), await register(next)]).toEqual([records, subjects])
+    await next.point()
     await next.stop()
   }
   const without = old.other()
