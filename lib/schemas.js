@@ -562,7 +562,7 @@ function times(kind, unit, ...names2) {
 }
 function meaningOf(name, scale = "0") {
   if (typeof name !== "string") return void 0;
-  if (name === "decimal" || name === `${CONNECT}Decimal`) return { text: `the scale ${String(scale)}` };
+  if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
   return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
 }
 function meaningChange(written, read2) {
@@ -588,13 +588,14 @@ function misreadingOf(path, written, read2) {
     `The ${path === "" ? "value" : `field ${path}`} has ${from} for the writer, and ${to} for the reader. ${result}`
   ];
 }
-var UNITS, CONNECT, DEBEZIUM, TIMES;
+var UNITS, CONNECT, CONNECT_DECIMAL, DEBEZIUM, TIMES;
 var init_logical_types = __esm({
   "common/logical-types.ts"() {
     "use strict";
     init_node_20();
     UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
     CONNECT = "org.apache.kafka.connect.data.";
+    CONNECT_DECIMAL = `${CONNECT}Decimal`;
     DEBEZIUM = "io.debezium.time.";
     TIMES = new Map([
       ...times("timestamp", "days", "date", `${CONNECT}Date`, `${DEBEZIUM}Date`),
@@ -6116,7 +6117,9 @@ function isStruct(schema) {
 function meaningIn(schema) {
   if (!schema.has("connect.type") || !["integer", "string"].includes(schema.get("type")))
     return void 0;
-  return meaningOf(schema.get("title"), objectOf(schema.get("connect.parameters")).get("scale"));
+  const scale = objectOf(schema.get("connect.parameters")).get("scale");
+  const meaning = meaningOf(schema.get("title"), scale);
+  return schema.get("title") === CONNECT_DECIMAL ? { ...meaning, base64Scale: Number(scale ?? 0) } : meaning;
 }
 function membersOf5(struct, field) {
   const properties = objectOf(withoutNull(struct).get("properties"));

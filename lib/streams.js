@@ -1059,12 +1059,12 @@ var TableWriter = class {
     this.#context.forward(recordOf(key, change, layout.timestampOf?.(key) ?? timestamp, headers));
   }
 };
-function storing(store, valueOf, savesTombstones) {
+function storing(store, valueOf2, savesTombstones) {
   const { keys, values } = store.layout;
   return (context) => {
     const writer = new TableWriter(context, store);
     return (record) => {
-      const [key, value] = [keys.pack(record.key), values.packNullable(valueOf(record.value, record.key))];
+      const [key, value] = [keys.pack(record.key), values.packNullable(valueOf2(record.value, record.key))];
       if (value === null && savesTombstones?.(store) && writer.rows.get(key) === void 0) return;
       writer.put(key, value, record.timestamp, record);
     };
@@ -1094,24 +1094,24 @@ function tableOf(from, name, storeName, rowCheck) {
     sendFormer: (mayAddStore) => (mayAddStore || isStored()) && stored().sendFormer(true)
   };
 }
-function storedTable(from, name, storeName, valueOf, closing, savesTombstones) {
+function storedTable(from, name, storeName, valueOf2, closing, savesTombstones) {
   const { key, value } = [from].flat()[0];
   const store = new TableStore(keyValueLayout({ name: storeName, isNamed: true, key, value }));
-  const operator = storing(store, (change, key2) => valueOf(change.value, key2), savesTombstones);
+  const operator = storing(store, (change, key2) => valueOf2(change.value, key2), savesTombstones);
   return store.tableOf(step(from, name, operator, [store.layout]), closing);
 }
 function derive(parent, kind, to, settings) {
   const { key = parent.flow.key, value = parent.flow.value, store } = settings;
   const from = { ...parent.flow, key, value };
   const name = from.graph.name(`KTABLE-${kind}`, settings.name);
-  const valueOf = (value2, key2) => value2 === null ? null : to(value2, key2);
+  const valueOf2 = (value2, key2) => value2 === null ? null : to(value2, key2);
   let sendsFormer = kind === "FILTER" && parent.sendFormer(false);
   if (store !== void 0)
     return storedTable(
       from,
       name,
       store,
-      valueOf,
+      valueOf2,
       parent.closing,
       kind === "FILTER" ? (kept) => sendsFormer || kept.sendsFormer : void 0
     );
@@ -1121,8 +1121,8 @@ function derive(parent, kind, to, settings) {
     isComputed: parent.isComputed || kind === "MAPVALUES",
     flow: step(from, name, (context) => (record) => {
       const change = record.value;
-      const value2 = attempt(context, () => valueOf(change.value, record.key));
-      const former = sendsFormer ? attemptAgain(context, () => valueOf(change.former, record.key)) ?? null : null;
+      const value2 = attempt(context, () => valueOf2(change.value, record.key));
+      const former = sendsFormer ? attemptAgain(context, () => valueOf2(change.former, record.key)) ?? null : null;
       if (former === null && (value2 === void 0 || savesTombstones && sendsFormer && value2 === null))
         return;
       context.forward(withValue(record, { value: value2 ?? null, former }));
@@ -1136,7 +1136,7 @@ function derive(parent, kind, to, settings) {
           const find = view.open(context);
           return (key2) => {
             const found = find(key2);
-            return found === EXPIRED ? found : foundOf(valueOf(found.value, key2), found.timestamp);
+            return found === EXPIRED ? found : foundOf(valueOf2(found.value, key2), found.timestamp);
           };
         }
       };
@@ -1652,6 +1652,7 @@ var import_node_buffer3 = __toESM(require_node_buffer(), 1);
 init_node_20();
 var UNITS = { days: 86400000000000n, milliseconds: 1000000n, microseconds: 1000n, nanoseconds: 1n };
 var CONNECT = "org.apache.kafka.connect.data.";
+var CONNECT_DECIMAL = `${CONNECT}Decimal`;
 var DEBEZIUM = "io.debezium.time.";
 function times(kind, unit, ...names) {
   const text2 = kind === "timestamp" ? unit : `a ${kind} in ${unit}`;
@@ -1683,7 +1684,7 @@ var TIMES = new Map([
 ]);
 function meaningOf(name, scale = "0") {
   if (typeof name !== "string") return void 0;
-  if (name === "decimal" || name === `${CONNECT}Decimal`) return { text: `the scale ${String(scale)}` };
+  if (name === "decimal" || name === CONNECT_DECIMAL) return { text: `the scale ${String(scale)}` };
   return TIMES.get(name) ?? { text: `the type ${name.slice(0, 100)}` };
 }
 
@@ -1708,7 +1709,6 @@ var Digits = class {
     this.source = source;
   }
 };
-var DECIMAL = "org.apache.kafka.connect.data.Decimal";
 var UNAVAILABLE = "__debezium_unavailable_value";
 var UNAVAILABLE_BYTES = import_node_buffer3.Buffer.from(UNAVAILABLE);
 var UNAVAILABLE_TEXTS = /* @__PURE__ */ new Set([
@@ -1718,8 +1718,9 @@ var UNAVAILABLE_TEXTS = /* @__PURE__ */ new Set([
   "b68a35a7-17ad-35b3-af2a-ae46edb4545a",
   JSON.stringify({ [UNAVAILABLE]: UNAVAILABLE })
 ]);
-function keyDecoder(serde) {
-  const read2 = readerOf(serde);
+var WITHOUT_SCHEMA = "The record has no schema, so captured() cannot tell a decimal from text, or days from milliseconds. Set schemas.enable=true for both converters, and take a snapshot with emptied=true. Or pass { schemaless: true }, and convert such columns yourself.";
+function keyDecoder(serde, isSchemaless) {
+  const read2 = readerOf(serde, isSchemaless);
   return (bytes2) => {
     const { schema, payload } = read2(bytes2);
     const key = isFields(payload) && !ArrayBuffer.isView(payload) ? columnsOf(payload, schema, serde?.schemas?.membersOf?.(bytes2)) : plain(payload, schema);
@@ -1727,8 +1728,8 @@ function keyDecoder(serde) {
     return columns.length === 1 ? columns[0] : key;
   };
 }
-function rowDecoder(serde) {
-  const read2 = readerOf(serde);
+function rowDecoder(serde, isSchemaless) {
+  const read2 = readerOf(serde, isSchemaless);
   return (bytes2) => {
     const { schema, payload } = read2(bytes2);
     const { op, after, source } = Object(payload);
@@ -1751,7 +1752,7 @@ function refillOf(source) {
   const { schema, table } = Object(source);
   return `${refillAdvice(schema && table && `${schema}.${table}`)} Then reset the application.`;
 }
-function readerOf(serde) {
+function readerOf(serde, isSchemaless) {
   if (serde !== void 0) return (bytes2) => ({ payload: serde.decode(bytes2) });
   let last;
   return (bytes2) => {
@@ -1766,6 +1767,8 @@ function readerOf(serde) {
         payload: parse(written.slice(last.prefix.length, written.lastIndexOf("}")))
       };
     const parsed = parse(written);
+    if (!isSchemaless && parsed !== null && !(hasSchema(parsed) && parsed.schema))
+      throw new TypeError(WITHOUT_SCHEMA);
     if (!hasSchema(parsed)) return { payload: parsed };
     const { schema } = JSON.parse(written);
     last = { prefix: `{"schema":${JSON.stringify(schema)},"payload":`, schema };
@@ -1791,20 +1794,24 @@ function columnsOf(row, schema, members = []) {
   const columns = new Map(
     Object.entries(row).map(([name, value]) => [name, plain(value, fieldOf(schema, name))])
   );
-  for (const [name, meaning] of members) columns.set(name, inMicroseconds(columns.get(name) ?? null, meaning));
+  for (const [name, meaning] of members) columns.set(name, valueOf(columns.get(name) ?? null, meaning));
   return Object.fromEntries(columns);
+}
+function valueOf(value, meaning) {
+  if (Array.isArray(value)) return value.map((item) => valueOf(item, meaning));
+  if (meaning?.base64Scale === void 0 || typeof value !== "string") return inMicroseconds(value, meaning);
+  return decimalOf(unscaledOf(value), meaning.base64Scale);
 }
 function inMicroseconds(value, meaning) {
   const nanos = meaning?.time?.unit;
   if (nanos === void 0 || nanos < 1000n) return value;
-  if (Array.isArray(value)) return value.map((item) => inMicroseconds(item, meaning));
   if (typeof value !== "bigint" && !Number.isInteger(value)) return value;
   const micros = BigInt(value) * nanos / 1000n;
   return Number.isSafeInteger(Number(micros)) ? Number(micros) : micros;
 }
 function plain(value, schema) {
   if (value instanceof Digits) return inMicroseconds(numberOf(value.source, schema), meaningOf(schema?.name));
-  if (typeof value === "string" && schema?.name === DECIMAL)
+  if (typeof value === "string" && schema?.name === CONNECT_DECIMAL)
     return decimalOf(unscaledOf(value), Number(schema.parameters?.scale));
   if (typeof value === "number" && !Number.isFinite(value)) return String(value);
   if (ArrayBuffer.isView(value)) return import_node_buffer3.Buffer.from(value).toString("base64");
@@ -1817,7 +1824,7 @@ function plain(value, schema) {
 }
 function numberOf(source, schema) {
   if (schema?.type === "float" || schema?.type === "double") return Number(source);
-  const exact2 = schema?.name === DECIMAL ? void 0 : exactNumber(Number(source), source, true);
+  const exact2 = schema?.name === CONNECT_DECIMAL ? void 0 : exactNumber(Number(source), source, true);
   if (exact2 !== void 0) return exact2;
   const [, whole2, fraction = "", exponent = 0] = /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(source);
   return decimalOf(BigInt(whole2 + fraction), fraction.length - Number(exponent));
@@ -1891,17 +1898,22 @@ function isCaptured(value) {
   return value !== void 0 && eventSerdes.has(value);
 }
 function captured(options) {
-  const given = settingsOf("captured", options, [...SERDES, "store", "timestamp"]);
-  const key = serdeOf(given.key, keyDecoder, (id) => typeof id === "object" ? id : { id });
-  const value = serdeOf(given.value, rowDecoder, (after) => ({ op: "c", after }));
+  const given = settingsOf("captured", options, [...SERDES, "store", "timestamp", "schemaless"]);
+  const { schemaless = false, ...others } = options ?? {};
+  const key = serdeOf(
+    given.key,
+    keyDecoder(given.key, schemaless),
+    (id) => typeof id === "object" ? id : { id }
+  );
+  const value = serdeOf(given.value, rowDecoder(given.value, schemaless), (after) => ({ op: "c", after }));
   eventSerdes.add(value);
-  return { ...options, key, value };
+  return { ...others, key, value };
 }
-function serdeOf(inner, decoderOf, messageOf2) {
+function serdeOf(inner, decode2, messageOf2) {
   return {
     schemas: inner?.schemas,
-    decode: decoderOf(inner),
-    encode: (value) => (inner ?? capturedRow).encode(messageOf2(value))
+    decode: decode2,
+    encode: (value) => inner ? inner.encode(messageOf2(value)) : capturedRow.encode({ schema: {}, payload: messageOf2(value) })
   };
 }
 
@@ -2830,7 +2842,7 @@ function decode(store, bytes2) {
 // streams/operators/regrouping.ts
 init_node_20();
 var NO_GROUP = { key: null, value: null };
-function regroup(table, keyOf, valueOf, { name, key = internalKey, value = table.flow.value }) {
+function regroup(table, keyOf, valueOf2, { name, key = internalKey, value = table.flow.value }) {
   if (table.isSelfJoined)
     throw new TypeError(
       "groupBy() would count rows twice, because both sides of a join before it come from one table. Give that join the option store."
@@ -2839,7 +2851,7 @@ function regroup(table, keyOf, valueOf, { name, key = internalKey, value = table
   const values = forState(value);
   const flow = step(table.flow, table.flow.graph.name("KTABLE-SELECT", name), (context) => (record) => {
     function memberOf(row) {
-      const member2 = row === null ? NO_GROUP : { key: keyOf(row, record.key), value: valueOf(row, record.key) };
+      const member2 = row === null ? NO_GROUP : { key: keyOf(row, record.key), value: valueOf2(row, record.key) };
       if (member2.key === null || member2.value === null) return NO_GROUP;
       if (context.skipsFailures) values.encode(member2.value);
       return member2;
@@ -2870,6 +2882,7 @@ function aggregateChanges({ flow, name: groupName }, fold, settings) {
     }
   );
   const store = new TableStore(layout);
+  let hasWarned2 = false;
   const operator = (context) => {
     const writer = new TableWriter(context, store);
     return (record) => {
@@ -2882,7 +2895,19 @@ function aggregateChanges({ flow, name: groupName }, fold, settings) {
         if (added !== null) sum3 = fold.add(sum3 ?? fold.initial(), added, record.key);
         return layout.values.packNullable(sum3);
       }
-      const sum2 = sumAfter(context, change, sumWith);
+      function checkBothFail(value2) {
+        if (hasWarned2 || value2 === null) return;
+        const [adds, subtracts] = [fold.add, fold.subtract].map((combine) => {
+          const sum3 = () => layout.values.unpackNullable(row?.value) ?? fold.initial();
+          return attemptAgain(context, () => layout.values.packNullable(combine(sum3(), value2, record.key))) !== void 0;
+        });
+        hasWarned2 = adds !== subtracts;
+        if (hasWarned2)
+          context.warn(
+            `got a row that it can ${adds ? "add, but not subtract" : "subtract, but not add"}, so a change of that row makes the sum in store ${layout.name} wrong. Check rows in or before groupBy(), and reset the application.`
+          );
+      }
+      const sum2 = sumAfter(context, change, sumWith, checkBothFail);
       if (sum2 !== void 0) writer.put(rowKey, sum2, Math.max(record.timestamp, row?.timestamp ?? 0), record);
     };
   };
@@ -2897,11 +2922,13 @@ function aggregateChanges({ flow, name: groupName }, fold, settings) {
     value
   });
 }
-function sumAfter(context, { value, former }, sumWith) {
+function sumAfter(context, { value, former }, sumWith, checkBothFail) {
   try {
     return sumWith(value, former);
   } catch (error) {
-    if (former === null || !context.skipsFailures) throw error;
+    if (!context.skipsFailures) throw error;
+    for (const one of [value, former]) checkBothFail(one);
+    if (former === null) throw error;
     const rest = attemptAgain(context, () => sumWith(null, former));
     const wasNeverAdded = rest === void 0 && attemptAgain(context, () => sumWith(former, null)) === void 0;
     if (wasNeverAdded) return value === null ? void 0 : sumWith(value, null);
@@ -3286,8 +3313,8 @@ var KTable = class _KTable {
       ...SERDES,
       "select"
     ]);
-    const valueOf = select === void 0 ? (value) => value : returning("groupBy", select);
-    const grouping = regroup(this.#table, returning("groupBy", keyOf), valueOf, {
+    const valueOf2 = select === void 0 ? (value) => value : returning("groupBy", select);
+    const grouping = regroup(this.#table, returning("groupBy", keyOf), valueOf2, {
       value: select === void 0 ? void 0 : internal,
       ...settings
     });
@@ -5212,6 +5239,7 @@ var StoreHistory = class {
   #stores;
   #settings;
   #topicIds;
+  #topicsWithoutRoom = /* @__PURE__ */ new Set();
   constructor({ subtopologies }, settings, topicIds) {
     const nameOf3 = (topic) => topicName(settings.applicationId, topic);
     this.#settings = settings;
@@ -5254,6 +5282,14 @@ var StoreHistory = class {
         [NO_LASTING_STATE, isTransient ? offset : -1]
       ];
     };
+  }
+  /** The topic's offsets are committed without these marks. */
+  reportNoRoom(topic) {
+    if (this.#topicsWithoutRoom.has(topic)) return;
+    this.#topicsWithoutRoom.add(topic);
+    this.#settings.warn(
+      `Topic ${topic} feeds too many stores to list them in the metadata of its offsets. So the next deploy cannot notice changed steps, or a store that returns. Reset the application after such a change.`
+    );
   }
   #changeOf(store, offsets) {
     const id = this.#idOf(store);
@@ -7589,6 +7625,7 @@ var RunningTask = class {
   #consumer;
   #maxIdleMs;
   #paused;
+  #history;
   #historyMarks;
   #sorters = /* @__PURE__ */ new Map();
   #waitingRows = /* @__PURE__ */ new Map();
@@ -7614,6 +7651,7 @@ var RunningTask = class {
   /** The task's partitions are paused until now. */
   constructor(task, consumer, maxIdleMs, room, starts = [], history, captured2 = []) {
     this.captured = captured2;
+    this.#history = history;
     this.#historyMarks = new Map(starts.map((start2) => [start2.topic, history?.marksFrom(start2)]));
     this.task = task;
     this.committed = starts;
@@ -7749,7 +7787,9 @@ var RunningTask = class {
       ];
       const history = this.#historyMarks.get(input.topic)?.(offset, input.hasProcessed) ?? [];
       const full = this.task.metadataOf(input, [...needed, ...history]);
-      const metadata = full.length <= MAX_METADATA_CHARS ? full : this.task.metadataOf(input, needed);
+      const fits = full.length <= MAX_METADATA_CHARS;
+      if (!fits) this.#history?.reportNoRoom(input.topic);
+      const metadata = fits ? full : this.task.metadataOf(input, needed);
       return { topic: input.topic, partition: input.partition, offset, metadata };
     });
   }
@@ -7951,14 +7991,14 @@ init_node_20();
 // client/admin/cleanup.ts
 init_node_20();
 function cleanupIn(entries) {
-  const valueOf = (key) => entries.find(({ name }) => name === key)?.value ?? "";
-  const policy = valueOf("cleanup.policy");
+  const valueOf2 = (key) => entries.find(({ name }) => name === key)?.value ?? "";
+  const policy = valueOf2("cleanup.policy");
   const [isCompacted, deletes] = [policy.includes("compact"), policy.includes("delete")];
   return {
     isCompacted,
     deletes,
-    hasRetention: deletes && ["retention.ms", "retention.bytes"].some((key) => Number(valueOf(key)) >= 0),
-    deleteRetentionMs: isCompacted ? Number(valueOf("delete.retention.ms")) : Infinity
+    hasRetention: deletes && ["retention.ms", "retention.bytes"].some((key) => Number(valueOf2(key)) >= 0),
+    deleteRetentionMs: isCompacted ? Number(valueOf2("delete.retention.ms")) : Infinity
   };
 }
 

@@ -66,7 +66,7 @@ export const HEAVY = [
   'provision/membership/{add-node,rebalance/rebalance,remove-node,set-address,set-brokers}',
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/{doctor,users},watch/client-problems}',
   'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,verbs/secrets}',
-  'simulation/{damaged-coordinator,planted-bugs,simulation,stalled-disk,transactions/crash-matrix}',
+  'simulation/{damaged-coordinator,planned-moves,planted-bugs,simulation,stalled-disk,transactions/crash-matrix}',
   'release/make-release',
   'schemas/registry/under-fire',
   'stacks/{main,operations}',

@@ -10,11 +10,14 @@ export interface Meaning {
         readonly kind: TimeKind;
         readonly unit: bigint;
     };
+    /** The scale of a decimal that its serde returns as Base64. */
+    readonly base64Scale?: number;
 }
 /** The fields of a record by their names. An array has the meaning of its items. */
 export type Members = readonly (readonly [name: string, meaning: Meaning | undefined])[];
 /** A date is a timestamp in days. A timestamp without a time zone counts as UTC. */
 type TimeKind = 'timestamp' | 'time of day' | 'duration';
+export declare const CONNECT_DECIMAL = "org.apache.kafka.connect.data.Decimal";
 /** `scale` counts only for a decimal. */
 export declare function meaningOf(name: unknown, scale?: unknown): Meaning | undefined;
 export interface MeaningChange {

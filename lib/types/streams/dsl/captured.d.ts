@@ -4,10 +4,12 @@ import { type Named } from './options.js';
 export interface CapturedOptions<K, V> extends Named {
     /** The name of the store, for queries. */
     readonly store?: string;
-    /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's, with or without schemas. */
+    /** Reads the converter's keys, such as `avro(registry)`. Default: JsonConverter's. */
     readonly key?: Serde<unknown>;
-    /** Reads the converter's change events. Default: JsonConverter's, with or without schemas. */
+    /** Reads the converter's change events. Default: JsonConverter's. */
     readonly value?: Serde<unknown>;
+    /** Also reads JSON without schemas. Decimals and times then stay as the connector has written them. */
+    readonly schemaless?: boolean;
     /** Gives a row's time in milliseconds. */
     readonly timestamp?: (row: NonNullable<V>, key: K, record: StreamRecord<K, V>) => number;
 }
@@ -18,7 +20,7 @@ export declare function isCaptured(value: Serde<unknown> | undefined): boolean;
  * For `builder.table(topic, captured({ store }))`. Values are the rows of Debezium's events. The key is the value of the primary key,
  * or an object if that has several columns.
  */
-export declare function captured<V = Record<string, unknown>, K = unknown>(options?: CapturedOptions<K, V>): Omit<CapturedOptions<K, V>, 'key' | 'value'> & {
+export declare function captured<V = Record<string, unknown>, K = unknown>(options?: CapturedOptions<K, V>): Omit<CapturedOptions<K, V>, 'key' | 'value' | 'schemaless'> & {
     readonly key: Serde<K>;
     readonly value: Serde<V>;
 };

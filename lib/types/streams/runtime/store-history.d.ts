@@ -17,4 +17,6 @@ export declare class StoreHistory {
     check(offsets: readonly GroupOffset[], missing: readonly string[], resetAdvice: string): void;
     /** The marks of an input that starts at this offset. */
     marksFrom(start: PartitionOffset): HistoryMarks;
+    /** The topic's offsets are committed without these marks. */
+    reportNoRoom(topic: string): void;
 }
