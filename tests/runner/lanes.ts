@@ -58,7 +58,7 @@ export const HEAVY = [
   'console/{main,alerts/{alerter,three-nodes},changes/{access,empty-topic,start,tiered},history/store,picture/start}',
   'console/{messages/{forward,reader-jobs,records,schemas,search,start},visitors/{kafka-login,sessions},watch/real-{cluster,groups},week/week}',
   'fuzz/*',
-  'mirror/{acls,bucket,commands,mishaps,service}',
+  'mirror/{acls,bucket,commands,comparison,mishaps,service,sources,standby}',
   'promises/{behaviour,offer,stored-applications,stored-local-cluster}',
   'provision/apply/{recorded-run,rotation,secure}',
   'provision/recovery/bucket/{moments,restore}',
