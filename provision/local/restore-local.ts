@@ -123,7 +123,13 @@ export async function restoreHere(
     },
   }
   const restored = await withFolderLock(place.folder, () => restoreCluster(site, consent))
-  return finishCluster(site, restored, await start())
+  const { bootstrap, remarks } = await start()
+  const missing = [planned.servicesFile, planned.consoleFiles.alerts].filter((file) => !existsSync(file))
+  const ofFiles = missing.map(
+    (file) =>
+      `${file} is not in a backup. If the old cluster had it, write it again, and run: npm run provision`,
+  )
+  return finishCluster(site, restored, { bootstrap, remarks: [...ofFiles, ...remarks] })
 }
 
 async function configsHere(

@@ -4,6 +4,7 @@ import type { LoweredOffset } from '../../../broker/bucket/restore/group-offsets
 import type { StoredTopic } from '../../../broker/bucket/restore/survey.ts'
 import { formatBytes } from '../../../broker/storage/disk-space.ts'
 import { ageText, counted } from '../../../diagnosis/words.ts'
+import { isChangelog } from '../../../mirror/application-topics.ts'
 import { ProvisionError } from '../../operator/provision-error.ts'
 import { formatTable } from '../../operator/table.ts'
 import { type PlannedTopic, sumOf } from './planned-topic.ts'
@@ -98,6 +99,23 @@ export function resultText(found: Findings): string {
     `Restored ${topics.length === 1 ? 'one topic' : `${topics.length} topics`}, with ${offsets} offsets and ${formatBytes(bytes)}.`,
     findingsText({ ...found, topics: [] }),
   )
+}
+
+export function changelogsIn({ topics }: Pick<Findings, 'topics'>): string[] {
+  return topics.map(({ name }) => name).filter(isChangelog)
+}
+
+/** An application's local state may be newer than its restored changelog. */
+export function localStateText(changelogs: readonly string[]): string {
+  if (changelogs.length === 0) return ''
+  return [
+    section(
+      'DELETE THE LOCAL STATE of the applications with these changelogs, on each instance, before you start them',
+      changelogs,
+    ),
+    'It may include records that were not restored. Kafka Streams (state.dir) would compute wrong results, and Quix Streams (state_dir) may not start.',
+    'brokerkit/streams rebuilds its state by itself. Without exactly-once, an application may count its last records twice, as after a crash.',
+  ].join('\n')
 }
 
 export function correctionsText({ aborted, lowered }: Corrections): string {

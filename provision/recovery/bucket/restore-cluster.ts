@@ -17,8 +17,10 @@ import {
 } from './cluster-plan.ts'
 import { openBackup, type OpenedBackup } from './open-backup.ts'
 import {
+  changelogsIn,
   type Corrections,
   correctionsText,
+  localStateText,
   paragraphs,
   refuseLosses,
   resultText,
@@ -117,15 +119,17 @@ export async function finishCluster(
   const { bootstrap } = started
   const report = { ...restored, remarks: [...restored.remarks, ...started.remarks] }
   const last = `The cluster is back, with the new id ${report.clusterId}. Restart its clients. They connect to\n\n  ${bootstrap.join(',')}`
+  const changelogs = changelogsIn(report)
   return {
     exitCode: ok ? EXIT_CODES.done : EXIT_CODES.unwell,
     text: paragraphs(
       resultText(report),
       correctionsText(report),
       last,
+      localStateText(changelogs),
       section('KEYS ARE MISSING', unreadable),
     ),
-    json: { ok, ...report, bootstrap, unreadable },
+    json: { ok, ...report, bootstrap, unreadable, changelogs },
   }
 }
 

@@ -17,10 +17,12 @@ import {
   refuseLaterRelease,
 } from './planned-topic.ts'
 import {
+  changelogsIn,
   type Corrections,
   correctionsText,
   type Findings,
   findingsText,
+  localStateText,
   paragraphs,
   refuseLosses,
   resultText,
@@ -297,6 +299,7 @@ async function finish(
   const { name, id } = found.topics[0]!
   const back = await progress.step('groups', () => ask('finishTopic', { name, id, ...more }))
   const ok = back.left.every(({ hasNewer }) => hasNewer)
+  const changelogs = changelogsIn(found)
   return {
     exitCode: ok ? EXIT_CODES.done : EXIT_CODES.unwell,
     text: paragraphs(
@@ -304,8 +307,9 @@ async function finish(
       resultText(found),
       correctionsText({ ...back, aborted }),
       groupsText(back, name),
+      localStateText(changelogs),
     ),
-    json: { ok, ...found, aborted, ...back },
+    json: { ok, ...found, aborted, ...back, changelogs },
   }
 }
 

@@ -426,6 +426,21 @@ clusterTest('a restore fails if a key service does not give its key', {}, async 
   })
 })
 
+clusterTest('a restore names the changelogs whose local state must be deleted', {}, async (old) => {
+  await old.t.write(['a'])
+  await old.dieAfter(Infinity)
+  const { site } = old.other()
+  const restored = await restoreCluster(site, YES)
+  const started = { bootstrap: [], remarks: [] }
+  expect((await finishCluster(site, restored, started)).text).not.toContain('LOCAL STATE')
+  const changelogs = ['shop-counts-changelog', 'changelog__sums--orders--default']
+  const topics = ['orders', ...changelogs].map((name) => ({ ...restored.topics[0]!, name }))
+  expect(await finishCluster(site, { ...restored, topics }, started)).toMatchObject({
+    text: expect.stringMatching(/DELETE THE LOCAL STATE.*\n {2}shop-counts-changelog/),
+    json: { changelogs },
+  })
+})
+
 clusterTest('destroy waits for the uploads, or names what is missing', {}, async (old) => {
   await old.t.write(['a'])
   await finishBackup(old.site)
