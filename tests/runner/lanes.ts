@@ -17,6 +17,7 @@ export const SLOW = [
   'cluster/full-state',
   'compat/{engines,kafka-directories,kafka-python,kafka-streams,mixed-groups}',
   'compat/{schemas,snippets,tiered-storage,verifiable-tools}',
+  'compat/applications/journey',
   'compat/mirror/*',
   'connect/connectors/{aborted,s3-and-http-under-fire}',
   'connect/connectors/jdbc/{crashes,mariadb,mysql}',

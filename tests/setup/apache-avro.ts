@@ -3,13 +3,12 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 
 import { JavaSource } from './java.ts'
-import { resolveJars } from './kafka-connect.ts'
 import { kafkaTools } from './kafka-tools.ts'
+import { resolveJars } from './maven.ts'
 import { type Availability, type Prerequisite, TOOLS_FOLDER } from './prerequisite.ts'
 import type { JavaProgram } from './word-count.ts'
 
 const VERSION = '1.12.1'
-const DEPENDENCY = `<groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>${VERSION}</version>`
 const folder = path.join(TOOLS_FOLDER, `avro-${VERSION}`)
 const jars = path.join(folder, 'jars', '*')
 const source = new JavaSource(path.resolve(import.meta.dirname, '../schemas/formats/avro/Judge.java'))
@@ -31,7 +30,9 @@ export const apacheAvro: Prerequisite<JavaProgram> = {
     const tools = await kafkaTools.ensure(report)
     if (!tools.available) return tools
     const failure =
-      (existsSync(folder) ? undefined : await resolveJars(DEPENDENCY, folder, [])) ??
+      (existsSync(folder)
+        ? undefined
+        : await resolveJars([`org.apache.avro:avro:${VERSION}`], folder, ['slf4j-api'])) ??
       (await source.ensure(jars))
     return failure === undefined ? find() : { available: false, missing: failure }
   },

@@ -2,8 +2,8 @@
 import { existsSync, globSync } from 'node:fs'
 import path from 'node:path'
 
-import { resolveJars } from './kafka-connect.ts'
 import { kafkaTools } from './kafka-tools.ts'
+import { resolveJars } from './maven.ts'
 import { type Availability, type Prerequisite, TOOLS_FOLDER } from './prerequisite.ts'
 
 const VERSION = '2.8.2'
@@ -24,8 +24,9 @@ export const kafkaWithZooKeeper: Prerequisite<string> = {
   async ensure(report) {
     const tools = await kafkaTools.ensure(report)
     if (!tools.available) return tools
-    const server = `<groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${VERSION}</version>`
-    const failure = existsSync(folder) ? undefined : await resolveJars(server, folder, [])
+    const failure = existsSync(folder)
+      ? undefined
+      : await resolveJars([`org.apache.kafka:kafka_2.13:${VERSION}`], folder, ['slf4j-api'])
     return failure === undefined ? find() : { available: false, missing: `Maven: ${failure}` }
   },
 }

@@ -31,3 +31,20 @@ export interface Prerequisite<T> {
    */
   ensure(report: (line: string) => void): Promise<Availability<T>>
 }
+
+/** A file or folder that `make` writes. `make` returns what went wrong. */
+export function made(
+  name: string,
+  file: string,
+  make: (report: (line: string) => void) => Promise<string | undefined>,
+): Prerequisite<{ readonly path: string }> {
+  const look = (missing: string) =>
+    existsSync(file)
+      ? ({ available: true, value: { path: file } } as const)
+      : ({ available: false, missing } as const)
+  return {
+    name,
+    find: () => Promise.resolve(look(name)),
+    ensure: async (report) => look((existsSync(file) ? undefined : await make(report)) ?? name),
+  }
+}
