@@ -66,7 +66,7 @@ export const HEAVY = [
   'provision/local/{companions-local,console-local,lifecycle,set-brokers-local,several-brokers-status,topic-keys}',
   'provision/membership/{add-node,rebalance/rebalance,remove-node,set-address,set-brokers}',
   'provision/{on-host/probe,recovery/several-brokers,ssh/host,verbs/{doctor,users},watch/client-problems}',
-  'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,verbs/secrets}',
+  'provision/{membership/rebalance/planner,recovery/lost-authority,secrets/sync,users/new-user,verbs/secrets}',
   'simulation/{damaged-coordinator,planned-moves,planted-bugs,simulation,stalled-disk,transactions/crash-matrix}',
   'release/make-release',
   'schemas/registry/under-fire',
