@@ -66,8 +66,12 @@ var init_node_20 = __esm({
 });
 
 // schemas/formats/format.ts
-function wordsOfJson(text) {
-  return text.match(/(?<![\\\w])\w+/g) ?? [];
+function identityOfJson(printed) {
+  const text = printed.replaceAll(
+    /"[^"\\]*(?:\\.[^"\\]*)*"|(\d+[.e][\d.e+-]+)/gi,
+    (all, number2) => number2 === void 0 ? all : String(Number(number2))
+  );
+  return { text, words: text.match(/(?<![\\\w])[a-z_]\w*/gi) ?? [] };
 }
 function withVersions(misreading, writer, reader) {
   return misreading.replace("for the writer", `in version ${writer}`).replace("for the reader", reader === void 0 ? "in the new one" : `in version ${reader}`);
@@ -2228,8 +2232,8 @@ var init_avro = __esm({
         return printJson(jsonOfType(this.root, { isImported: () => false, isNormalized }));
       }
       identity() {
-        const text = this.resolved(true);
-        return { text, words: wordsOfJson(text).filter((word) => !ADDED_WORDS.has(word)) };
+        const { text, words: words2 } = identityOfJson(this.resolved(true));
+        return { text, words: words2.filter((word) => !ADDED_WORDS.has(word)) };
       }
       pretty() {
         return prettyText(this.#json());
@@ -6658,8 +6662,7 @@ var init_json2 = __esm({
         return printJson(this.json, { sortsNames: normalize });
       }
       identity() {
-        const text = this.print({ normalize: true });
-        return { text, words: wordsOfJson(text) };
+        return identityOfJson(this.print({ normalize: true }));
       }
       pretty() {
         return printJson(this.json, { indent: 2 });

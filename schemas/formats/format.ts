@@ -48,9 +48,13 @@ export interface Identity {
   readonly words: readonly string[]
 }
 
-/** A word after a backslash is left out, because an escape has several spellings. */
-export function wordsOfJson(text: string): string[] {
-  return text.match(/(?<![\\\w])\w+/g) ?? []
+/** `printed` has sorted names. Numbers count by their value, because each language prints 0.00001 in its own way. */
+export function identityOfJson(printed: string): Identity {
+  const text = printed.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|(\d+[.e][\d.e+-]+)/gi, (all, number?: string) =>
+    number === undefined ? all : String(Number(number)),
+  )
+  // A number has several spellings, and so has an escape.
+  return { text, words: text.match(/(?<![\\\w])[a-z_]\w*/gi) ?? [] }
 }
 
 export interface Problem {

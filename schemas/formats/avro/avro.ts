@@ -11,7 +11,7 @@ import {
   type References,
   type Schema,
   SchemaError,
-  wordsOfJson,
+  identityOfJson,
 } from '../format.ts'
 import { Input } from './binary.ts'
 import { changesOf } from './changes.ts'
@@ -57,8 +57,8 @@ export class AvroSchema implements Schema {
   }
 
   identity(): Identity {
-    const text = this.resolved(true)
-    return { text, words: wordsOfJson(text).filter((word) => !ADDED_WORDS.has(word)) }
+    const { text, words } = identityOfJson(this.resolved(true))
+    return { text, words: words.filter((word) => !ADDED_WORDS.has(word)) }
   }
 
   pretty(): string {

@@ -9,7 +9,7 @@ import {
   type Problem,
   type References,
   type Schema,
-  wordsOfJson,
+  identityOfJson,
 } from '../format.ts'
 import { jsonCodec } from './codec.ts'
 import { compareSchemas } from './compare.ts'
@@ -36,8 +36,7 @@ export class JsonSchema implements Schema {
   }
 
   identity(): Identity {
-    const text = this.print({ normalize: true })
-    return { text, words: wordsOfJson(text) }
+    return identityOfJson(this.print({ normalize: true }))
   }
 
   pretty(): string {

@@ -270,3 +270,13 @@ test('it warns of a compatible version that Java would misread', async () => {
   for (const scale of [2, 4]) await registry.register('prices', price(scale))
   expect(JSON.stringify(lines.filter(({ level }) => level === 'warn'))).toMatch(/in version 1.*in version 2/)
 })
+
+test("a number's spelling gives no second id", async () => {
+  const registry = await registryOn('numbers')
+  const ids = []
+  for (const [at, number] of ['1.0E-5', '1e-05', '0.00001', '0.0001'].entries()) {
+    const schema = `{"type":"record","name":"X","fields":[{"name":"i","type":"double","default":${number}}]}`
+    ids.push((await registry.ask(`POST /subjects/s${at % 2}/versions`, { schema })).body)
+  }
+  expect(ids).toMatchObject([1, 1, 1, 2].map((id) => ({ id })))
+})

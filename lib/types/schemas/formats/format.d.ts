@@ -43,8 +43,8 @@ export interface Identity {
     /** Each spelling has these words, so a search need not parse a text that lacks one. */
     readonly words: readonly string[];
 }
-/** A word after a backslash is left out, because an escape has several spellings. */
-export declare function wordsOfJson(text: string): string[];
+/** `printed` has sorted names. Numbers count by their value, because each language prints 0.00001 in its own way. */
+export declare function identityOfJson(printed: string): Identity;
 export interface Problem {
     /** Confluent's name for the kind, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
     readonly kind: string;
