@@ -108,7 +108,7 @@ export class PartitionWatch {
         // While a partition has a leader, a replica can catch up and be elected between two pictures.
         if (before.leader === null && !mayLead.includes(now.leader))
           unclean.push({ topic: name, index, leader: now.leader })
-        if (leader !== null && before.move === null && isUnplanned(leader, now))
+        if (leader !== null && isUnplanned(leader, before, now))
           this.#countLoss(nodeOfBroker(leader, nodes), atMs)
       }
     }
@@ -174,9 +174,14 @@ export class PartitionWatch {
   }
 }
 
-/** A move of replicas, and the return to the preferred leader, are planned. */
-function isUnplanned(former: number, { leader, replicas, move }: PartitionPicture): boolean {
-  return leader !== former && leader !== replicas[0] && move === null && replicas.includes(former)
+/** The return to the preferred leader is planned. So is a move of replicas, which may begin and end between two pictures. */
+function isUnplanned(
+  former: number,
+  before: PartitionPicture,
+  { leader, replicas, move }: PartitionPicture,
+): boolean {
+  const hasMoved = before.move !== null || move !== null || String(before.replicas) !== String(replicas)
+  return leader !== former && leader !== replicas[0] && !hasMoved && replicas.includes(former)
 }
 
 /** Leaves out the partitions that are plainly well, which most are. A replica that is still being copied is not behind. */

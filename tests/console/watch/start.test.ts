@@ -267,6 +267,7 @@ describe('partitions', () => {
     expect(scene.found).toEqual([])
     scene.setPartitions(partition({ leader: 3, leaderEpoch: 1, replicas: [1, 3], inSync: [1, 3] }))
     scene.setPartitions(partition({ leader: 1, leaderEpoch: 2, replicas: [1, 3], inSync: [1, 3] }))
+    scene.setPartitions(partition({ leader: 3, leaderEpoch: 3, replicas: [2, 3, 1] }))
     expect(scene.found).toEqual([])
   })
 
