@@ -86,6 +86,8 @@ export interface GroupsNote {
   readonly lacking: string
   /** Counts such commits. A round clears `early` only if no other process has added to it meanwhile. */
   readonly earlyCommits: number
+  /** The source's offsets at the time when a client here first got ahead of them. They stay there if the group has really moved. */
+  readonly overtaken?: readonly (readonly [group: string, topic: string, sum: number])[]
 }
 
 /** The result of a topic's cut-over or fail-over. A repeated command reports it again. */
@@ -97,6 +99,8 @@ export interface EndedNote extends Pick<EndReport, 'aborted' | 'doubtfulGroups'>
   /** Where the copy of each partition ended. */
   readonly ends: readonly number[]
   readonly lag: number
+  /** The cut-over has raised the log start offsets to the source's. */
+  readonly isTrimmed?: boolean
   /** The groups at the source at a cut-over (see `offsetSums`). Release 0.4 did not store them. */
   readonly offsetSums?: readonly (readonly [group: string, sum: number])[]
 }

@@ -4,7 +4,7 @@ import { describeGroup } from '../client/admin/groups.ts'
 import type { MirrorProblem } from '../common/mirror.ts'
 import type { Mirror } from './mirror.ts'
 import { isError, problem } from './problems.ts'
-import { type ByGroup, filterOffsets, readGroups } from './sync/group-offsets.ts'
+import { type ByGroup, filterOffsets, readGroups, offsetSum } from './sync/group-offsets.ts'
 import { namesOf, type TopicPair } from './topics.ts'
 
 /** The group's members that read the topics. With `hasOffsets`, members whose assignment is unknown count too. */
@@ -29,11 +29,11 @@ export async function membersOf(
   }
 }
 
-/** For each group, the sum of its offsets in a topic. It grows when the group reads on, and is small enough for a note. */
+/** For each group, the sum of its offsets in a topic. */
 export function offsetSums(groups: ByGroup, name: string): [group: string, sum: number][] {
   return [...filterOffsets(groups, ({ topic }) => topic === name)].map(([group, offsets]) => [
     group,
-    offsets.reduce((sum, { offset }) => sum + offset, 0),
+    offsetSum(offsets, name),
   ])
 }
 

@@ -156,6 +156,7 @@ async function move(
     ends,
     aborted,
     lag: 0,
+    isTrimmed: comparison.trims.some(({ topic }) => topic === name),
     offsetSums: offsetSums(quiet.groups, name),
     doubtfulGroups: comparison.doubtfulGroups.filter(({ group }) =>
       quiet.groups.get(group)!.some(({ topic }) => topic === name),

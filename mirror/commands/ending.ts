@@ -10,7 +10,7 @@ import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
 import { abortMarkers } from '../copy/batches.ts'
 import { unverifiedGaps } from '../copy/gaps.ts'
 import { openTransactionsAt } from '../copy/log-ends.ts'
-import { matcherOf, type Mirror } from '../mirror.ts'
+import type { Mirror } from '../mirror.ts'
 import { type EndedNote, type NoteUpdate, partitionKey } from '../notes.ts'
 import { listed, toCopyError } from '../problems.ts'
 import { appendOne, offsetAt, withLeader } from '../requests.ts'
@@ -109,7 +109,7 @@ export async function release(
 
 /** A repeated command reports the same, because the notes have it. */
 export function reportOf(
-  { mirror, chosen, command }: CommandContext,
+  { mirror, chosen }: CommandContext,
   ended: ReadonlyMap<string, EndedNote>,
 ): Pick<EndReport, 'topics' | 'aborted' | 'doubtfulGroups' | 'remarks'> {
   const doubts = [...ended.values()].flatMap(({ doubtfulGroups }) => doubtfulGroups)
@@ -126,7 +126,7 @@ export function reportOf(
       ...new Map(doubts.map((one): [string, LateGroup] => [`${one.group} ${one.why}`, one])).values(),
     ],
     remarks: [
-      ...heldChanges(mirror, new Set(names), matcherOf(command.trimTopics ?? [])).map(
+      ...heldChanges(mirror, new Set(names), (name) => ended.get(name)?.isTrimmed === true).map(
         ({ what, topic }) =>
           `${what} ${topic === undefined ? 'The clients that move now keep it here.' : 'That stays so until you change it here, with kafka-configs or kafka-delete-records.'}`,
       ),

@@ -4,7 +4,7 @@
  *   the offset here          the group here   result
  *   a copy, or none          has no members   it gets the source's offset
  *   a copy, or none          has members      a difference, because the coordinator takes commits only from members
- *   from a client            any              it stays; a difference if the source's offset is higher
+ *   from a client            any              it stays; a difference if the source's offset is higher, or has risen since
  *   the source has none      never ran here   it is deleted, because people delete a group to read its topics again
  *   the source has none      has run here     it stays, because the group has moved and then expired at the source
  */
@@ -20,6 +20,7 @@ import {
   type GroupOffset,
   type Groups,
   offsetLookup,
+  offsetSum,
 } from '../sync/group-offsets.ts'
 import { isMirrored, type LinkedPair } from '../topics.ts'
 import type { Findings } from './compare.ts'
@@ -29,7 +30,14 @@ const NO_OFFSET = -1
 
 /** Why a group continues at another offset than the source's. Without a remedy, that is expected. */
 const REASONS = {
-  moved: { text: 'has run here, and keeps its offsets', remedy: undefined },
+  moved: {
+    text: 'has run here, and keeps its offsets. If that was only a trial, reset them, or it skips records',
+    remedy: undefined,
+  },
+  both: {
+    text: 'has run here, and has read on at the source afterwards, so its consumers from there would skip records',
+    remedy: "Set its offsets here to the source's, with kafka-consumer-groups --reset-offsets.",
+  },
   behind: {
     text: 'has committed here, but has read further at the source, so it would process records again',
     remedy: 'Let it catch up here, or set its offsets here with kafka-consumer-groups --reset-offsets.',
@@ -85,21 +93,21 @@ export async function compareOffsets(
   )
   const isFromClient = (group: string, one: GroupOffset): boolean =>
     fromClients.get(group)?.has(partitionName(one)) ?? false
+  const overtaken = Map.groupBy(mirror.store.get('groups')?.overtaken ?? [], ([group]) => group)
 
   for (const [group, offsets] of filterOffsets(activity.groups, (one) => ends.has(partitionName(one)))) {
     const hasMembers = here.active.includes(group)
+    const hasReadOn = (name: string): boolean =>
+      overtaken.get(group)?.some(([, topic, sum]) => topic === name && offsetSum(offsets, name) > sum) ===
+      true
     const results = offsets.map((there) => {
       const present = offsetHere(group, there)?.offset ?? NO_OFFSET
       const isOwn = isFromClient(group, there)
       const offset = isOwn || hasMembers ? present : Math.min(there.offset, ends.get(partitionName(there))!)
       if (offset !== present) plan.outdated.add(group)
-      const reason: keyof typeof REASONS = isOwn
-        ? offset > there.offset
-          ? 'moved'
-          : 'behind'
-        : hasMembers
-          ? 'members'
-          : 'beyond'
+      let reason: keyof typeof REASONS = hasMembers ? 'members' : 'beyond'
+      if (isOwn) reason = offset > there.offset ? 'moved' : 'behind'
+      if (reason === 'moved' && hasReadOn(there.topic)) reason = 'both'
       return { there, next: { ...there, offset }, isOwn, reason }
     })
     plan.positions.set(

@@ -290,3 +290,8 @@ export function offsetLookup(groups: ByGroup): (group: string, like: GroupOffset
   )
   return (group, like) => all.get(group)?.get(partitionName(like))
 }
+
+/** The sum of one group's offsets in a topic. It grows when the group reads on, and is small enough for a note. */
+export function offsetSum(offsets: readonly GroupOffset[], name: string): number {
+  return offsets.reduce((sum, { topic, offset }) => (topic === name ? sum + offset : sum), 0)
+}

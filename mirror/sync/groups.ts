@@ -12,7 +12,15 @@ import { readTopicsOrThrow } from '../read-topics.ts'
 import { type Offsets, offsetsOf, SHORT_TIMEOUT } from '../topic-admin.ts'
 import { lateWrites } from '../topic-problems.ts'
 import { hasEnded, isLinked, partitionsOf, type TopicPair } from '../topics.ts'
-import { commitCopies, filterOffsets, type GroupOffset, offsetLookup, readGroups } from './group-offsets.ts'
+import {
+  type ByGroup,
+  commitCopies,
+  filterOffsets,
+  type GroupOffset,
+  offsetLookup,
+  offsetSum,
+  readGroups,
+} from './group-offsets.ts'
 
 /** How long a round waits for lagging partitions. It then commits anyway, and marks the groups as `early`. */
 const WAIT_INTERVALS = 12
@@ -106,7 +114,17 @@ export class GroupSync {
         why: `is at offset ${one!.offset} of ${partitionName(one!)} at the source, and that offset is not copied yet.`,
       })),
     ]
+    const runningHere = new Set(refusals.filter(({ isOurs }) => isOurs).map(({ group }) => group))
+    const ahead = filterOffsets(
+      groups,
+      (one, group) => runningHere.has(group) && (present(group, one)?.offset ?? -1) > one.offset,
+    )
     await changeNote(mirror, (note) => ({
+      overtaken: withOvertaken(
+        (note.overtaken ?? []).filter(([, topic]) => names.has(topic)),
+        ahead,
+        groups,
+      ),
       copiedAtMs: readAtMs,
       late,
       missing: [],
@@ -143,6 +161,19 @@ export class GroupSync {
       await mirror.sleepIntervals(0.2)
     }
   }
+}
+
+type Overtaken = NonNullable<GroupsNote['overtaken']>
+
+/** Adds the topics in which a group is `ahead` here for the first time. */
+function withOvertaken(known: Overtaken, ahead: ByGroup, theirs: ByGroup): Overtaken {
+  const keys = new Set(known.map(([group, topic]) => `${topic} ${group}`))
+  const added = [...ahead].flatMap(([group, offsets]) =>
+    [...new Set(offsets.map(({ topic }) => topic))]
+      .filter((topic) => !keys.has(`${topic} ${group}`))
+      .map((topic) => [group, topic, offsetSum(theirs.get(group)!, topic)] as const),
+  )
+  return [...known, ...added]
 }
 
 /** Call this before the groups get their offsets. `lacking` names the topics or partitions that may lack their output. */

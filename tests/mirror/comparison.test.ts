@@ -122,6 +122,7 @@ test('purged records come back only if the operator says so', async () => {
   expect(await target.bounds('mails')).toEqual([0, 2])
   expect(await two.run('cut-over', choice)).toMatchObject({ ...DONE, trimmed: ['mails-0'] })
   expect([await target.read('mails'), await target.read('orders')]).toEqual([[], ['0 a', '1 b']])
+  expect((await two.run('cut-over')).remarks.join()).not.toContain('records of mails')
 })
 
 test('records that only the source still has are a difference', async () => {
@@ -192,6 +193,23 @@ test('readers that moved first keep their offsets, also if the source has delete
   await running.close()
   for (const group of ['expired', 'running'])
     expect(await offsetsOf(target, group)).toEqual(['orders-0 2', 'orders-1 0'])
+})
+
+test('a group that was tried here, and reads on at the source, has not moved', async () => {
+  const two = await twoClusters()
+  await two.source.write('jobs', 'a', 'b', 'c')
+  await two.source.commit('workers', 'jobs', 1)
+  two.start()
+  await untilOffsets(two, 'workers', 1)
+  await two.target.commit('workers', 'jobs', 3)
+  await two.until(({ groups }) => groups.late.length > 0)
+  expect((await two.run('cut-over', { dryRun: true })).problems).toEqual([])
+  await two.source.commit('workers', 'jobs', 2)
+  expect(await refusals(two)).toEqual([
+    expect.stringMatching(/skip records: jobs-0 is at 3 here and at 2 there/),
+  ])
+  await two.target.commit('workers', 'jobs', 2)
+  expect(await two.run('cut-over')).toMatchObject(DONE)
 })
 
 test('a group that moves in two waves gets the offsets of both, and a forgotten reader is reported', async () => {
