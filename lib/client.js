@@ -10440,6 +10440,8 @@ var Retries = class {
     const name = error?.name ?? "Error";
     try {
       this.#producer ??= new Producer(cluster, {
+        // The record may have passed its topic's size limit only because it was compressed.
+        compression: "gzip",
         maxRequestBytes: MAX_LETTER_BYTES,
         bufferBytes: MAX_LETTER_BYTES
       });

@@ -120,6 +120,8 @@ export class Retries {
     const name = (error as Error | undefined)?.name ?? 'Error'
     try {
       this.#producer ??= new Producer(cluster, {
+        // The record may have passed its topic's size limit only because it was compressed.
+        compression: 'gzip',
         maxRequestBytes: MAX_LETTER_BYTES,
         bufferBytes: MAX_LETTER_BYTES,
       })

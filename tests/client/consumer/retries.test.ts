@@ -87,6 +87,20 @@ test('the offset stays if the dead letter is refused', async () => {
   expect(await committed()).toBe(1)
 })
 
+test('a record that fits only when it is compressed becomes a dead letter', async () => {
+  const { topic, deadLetter, consumer, handler, sees } = await start()
+  const changes = [{ name: 'max.message.bytes', operation: 'set', value: '2000' }] as const
+  await alterConfigs(scene.cluster, [{ type: 'topic', name: deadLetter, changes }])
+  await scene.wire.write(topic, 0, ['x'.repeat(20_000), 'after'])
+  const running = consumer.run(
+    (record) => (record.offset === 3 ? Promise.reject(FAILURE) : handler(record)),
+    { deadLetter },
+  )
+  await Promise.race([sees('after'), running])
+  await Promise.all([consumer.close(), running])
+  expect(scene.warnings.filter((text) => text.includes(`now in topic ${deadLetter}`))).toHaveLength(2)
+})
+
 test('a record that fails during a shutdown is no dead letter', async () => {
   const { deadLetter, consumer, committed } = await start()
   const stop = new AbortController()
