@@ -17,7 +17,12 @@ export function mismatchOf(
   if (ours?.source !== undefined) {
     if (clusterOf(ours.source) !== clusterId) {
       const what = `${topic} came from the cluster ${clusterOf(ours.source)}, but the source is now the cluster ${clusterId}.`
-      return problem('wrong-source', { topic }, what, `Check the source's addresses. ${keepOrRecopy(topic)}`)
+      return problem(
+        'wrong-source',
+        { topic },
+        what,
+        `Check the source's addresses. If it was restored from a backup, this copy may have newer records, so save those first. ${keepOrRecopy(topic)}`,
+      )
     }
     if (theirs === undefined) {
       const what = `The source no longer shows ${topic}. It was deleted there, or the mirror's user has lost its rights. The copy stays.`
@@ -114,10 +119,10 @@ export function lateWrites({ store }: Mirror, pair: TopicPair, sourceEnds: Offse
   const what = `The source has records of ${topic} that did not arrive before the ${note.how === 'cut-over' ? 'cut-over' : 'fail-over'}: ${ranges.join(', ')}.`
   const remedy =
     topic === SCHEMAS_TOPIC
-      ? "Move the registry's clients here, and bring the new schemas with: npm run provision -- schemas import"
+      ? "Move the registry's clients here, and bring the new schemas with: npm run provision -- schemas import URL"
       : isDerived(topic)
         ? 'Stop their application at the source. Do not send them again, because it computes them from its input'
-        : 'Move their writer here. Read them at the source with kafka-console-consumer --partition --offset, and send them again'
+        : 'Move their writer here. Read them at the source with kafka-console-consumer --partition --offset, and send them again, unless they are results that an application computes again here'
   const caution =
     theirs?.source === note.source
       ? ''

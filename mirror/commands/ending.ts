@@ -7,6 +7,7 @@ import { LATEST } from '../../client/admin/offsets.ts'
 import type { TopicPartition } from '../../client/cluster.ts'
 import { COPIED_PRODUCERS, type LateGroup, type MirrorProblem } from '../../common/mirror.ts'
 import { SCHEMAS_TOPIC } from '../../common/schemas-topic.ts'
+import { isChangelog } from '../application-topics.ts'
 import { abortMarkers } from '../copy/batches.ts'
 import { unverifiedGaps } from '../copy/gaps.ts'
 import { openTransactionsAt } from '../copy/log-ends.ts'
@@ -115,6 +116,7 @@ export function reportOf(
   const doubts = [...ended.values()].flatMap(({ doubtfulGroups }) => doubtfulGroups)
   const lossy = withAcceptedLoss(mirror, chosen)
   const names = [...ended.keys()]
+  const changelogs = names.filter((name) => isChangelog(name) && ended.get(name)!.how === 'cut-over')
   const denials = (mirror.store.get('acls') ?? []).filter(
     ({ acl }) =>
       acl.permission === 'deny' && (acl.resourceType !== 'Topic' || names.some((name) => covers(acl, name))),
@@ -126,6 +128,11 @@ export function reportOf(
       ...new Map(doubts.map((one): [string, LateGroup] => [`${one.group} ${one.why}`, one])).values(),
     ],
     remarks: [
+      ...(changelogs.length > 0
+        ? [
+            `DELETE THE LOCAL STATE of each application instance that has not last run against the source, such as one that has been stopped since a fail-over. Kafka Streams (state.dir) and Quix Streams (state_dir) would compute wrong results from it. They restore the right state from: ${listed(changelogs)}.`,
+          ]
+        : []),
       ...heldChanges(mirror, new Set(names), (name) => ended.get(name)?.isTrimmed === true).map(
         ({ what, topic }) =>
           `${what} ${topic === undefined ? 'The clients that move now keep it here.' : 'That stays so until you change it here, with kafka-configs or kafka-delete-records.'}`,

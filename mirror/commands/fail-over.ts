@@ -110,7 +110,7 @@ function statefulGroups(
       : `, with: ${toolHere('kafka-streams-application-reset', `--application-id ${shellWord(group)} --input-topics ${inputs.join() || 'TOPICS'}`)}`
     return {
       group,
-      why: `must rebuild its state. ${listed(own)} may not match its offsets, so counts and sums would stay wrong, also with exactly-once. Reset it as ${FAIL_OVER_RUNBOOK} describes${how}`,
+      why: `must rebuild its state. ${listed(own)} may not match its offsets, so counts and sums would stay wrong, also with exactly-once. Delete the local state of each instance, and reset it as ${FAIL_OVER_RUNBOOK} describes${how}`,
     }
   })
 }

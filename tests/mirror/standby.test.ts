@@ -60,7 +60,7 @@ test(
 )
 
 /** Runs the application `totals` until it has seen the record `last`. Returns its count of that record's key. */
-async function countAt(side: Side, last: string): Promise<unknown> {
+async function countAt(side: Side, site: string, last: string): Promise<unknown> {
   const builder = new StreamsBuilder()
   let hasSeenLast = false
   builder
@@ -72,7 +72,7 @@ async function countAt(side: Side, last: string): Promise<unknown> {
   const streams = new KafkaStreams(builder.build(), {
     'application.id': 'totals',
     'bootstrap.servers': side.brokers.address(1),
-    'state.dir': `${scene.folder}/${last}`,
+    'state.dir': `${scene.folder}/${site}`,
     'commit.interval.ms': 20,
   })
   await streams.start()
@@ -112,7 +112,7 @@ test(
     await primary.write('_schemas', 'key={"id":1}')
     await primary.create('changelog__visits--orders--default')
     await primary.write('orders', 'k=1', 'k=2')
-    expect(await countAt(primary, 'k=3')).toBe(3)
+    expect(await countAt(primary, 'primary', 'k=3')).toBe(3)
     // The standby gets offsets that are older than the changelog.
     for (const group of ['totals', 'visits', 'stateless']) await primary.commit(group, 'orders', 1)
     two.start(CALM)
@@ -135,7 +135,7 @@ test(
     await type(/STANDBY/)
     expect(await standby.offsetOf('visits')).toBe(0)
     await standby.create('changelog__visits--orders--default')
-    expect(await countAt(standby, 'k=6')).toBe(4)
+    expect(await countAt(standby, 'standby', 'k=6')).toBe(4)
 
     await primary.brokers.start(1)
     expect((await two.run('status')).problems).toMatchObject([
@@ -147,8 +147,11 @@ test(
     back.start(CALM)
     for (const topic of ['_schemas', 'orders', 'totals-n-changelog']) await back.copied(topic)
     expect((await back.run('verify')).problems).toEqual([])
-    expect(await back.run('cut-over')).toMatchObject(DONE)
-    expect(await countAt(primary, 'k=7')).toBe(7)
+    const report = await back.run('cut-over')
+    expect(report).toMatchObject(DONE)
+    expect(report.remarks.join()).toMatch(/DELETE THE LOCAL STATE.*totals-n-changelog/)
+    // Unlike Java, our library notices that its local state belongs to another changelog.
+    expect(await countAt(primary, 'primary', 'k=7')).toBe(7)
 
     await type(/PRIMARY --(alter|delete)/, [standby, primary])
     expect((await two.run('check')).problems).toEqual([])
