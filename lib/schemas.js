@@ -68,7 +68,7 @@ var init_node_20 = __esm({
 // schemas/formats/format.ts
 function identityOfJson(printed) {
   const text = printed.replaceAll(
-    /"[^"\\]*(?:\\.[^"\\]*)*"|(\d+[.e][\d.e+-]+)/gi,
+    /"[^"\\]*(?:\\.[^"\\]*)*"|\b(\d+[.e][\d.e+-]+)/gi,
     (all, number2) => number2 === void 0 ? all : String(Number(number2))
   );
   return { text, words: text.match(/(?<![\\\w])[a-z_]\w*/gi) ?? [] };

@@ -373,7 +373,8 @@ export function ruleOfKind(kind: string): Rule {
 
 /** An entry `GROUP/TOPIC` excepts a group in one topic. */
 export function isExcepted({ rules }: AlertSettings, kind: string, about: string, topic?: string): boolean {
-  const { except = [] } = rules[ruleOfKind(kind).name] ?? {}
+  const except = rules[ruleOfKind(kind).name]?.except
+  if (except === undefined) return false
   const pairs = topic === undefined ? [] : except.filter((pattern) => pattern.includes('/'))
   return matchesAny(except, about) || matchesAny(pairs, `${about}/${topic}`)
 }

@@ -50,7 +50,7 @@ export interface Identity {
 
 /** `printed` has sorted names. Numbers count by their value, because each language prints 0.00001 in its own way. */
 export function identityOfJson(printed: string): Identity {
-  const text = printed.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|(\d+[.e][\d.e+-]+)/gi, (all, number?: string) =>
+  const text = printed.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"|\b(\d+[.e][\d.e+-]+)/gi, (all, number?: string) =>
     number === undefined ? all : String(Number(number)),
   )
   // A number has several spellings, and so has an escape.
