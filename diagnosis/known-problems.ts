@@ -780,7 +780,7 @@ const ENTRIES = {
   'mirror-late-writes': {
     severity: 'critical',
     cause: 'a client still has the address of the source.',
-    why: 'nothing is copied any more, so consumers in one cluster never get the records written to the other.',
+    why: 'the mirror no longer copies the topic, so consumers in one cluster never get the records written to the other.',
     cure: () => run(`${PROVISION} mirror status`),
   },
   'mirror-stopped': {

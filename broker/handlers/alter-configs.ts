@@ -1,6 +1,6 @@
 /**
  * AlterConfigs: replaces all settings of a topic, group or broker. Settings that the request does not name return to
- * their defaults, except those that protect records (support/kept-settings.ts).
+ * their defaults, except for settings that prevent data loss (support/kept-settings.ts).
  */
 import type { AlterConfigs } from '../../common/protocol/apis/alter-configs.ts'
 import type { RequestOf } from '../../common/protocol/schema.ts'

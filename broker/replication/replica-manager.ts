@@ -249,7 +249,7 @@ export class ReplicaManager {
     return this.partition(topic, index)?.drain(leaderEpoch) ?? true
   }
 
-  /** Drains all partitions before the broker stops, also those that it leads only later. Warns after `timeoutMs`. */
+  /** Drains all partitions before the broker stops, including partitions that it starts to lead meanwhile. Warns after `timeoutMs`. */
   async drainAll(timeoutMs: number): Promise<void> {
     const { clock } = this.#options
     const deadlineMs = clock.monotonicMs() + timeoutMs

@@ -96,7 +96,7 @@ function continued(episode: Episode, trouble: Trouble, moment: Moment): Episode 
   return Object.keys(sent).length === Object.keys(episode.sent).length ? episode : { ...episode, sent }
 }
 
-/** Whether further groups share the alert, a group stands still in further topics, or a loss has followed its warning. */
+/** Whether the alert now covers more groups or more stalled topics, or its warning has become a loss. */
 function hasGrown({ finding: before }: Episode, { isPresent, findings, sharing }: Trouble): boolean {
   const { kind, names } = clipped(findings[0]!)
   const hasMore = sharing !== undefined && names?.groups?.some((group) => !sharing.groups.has(group)) === true

@@ -54,6 +54,7 @@ interface Learned extends Rhythm {
   isLate: boolean
   /** It has had all partitions of these topics. */
   wholeTopics?: readonly string[]
+  /** Release 0.4 has this in place of `hadMember`, and needs it after a rollback. */
   hadMembers?: true
 }
 

@@ -194,7 +194,7 @@ function remarksOn({ mirror, snapshot, chosen, chooses }: CommandContext, found:
       .filter(isConnectConfigs)
       .map(
         (topic) =>
-          `After the fail-over, Connect workers here start the connectors in ${topic}. The source's workers must not run any more.`,
+          `After the fail-over, Connect workers here start the connectors in ${topic}. Stop the source's workers first.`,
       ),
     ...found.remarks,
   ]
