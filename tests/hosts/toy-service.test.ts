@@ -54,7 +54,10 @@ await describeWith(hostsWithEtcd, 'a new service', (needed) => {
 
   test('a rollback to a release without it removes its unit, and an upgrade brings it back', async () => {
     expect(await run('rollback --turn-off toy')).toContain('the release on the hosts lacks the toy')
-    expect(await readiness()).toBeUndefined()
+    expect(await used.trial.property(1, 'toy', 'LoadState')).toBe('not-found')
+    expect(await run('doctor', [3])).toMatch(
+      /toy.service is not installed on\s+nodes 1, 2 and 3.*-- upgrade/s,
+    )
     await run('upgrade')
     expect(await readiness()).toBe('3 of 3 ready')
   })
