@@ -123,7 +123,7 @@ await describeWith(both(both(cloudImage, etcd), standInTools), 'on AWS', ([[imag
     withNodes(1, 2, 6)
     operator.edit({ 'aws/vpcCidr': '10.30.0.0/16', 'aws/privateDns/enabled': false })
     try {
-      await expect(deploy()).rejects.toThrow(/demo-3:[^]*network:[^]*dns:[^]*firewall:/)
+      await expect(deploy()).rejects.toThrow(/demo-3:[^]*network:[^]*dns:(?![^]*firewall:)/)
       await expect(run('npx cdktf deploy')).rejects.toThrow(/in_use_so_run_npm_run_deploy.*"node demo-3"/)
     } finally {
       withNodes(1, 2, 3)
