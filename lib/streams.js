@@ -5145,6 +5145,7 @@ var import_node_buffer6 = __toESM(require_node_buffer(), 1);
 var import_node_crypto3 = __toESM(require_node_crypto(), 1);
 var VERSION = 2;
 var NO_LASTING_STATE = "@transient";
+var CAPTURED_FROM = "@first";
 function shapeMark({ name, shape }) {
   const hashOf3 = (text2) => (0, import_node_crypto3.createHash)("sha256").update(text2).digest();
   return [`#${hashOf3(name).toString("base64", 0, 6)}`, hashOf3(shape).readUInt32BE()];
@@ -7919,7 +7920,7 @@ var import_api12 = require("./client.js");
 
 // streams/runtime/captured-input.ts
 init_node_20();
-var [FIRST, CURRENT, PARTITIONS] = ["@first", "@current", "@partitions"];
+var [CURRENT, PARTITIONS] = ["@current", "@partitions"];
 var MINUTE_MS = 6e4;
 var CapturedInput = class {
   topic;
@@ -7939,7 +7940,7 @@ var CapturedInput = class {
     const marks = new Map(decodeMetadata(start2.metadata ?? "")?.marks);
     this.topic = start2.topic;
     this.partition = start2.partition;
-    this.firstOffset = marks.get(FIRST) ?? firstOffset;
+    this.firstOffset = marks.get(CAPTURED_FROM) ?? firstOffset;
     this.#around = around2;
     this.#tombstonesMs = tombstonesMs;
     this.#partitions = marks.get(PARTITIONS) ?? around2.topics.countOf(start2.topic);
@@ -7964,7 +7965,7 @@ var CapturedInput = class {
     if (currentMs > this.#markedMs + Math.max(1e3, Math.min(MINUTE_MS, this.#tombstonesMs / 10)))
       this.#markedMs = currentMs;
     return [
-      [FIRST, this.firstOffset],
+      [CAPTURED_FROM, this.firstOffset],
       [CURRENT, this.#markedMs],
       [PARTITIONS, this.#partitions]
     ];

@@ -3,10 +3,10 @@ import type { PartitionOffset, TopicPartition } from '../../client/api.ts'
 import { StreamsError, timeText } from '../errors.ts'
 import { refillAdvice, tableOfTopic } from '../reset-advice.ts'
 import type { InputRecord } from '../tasks/host.ts'
-import { decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
+import { CAPTURED_FROM, decodeMetadata, type OffsetMetadata } from '../tasks/offset-metadata.ts'
 import type { Surroundings } from './surroundings.ts'
 
-const [FIRST, CURRENT, PARTITIONS] = ['@first', '@current', '@partitions']
+const [CURRENT, PARTITIONS] = ['@current', '@partitions']
 const MINUTE_MS = 60_000
 
 export class CapturedInput implements TopicPartition {
@@ -28,7 +28,7 @@ export class CapturedInput implements TopicPartition {
     const marks = new Map(decodeMetadata(start.metadata ?? '')?.marks)
     this.topic = start.topic
     this.partition = start.partition
-    this.firstOffset = marks.get(FIRST) ?? firstOffset
+    this.firstOffset = marks.get(CAPTURED_FROM) ?? firstOffset
     this.#around = around
     this.#tombstonesMs = tombstonesMs
     this.#partitions = marks.get(PARTITIONS) ?? around.topics.countOf(start.topic)
@@ -60,7 +60,7 @@ export class CapturedInput implements TopicPartition {
     if (currentMs > this.#markedMs + Math.max(1000, Math.min(MINUTE_MS, this.#tombstonesMs / 10)))
       this.#markedMs = currentMs
     return [
-      [FIRST, this.firstOffset],
+      [CAPTURED_FROM, this.firstOffset],
       [CURRENT, this.#markedMs],
       [PARTITIONS, this.#partitions],
     ]

@@ -18,6 +18,8 @@ const VERSION = 2
 
 /** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
 export const NO_LASTING_STATE = '@transient'
+/** Only the input of a captured table has this mark. Its value is the first offset that the table knows of. */
+export const CAPTURED_FROM = '@first'
 
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export function shapeMark({ name, shape }: StorePlan): [name: string, value: number] {

@@ -3,7 +3,7 @@ import { listGroupOffsets } from '../../../client/admin/groups.ts'
 import { EARLIEST, LATEST } from '../../../client/admin/offsets.ts'
 import { keepAdvice, refillAdvice, tableOfTopic } from '../../../streams/reset-advice.ts'
 import { cleanupOf } from '../../../streams/runtime/cleanup.ts'
-import { decodeMetadata, NO_LASTING_STATE } from '../../../streams/tasks/offset-metadata.ts'
+import { CAPTURED_FROM, decodeMetadata, NO_LASTING_STATE } from '../../../streams/tasks/offset-metadata.ts'
 import { ToolError } from '../../failures.ts'
 import { allPartitions, offsetsAt } from '../kafka-consumer-groups/positions.ts'
 import { SCENARIOS, type Session, topicsOf } from './options.ts'
@@ -28,15 +28,27 @@ export async function checkInputs(session: Session, internalTopics: readonly str
     throw new ToolError(
       `${needed.map(lossIn).join(' ')} The remaining records cannot rebuild the application's state, so nothing was reset or deleted.`,
       'java.lang.IllegalStateException',
-      [
-        ...needed.flatMap((topic) => [
-          keepAdvice(cluster.settings.bootstrap[0]!, topic),
-          `${refillAdvice(tableOfTopic(topic))} If no connector writes the topic, let its producer write all rows again.`,
-        ]),
-        'Then repeat this command. To rebuild the state from the remaining records instead, add --accept-data-loss.',
-      ].join('\n'),
+      await adviceFor(session, needed),
     )
   for (const topic of lost) terminal.log('WARN', `${lossIn(topic)} The new results will lack those records.`)
+}
+
+/** Compaction would delete the events of a stream, so only a topic that is known to hold a table gets that advice. */
+async function adviceFor({ cluster, applicationId }: Session, topics: readonly string[]): Promise<string> {
+  const captured = (await listGroupOffsets(cluster, applicationId)).filter(({ metadata }) =>
+    decodeMetadata(metadata)?.marks.some(([name]) => name === CAPTURED_FROM),
+  )
+  const lines: string[] = []
+  for (const topic of topics)
+    if (captured.some((one) => one.topic === topic) || (await cleanupOf(cluster, topic))?.isCompacted)
+      lines.push(
+        keepAdvice(cluster.settings.bootstrap[0]!, topic),
+        `${refillAdvice(tableOfTopic(topic))} If no connector writes the topic, let its producer write all rows again. Then repeat this command.`,
+      )
+  lines.push(
+    'To rebuild the state from the remaining records, add --accept-data-loss. The results will lack the deleted records.',
+  )
+  return lines.join('\n')
 }
 
 function lossIn(topic: string): string {

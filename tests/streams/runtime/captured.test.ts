@@ -133,6 +133,28 @@ test('retention does not harm a table that exists, but a reset and a new table a
   expect((await runOurs(resetOf(topic))).code).toBe(0)
 })
 
+test('a reset advises no compaction for a stream, and its advice keeps all events', async () => {
+  const topic = await scene.topic('in')
+  await scene.write(
+    topic,
+    numbers(5).map((id) => ({ key: 'k', value: `${id}` })),
+  )
+  const counted = async (count: number): Promise<void> => {
+    const streams = await scene.start(
+      {},
+      built((b) => b.stream(topic).groupByKey().count('counts')),
+    )
+    await waitUntil(() => streams.store<string, number>('counts').get('k') === count, `the count is ${count}`)
+    await streams.close()
+  }
+  await counted(5)
+  await cut(topic, 1)
+  const { code, stderr } = await runOurs(resetOf(topic))
+  expect([code, stderr]).toEqual([1, expect.not.stringMatching(/compact|emptied/)])
+  expect((await runOurs(`${resetOf(topic)} ${/add (--[\w-]+)/.exec(stderr)![1]}`)).code).toBe(0)
+  await counted(4)
+})
+
 test('a reset allows the retention of a stream that only looks up a table', async () => {
   const [stream, table, out] = [await scene.topic('in'), await scene.topic('rows'), await scene.topic('out')]
   for (const topic of [table, stream]) await scene.write(topic, [{ key: 'k', value: 'v' }])

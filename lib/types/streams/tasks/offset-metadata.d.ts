@@ -5,6 +5,8 @@ export interface OffsetMetadata {
 }
 /** Tells the reset tool that an input fills no store, apart from windows and timers. Its value is the offset. */
 export declare const NO_LASTING_STATE = "@transient";
+/** Only the input of a captured table has this mark. Its value is the first offset that the table knows of. */
+export declare const CAPTURED_FROM = "@first";
 /** A changelog does not show the size of its windows. This short mark does, also to a process without the store's file. */
 export declare function shapeMark({ name, shape }: StorePlan): [name: string, value: number];
 /** Two digits, for the serdes of keys and values. The bytes of a long are also the bytes of some double. */
