@@ -8,7 +8,7 @@ import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'com
 
 import { asTyped } from '../common/runtime/as-typed.ts'
 import { ownVersion } from '../common/runtime/version.ts'
-import { DEFAULT_FOLDER, DEFAULT_PORT } from './local/provision-local.ts'
+import { DEFAULT_FOLDER, DEFAULT_PORT } from './local/local-cluster.ts'
 import { takenByNpm, unknownWords } from './lost-words.ts'
 import { EXIT_CODES, isInterruption } from './operator/outcome.ts'
 import type { Outcome } from './operator/outcome.ts'

@@ -4,7 +4,6 @@
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import path from 'node:path'
-import { KEY_FILE_NAME } from '../config/keys/broker-encryption.ts'
 import { NONCE_BYTES, TAG_BYTES } from '../../common/protocol/sealed-batch.ts'
 import { asTyped } from '../../common/runtime/as-typed.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
@@ -22,10 +21,7 @@ export type KeyVersions = ReadonlyMap<string, Buffer>
 
 export const keyFileIn = (folder: string, name: string): string => path.join(folder, `${name}.key`)
 
-/** Whether this value of `encryption.key` names a file. */
-export function isKeyFile(name: string): boolean {
-  return new RegExp(`^${KEY_FILE_NAME}$`).test(name)
-}
+export { isKeyFile } from '../config/keys/broker-encryption.ts'
 
 /** Names a version, and gives nothing of it away. */
 export function fingerprintOf(secret: Buffer): string {

@@ -4,7 +4,8 @@
  *
  * Levels: error: someone must look. warn: degraded, recovering by itself. info: state changed. debug: per request.
  */
-import { pino } from 'pino'
+import { createRequire } from 'node:module'
+import type * as Pino from 'pino'
 import { LogOutput } from './log-output.ts'
 
 export const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const
@@ -36,6 +37,8 @@ function bounded(fields: Record<string, unknown>): Record<string, unknown> {
 
 /** Creates a logger that writes JSON lines to `descriptor`, by default stdout. Logging never waits and never fails. */
 export function createLogger(level: LogLevel, descriptor = 1): Logger {
+  // Many short programs need only `silentLogger`.
+  const { pino } = createRequire(import.meta.filename)('pino') as typeof Pino
   const output = new LogOutput(descriptor, (lost) =>
     logger.warn(lost, 'lines of this log are missing before this one: it could not be written'),
   )

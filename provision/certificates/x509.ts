@@ -2,7 +2,6 @@
  * Makes certificates (RFC 5280): a self-signed authority, and the leaf certificates that it issues. Only this file knows how
  * they are encoded; node:crypto reads them. Keys are P-256, signatures are ECDSA with SHA-256.
  */
-import 'reflect-metadata'
 import {
   createECDH,
   createPrivateKey,
@@ -14,7 +13,7 @@ import {
 } from 'node:crypto'
 import { isIP } from 'node:net'
 
-import * as x509 from '@peculiar/x509'
+import type * as Library from '@peculiar/x509'
 
 export interface KeyAndCertificate {
   /** PEM (PKCS #8). */
@@ -38,10 +37,13 @@ export interface LeafRequest extends Validity {
 
 const KEY = { name: 'ECDSA', namedCurve: 'P-256' } as const
 const SIGNATURE = { name: 'ECDSA', hash: 'SHA-256' } as const
-const USES = {
-  server: x509.ExtendedKeyUsage.serverAuth,
-  client: x509.ExtendedKeyUsage.clientAuth,
-} as const
+const USES = { server: 'serverAuth', client: 'clientAuth' } as const
+
+/** The library loads slowly, and most commands only read certificates. */
+async function library(): Promise<typeof Library> {
+  await import('reflect-metadata')
+  return import('@peculiar/x509')
+}
 
 /** Makes an authority that can issue leaf certificates, but no other authorities. The same seed gives the same key. */
 export async function makeAuthority(
@@ -49,6 +51,7 @@ export async function makeAuthority(
   validity: Validity,
   seed?: Buffer,
 ): Promise<KeyAndCertificate> {
+  const x509 = await library()
   const own = seed === undefined ? undefined : keyFromSeed(seed)
   const keys = own
     ? {
@@ -58,7 +61,7 @@ export async function makeAuthority(
     : await webcrypto.subtle.generateKey(KEY, true, ['sign', 'verify'])
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     ...validity,
-    name: named(commonName),
+    name: new x509.Name([{ CN: [commonName] }]),
     keys,
     signingAlgorithm: SIGNATURE,
     extensions: [
@@ -89,13 +92,14 @@ export async function issueLeaf(
   authority: KeyAndCertificate,
   { commonName, addresses, uses, notBefore, notAfter }: LeafRequest,
 ): Promise<KeyAndCertificate> {
+  const x509 = await library()
   const keys = await webcrypto.subtle.generateKey(KEY, true, ['sign', 'verify'])
   const names = addresses.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const)
   const issuer = new x509.X509Certificate(authority.certificate)
   const certificate = await x509.X509CertificateGenerator.create({
     notBefore,
     notAfter,
-    subject: named(commonName),
+    subject: new x509.Name([{ CN: [commonName] }]),
     issuer: issuer.subjectName,
     publicKey: keys.publicKey,
     signingKey: await signingKey(authority.key),
@@ -103,7 +107,7 @@ export async function issueLeaf(
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension(uses.map((use) => USES[use])),
+      new x509.ExtendedKeyUsageExtension(uses.map((use) => x509.ExtendedKeyUsage[USES[use]])),
       // RFC 5280 forbids an empty list of names.
       ...(names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(names)]),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
@@ -118,19 +122,16 @@ export function belongTogether({ key, certificate }: KeyAndCertificate): boolean
   return createPublicKey(createPrivateKey(key)).equals(new X509Certificate(certificate).publicKey)
 }
 
-function named(commonName: string): x509.Name {
-  return new x509.Name([{ CN: [commonName] }])
-}
-
 async function signingKey(pem: string): Promise<webcrypto.CryptoKey> {
   const der = createPrivateKey(pem).export({ type: 'pkcs8', format: 'der' })
   return webcrypto.subtle.importKey('pkcs8', der, KEY, false, ['sign'])
 }
 
 async function privatePem(key: webcrypto.CryptoKey): Promise<string> {
+  const x509 = await library()
   return x509.PemConverter.encode(await webcrypto.subtle.exportKey('pkcs8', key), 'PRIVATE KEY').concat('\n')
 }
 
-function pemOf(certificate: x509.X509Certificate): string {
+function pemOf(certificate: Library.X509Certificate): string {
   return `${certificate.toString('pem')}\n`
 }

@@ -2,8 +2,6 @@
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
 
-import { execa } from 'execa'
-
 import { decodeText } from '../../common/runtime/text-file.ts'
 
 export interface Commit {
@@ -113,6 +111,7 @@ export function placeOf(file: string): Promise<string> {
 
 /** Undefined if git is missing or fails. */
 async function git(folder: string, ...words: string[]): Promise<string | undefined> {
+  const { execa } = await import('execa')
   const { failed, stdout } = await execa('git', ['-C', folder, '--no-optional-locks', ...words], {
     reject: false,
     encoding: 'buffer',

@@ -8,12 +8,13 @@
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { Ajv } from 'ajv'
+import type { ValidateFunction } from 'ajv'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { MAX_DISKS } from '../commands/data-disks.ts'
 import type { ClusterFile } from './cluster-file.ts'
 import { disksProblem } from './disks.ts'
 import { listenersOf, type ListenerLogin } from './listeners.ts'
+import { compileSchema } from './validator.ts'
 import { hostAndPort } from '../operator/host-and-port.ts'
 import { sshConfigOf } from '../ssh/ssh-config.ts'
 
@@ -83,7 +84,7 @@ export const INVENTORY_OUTPUT = 'inventory'
 export const BROKERS_OUTPUT = 'brokers_per_node'
 
 const text = { type: 'string', minLength: 1 } as const
-const validate = new Ajv({ allErrors: true }).compile<Inventory>({
+const SCHEMA = {
   type: 'object',
   required: ['cluster', 'nodes'],
   additionalProperties: false,
@@ -114,7 +115,8 @@ const validate = new Ajv({ allErrors: true }).compile<Inventory>({
       },
     },
   },
-})
+}
+let validate: ValidateFunction<Inventory> | undefined
 
 /** Reads an inventory file, or a file of stack outputs. */
 export async function readInventory(file: string): Promise<Inventory> {
@@ -248,6 +250,7 @@ function outputIn(outputs: unknown, name: string): unknown {
 
 function checked(value: unknown, source: string): Inventory {
   const given = withoutNulls(value)
+  validate ??= compileSchema<Inventory>(SCHEMA, { allErrors: true })
   if (validate(given)) return withFirstDevices(rightDisks(uniqueIds(given, source), source))
   const problems = (validate.errors ?? []).map(
     ({ instancePath, message, params }) =>

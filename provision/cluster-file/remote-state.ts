@@ -6,7 +6,6 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import process from 'node:process'
-import { execa } from 'execa'
 import type { ClusterFile } from './cluster-file.ts'
 import { clusterFolder } from './inventory.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -55,6 +54,7 @@ async function terraform(
   environment: NodeJS.ProcessEnv,
 ): Promise<string> {
   const program = terraformProgram(environment)
+  const { execa } = await import('execa')
   const result = await execa(program, [...words], {
     cwd,
     reject: false,

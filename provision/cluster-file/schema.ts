@@ -3,9 +3,10 @@
  * messages that say what would be right.
  */
 import { readFileSync } from 'node:fs'
-import { Ajv, type ErrorObject } from 'ajv'
+import type { ErrorObject, ValidateFunction } from 'ajv'
 import { nearestKey } from '../../common/properties/nearest-key.ts'
 import { NO_PASSWORDS } from './security.ts'
+import { compileSchema } from './validator.ts'
 import { missingSpaceIn, slipIn } from './yaml-slips.ts'
 import { pathText, type Mistake, type ValuePath, type YamlSource } from './yaml-source.ts'
 
@@ -18,7 +19,7 @@ interface ObjectSchema {
 const schema = JSON.parse(
   readFileSync(new URL('../cluster-file.schema.json', import.meta.url), 'utf8'),
 ) as ObjectSchema & { readonly definitions: Readonly<Record<string, ObjectSchema>> }
-const validate = new Ajv({
+const OPTIONS = {
   allErrors: true,
   verbose: true,
   useDefaults: true,
@@ -26,10 +27,30 @@ const validate = new Ajv({
   // Parts that environments may override have their required keys beside the $ref to their shape. Strict types would refuse
   // that.
   strictTypes: false,
-}).compile(schema)
+}
+/** The top-level keys that the checked documents have used so far. */
+const usedKeys = new Set<string>()
+let validator: ValidateFunction | undefined
+
+/** Most files use a small part of the schema. A top-level key is compiled only if it is used or has a default. */
+function validatorFor(document: unknown): ValidateFunction {
+  const before = usedKeys.size
+  const environments = (document as Mapping | null)?.['environments'] ?? {}
+  for (const part of [document, ...Object.values(environments)])
+    for (const key of Object.keys(part ?? {})) usedKeys.add(key)
+  if (validator === undefined || usedKeys.size > before) {
+    const properties = Object.entries(schema.properties!).map(([key, part]) => [
+      key,
+      usedKeys.has(key) || 'default' in part ? part : { description: part.description },
+    ])
+    validator = compileSchema({ ...schema, properties: Object.fromEntries(properties) }, OPTIONS)
+  }
+  return validator
+}
 
 /** Returns the mistakes in the document's shape. Fills defaults into `source.value`. */
 export function schemaMistakes(source: YamlSource): Mistake[] {
+  const validate = validatorFor(source.value)
   if (validate(source.value)) return []
   for (const error of validate.errors ?? []) takeOutOfQuotes(error, source.value)
   if (validate(source.value)) return []

@@ -86,7 +86,7 @@ const COMPILE = `import { globSync } from "node:fs"
 const inline = (text) => "data:text/javascript," + encodeURIComponent(text)
 const sources = globSync("!(node_modules|lib|packaging)/**/*.ts").map((file) => import.meta.resolve("./" + file))
 await import(inline([inline("throw 0"), ...sources].map((url) => "import " + JSON.stringify(url)).join(";"))).catch(() => {})
-for (const module of ["./broker/server.ts", "./broker/metadata/open-store.ts", "commander"]) await import(module)`
+for (const module of ["./broker/server.ts", "./broker/metadata/open-store.ts", "commander", "pino"]) await import(module)`
 
 /** Points the link `bin` to the tools of the release in use, if it has any. Somebody's own folder of that name stays. */
 const LINK_TOOLS = `if [ -e "$home/current/bin/kafka-topics" ] && { [ -L "$home/bin" ] || [ ! -e "$home/bin" ]; }; then

@@ -29,6 +29,7 @@ import { bucketProblems, type BucketSettings } from '../cluster-file/bucket.ts'
 export const CLUSTER_NAME = 'local'
 export const BROKER_COUNT = 3
 export const DEFAULT_PORT = 9092
+export const DEFAULT_FOLDER = '.brokerkit/local'
 
 /** The listener for containers and other machines. */
 export const FOR_OTHERS = 'OTHERS'

@@ -33,8 +33,7 @@ import type { BucketSettings } from '../cluster-file/bucket.ts'
 import { ensureCompanions, planCompanions } from './companions-local.ts'
 import { registryPortHere } from './registry-local.ts'
 
-export { DEFAULT_PORT }
-export const DEFAULT_FOLDER = '.brokerkit/local'
+export { DEFAULT_FOLDER, DEFAULT_PORT } from './local-cluster.ts'
 
 export interface ProvisionLocalOptions {
   readonly folder: string

@@ -6,7 +6,6 @@ import { readOwner, type Owner } from '../../broker/bucket/owner.ts'
 import { probeBucket } from '../../broker/bucket/probe.ts'
 import { openBucket } from '../../broker/bucket/s3.ts'
 import { loadConfig } from '../../broker/config/config.ts'
-import { lackedTiers } from './restore/logs-here.ts'
 
 /** A bucket that is away delays a command by this time. */
 const PATIENCE_MS = 10_000
@@ -55,7 +54,9 @@ export async function answer(
     if (secrets) await store.put(SECRETS_KEY, Buffer.from(secrets.text), { ifTag: secrets.ifTag, signal })
     const weakness = probe ? await probeBucket(store) : undefined
     if (weakness !== undefined) return { ...prefix, weakness }
-    return logDirs ? { ...prefix, lackedTiers: await lackedTiers(store, logDirs) } : prefix
+    if (!logDirs) return prefix
+    const { lackedTiers } = await import('./restore/logs-here.ts')
+    return { ...prefix, lackedTiers: await lackedTiers(store, logDirs) }
   } catch (error) {
     throw error === signal.reason ? new BucketError(`no answer within ${PATIENCE_MS / 1000} s`) : error
   }

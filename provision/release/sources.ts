@@ -5,7 +5,6 @@ import { access, mkdir, open, rename, rm, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { execa } from 'execa'
 import { unpackArchive } from './archive.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
 import type { Architecture } from '../commands/facts.ts'
@@ -46,6 +45,7 @@ export async function fetchPackage(wanted: NeededPackage, downloads: Downloads):
   await mkdir(partial, { recursive: true })
   try {
     downloads.report(`fetching ${wanted.name}@${wanted.version}`)
+    const { execa } = await import('execa')
     const packed = await execa(
       'npm',
       ['pack', `${wanted.name}@${wanted.version}`, '--ignore-scripts', '--pack-destination', partial],
@@ -114,6 +114,7 @@ export async function etcdBinary(
 /** Undefined if the program prints no version or cannot run on this machine. */
 export async function etcdVersionOf(source: EtcdSource): Promise<string | undefined> {
   if ('version' in source) return source.version
+  const { execa } = await import('execa')
   const { stdout } = await execa(source.file, ['--version'], {
     reject: false,
     timeout: VERSION_TIMEOUT_MS,

@@ -8,8 +8,6 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 
-import { execa } from 'execa'
-
 import { unpackArchive } from '../release/archive.ts'
 import { planProgram, PRINT_KEYS } from '../commands/on-host.ts'
 import { lookAtRelease, packRelease, parseRelease, type FoundRelease } from '../commands/release.ts'
@@ -132,6 +130,7 @@ function ignoredBy(id: string, known: KnownKeys, settings: Settings, { report }:
 }
 
 async function keysHere(folder: string): Promise<KnownKeys> {
+  const { execa } = await import('execa')
   const { exitCode = null, stdout } = await execa(process.execPath, PRINT_KEYS, {
     cwd: folder,
     reject: false,
@@ -268,6 +267,7 @@ async function isRelease(folder: string, id: string): Promise<boolean> {
 async function askHere(folder: string, settings: ClusterSettings): Promise<Output> {
   const program = path.join(folder, PROGRAM)
   if (!(await exists(program))) return { exitCode: IS_OLDER, stdout: '', stderr: '' }
+  const { execa } = await import('execa')
   const {
     exitCode = null,
     stdout,

@@ -1,7 +1,6 @@
 /** Installs and enables the units of a node. The host's own systemd first verifies them. */
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import tar from 'tar-stream'
 
 import * as commands from '../commands/units.ts'
 import type { Pending } from '../plan/difference.ts'
@@ -64,6 +63,7 @@ export function unitFileOf(unit: Unit): string {
 
 /** Throws if this host's systemd would not load the units as intended. */
 async function verifyUnits({ host }: Node, plan: NodePlan): Promise<void> {
+  const { default: tar } = await import('tar-stream')
   const pack = tar.pack()
   for (const unit of UNITS) pack.entry({ name: unit }, plan.units[unit])
   pack.finalize()

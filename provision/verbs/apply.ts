@@ -4,7 +4,8 @@ import path from 'node:path'
 import { extraPortsLines } from '../cluster-file/processes.ts'
 import { CONSOLE_UNIT } from '../commands/host-layout.ts'
 import { DOCKER_HOST } from '../local/listen-for-others.ts'
-import { DEFAULT_FOLDER, provisionLocal, type ProvisionLocalResult } from '../local/provision-local.ts'
+import { DEFAULT_FOLDER } from '../local/local-cluster.ts'
+import type { ProvisionLocalResult } from '../local/provision-local.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import type { ProvisionHostsResult } from '../apply/apply-hosts.ts'
 import { formatTable } from '../operator/table.ts'
@@ -34,6 +35,7 @@ export const apply = verb<AcceptUnavailable & Undo>({
     return provisioned(await provisionHosts(target, { ...options, acceptUnavailable, undo }))
   },
   async local(place) {
+    const { provisionLocal } = await import('../local/provision-local.ts')
     const startedMs = performance.now()
     const result = await interruptible((cancel) => provisionLocal({ ...place, cancel }))
     const elapsedMs = Math.round(performance.now() - startedMs)

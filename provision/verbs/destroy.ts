@@ -2,7 +2,6 @@
 import { Option } from 'commander'
 
 import { CLUSTER_NAME, type LocalCluster } from '../local/local-cluster.ts'
-import { destroyLocal } from '../local/stop-local.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { prompt } from '../operator/prompt.ts'
 import { ProvisionError } from '../operator/provision-error.ts'
@@ -100,6 +99,7 @@ export const destroy = verb<DestroyOptions>({
       await check.beforeStop(await siteHere(place))
       return true
     }
+    const { destroyLocal } = await import('../local/stop-local.ts')
     const result = await destroyLocal({ ...place, confirm, afterStop: check.afterStop })
     const { withoutBackup } = check
     return {

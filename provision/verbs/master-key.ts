@@ -1,7 +1,7 @@
 /** `master-key` makes and rotates the keys with which brokers encrypt topics. */
 import { Argument, InvalidArgumentError, Option } from 'commander'
 
-import { isKeyFile } from '../../broker/encryption/key-file.ts'
+import { isKeyFile } from '../../broker/config/keys/broker-encryption.ts'
 import type { KeptKey, KeyWish } from '../certificates/master-keys.ts'
 import { EXIT_CODES, type Outcome } from '../operator/outcome.ts'
 import { clusterNameOption, verb } from './verb.ts'

@@ -5,7 +5,7 @@ import { Argument, InvalidArgumentError, Option } from 'commander'
 
 import { patternProblem } from '../cluster-file/companions/mirror.ts'
 import { quote } from '../commands/shell.ts'
-import { DEFAULT_FOLDER } from '../local/provision-local.ts'
+import { DEFAULT_FOLDER } from '../local/local-cluster.ts'
 import type { Outcome } from '../operator/outcome.ts'
 import { ProvisionError, UsageError } from '../operator/provision-error.ts'
 import type { Action, Options } from './mirror-actions.ts'

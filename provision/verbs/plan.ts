@@ -4,7 +4,6 @@ import process from 'node:process'
 
 import { Option } from 'commander'
 
-import { planLocal } from '../local/provision-local.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { clusterNameOption, hostsOnly, refuseNodesHere, verb, withoutOption } from './verb.ts'
 
@@ -42,6 +41,7 @@ export const plan = verb<{ readonly verify?: true; readonly without?: readonly n
   },
   async local(place, options) {
     refuseNodesHere(options)
+    const { planLocal } = await import('../local/provision-local.ts')
     const found = await planLocal(place)
     const differs = found.changes.length > 0
     return {

@@ -1,5 +1,4 @@
 /** `recover-meta` repairs a broker that refuses its meta.properties. */
-import { recoverMetaLocal } from '../local/recover-meta-local.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { interruptible } from './interruptible.ts'
 import { clusterNameOption, nodeOption, verb } from './verb.ts'
@@ -22,6 +21,7 @@ export const recoverMeta = verb<{ readonly node: number }>({
     }
   },
   async local(place, { node }) {
+    const { recoverMetaLocal } = await import('../local/recover-meta-local.ts')
     const result = await interruptible((cancel) => recoverMetaLocal({ ...place, cancel }, node))
     return { exitCode: EXIT_CODES.done, text: `Broker ${node} serves again.`, json: { ok: true, ...result } }
   },

@@ -2,7 +2,6 @@
 import { Option } from 'commander'
 
 import { nothingIn } from '../local/local-cluster.ts'
-import { formatLocalStatus, localStatus } from '../local/status-local.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import { hostsOnly, verb, type HostsPlace } from './verb.ts'
 
@@ -29,6 +28,7 @@ export const status = verb<{ readonly drift?: true }>({
     }
   },
   async local({ folder }) {
+    const { formatLocalStatus, localStatus } = await import('../local/status-local.ts')
     const found = await localStatus(folder)
     if (found === undefined) {
       return {

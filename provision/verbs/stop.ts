@@ -1,5 +1,4 @@
 /** `stop` stops the brokers one after another, or the services of one node. */
-import { stopLocal } from '../local/stop-local.ts'
 import { EXIT_CODES } from '../operator/outcome.ts'
 import {
   acceptUnavailableOption,
@@ -45,6 +44,7 @@ export const stop = verb<StopOptions>({
   },
   async local(place, options) {
     refuseNodesHere(options)
+    const { stopLocal } = await import('../local/stop-local.ts')
     const result = await stopLocal(place)
     return {
       exitCode: EXIT_CODES.done,

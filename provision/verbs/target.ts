@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 
 import { UsageError } from '../operator/provision-error.ts'
-import { readClusterFile, type ClusterFile } from '../cluster-file/cluster-file.ts'
+import type { ClusterFile } from '../cluster-file/cluster-file.ts'
 import type { HostsTarget } from '../hosts/fleet.ts'
 import { clusterFolder, inventoryOf, readInventory, withListeners } from '../cluster-file/inventory.ts'
 import type { BucketSettings } from '../cluster-file/bucket.ts'
@@ -78,6 +78,7 @@ async function clusterFileOf(options: TargetOptions, cwd: string): Promise<Clust
   const file = options.cluster ?? (existsSync(implied) ? implied : undefined)
   if (file === undefined) return undefined
   assertNoLocalOptions(options, file)
+  const { readClusterFile } = await import('../cluster-file/cluster-file.ts')
   return readClusterFile(file, options.environment)
 }
 
@@ -90,6 +91,7 @@ async function fromInventory(
   const file = cluster ?? (existsSync(beside) ? beside : undefined)
   const inventory = await readInventory(inventoryFile)
   if (file === undefined) return { inventory }
+  const { readClusterFile } = await import('../cluster-file/cluster-file.ts')
   const clusterFile = await readClusterFile(file, environment)
   return { inventory: withListeners(inventory, clusterFile), clusterFile }
 }

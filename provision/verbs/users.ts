@@ -19,7 +19,6 @@ import {
 import { asTyped } from '../../common/runtime/as-typed.ts'
 import { decodeText } from '../../common/runtime/text-file.ts'
 import { companionOfUser } from '../cluster-file/companions/list.ts'
-import { userProblem } from '../cluster-file/cluster-file.ts'
 import { LOGINS, type UserSettings } from '../cluster-file/security.ts'
 import { extraPortsLines } from '../cluster-file/processes.ts'
 import { quote } from '../commands/shell.ts'
@@ -132,7 +131,7 @@ export const addUser = userVerb<UserSettings & PasswordOptions>({
     const user: UserSettings = Object.fromEntries(
       ENTRY_FIELDS.filter((key) => key in options).map((key) => [key, options[key]]),
     )
-    checkUser(name!, user)
+    await checkUser(name!, user)
     const wishes = { ...options, password: await passwordOf(options) }
     const { addUser } = await import('../users/manage.ts')
     return admitted(await withCluster((cluster) => addUser(cluster, name!, user, wishes)), progress)
@@ -150,7 +149,7 @@ export const resetPassword = userVerb<PasswordOptions>({
   locks: true,
   async perform(withCluster, options, [name], progress) {
     // resetPassword explains how a service gets a new password.
-    if (companionOfUser(name!) === undefined) checkUser(name!)
+    if (companionOfUser(name!) === undefined) await checkUser(name!)
     const wishes = { ...options, password: await passwordOf(options) }
     const { resetPassword } = await import('../users/manage.ts')
     return admitted(await withCluster((cluster) => resetPassword(cluster, name!, wishes)), progress)
@@ -189,7 +188,7 @@ export const connect = userVerb<Wishes & { readonly output?: string }>({
   locks: false,
   async perform(withCluster, { output, ...wishes }, [name], progress) {
     // Users of OAuth have the widest choice of names.
-    if (name !== undefined) checkUser(name, { login: 'oauth' })
+    if (name !== undefined) await checkUser(name, { login: 'oauth' })
     const { connectAs } = await import('../users/connect.ts')
     const settings = await withCluster((cluster) => connectAs(cluster, name, wishes))
     for (const line of extraPortsLines(settings.extraPorts)) progress.line(line)
@@ -281,7 +280,8 @@ async function writePrivately(file: string, text: string): Promise<void> {
   }
 }
 
-function checkUser(name: string, user: UserSettings = {}): void {
+async function checkUser(name: string, user: UserSettings = {}): Promise<void> {
+  const { userProblem } = await import('../cluster-file/cluster-file.ts')
   const problem = userProblem(name, user)
   if (problem !== undefined) throw new UsageError(problem)
 }

@@ -4,6 +4,11 @@ import type { KeyRow } from '../key-row.ts'
 /** The pattern of the name of a master key in a file. */
 export const KEY_FILE_NAME = String.raw`\w[\w-]{0,99}`
 
+/** Whether this value of `encryption.key` names a file. */
+export function isKeyFile(name: string): boolean {
+  return new RegExp(`^${KEY_FILE_NAME}$`).test(name)
+}
+
 const ENDPOINT = {
   matches: /^(https:\/\/[^\s/@]+|http:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?)(\/\S*)?$/i,
   form: 'a URL with https://, or with http:// for this machine',

@@ -15,9 +15,9 @@ registerHooks({
 })`
 
 test.each([
-  ['broker/main.ts', 'pino'],
+  ['broker/main.ts', 'node:events'],
   ['provision/main.ts', 'commander'],
-])('%s lets Node search for packages, but not for our sources', async (program, dependency) => {
+])('%s lets Node search for other modules, but not for our sources', async (program, dependency) => {
   const { stdout, stderr } = await execa(
     process.execPath,
     ['--import', `data:text/javascript,${encodeURIComponent(WATCH)}`, path.join(ROOT, program), '--help'],
