@@ -72,6 +72,9 @@ function refuse(sentence) {
 function runScript(args) {
   const isDev = args[0] === '--dev'
   if (isDev && !resolved('cdktf')) refuse('This command needs the development packages. First type: npm ci')
+  // A program can turn the cache on only after Node has stripped the types of its first file, which takes long.
+  if (!process.env.NODE_COMPILE_CACHE)
+    process.env.NODE_COMPILE_CACHE = path.resolve(__dirname, '../node_modules/.cache/brokerkit')
   runNode(args.slice(isDev ? 1 : 0))
 }
 
